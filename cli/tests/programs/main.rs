@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+//! File tests: each `FOLDER/NAME.c` beside this file is verified and compared with its header.
+//!
+//! The header consists of the leading `//` lines of the file:
+//!
+//! | Directive | Meaning |
+//! |---|---|
+//! | `// expect: V` | the verdict: `TRUE`, `FALSE`, `UNKNOWN`, or `ERROR` for rejected input |
+//! | `// run: ARGS` | one run with these arguments; repeatable; by default one run without any |
+//! | `// output: TEXT` | standard output or standard error contains `TEXT`; repeatable |
+//! | `// no-output: TEXT` | neither contains `TEXT`; repeatable |
+//!
+//! `NAME.part.c` is a second translation unit of `NAME.c`. `UNKNOWN` and `ERROR` require an
+//! `output` directive with the reason, so that a timeout cannot pass a test.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode};
+
+use libtest_mimic::{Arguments, Failed, Trial};
+
+fn main() -> ExitCode {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/programs");
+    let folders = entries(&root).into_iter().filter(|path| path.is_dir());
+    let trials = folders.flat_map(|folder| entries(&folder)).filter_map(|path| {
+        let name = path.strip_prefix(&root).ok()?.to_str()?.strip_suffix(".c")?.to_owned();
+        (!name.ends_with(".part")).then(|| Trial::test(name, move || check(&path)))
+    });
+    libtest_mimic::run(&Arguments::from_args(), trials.collect()).exit_code()
+}
+
+fn entries(folder: &Path) -> Vec<PathBuf> {
+    let mut paths: Vec<_> = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
+    paths.sort();
+    paths
+}
+
+fn check(path: &Path) -> Result<(), Failed> {
+    let text = String::from_utf8_lossy(&fs::read(path)?).into_owned();
+    let directives = |name: &str| -> Vec<&str> {
+        let header = text.lines().map_while(|line| line.strip_prefix("//"));
+        header.filter_map(|line| Some(line.trim().strip_prefix(name)?.strip_prefix(':')?.trim())).collect()
+    };
+    let [expected] = directives("expect")[..] else {
+        return Err("the header needs exactly one `expect` directive".into());
+    };
+    if matches!(expected, "UNKNOWN" | "ERROR") && directives("output").is_empty() {
+        return Err(format!("{expected} needs an `output` directive with the reason").into());
+    }
+    let mut runs = directives("run");
+    if runs.is_empty() {
+        runs.push("");
+    }
+    for arguments in runs {
+        let (verdict, output) = verify(path, arguments)?;
+        let fail = |problem: String| Err(format!("run `{arguments}`: {problem}\n{output}").into());
+        if verdict != expected {
+            return fail(format!("expected {expected}, got {verdict}"));
+        }
+        if let Some(missing) = directives("output").iter().find(|part| !output.contains(**part)) {
+            return fail(format!("the output lacks `{missing}`"));
+        }
+        if let Some(present) = directives("no-output").iter().find(|part| output.contains(**part)) {
+            return fail(format!("the output contains `{present}`"));
+        }
+    }
+    Ok(())
+}
+
+/// Runs `cpa-verify` in the folder of the program; returns the verdict and all output.
+fn verify(path: &Path, arguments: &str) -> Result<(String, String), Failed> {
+    let files = [path.to_owned(), path.with_extension("part.c")];
+    let run = Command::new(env!("CARGO_BIN_EXE_cpa-verify"))
+        .current_dir(path.parent().expect("a program is in a folder"))
+        .args(["--cores", "1", "--timelimit", "60s"])
+        .args(arguments.split_whitespace())
+        .args(files.iter().filter(|file| file.exists()).filter_map(|file| file.file_name()))
+        .output()?;
+    let output = String::from_utf8_lossy(&[run.stdout, run.stderr].concat()).into_owned();
+    let verdict = match output.split_once("Verification result: ") {
+        Some((_, rest)) => rest.chars().take_while(char::is_ascii_uppercase).collect(),
+        None if run.status.code() == Some(1) => "ERROR".to_owned(),
+        None => run.status.to_string(),
+    };
+    Ok((verdict, output))
+}
