@@ -18,7 +18,21 @@ pub enum MachineModel {
     Lp64,
 }
 
+impl std::fmt::Display for MachineModel {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            MachineModel::Ilp32 => "ILP32",
+            MachineModel::Lp64 => "LP64",
+        })
+    }
+}
+
 impl MachineModel {
+    /// The data model of the machine that the tools run on.
+    pub const fn host() -> Self {
+        if usize::BITS == 32 { MachineModel::Ilp32 } else { MachineModel::Lp64 }
+    }
+
     /// Width of `long` and of pointers in bits.
     pub fn long_bits(self) -> u32 {
         match self {
