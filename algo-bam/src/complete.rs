@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{BlockKind, components};
+use cfa::BlockKind;
 use cpa_core::{Arg, ArgId, Step};
 
 use crate::bam::Bam;
@@ -37,19 +37,6 @@ impl Bam {
             found.extend(inner.filter(|&inner| seen.insert(inner)));
         }
         found
-    }
-
-    /// Whether some instance that the proof consists of uses itself, through others or not: then the proof covers recursion of
-    /// any depth.
-    pub fn is_circular(&self) -> bool {
-        let used = self.used();
-        let numbers: BTreeMap<InstanceId, usize> = used.iter().enumerate().map(|(number, &id)| (id, number)).collect();
-        let inner = |&id: &InstanceId| -> Vec<usize> {
-            self.store.get(id).uses.values().flatten().map(|of| numbers[&of.inner]).collect()
-        };
-        let inner: Vec<Vec<usize>> = used.iter().map(inner).collect();
-        let component = components(used.len(), |user, at| inner[user].get(at).copied());
-        inner.iter().enumerate().any(|(user, inner)| inner.iter().any(|&of| component[of] == component[user]))
     }
 
     /// Checks, from the graph of the whole program on, that nothing waits, no target is left, every block was looked up and

@@ -20,7 +20,6 @@ use cpa_predicate::encode::Inexact;
 use rustc_hash::FxHashMap;
 use smt::{PathFormula, Sort, Stmt, SymId, TermId, Terms};
 
-use crate::overflow::overflows;
 use crate::signature::Signature;
 
 /// How many edges a body may have, with the functions that are part of it.
@@ -49,8 +48,6 @@ pub(crate) enum Problem {
     Error,
     /// Something is not supported.
     Unsupported(EdgeId, String),
-    /// Arithmetic in a signed type overflows.
-    Overflow(EdgeId),
 }
 
 /// The formula of a body.
@@ -72,17 +69,7 @@ pub(crate) fn body(
     signatures: &BTreeMap<FuncId, Signature>,
     func: Option<FuncId>,
 ) -> Result<Body, Stop> {
-    let mut walker = Walker {
-        cx,
-        manager,
-        program,
-        loops,
-        targets,
-        signatures,
-        strict: func.is_some(),
-        edges: 0,
-        body: Body::default(),
-    };
+    let mut walker = Walker { cx, manager, program, loops, targets, signatures, edges: 0, body: Body::default() };
     let entry = match func {
         Some(func) => program.func(func).body.expect("recursive functions have bodies").entry,
         None => program.entry,
@@ -111,8 +98,6 @@ struct Walker<'a> {
     loops: &'a Blocks,
     targets: &'a BTreeSet<NodeId>,
     signatures: &'a BTreeMap<FuncId, Signature>,
-    /// Whether overflow is a problem.
-    strict: bool,
     edges: u32,
     body: Body,
 }
@@ -190,11 +175,6 @@ impl Walker<'_> {
         }
         let program = self.program;
         let op = &program.edge(edge).op;
-        if self.strict {
-            for operand in op.operands() {
-                self.check(edge, operand, path)?;
-            }
-        }
         match op {
             Op::Unsupported { construct } => {
                 self.body.problems.push((Problem::Unsupported(edge, construct.to_string()), path.pc));
@@ -226,18 +206,6 @@ impl Walker<'_> {
     fn step(&mut self, step: Step, path: &PathFormula) -> Result<PathFormula, Stop> {
         // Only functions that are not active are entered.
         self.manager.follow(path, step, 0)
-    }
-
-    fn check(&mut self, edge: EdgeId, expr: ExprId, path: &PathFormula) -> Result<(), Stop> {
-        for condition in overflows(self.manager, self.program, expr).map_err(gave_up)? {
-            let terms = &mut self.manager.terms;
-            let condition = path.instantiate(terms, condition);
-            let condition = terms.and(path.pc, condition);
-            if condition != Terms::fls() {
-                self.body.problems.push((Problem::Overflow(edge), condition));
-            }
-        }
-        Ok(())
     }
 
     /// A call of a function with a contract.

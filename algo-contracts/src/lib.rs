@@ -8,7 +8,7 @@
 //! Approach for Algebraic Loop Invariants* (ESOP 2013). The argument is written down in docs/soundness.md.
 //!
 //! * `signature`: what a contract can speak about.
-//! * `body`, `overflow`: the formula of a function in which calls are open, and what must not happen in it.
+//! * `body`: the formula of a function in which calls are open, and what must not happen in it.
 //! * `sample`, `evaluate`, `candidates`: guesses.
 //! * `prove`: what is inductive, and what follows.
 //!
@@ -17,7 +17,6 @@
 mod body;
 mod candidates;
 mod evaluate;
-mod overflow;
 mod prove;
 mod sample;
 mod signature;
@@ -91,7 +90,7 @@ struct Progress {
 }
 
 impl Contracts {
-    /// An analysis that shows that no target can be reached and that no number overflows in recursive functions. The manager
+    /// An analysis that shows that no target can be reached. The manager
     /// encodes numbers as bit-vectors.
     pub fn new(program: &Arc<Program>, targets: &BTreeSet<NodeId>, manager: &Rc<RefCell<Manager>>) -> Self {
         Self {
@@ -184,10 +183,6 @@ impl Contracts {
                 ))
             }
             Problem::Unsupported(edge, construct) => Reason::Unsupported { construct, place: place(edge) },
-            Problem::Overflow(edge) => Reason::Imprecise(format!(
-                "{}: the contract of the recursive function does not exclude that a number overflows, which is undefined",
-                place(edge)
-            )),
         }
     }
 }

@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use algo_cegar::replay;
 use cfa::ir::Op;
-use cfa::machine::{Asked, Code, End, Inputs, Machine, NoInputs, Random, Setup, Storage};
-use cfa::{EdgeId, IntTy, NodeId, Program};
+use cfa::machine::{Code, End, Inputs, Machine, NoInputs, Random, Setup, Storage};
+use cfa::{EdgeId, NodeId, Program};
 use cpa_core::{Assurance, Cx, Outcome, Reason, Stop, Verdict};
 
 use crate::constants::Constants;
@@ -21,11 +21,6 @@ use crate::playback::counterexample;
 const MAX_QUEUE: usize = 4000;
 /// Inputs of all these runs together.
 const MAX_KEPT: usize = 1 << 21;
-/// What a proof takes for granted if the program makes new objects.
-const ASSUMED: &str =
-    "execution does not depend on the addresses of new objects (two different placements behaved the same)";
-/// Why an execution is no answer that ends differently when new objects lie elsewhere.
-const MOVED: &str = "the execution depends on the addresses of new objects";
 
 /// How programs are executed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -67,8 +62,6 @@ pub struct Statistics {
 enum Stage {
     /// The run without inputs.
     Plain(Machine),
-    /// The same with other addresses: how it ended before.
-    Again(Machine, Elsewhere, End),
     /// Runs with chosen inputs.
     Random(Box<Fuzz>),
     /// Nothing.
@@ -113,22 +106,12 @@ pub struct Execution {
     /// Of the present run without inputs.
     looks: Looks,
     statistics: Statistics,
-    assumptions: Vec<String>,
 }
 
 impl Execution {
     /// An analysis that looks for the targets.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, options: Options) -> Self {
-        let assumptions = program.assumptions.clone();
-        Execution {
-            program,
-            targets,
-            options,
-            stage: None,
-            looks: Looks::default(),
-            statistics: Statistics::default(),
-            assumptions,
-        }
+        Execution { program, targets, options, stage: None, looks: Looks::default(), statistics: Statistics::default() }
     }
 
     /// Counts of what happened so far.
@@ -139,7 +122,7 @@ impl Execution {
     /// Runs until there is a verdict. After a timeout or cancellation it can be run again and goes on where it was.
     pub fn run(&mut self, cx: &mut Cx) -> Outcome {
         let verdict = self.verdict(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
-        Outcome::conclude(verdict, Assurance::full(), self.assumptions.clone())
+        Outcome::conclude(verdict, Assurance::full(), self.program.assumptions.clone())
     }
 
     fn verdict(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
@@ -155,7 +138,6 @@ impl Execution {
             // A stage that is interrupted stays as it is.
             let (stage, result) = match stage {
                 Stage::Plain(machine) => self.plain(cx, machine),
-                Stage::Again(machine, placement, end) => self.again(cx, machine, placement, end),
                 Stage::Random(fuzz) => self.fuzz(cx, fuzz),
                 Stage::Done(verdict) => return Ok(self.done(verdict)),
             };
@@ -200,10 +182,6 @@ impl Execution {
             Err(stop) => return (Stage::Plain(machine), Err(stop)),
         };
         let stage = match &end {
-            End::Returned | End::Halted(_) | End::Diverges | End::Target(_) if machine.has_allocated() => {
-                machine.reset();
-                Stage::Again(machine, Elsewhere::new(&self.program, &[], &[]), end)
-            }
             End::Returned | End::Halted(_) | End::Diverges => Stage::Done(Verdict::True),
             End::Target(node) => match self.found(cx, *node, &[], BTreeMap::new()) {
                 Ok(verdict) => Stage::Done(verdict),
@@ -227,32 +205,6 @@ impl Execution {
             _ => Stage::Done(no_answer(&self.program, &end)),
         };
         (stage, Ok(()))
-    }
-
-    /// The run without inputs with new objects in other places.
-    fn again(
-        &mut self,
-        cx: &mut Cx,
-        mut machine: Machine,
-        mut placement: Elsewhere,
-        before: End,
-    ) -> (Stage, Result<(), Stop>) {
-        let end = match self.long_run(cx, &mut machine, &mut placement) {
-            Ok(end) => end,
-            Err(stop) => return (Stage::Again(machine, placement, before), Err(stop)),
-        };
-        let verdict = if end != before {
-            gave_up(MOVED.to_string())
-        } else if let End::Target(node) = end {
-            match self.found(cx, node, &[], BTreeMap::new()) {
-                Ok(verdict) => verdict,
-                Err(stop) => return (Stage::Again(machine, placement, before), Err(stop)),
-            }
-        } else {
-            self.assumptions.push(ASSUMED.to_string());
-            Verdict::True
-        };
-        (Stage::Done(verdict), Ok(()))
     }
 
     /// Runs with chosen inputs until one of them finds an error.
@@ -299,20 +251,11 @@ impl Execution {
         let asked = inputs.was_asked();
         let (values, bytes) = (inputs.values, inputs.bytes);
         match end {
-            Some(ref end @ End::Target(node)) => {
-                let moved = fuzz.machine.has_allocated() && {
-                    fuzz.machine.reset();
-                    let mut inputs = Elsewhere::new(&self.program, &values, &bytes);
-                    fuzz.machine.run(&mut inputs, length).as_ref() != Some(end)
-                };
-                if moved {
-                    self.statistics.failed += 1;
-                } else {
-                    let memory = bytes.into_iter().collect();
-                    fuzz.hit = Some(Hit { target: node, values: values.clone(), memory });
-                    if let Some(verdict) = self.confirm(cx, &mut fuzz.hit)? {
-                        return Ok(Some(verdict));
-                    }
+            Some(End::Target(node)) => {
+                let memory = bytes.into_iter().collect();
+                fuzz.hit = Some(Hit { target: node, values: values.clone(), memory });
+                if let Some(verdict) = self.confirm(cx, &mut fuzz.hit)? {
+                    return Ok(Some(verdict));
                 }
             }
             None => self.statistics.cut += 1,
@@ -417,40 +360,4 @@ pub(crate) fn no_answer(program: &Program, end: &End) -> Verdict {
 
 fn gave_up(text: String) -> Verdict {
     Verdict::Unknown(Reason::Stopped(Stop::GaveUp(text)))
-}
-
-/// The inputs of an earlier run, and new objects from the top of the address space downwards, far from each other: the
-/// opposite of what the machine does by itself.
-struct Elsewhere {
-    values: std::vec::IntoIter<(EdgeId, i128)>,
-    bytes: std::vec::IntoIter<(u64, u8)>,
-    next: u64,
-}
-
-impl Elsewhere {
-    fn new(program: &Program, values: &[(EdgeId, i128)], bytes: &[(u64, u8)]) -> Self {
-        let bits = program.machine.size_type().bits.min(46);
-        Elsewhere {
-            values: Vec::from(values).into_iter(),
-            bytes: Vec::from(bytes).into_iter(),
-            next: (1 << bits) - (1 << 20),
-        }
-    }
-}
-
-impl Inputs for Elsewhere {
-    fn value(&mut self, asked: Asked, _ty: IntTy) -> Option<i128> {
-        self.values.next().filter(|(edge, _)| *edge == asked.edge).map(|(_, value)| value)
-    }
-
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
-        // The address is another one than in the earlier run, but the order is the same.
-        self.bytes.next().map(|(_, byte)| byte)
-    }
-
-    fn address(&mut self, _asked: Asked, size: u64) -> Option<u64> {
-        // Without room the machine refuses the address, and the executions differ.
-        self.next = self.next.saturating_sub(size.saturating_add(512)) & !15;
-        Some(self.next)
-    }
 }

@@ -84,9 +84,6 @@ impl Exhaustive {
             self.runs += 1;
             report_runs(cx, self.runs);
             match end {
-                End::Returned | End::Halted(_) | End::Diverges if machine.has_allocated() => {
-                    return Ok(gave_up("the execution may depend on the addresses of new objects".to_string()));
-                }
                 End::Returned | End::Halted(_) | End::Diverges => {}
                 End::Target(node) => return self.found(cx, node),
                 end => return Ok(no_answer(&self.program, &end)),

@@ -256,6 +256,10 @@ pub enum HavocOrigin {
     /// The bits of a floating-point result that is not a number, which IEEE 754 leaves open: like what is not modelled, but a
     /// counterexample may hold for all processors.
     NanBits,
+    /// The bits in which an address differs between the real placement of objects and the reference
+    /// placement of the automaton. A proof covers every value. A counterexample is replayed with 0,
+    /// that is, in the reference placement.
+    Placement,
 }
 
 impl HavocOrigin {
@@ -265,6 +269,7 @@ impl HavocOrigin {
             HavocOrigin::Nondet { .. } | HavocOrigin::Uninitialised => None,
             HavocOrigin::Unmodelled { what } => Some(what),
             HavocOrigin::NanBits => Some("bits of a result that is not a number"),
+            HavocOrigin::Placement => Some("bits of an address"),
         }
     }
 }

@@ -5,6 +5,8 @@
 //! the syntax tree (`syntax`, `ast`), definitions of library functions (`library`), and the lowering (`lower`). The result is a [`Program`], whose invariants are in
 //! [`ir`] and are checked by [`verify::verify`].
 
+mod address_space;
+pub mod assertions;
 mod ast;
 mod attributes;
 pub mod blocks;

@@ -97,6 +97,8 @@ pub struct Program {
     /// All reachable call sites, also of functions without a body: the name of the function and the node where the call
     /// happens next, its arguments being evaluated.
     pub calls: Vec<(Arc<str>, NodeId, Span)>,
+    /// The called functions and the labels in the source of each function, reachable or not.
+    pub(crate) mentions: Vec<(Arc<str>, FuncId)>,
     /// All reachable labels.
     pub labels: Vec<(Arc<str>, NodeId)>,
     /// The loop statements as they stand in the text; only if [`Options::loop_sites`] asks for them.
@@ -149,13 +151,7 @@ impl Program {
 
     /// The address where new objects begin: above all objects with fixed addresses, a multiple of 16.
     pub fn heap_start(&self) -> u64 {
-        self.objects
-            .iter()
-            .map(|object| object.addr + object.size.max(1))
-            .max()
-            .unwrap_or(0)
-            .max(4096)
-            .next_multiple_of(4096)
+        self.machine.heap_start(self.objects.last().map(|object| object.addr + object.size))
     }
 
     /// Where the next new object begins behind one of `size` bytes at `start`: a multiple of 16 behind at least one byte. None

@@ -7,7 +7,9 @@ use std::fmt;
 
 use thiserror::Error;
 
+use crate::assertions::REPLACEABLE_HANDLERS;
 use crate::ids::NodeId;
+use crate::ir::Op;
 use crate::program::Program;
 
 /// A reachability property: none of the calls and labels is ever reached.
@@ -66,10 +68,10 @@ impl Property {
         Ok(property)
     }
 
-    /// The usual error functions and the label `ERROR`.
+    /// The failure of any assertion, the usual error functions and the label `ERROR`.
     pub fn default_errors() -> Self {
-        let calls = ["reach_error", "__VERIFIER_error", "__assert_fail"];
-        Self { calls: calls.map(str::to_owned).to_vec(), labels: vec!["ERROR".to_owned()] }
+        let calls = ["reach_error", "__VERIFIER_error"].into_iter().chain(REPLACEABLE_HANDLERS);
+        Self { calls: calls.map(str::to_owned).collect(), labels: vec!["ERROR".to_owned()] }
     }
 
     /// Short name: `unreach-call` or `unreach-label`.
@@ -104,6 +106,24 @@ fn property_name(ltl: &str) -> String {
 }
 
 impl Program {
+    /// Whether the property holds vacuously: no function that the entry function may call contains
+    /// one of its calls or labels. An assertion that constant folding has discharged counts.
+    pub fn is_vacuous(&self, property: &Property) -> bool {
+        let mut callees = vec![Vec::new(); self.funcs.len()];
+        for edge in &self.edges {
+            if let Op::Call { callee, .. } = edge.op {
+                callees[self.node(edge.src).func.index()].push(callee);
+            }
+        }
+        let (mut reachable, mut todo) = (BTreeSet::new(), vec![self.main]);
+        while let Some(func) = todo.pop() {
+            reachable.insert(func);
+            todo.append(&mut callees[func.index()]);
+        }
+        let is_checked = |name: &str| property.calls.iter().chain(&property.labels).any(|wanted| wanted == name);
+        !self.mentions.iter().any(|(name, func)| reachable.contains(func) && is_checked(name))
+    }
+
     /// The nodes where the property is violated: call sites and labels.
     pub fn targets(&self, property: &Property) -> BTreeSet<NodeId> {
         let calls = self.calls.iter().filter(|(name, ..)| property.calls.iter().any(|wanted| **wanted == **name));

@@ -80,8 +80,8 @@ pub struct Args {
     /// The C files of the program to verify.
     #[arg(value_name = "PROGRAM.c", required_unless_present_any = ["print_options", "print_presets", "completions", "man"])]
     pub programs: Vec<PathBuf>,
-    /// The property: a .prp file. Without it, no call of reach_error, __VERIFIER_error or __assert_fail and no label
-    /// ERROR may be reached.
+    /// The property: a .prp file. Without it, no assertion may fail, and no call of reach_error or
+    /// __VERIFIER_error and no label ERROR may be reached.
     #[arg(long, value_name = "FILE")]
     pub spec: Option<PathBuf>,
     /// A named configuration; also written --NAME.
@@ -93,7 +93,7 @@ pub struct Args {
     /// Sets one option, after preset and file; may be repeated.
     #[arg(long = "option", value_name = "KEY=VALUE")]
     pub options: Vec<String>,
-    /// The machine has 32-bit int, long and pointers (ILP32, the default).
+    /// The machine has 32-bit int, long and pointers (ILP32). The default is the host's data model.
     #[arg(long = "32", conflicts_with = "lp64")]
     pub ilp32: bool,
     /// The machine has 32-bit int, 64-bit long and pointers (LP64).

@@ -23,6 +23,7 @@ use report::summary::Summary;
 use report::verdict::VerdictLine;
 use signal_hook::consts::{SIGINT, SIGTERM};
 
+use crate::address_space;
 use crate::args::{Args, Dump, Preprocess, Undefined, expand_presets};
 use crate::limits::Limits;
 use crate::options::Config;
@@ -31,8 +32,6 @@ use crate::presets;
 use crate::results::VERSION;
 use crate::verify::{self, Input, Reply, RunError, Source};
 
-/// Stack of the analysis thread; the system only gives memory for what is used.
-const STACK: usize = 1 << 30;
 /// How long a cancelled analysis may take to come back before the process ends without it.
 const GRACE: Duration = Duration::from_secs(2);
 
@@ -67,6 +66,7 @@ impl End {
 
 /// Runs `cpa-verify` with the given arguments, the first of which is the name of the program.
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
+    address_space::bound_reservations();
     let arguments = expand_presets(arguments, |name| presets::names().any(|known| known == name));
     let args = match Args::try_parse_from(arguments) {
         Ok(args) => args,
@@ -125,6 +125,7 @@ fn run(args: &Args) -> Result<End, String> {
         }
     };
     let memory = (config.memory.0 > 0).then_some(config.memory.0);
+    let memory = memory.into_iter().chain(address_space::resident_limit()).min();
     let limits = Limits::new(config.time_cpu, config.time_wall, memory);
     supervise(args, input, config, limits)
 }
@@ -171,6 +172,7 @@ fn configuration(args: &Args) -> Result<Config, String> {
 pub(crate) fn input(args: &Args, config: &Config) -> Result<Input, String> {
     let mut sources = Vec::new();
     let mut line_markers = false;
+    let lp64 = args.lp64 || (!args.ilp32 && cfa::MachineModel::host() == cfa::MachineModel::Lp64);
     for path in &args.programs {
         let mut text = read(path)?;
         let wanted = match args.preprocess {
@@ -179,7 +181,7 @@ pub(crate) fn input(args: &Args, config: &Config) -> Result<Input, String> {
             Preprocess::Never => false,
         };
         if wanted {
-            text = preprocess::run(path, args.lp64)?;
+            text = preprocess::run(path, lp64)?;
             line_markers = true;
         }
         sources.push(Source { name: path.display().to_string(), text });
@@ -196,14 +198,7 @@ pub(crate) fn input(args: &Args, config: &Config) -> Result<Input, String> {
         Undefined::Error => UndefinedFunctions::Error,
         Undefined::Skip => UndefinedFunctions::Skip,
     };
-    Ok(Input {
-        sources,
-        property,
-        lp64: args.lp64,
-        entry: config.entry_function.clone(),
-        undefined_functions,
-        line_markers,
-    })
+    Ok(Input { sources, property, lp64, entry: config.entry_function.clone(), undefined_functions, line_markers })
 }
 
 pub(crate) fn read(path: &Path) -> Result<String, String> {
@@ -238,7 +233,7 @@ fn supervise(args: &Args, input: Input, config: Config, limits: Limits) -> Resul
     install_panic_hook(Arc::clone(&panic_message));
     let worker = {
         let (cancel, limits, status, args) = (cancel.clone(), limits.clone(), Arc::clone(&status), args.clone());
-        thread::Builder::new().name("analysis".into()).stack_size(STACK).spawn(move || {
+        thread::Builder::new().name("analysis".into()).stack_size(address_space::stack_size(1)).spawn(move || {
             let work = AssertUnwindSafe(|| match args.dump {
                 Some(Dump::Cfa) => verify::dump(&input, args.format, &config),
                 Some(Dump::Blocks) => verify::dump_blocks(&input, &config),

@@ -3,6 +3,7 @@
 //! analyses run, [`registry`] builds each from its configuration, [`portfolio`] runs them, [`verify`] is a run from the
 //! program's text to the verdict, [`driver`] is the process around it.
 
+pub mod address_space;
 pub mod args;
 mod carry_over;
 pub mod confirm;

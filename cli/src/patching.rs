@@ -18,6 +18,7 @@ use clap::Parser;
 use cpa_core::{CancelToken, Cx, Verdict};
 use loopabs::{Edit, Loops, Rendered, Report, Strategy, unified_diff};
 
+use crate::address_space;
 use crate::args::{Args, Preprocess, Undefined};
 use crate::driver;
 use crate::limits::Limits;
@@ -25,9 +26,6 @@ use crate::options::Config;
 use crate::presets;
 use crate::registry::{Analysis, LoopAbstraction, loop_invariants};
 use crate::verify::{self, Input, Reply, Source};
-
-/// Stack of the working thread; the system only gives memory for what is used.
-const STACK: usize = 1 << 30;
 
 /// Writes C programs in which loops are replaced by abstractions, so that verifiers that cannot handle the loops can.
 ///
@@ -87,6 +85,7 @@ pub struct LoopArgs {
 
 /// Runs `cpa-loopabs` with the given arguments, the first of which is the name of the program.
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
+    address_space::bound_reservations();
     let args = match LoopArgs::try_parse_from(arguments) {
         Ok(args) => args,
         Err(error) => {
@@ -96,7 +95,10 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
             return ExitCode::from(code);
         }
     };
-    let worker = thread::Builder::new().name("loops".into()).stack_size(STACK).spawn(move || Job::run(&args));
+    let worker = thread::Builder::new()
+        .name("loops".into())
+        .stack_size(address_space::stack_size(1))
+        .spawn(move || Job::run(&args));
     match worker.map(thread::JoinHandle::join) {
         Ok(Ok(Ok(true))) => ExitCode::SUCCESS,
         Ok(Ok(Ok(false))) => ExitCode::from(2),

@@ -29,8 +29,6 @@ use crate::progress::{GoingRound, Reported};
 
 /// The part of the memory limit, in per cent, beyond which stages are given up.
 const SCARCE: u64 = 75;
-/// Stack of a stage's thread; the system only gives memory for what is used.
-const STACK: usize = 1 << 30;
 /// How often the coordinator looks at limits.
 const TICK: Duration = Duration::from_millis(25);
 /// A turn that the stage does not end itself, as in a query to a solver, is ended after its length and that divided by this.
@@ -138,12 +136,21 @@ impl Job {
     /// Runs the stages, of which there is at least one.
     pub fn run(&self, stages: Vec<Stage>) -> Result<Answer, PortfolioError> {
         let (reports, results) = mpsc::channel();
-        let runners =
-            stages.into_iter().enumerate().map(|(at, stage)| self.spawn(at, stage, reports.clone())).collect();
+        let stack = crate::address_space::stack_size(stages.len());
+        let runners = stages.into_iter().enumerate().map(|(at, stage)| self.spawn(at, stage, stack, reports.clone()));
+        let runners = runners.collect::<Result<_, _>>().map_err(|error| {
+            PortfolioError::Configuration(format!("cannot start a thread: {error}; raise `ulimit -v` or `ulimit -u`"))
+        })?;
         Run::new(self, runners).coordinate(&results)
     }
 
-    fn spawn(&self, at: usize, stage: Stage, reports: Sender<(usize, Result<Turn, Failure>)>) -> Runner {
+    fn spawn(
+        &self,
+        at: usize,
+        stage: Stage,
+        stack: usize,
+        reports: Sender<(usize, Result<Turn, Failure>)>,
+    ) -> std::io::Result<Runner> {
         let (orders, receiver) = mpsc::channel();
         let (reported, clock) = (Arc::new(Mutex::new(Reported::default())), Arc::new(OnceLock::new()));
         let waits = Arc::new(AtomicBool::new(false));
@@ -168,11 +175,10 @@ impl Job {
                 report(Err(Failure::Panic));
             }
         };
-        let spawned = thread::Builder::new().name(stage.name.clone()).stack_size(STACK).spawn(work);
-        let handle = spawned.expect("the system has a thread for each stage");
+        let handle = thread::Builder::new().name(stage.name.clone()).stack_size(stack).spawn(work)?;
         let cancel = CancelToken::new();
         let (turns, early, last, grown, given_up) = (0, false, None, 0, false);
-        Runner { stage, orders, cancel, clock, waits, reported, turns, early, last, grown, given_up, handle }
+        Ok(Runner { stage, orders, cancel, clock, waits, reported, turns, early, last, grown, given_up, handle })
     }
 }
 

@@ -6,6 +6,7 @@ use std::fs;
 use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use cfa::assertions::{self, AssertionFunction};
 use cfa::{Program, Property};
 use cpa_core::{Counterexample, Invariants, Verdict};
 use report::html::{self, Extras};
@@ -47,6 +48,7 @@ impl Results<'_> {
         let outcome = &self.answer.outcome;
         let mut summary = Summary::unknown(VERSION, self.name, "");
         summary.reason = None;
+        summary.data_model = Some(self.program.machine);
         let notes: BTreeSet<&String> = self.answer.turns.iter().flat_map(|(_, turn)| &turn.notes).collect();
         summary.notes = notes.into_iter().cloned().collect();
         if self.answer.panicked {
@@ -56,6 +58,7 @@ impl Results<'_> {
         match outcome.verdict() {
             Verdict::True => {
                 summary.verdict = VerdictLine::True;
+                summary.warnings = self.unchecked();
                 self.proof(&mut summary)?;
             }
             Verdict::False(run) => {
@@ -70,6 +73,29 @@ impl Results<'_> {
             }
         }
         Ok(summary)
+    }
+
+    /// Warnings about a proof that checks less than the user may expect.
+    fn unchecked(&self) -> Vec<String> {
+        let program = self.program;
+        let mut warnings = Vec::new();
+        if program.is_vacuous(self.property) {
+            let entry = &program.func(program.main).name;
+            let missing = match self.args.spec {
+                Some(_) => "no call or label that the property names",
+                None => "no assertion (is NDEBUG defined?), error call or ERROR label",
+            };
+            warnings.push(format!("nothing to check, so TRUE is vacuous: '{entry}' and its callees contain {missing}"));
+        }
+        if !self.property.calls.iter().any(|call| call == assertions::FAILURE) {
+            let is_assertion = |name: &&str| {
+                AssertionFunction::named(name) == Some(AssertionFunction::Conditional)
+                    && program.find_func(name).is_none_or(|func| program.func(func).body.is_none())
+            };
+            let ignored: BTreeSet<&str> = program.calls.iter().map(|(name, ..)| &**name).filter(is_assertion).collect();
+            warnings.extend(ignored.iter().map(|name| format!("the property does not check calls of '{name}'")));
+        }
+        warnings
     }
 
     fn violation(&self, run: &Counterexample, summary: &mut Summary) -> Result<(), RunError> {

@@ -289,6 +289,7 @@ fn validate(task: &Task<'_>, path: &Path, name: &str, args: &Args) -> Result<Sum
         .map_err(|problems| RunError::Input(format!("Cannot parse witness {shown}:\n  {problems}")))?;
     let mut summary = Summary::unknown(VERSION, name, "");
     summary.reason = None;
+    summary.data_model = Some(task.program.machine);
     let said = match task.check(&witness)? {
         Validity::Proof => {
             summary.verdict = VerdictLine::True;

@@ -47,3 +47,15 @@ fn a_stage_that_uses_up_the_memory_is_given_up_alone() {
     assert!(log.contains("Memory is scarce, giving up stage values"), "{log}");
     assert!(said.contains("Verification result: TRUE") && said.contains("Found by: induction"), "{said}\n{log}");
 }
+
+#[test]
+fn the_portfolio_and_bdds_fit_into_two_gigabytes_of_address_space() {
+    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/lock-loop.c");
+    for preset in ["default", "predicate"] {
+        let mut command = Command::new("sh");
+        command.args(["-c", "ulimit -v 2000000 && exec \"$@\"", "sh", env!("CARGO_BIN_EXE_cpa-verify")]);
+        let output = command.args(["--cores", "16", "--preset", preset, program]).output().unwrap();
+        let said = String::from_utf8_lossy(&output.stdout);
+        assert!(said.contains("Verification result: TRUE") && !said.contains("internal error"), "{output:?}");
+    }
+}

@@ -9,6 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
+use cfa::assertions::{self, AssertionFunction};
 use cfa::ir::{FloatTy, HavocOrigin, Op, Var};
 use cfa::{MOST_ARGUMENTS, Program, Property, VarId, floats};
 use cpa_core::Counterexample;
@@ -184,11 +185,29 @@ fn other_functions(program: &Program, property: &Property, text: &mut String) {
     let violation = |name: &str| property.calls.iter().any(|call| call == name);
     text.push('\n');
     if missing("__VERIFIER_assume") {
-        text.push_str("void __VERIFIER_assume(int condition) { if (!condition) _exit(0); }\n");
+        for name in ["__VERIFIER_assume", "__CPROVER_assume", "__ESBMC_assume"] {
+            let _ = writeln!(text, "void {name}(int condition) {{ if (!condition) _exit(0); }}");
+        }
     }
-    if missing("__assert_fail") && !has_body(program, "assert") {
-        let code = if violation("__assert_fail") { REACHED } else { 1 };
-        let _ = writeln!(text, "void assert(int condition) {{ if (!condition) _exit({code}); }}");
+    for name in called.iter().filter(|name| missing(name) && !violation(name)) {
+        let failure = match (violation(assertions::FAILURE), *name) {
+            (true, _) => format!("_exit({REACHED});"),
+            (false, "assert") => "_exit(1);".to_string(),
+            (false, _) => "return;".to_string(),
+        };
+        let _ = match AssertionFunction::named(name) {
+            Some(AssertionFunction::Conditional) => {
+                writeln!(text, "void {name}(int holds) {{ if (!holds) {failure} }}")
+            }
+            Some(AssertionFunction::FailureHandler) if *name != assertions::FAILURE => {
+                writeln!(
+                    text,
+                    "void {name}() {{ _exit({}); }}",
+                    if violation(assertions::FAILURE) { REACHED } else { 1 }
+                )
+            }
+            Some(AssertionFunction::FailureHandler) | None => Ok(()),
+        };
     }
     for name in ["reach_error", "__VERIFIER_error"].into_iter().filter(|name| missing(name) && !violation(name)) {
         let _ = writeln!(text, "void {name}() {{ _exit(1); }}");

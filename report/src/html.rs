@@ -86,6 +86,7 @@ fn result(summary: &Summary) -> String {
     if let Some(stage) = &summary.found_by {
         let _ = write!(out, "<p>Found by: {}</p>", escape(stage));
     }
+    out += &list("Warnings", &summary.warnings);
     out += &list("Assumptions", &summary.assumptions);
     out += &list("Notes", &summary.notes);
     if let Some(violation) = &summary.violation {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The result of a run as one typed value, and how it is told: as text, as JSON, as SARIF.
 
+use cfa::MachineModel;
 use cfa::location::Location;
 use serde_json::{Value, json};
 
@@ -21,6 +22,10 @@ pub struct Summary {
     pub verdict: VerdictLine,
     /// The short name of the property.
     pub property: String,
+    /// The data model for which the verdict holds; `None` if the run did not get to report it.
+    pub data_model: Option<MachineModel>,
+    /// Why the verdict may mean less than the user expects.
+    pub warnings: Vec<String>,
     /// Why there is no answer.
     pub reason: Option<String>,
     /// What could be done about it.
@@ -61,6 +66,8 @@ impl Summary {
             version: version.to_string(),
             verdict: VerdictLine::Unknown,
             property: property.to_string(),
+            data_model: None,
+            warnings: Vec::new(),
             reason: Some(reason.to_string()),
             advice: Vec::new(),
             found_by: None,
@@ -78,6 +85,7 @@ impl Summary {
         let mut lines = self.dump.clone();
         lines.extend(self.statistics.iter().map(|(label, value)| format!("{label}: {value}")));
         if !quiet {
+            lines.extend(self.data_model.map(|model| format!("Data model: {model}; signed overflow wraps around")));
             lines.extend(self.notes.iter().map(|note| format!("Note: {note}")));
             lines.extend(self.assumptions.iter().map(|text| format!("Assumed: {text}")));
             lines.extend(self.found_by.iter().map(|stage| format!("Found by: {stage}")));
@@ -91,6 +99,7 @@ impl Summary {
                 Err(why) => format!("Not confirmed by execution: {why}"),
             }));
         }
+        lines.extend(self.warnings.iter().map(|warning| format!("Warning: {warning}")));
         lines.extend(self.reason.iter().map(|reason| format!("Reason: {reason}")));
         lines.extend(self.advice.iter().map(|advice| format!("  {advice}")));
         lines.push(self.verdict.to_string());
@@ -113,6 +122,8 @@ impl Summary {
             "version": self.version,
             "verdict": verdict,
             "property": self.property,
+            "data_model": self.data_model.map(|model| model.to_string()),
+            "warnings": self.warnings,
             "reason": self.reason,
             "advice": self.advice,
             "found_by": self.found_by,
@@ -138,6 +149,11 @@ impl Summary {
             "kind": kind,
             "level": level,
             "message": {"text": text},
+            "properties": {
+                "dataModel": self.data_model.map(|model| model.to_string()),
+                "assumptions": self.assumptions,
+                "warnings": self.warnings,
+            },
         });
         if let Some(violation) = &self.violation {
             let placed = || violation.steps.iter().filter(|step| step.place.is_some());

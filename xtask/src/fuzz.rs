@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Random programs, run by the concrete machine and by gcc: both must compute the same checksum. If presets are named, the
-//! verifier must prove with them the assertion that the checksum is this one, and refute that it is another one, or refuse to do so
-//! where the checksum rests on a late signed overflow.
+//! verifier must prove with them the assertion that the checksum is this one, and refute that it is another one.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -14,9 +13,6 @@ use crate::generate::program;
 const LIMIT: Duration = Duration::from_secs(60);
 /// The preset that must not give up.
 const DECIDING: &str = "default";
-
-/// From this step on a signed overflow, which C leaves undefined, makes the verifier refuse a counterexample (docs/soundness.md).
-const LATE: u64 = 10_000;
 
 /// What is run.
 struct Tools {
@@ -75,7 +71,7 @@ impl Tools {
         let write = |text: &str| fs::write(&file, text).map_err(|e| format!("cannot write {}: {e}", file.display()));
         write(&program.ending(""))?;
         let mut command = Command::new(&self.machine);
-        command.args(program.is_64.then_some("--64")).arg("--overflows").arg(&file).arg("1").stdout(Stdio::piped());
+        command.args(program.is_64.then_some("--64")).arg(&file).arg("1").stdout(Stdio::piped());
         let Some((_, said)) = finish(&mut command, LIMIT) else {
             outcome.left_out += 1;
             return Ok(());
@@ -102,13 +98,11 @@ impl Tools {
                     Some(Says::Error) => problem = Some("gcc has another checksum than the machine".into()),
                     Some(Says::NoError) => {}
                 }
-                let overflow = words.get(3).and_then(|step| step.parse().ok());
-                let refuted = if overflow.is_some_and(|step: u64| step >= LATE) { 20 } else { 10 };
-                for (statement, expected, decided) in [(right, 0, 0), (wrong, 10, refuted)] {
+                for (statement, expected) in [(right, 0), (wrong, 10)] {
                     write(&program.ending(&statement))?;
                     let decides = self.presets.iter().any(|preset| preset == DECIDING);
-                    if decides && self.verify(DECIDING, program.is_64, &file) != Some(decided) {
-                        problem = Some(format!("the verifier does not say {decided} (exit code)"));
+                    if decides && self.verify(DECIDING, program.is_64, &file) != Some(expected) {
+                        problem = Some(format!("the verifier does not say {expected} (exit code)"));
                     }
                     write(&program.with_inputs(&statement))?;
                     for preset in self.presets.iter().filter(|preset| *preset != DECIDING) {

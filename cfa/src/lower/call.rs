@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use crate::assertions::AssertionFunction;
 use crate::ast::{Expr, ExprRef, Range, Unary};
 use crate::ids::{ExprId, FuncId, NodeId, VarId};
 use crate::ir::{CmpOp, FloatTy, HavocOrigin, IntTy, Op};
@@ -237,6 +238,9 @@ impl<'a> Lower<'a> {
             return self.call_values(func, values, range);
         }
         let name = self.funcs[func.index()].name.clone();
+        if let Some(value) = self.assertion(&name, Some(func), &values, range) {
+            return value;
+        }
         self.call_site(&name, range);
         if self.links.is_ending(&name) {
             self.cur = self.fresh();
@@ -352,10 +356,7 @@ impl<'a> Lower<'a> {
             let value = values.into_iter().next().expect("there is an argument");
             return self.convert(value, &long, range);
         }
-        if name == "assert" && args.len() == 1 {
-            return self.assertion(func, args[0], range);
-        }
-        if matches!(name, "__VERIFIER_assume" | "__CPROVER_assume") && args.len() == 1 {
+        if matches!(name, "__VERIFIER_assume" | "__CPROVER_assume" | "__ESBMC_assume") && args.len() == 1 {
             return self.assumption(func, args[0], range);
         }
         if let Some(value) = self.compile_time(name, args, range) {
@@ -395,7 +396,8 @@ impl<'a> Lower<'a> {
             return self.unmodelled(library::called_name(&function), &ty, range);
         }
         let nondet = name.strip_prefix("__VERIFIER_nondet_").or_else(|| name.strip_prefix("nondet_"));
-        if nondet.is_some() || self.links.is_ending(name) || is_silent(name) {
+        let asserts = AssertionFunction::called(name, args.len()).is_some();
+        if nondet.is_some() || asserts || self.links.is_ending(name) || is_silent(name) {
             return self.call_without_values(name, nondet, func, args, range);
         }
         if let Some(value) = self.scanning(name, args, range) {
@@ -422,7 +424,11 @@ impl<'a> Lower<'a> {
             _ => false,
         };
         let texts: Vec<bool> = args.iter().map(is_text).collect();
-        let values = self.arguments_but(args, range, |at| texts[at]);
+        let has_condition = AssertionFunction::named(name) == Some(AssertionFunction::Conditional);
+        let values = self.arguments_but(args, range, |at| texts[at] && !(has_condition && at == 0));
+        if let Some(value) = self.assertion(name, func, &values, range) {
+            return value;
+        }
         if name == "exit" {
             self.run_exit_handlers(range);
         }
@@ -597,16 +603,6 @@ impl<'a> Lower<'a> {
         let cond = self.truth_argument(func, cond, range);
         self.call_site("__VERIFIER_assume", range);
         self.only_if(cond, range);
-        Val::Void
-    }
-
-    fn assertion(&mut self, func: Option<FuncId>, cond: ExprRef, range: Range) -> Val {
-        let cond = self.truth_argument(func, cond, range);
-        let (yes, no) = (self.fresh(), self.fresh());
-        self.assume(cond, yes, no, range);
-        self.cur = no;
-        self.call_site("__assert_fail", range);
-        self.cur = yes;
         Val::Void
     }
 }

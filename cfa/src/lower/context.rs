@@ -103,3 +103,28 @@ impl Cx<'_> {
         found
     }
 }
+
+/// Decisions that depend on analyses of the finished graph, and so require another pass.
+#[derive(Clone, Default)]
+pub(super) struct Feedback {
+    /// The operands, by file and expression, that are read into temporaries where they are evaluated,
+    /// because the order of evaluation matters.
+    pub(super) early: rustc_hash::FxHashSet<(usize, u32)>,
+    /// Whether all objects with external linkage lie in memory, because the program dereferences a
+    /// pointer from the environment, which may point to any of them.
+    pub(super) externals_in_memory: bool,
+}
+
+impl Feedback {
+    /// Takes over the requests of a pass; returns whether another pass is needed.
+    pub(super) fn adopt(&mut self, wanted: Feedback) -> bool {
+        if wanted.externals_in_memory && !self.externals_in_memory {
+            self.externals_in_memory = true;
+        } else if self.early.is_empty() && !wanted.early.is_empty() {
+            self.early = wanted.early;
+        } else {
+            return false;
+        }
+        true
+    }
+}

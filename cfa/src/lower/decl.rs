@@ -68,7 +68,8 @@ impl<'a> Lower<'a> {
             _ => match self.links.address(name) {
                 Some(why) => Binding::Place(Place::Nowhere(why.into()), ty),
                 None => {
-                    let taken = self.survey.is_taken(name, None);
+                    let escapes = self.feedback.externals_in_memory && storage != Storage::Static;
+                    let taken = escapes || self.survey.is_taken(name, None);
                     self.static_binding(name, name, ty, taken, more)
                 }
             },

@@ -16,6 +16,12 @@ use super::{Binding, DEPTH_LIMIT, Lower, Val};
 impl<'a> Lower<'a> {
     /// The value of an expression.
     pub(super) fn value(&mut self, at: ExprRef) -> Val {
+        let value = self.evaluate(at);
+        self.memory.note_type(&value);
+        value
+    }
+
+    fn evaluate(&mut self, at: ExprRef) -> Val {
         let range = self.expr_range(at);
         match self.ast().expr(at) {
             Expr::Number(text) => match literals::number(text, self.machine) {
@@ -325,7 +331,7 @@ impl<'a> Lower<'a> {
                     return Val::Int(self.float_as_integer(expr, format, to, storage), to.clone());
                 }
                 let expr = match from {
-                    Type::Pointer(_) if *to != Type::Bool => self.anchored(expr, range),
+                    Type::Pointer(_) if *to != Type::Bool => self.expose(expr, range),
                     _ => expr,
                 };
                 let expr = match from {

@@ -7,6 +7,7 @@
 //! something else becomes an [`Op::Unsupported`] edge.
 
 mod arbitrary;
+mod assertion;
 mod atomic;
 mod builtin;
 pub(crate) mod call;
@@ -28,6 +29,7 @@ mod ops;
 mod orders;
 mod overflow;
 mod place;
+mod placement;
 mod print;
 mod regions;
 mod scan;
@@ -62,7 +64,7 @@ use crate::program::{Options, Program, Source, UndefinedFunctions};
 use crate::types::{FunctionType, MachineModel, Type};
 
 pub(crate) use call::NO_BODY;
-use context::{Alive, Cx, Label, Switch};
+use context::{Alive, Cx, Feedback, Label, Switch};
 use decl::params_of;
 use graph::RawGraph;
 use links::Links;
@@ -202,9 +204,9 @@ struct Lower<'a> {
     sorts: BTreeSet<FuncId>,
     /// How many groups of operands there were.
     groups: usize,
-    /// The operands, by file and expression, whose values are read where they are evaluated, and those that should be.
-    early: FxHashSet<(usize, u32)>,
-    wanted_early: FxHashSet<(usize, u32)>,
+    /// What earlier passes found out, and what this one adds to it.
+    feedback: Feedback,
+    wanted: Feedback,
     /// The functions of each file that read their variable arguments, by where their definitions start.
     variadic_readers: Vec<Vec<u32>>,
     /// The addresses of the arrays that pass variable arguments.
@@ -240,19 +242,23 @@ pub(crate) fn lower<'a>(
     library: usize,
     options: &Options,
 ) -> Result<Program, LoadError> {
-    let (program, early) = lowered(sources, asts, library, options, FxHashSet::default())?;
-    // Where the order of operands turns out to matter, their values are read at once the second time.
-    if early.is_empty() { Ok(program) } else { Ok(lowered(sources, asts, library, options, early)?.0) }
+    let mut feedback = Feedback::default();
+    loop {
+        let (program, wanted) = lowered(sources, asts, library, options, feedback.clone())?;
+        if !feedback.adopt(wanted) {
+            return Ok(program);
+        }
+    }
 }
 
-/// The program, and the operands that should be read where they are evaluated.
+/// One pass of the lowering.
 fn lowered<'a>(
     sources: &'a [Source],
     asts: &'a [Ast<'a>],
     library: usize,
     options: &Options,
-    early: FxHashSet<(usize, u32)>,
-) -> Result<(Program, FxHashSet<(usize, u32)>), LoadError> {
+    feedback: Feedback,
+) -> Result<(Program, Feedback), LoadError> {
     let mut graph = RawGraph::default();
     // A place for what is evaluated outside of functions: sizes of arrays, initialisers. It is never reached.
     let nowhere = graph.node(FuncId::new(0), false);
@@ -287,8 +293,8 @@ fn lowered<'a>(
         unsequenced: Vec::new(),
         sorts: BTreeSet::new(),
         groups: 0,
-        early,
-        wanted_early: FxHashSet::default(),
+        feedback,
+        wanted: Feedback::default(),
         variadic_readers: asts.iter().map(variadic::readers).collect(),
         argument_objects: FxHashSet::default(),
         lists_read: Vec::new(),
@@ -309,7 +315,7 @@ fn lowered<'a>(
 }
 
 impl<'a> Lower<'a> {
-    fn program(mut self, options: &Options) -> Result<(Program, FxHashSet<(usize, u32)>), LoadError> {
+    fn program(mut self, options: &Options) -> Result<(Program, Feedback), LoadError> {
         let mut pending = Vec::new();
         let mut file_scopes = Vec::new();
         for file in 0..self.asts.len() {
@@ -340,11 +346,11 @@ impl<'a> Lower<'a> {
         syntax_error(&self.sources[self.file], self.line_markers, at, construct, advice)
     }
 
-    fn finish(mut self, start: NodeId, main: FuncId, options: &Options) -> (Program, FxHashSet<(usize, u32)>) {
+    fn finish(mut self, start: NodeId, main: FuncId, options: &Options) -> (Program, Feedback) {
         self.tail_calls(main);
         let regions = self.divide_memory(start, main);
         self.open_nans(&regions, start, main);
-        let wanted = std::mem::take(&mut self.wanted_early);
+        let wanted = std::mem::take(&mut self.wanted);
         let Lower { machine, sources, exprs, vars, mut funcs, graph, calls, labels, mut assumptions, sites, .. } = self;
         let lines: Vec<LineTable> =
             sources.iter().map(|source| LineTable::new(&source.text, self.line_markers)).collect();
@@ -355,6 +361,8 @@ impl<'a> Lower<'a> {
         assumptions.extend(self.undefined.iter().map(|name| {
             format!("'{name}', which has no body, returns any value, changes nothing of the program, and calls nothing of it")
         }));
+        let named = calls.iter().map(|(name, node, _)| (name.clone(), *node)).chain(labels.iter().cloned());
+        let mentions = named.map(|(name, node)| (name, graph.func(node))).collect();
         let finished = graph.finish(start, &mut funcs);
         let map = |node: NodeId| finished.map[node.index()];
         let calls = calls.into_iter().filter_map(|(name, node, span)| Some((name, map(node)?, span))).collect();
@@ -379,6 +387,7 @@ impl<'a> Lower<'a> {
             loops: Loops::default(),
             calls,
             labels,
+            mentions,
             loop_sites: sites.finish(&finished.map, &finished.edge_map),
             assumptions,
             undefined: self.undefined.into_iter().map(Arc::from).collect(),

@@ -13,13 +13,10 @@ use crate::ast::{ExprRef, Range};
 use crate::ids::{ExprId, FuncId, RegionId, VarId};
 use crate::ir::{AllocKind, HavocOrigin, IntTy, Object, Op, Scope as VarScope};
 use crate::layout::{Leaf, leaves, size_align, split};
-use crate::types::{MachineModel, Type};
+use crate::types::Type;
 
 use super::place::{Lvalue, Place};
-use super::{Binding, Lower};
-
-/// The first address, unlike the numbers that programs use.
-const FIRST: u64 = 0x2000_0000;
+use super::{Binding, Lower, Val};
 
 /// An object without an initialiser gets arbitrary contents by so many assignments at most.
 const SMALL: usize = 8;
@@ -41,11 +38,20 @@ pub(super) struct Memory {
     pub(super) objects: Vec<Object>,
     /// The alignment that the type of each object gives to its address.
     pub(super) aligns: Vec<u64>,
-    next: u64,
+    pub(super) typing: crate::memory::Typing,
     functions: rustc_hash::FxHashMap<FuncId, u64>,
     strings: rustc_hash::FxHashMap<(Vec<i128>, u32), u64>,
     /// The literals in the order of their first use.
     pub(super) texts: Vec<(u64, Vec<i128>, IntTy)>,
+}
+
+impl Memory {
+    /// Records for the points-to analysis whether a value has pointer type.
+    pub(super) fn note_type(&mut self, value: &Val) {
+        if let Val::Int(expr, Type::Pointer(_)) = value {
+            self.typing.pointers.insert(*expr);
+        }
+    }
 }
 
 impl<'a> Lower<'a> {
@@ -57,14 +63,8 @@ impl<'a> Lower<'a> {
         scope: VarScope,
         constant: bool,
     ) -> Option<ExprId> {
-        let addr = self.memory.next.max(FIRST).checked_next_multiple_of(align.max(16))?;
-        // Something lies between two objects, so that the end of one is not the start of the other.
-        let end = addr.checked_add(size)?.checked_add(16)?.checked_next_multiple_of(16)?;
-        let limit = if self.machine == MachineModel::Ilp32 { 0xa000_0000 } else { 1 << 46 };
-        if end > limit {
-            return None;
-        }
-        self.memory.next = end;
+        let previous_end = self.memory.objects.last().map(|object| object.addr + object.size);
+        let addr = self.machine.place(previous_end, size, align)?;
         self.memory.aligns.push(align);
         self.memory.objects.push(Object { name, addr, size, scope, region: RegionId::new(0), constant });
         Some(self.exprs.constant(self.machine.size_type(), i128::from(addr)))
@@ -82,12 +82,17 @@ impl<'a> Lower<'a> {
         addr
     }
 
-    /// An address as something to compute with: a fixed one in a temporary, so that what is computed from it does not
-    /// become a constant that nobody can tell from other numbers. Compilers allow no such computation before the program
-    /// starts.
-    pub(super) fn anchored(&mut self, addr: ExprId, range: Range) -> ExprId {
+    /// Records the conversion of a pointer to an integer.
+    ///
+    /// A fixed address moves to a temporary, so that constant folding cannot turn it into a plain
+    /// number. Static initialisers allow no such computation.
+    pub(super) fn expose(&mut self, mut addr: ExprId, range: Range) -> ExprId {
         let fixed = self.exprs.as_const(addr).is_some_and(|addr| self.object_at(addr).is_some());
-        if fixed && !self.before_start { self.saved_as(addr, &Type::Pointer(Type::Void.into()), range) } else { addr }
+        if fixed && !self.before_start {
+            addr = self.saved_as(addr, &Type::Pointer(Type::Void.into()), range);
+        }
+        self.memory.typing.exposed.insert(addr);
+        addr
     }
 
     /// The object with a fixed address that contains an address or ends there.

@@ -95,8 +95,8 @@ impl<'a> Lower<'a> {
             // An integer is converted to the type of the pointer, as gcc does.
             let left = self.integer(left, range).0;
             let right = self.integer(right, range).0;
-            if matches!(op, Binary::Lt | Binary::Le | Binary::Gt | Binary::Ge) && self.in_different_objects(left, right)
-            {
+            let is_equality = matches!(op, Binary::Eq | Binary::Ne);
+            if self.in_different_objects(left, right) && (!is_equality || self.may_be_adjacent(left, right)) {
                 let truth = self.layout("order of addresses of different objects", &Type::Bool, range);
                 return Val::Int(self.exprs.cast(truth, IntTy::INT), Type::INT);
             }
@@ -192,6 +192,17 @@ impl<'a> Lower<'a> {
     fn in_different_objects(&self, left: ExprId, right: ExprId) -> bool {
         let object = |at| self.exprs.as_const(at).and_then(|addr| self.object_at(addr));
         matches!((object(left), object(right)), (Some(a), Some(b)) if a != b)
+    }
+
+    /// Whether one fixed address is one past the end of an object and the other one the start of an
+    /// object, so that they may compare equal (C17 6.5.9p6).
+    fn may_be_adjacent(&self, left: ExprId, right: ExprId) -> bool {
+        let boundary = |at| {
+            let addr = self.exprs.as_const(at)?;
+            let (start, end) = self.object_at(addr)?;
+            (addr == start || addr == end).then_some(addr == start)
+        };
+        matches!((boundary(left), boundary(right)), (Some(a), Some(b)) if a != b)
     }
 
     /// A value that depends on where objects lie.

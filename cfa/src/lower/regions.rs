@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Puts what the points-to analysis finds into the graph: regions, and arbitrary values in place of those that depend on
-//! where objects lie.
+//! Runs the points-to analysis and assigns its regions to the memory operations.
 
-use std::sync::Arc;
+use rustc_hash::FxHashSet;
 
-use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::ids::{ExprId, FuncId, NodeId, RegionId};
-use crate::ir::{CmpOp, HavocOrigin, IntTy, Op, Region, Scope as VarScope};
-use crate::memory::{Input, Open, divide};
+use crate::ids::{FuncId, NodeId, RegionId};
+use crate::ir::{Op, Region};
+use crate::memory::{Input, divide};
 
 use super::Lower;
-use super::arbitrary::Arbitrary;
 
 impl Lower<'_> {
     /// Divides memory into regions, and takes away stores that nobody can read.
@@ -35,9 +31,11 @@ impl Lower<'_> {
             live: &live,
             start: &self.start_edges(start, main),
             pointer_bits: self.machine.long_bits(),
+            typing: &self.memory.typing,
+            library: self.library,
             wants_fresh: !self.unsequenced.is_empty() || !self.sorts.is_empty(),
         });
-        self.leave_open(&found.open, &live);
+        self.abstract_placement(&found.placement, &live);
         if !touched {
             self.settle_open_order(&[], &found.fresh, &live);
             return Vec::new();
@@ -48,87 +46,12 @@ impl Lower<'_> {
         for (at, regions) in found.of_edges {
             self.set_regions(at, &regions);
         }
-        for at in found.foreign {
-            self.doubt(at);
+        for access in &found.unknown {
+            self.guard_unknown_access(access);
+            self.wanted.externals_in_memory = true;
         }
         self.settle_open_order(&found.regions, &found.fresh, &live);
         found.regions
-    }
-
-    /// Puts an arbitrary value in the place of each part of an expression that depends on where objects lie: a proof covers all
-    /// layouts then, and a counterexample cannot rest on one.
-    fn leave_open(&mut self, open: &FxHashMap<ExprId, Open>, live: &[bool]) {
-        if open.is_empty() {
-            return;
-        }
-        // The order of addresses decides only the direction in which the library's functions copy.
-        let library = self.library;
-        let counts: Vec<bool> = (self.graph.edges.iter().zip(live))
-            .map(|(edge, live)| *live && (edge.span.file as usize) < library)
-            .collect();
-        self.put_arbitrary(&counts, |lower, arbitrary, op| {
-            for expr in op.operands_mut() {
-                *expr = lower.opened(open, arbitrary, *expr);
-            }
-        });
-    }
-
-    /// The expression with fresh variables for the parts that are open.
-    fn opened(&mut self, open: &FxHashMap<ExprId, Open>, arbitrary: &mut Arbitrary, id: ExprId) -> ExprId {
-        if let Some(known) = arbitrary.rewritten.get(&(id, true)) {
-            return *known;
-        }
-        let here = open.get(&id).copied();
-        let expr = match here {
-            Some(here) if here.part == id => self.arbitrary_part(arbitrary, here),
-            _ => {
-                let operands: Vec<ExprId> = self.exprs.operands(id).collect();
-                let new: Vec<ExprId> = operands
-                    .iter()
-                    .map(|operand| match here {
-                        Some(here) if here.part == *operand => self.arbitrary_part(arbitrary, here),
-                        _ => self.opened(open, arbitrary, *operand),
-                    })
-                    .collect();
-                if new == operands { id } else { self.exprs.with_operands(id, &new) }
-            }
-        };
-        arbitrary.rewritten.insert((id, true), expr);
-        expr
-    }
-
-    fn arbitrary_part(&mut self, arbitrary: &mut Arbitrary, open: Open) -> ExprId {
-        let ty = self.exprs.ty(open.part);
-        let origin = HavocOrigin::Unmodelled { what: Arc::from(open.what) };
-        if !self.exprs.is_truth(open.part) {
-            return self.arbitrary_value(arbitrary, "__layout", ty, origin);
-        }
-        let value = self.arbitrary_value(arbitrary, "__layout", IntTy { bits: 8, signed: false }, origin);
-        if let Some((var, _)) = arbitrary.made.last() {
-            self.vars[var.index()].truth = true;
-        }
-        self.exprs.truth(value)
-    }
-
-    /// Puts a branch on an arbitrary value, whose sides both go on, in front of an access: a proof covers it, and a counterexample
-    /// does not pass it.
-    fn doubt(&mut self, at: usize) {
-        let (src, span) = (self.graph.edges[at].src, self.graph.edges[at].span);
-        let func = self.graph.func(src);
-        let ty = IntTy { bits: 8, signed: false };
-        let name = format!("{}::__foreign", self.funcs[func.index()].name);
-        let var = self.new_var(&name, ty, VarScope::Local(func), true);
-        let (branch, access) = (self.graph.node(func, false), self.graph.node(func, false));
-        let what = Arc::from("which object an address from outside belongs to");
-        let (value, zero) = (self.exprs.var(var, ty), self.exprs.constant(ty, 0));
-        let cond = self.exprs.cmp(CmpOp::Eq, value, zero);
-        let havoc = Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } };
-        let assume = |truth| Op::Assume { cond, truth };
-        for (from, to, op) in [(src, branch, havoc), (branch, access, assume(true)), (branch, access, assume(false))] {
-            self.sites.continued(at, self.graph.edges.len());
-            self.graph.edge(from, to, op, span);
-        }
-        self.graph.edges[at].src = access;
     }
 
     fn set_regions(&mut self, at: usize, regions: &[RegionId]) {

@@ -33,14 +33,13 @@ impl Lower<'_> {
             let ty = self.vars[var.index()].ty;
             let op = match (count, self.signatures[main.index()].params.get(at)) {
                 // The arguments: an array of pointers to strings that nothing is known of.
-                (Some(count), Some(Type::Pointer(_))) => {
+                (Some(count), Some(Type::Pointer(_))) if &*self.funcs[main.index()].name == "main" => {
                     let number = self.exprs.cast(count, size_type);
                     let one = self.exprs.constant(size_type, 1);
                     let number = self.exprs.binary(BinOp::Add, number, one);
                     let width = self.exprs.constant(size_type, i128::from(size_type.bits / 8));
                     let size = self.exprs.binary(BinOp::Mul, number, width);
-                    let is_vector = at == 1 && &*self.funcs[main.index()].name == "main";
-                    let kind = if is_vector { AllocKind::Arguments } else { AllocKind::Heap };
+                    let kind = if at == 1 { AllocKind::Arguments } else { AllocKind::Heap };
                     Op::Alloc { var, size, kind, region: RegionId::new(0) }
                 }
                 _ => {

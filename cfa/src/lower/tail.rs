@@ -4,8 +4,8 @@
 //!
 //! What a call sees of its own activation is its parameters, and locals, which each declaration fills; when the inner call
 //! is done the outer one only passes on what that returned. So one set of variables serves all activations, unless
-//! somebody can hold the address of a local: functions with objects in memory stay as they are. So do those whose arguments
-//! may overflow: that a number wraps around after 2^32 calls is no reason for a verdict. And so do those that compute with
+//! somebody can hold the address of a local: functions with objects in memory stay as they are. So do
+//! those that compute with
 //! integers in variables only: what relates the results of calls to their arguments is easier to find than what holds in
 //! all rounds of a loop.
 
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashSet;
 
 use crate::ids::{ExprId, FuncId, NodeId, VarId};
-use crate::ir::{AllocKind, BinOp, Body, ExprKind, Op, Scope as VarScope, Span, UnOp};
+use crate::ir::{AllocKind, Body, ExprKind, Op, Scope as VarScope, Span};
 
 use super::Lower;
 use super::graph::Adjacency;
@@ -72,7 +72,7 @@ impl Lower<'_> {
     fn is_last(&self, func: FuncId, body: Body, call: usize, leaving: &Adjacency) -> bool {
         let edge = &self.graph.edges[call];
         let Op::Call { args, result, .. } = &edge.op else { return false };
-        if args.len() != self.funcs[func.index()].params.len() || args.iter().any(|arg| self.may_overflow(*arg)) {
+        if args.len() != self.funcs[func.index()].params.len() {
             return false;
         }
         // The variables that have the value that the call returned.
@@ -98,16 +98,6 @@ impl Lower<'_> {
             node = edge.dst;
         }
         self.funcs[func.index()].ret.is_none_or(|var| same.contains(&var))
-    }
-
-    /// Whether signed numbers are computed.
-    fn may_overflow(&self, value: ExprId) -> bool {
-        let computes = match self.exprs.get(value).kind {
-            ExprKind::Binary(BinOp::Add | BinOp::Sub | BinOp::Mul | BinOp::Div | BinOp::Shl, ..)
-            | ExprKind::Unary(UnOp::Neg, _) => self.exprs.ty(value).signed,
-            _ => false,
-        };
-        computes || self.exprs.operands(value).any(|operand| self.may_overflow(operand))
     }
 
     /// Replaces a call by a jump to the start of the body.

@@ -125,7 +125,7 @@ impl Lower<'_> {
 
     /// Whether the order of an operand and those before it matters, so that its value must be read where it is evaluated.
     pub(super) fn reads_early(&self, right: ExprRef) -> bool {
-        !self.early.is_empty() && self.early.contains(&(self.file, right.0))
+        !self.feedback.early.is_empty() && self.feedback.early.contains(&(self.file, right.0))
     }
 
     /// Reads what the values of operands are computed from.
@@ -285,7 +285,7 @@ impl Lower<'_> {
             let span = group[matters.iter().position(|matters| *matters).unwrap_or(last)].span;
             if let Err(obstacle) = self.explore_orders(&group[..=last], next, &mut known) {
                 if let Obstacle::Late = obstacle {
-                    self.wanted_early.extend(group[..=last].iter().filter_map(|found| found.key));
+                    self.wanted.early.extend(group[..=last].iter().filter_map(|found| found.key));
                 }
                 refused.insert(begin);
                 let op = Op::Unsupported { construct: ORDER_MATTERS.into() };

@@ -101,7 +101,7 @@ impl Assigned {
 pub(super) fn gives_value(origin: &HavocOrigin, storage: Storage, nans: bool) -> bool {
     match origin {
         HavocOrigin::Nondet { .. } => true,
-        HavocOrigin::Uninitialised => storage == Storage::Inputs,
+        HavocOrigin::Uninitialised | HavocOrigin::Placement => storage == Storage::Inputs,
         HavocOrigin::Unmodelled { .. } => false,
         HavocOrigin::NanBits => nans,
     }

@@ -379,6 +379,9 @@ impl<'p> Compiler<'p> {
                     let sign = u64::from(negative) << (self.program.var(*var).ty.bits - 1);
                     let sign = self.registers.constant(sign)?;
                     self.emit(Instr::Copy(target, sign));
+                } else if *origin == HavocOrigin::Placement {
+                    let zero = self.registers.constant(0)?;
+                    self.emit(Instr::Copy(target, zero));
                 } else {
                     self.emit(Instr::Input(kind(*var), target));
                 }

@@ -17,8 +17,6 @@ const WRITABLE: u8 = 4;
 const FIRST: u8 = 8;
 /// The bytes that must stay free between two new objects.
 const GAP: u64 = 16;
-/// Pages with lower numbers are found by their number, others in a map.
-const NEAR: u64 = 1 << 20;
 /// New objects end below.
 const LAST: u64 = 1 << 47;
 
@@ -67,11 +65,9 @@ pub(super) struct OutOfMemory;
 
 /// All objects and their contents.
 pub(super) struct Memory {
-    near: Vec<Option<Box<Page>>>,
-    far: FxHashMap<u64, Box<Page>>,
+    pages: FxHashMap<u64, Box<Page>>,
     /// Pages that are not in use.
     spare: Vec<Box<Page>>,
-    pages: usize,
     max_pages: usize,
     /// The objects that allocations made and that live: address and size.
     allocated: BTreeMap<u64, u64>,
@@ -92,10 +88,8 @@ impl Memory {
     pub(super) fn new(heap_start: u64, pointer_bits: u32, max_bytes: usize) -> Self {
         let top = if pointer_bits >= 64 { LAST } else { 1 << pointer_bits };
         Memory {
-            near: Vec::new(),
-            far: FxHashMap::default(),
+            pages: FxHashMap::default(),
             spare: Vec::new(),
-            pages: 0,
             max_pages: max_bytes / (2 * PAGE),
             allocated: BTreeMap::new(),
             placed: BTreeMap::new(),
@@ -109,66 +103,41 @@ impl Memory {
 
     /// Removes all objects.
     pub(super) fn clear(&mut self) {
-        self.spare.extend(self.near.drain(..).flatten());
-        self.spare.extend(self.far.drain().map(|(_, page)| page));
+        self.spare.extend(self.pages.drain().map(|(_, page)| page));
         self.allocated.clear();
         self.placed.clear();
-        self.pages = 0;
         self.next = self.heap_start;
         self.own_end = self.heap_start;
         self.version = 0;
     }
 
-    /// Whether new objects were made.
-    pub(super) fn has_allocated(&self) -> bool {
-        self.next > self.heap_start
-    }
-
     #[inline]
     fn page(&self, number: u64) -> Option<&Page> {
-        match self.near.get(number as usize) {
-            Some(page) => page.as_deref(),
-            None => self.far.get(&number).map(|page| &**page),
-        }
+        self.pages.get(&number).map(|page| &**page)
     }
 
     #[inline]
     fn page_mut(&mut self, number: u64) -> Option<&mut Page> {
-        match self.near.get_mut(number as usize) {
-            Some(page) => page.as_deref_mut(),
-            None => self.far.get_mut(&number).map(|page| &mut **page),
-        }
+        self.pages.get_mut(&number).map(|page| &mut **page)
     }
 
     /// The page of the number, made if it is missing.
     fn page_or_new(&mut self, number: u64) -> Result<&mut Page, OutOfMemory> {
         if self.page(number).is_none() {
-            if self.pages >= self.max_pages {
+            if self.pages.len() >= self.max_pages {
                 return Err(OutOfMemory);
             }
-            self.pages += 1;
             let mut page =
                 self.spare.pop().unwrap_or_else(|| Box::new(Page { bytes: [0; PAGE], state: [0; PAGE], live: 0 }));
             page.state.fill(0);
             page.live = 0;
-            if number < NEAR {
-                if self.near.len() <= number as usize {
-                    self.near.resize_with(number as usize + 1, || None);
-                }
-                self.near[number as usize] = Some(page);
-            } else {
-                self.far.insert(number, page);
-            }
+            self.pages.insert(number, page);
         }
         Ok(self.page_mut(number).expect("it was just made"))
     }
 
     fn drop_page(&mut self, number: u64) {
-        let page = match self.near.get_mut(number as usize) {
-            Some(page) => page.take(),
-            None => self.far.remove(&number),
-        };
-        self.pages -= usize::from(page.is_some());
+        let page = self.pages.remove(&number);
         if self.spare.len() < 64 {
             self.spare.extend(page);
         }
@@ -263,7 +232,7 @@ impl Memory {
     #[inline]
     pub(super) fn load<const N: usize>(&self, addr: u64) -> Result<Loaded, AccessError> {
         let (number, offset) = (addr / PAGE as u64, (addr % PAGE as u64) as usize);
-        if let Some(Some(page)) = self.near.get(number as usize)
+        if let Some(page) = self.page(number)
             && let (Some(bytes), Some(state)) =
                 (page.bytes[offset..].first_chunk::<N>(), page.state[offset..].first_chunk::<N>())
             && number_of(state) & pattern::<N>(LIVE | DEFINED) == pattern::<N>(LIVE | DEFINED)
@@ -321,7 +290,7 @@ impl Memory {
     pub(super) fn store<const N: usize>(&mut self, addr: u64, value: u64) -> Result<(), AccessError> {
         self.version += 1;
         let (number, offset) = (addr / PAGE as u64, (addr % PAGE as u64) as usize);
-        if let Some(Some(page)) = self.near.get_mut(number as usize)
+        if let Some(page) = self.pages.get_mut(&number)
             && let (Some(bytes), Some(state)) =
                 (page.bytes[offset..].first_chunk_mut::<N>(), page.state[offset..].first_chunk_mut::<N>())
             && number_of(state) & pattern::<N>(LIVE | WRITABLE) == pattern::<N>(LIVE | WRITABLE)

@@ -37,6 +37,10 @@ impl Congruence {
         Self::new(0, value)
     }
 
+    pub(super) fn contains(self, value: i128) -> bool {
+        self.join(Self::constant(value)) == self
+    }
+
     /// The least set of this kind that contains both.
     pub(super) fn join(self, other: Self) -> Self {
         let ((m, r), (n, s)) = (self.parts(), other.parts());

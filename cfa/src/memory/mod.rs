@@ -1,24 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The partition of memory into regions: one for each field of each class of objects that the points-to analysis finds.
 //!
-//! Stores that nobody can read go away with it, and values that depend on where objects lie are found (`order`).
+//! Stores that nobody can read go away with it, and values that depend on where objects lie are found (`placement`).
 
 mod bases;
 mod congruence;
-mod order;
+mod placement;
 mod points_to;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashSet;
 
 use crate::exprs::Exprs;
 use crate::ids::{ExprId, RegionId};
 use crate::ir::{Edge, Function, Object, Op, Region, Var};
 
-pub use order::MARGIN;
-pub(crate) use order::Open;
-use points_to::{Parts, PointsTo};
+pub use placement::MARGIN;
+pub(crate) use placement::{Dependence, Dependences, Observation};
+use points_to::PointsTo;
+
+/// What the C types say about expressions of the automaton, where pointers are plain integers.
+#[derive(Default)]
+pub(crate) struct Typing {
+    /// The expressions that occur with pointer type.
+    pub(crate) pointers: FxHashSet<ExprId>,
+    /// The pointers that are converted to an integer type.
+    pub(crate) exposed: FxHashSet<ExprId>,
+}
+
+/// An access through a pointer that may come from the environment.
+pub(crate) struct UnknownAccess {
+    pub(crate) edge: usize,
+    /// The inclusive address intervals of the objects that the program itself lets it point into.
+    pub(crate) known: Vec<(u64, u64)>,
+}
 
 /// The memory of a program before it has regions.
 pub(crate) struct Input<'p> {
@@ -34,6 +50,9 @@ pub(crate) struct Input<'p> {
     /// The edges that are passed before the entry function.
     pub(crate) start: &'p [usize],
     pub(crate) pointer_bits: u32,
+    pub(crate) typing: &'p Typing,
+    /// The first source file that holds library models.
+    pub(crate) library: usize,
     /// Whether somebody asks for [`Regions::fresh`].
     pub(crate) wants_fresh: bool,
 }
@@ -46,32 +65,24 @@ pub(crate) struct Regions {
     pub(crate) of_edges: BTreeMap<usize, Vec<RegionId>>,
     pub(crate) of_objects: Vec<RegionId>,
     /// The expressions that depend on where objects lie.
-    pub(crate) open: FxHashMap<ExprId, Open>,
+    pub(crate) placement: Dependences,
     /// The edges that access an object which the same call of their function has made.
     pub(crate) fresh: FxHashSet<usize>,
-    /// The edges with accesses through numbers from outside of which nothing says that they are addresses of objects.
-    pub(crate) foreign: Vec<usize>,
+    pub(crate) unknown: Vec<UnknownAccess>,
 }
 
 /// Divides the memory of a program.
 pub(crate) fn divide(input: &Input<'_>) -> Regions {
     let edges: Vec<(usize, &Edge)> = input.edges.iter().enumerate().filter(|(at, _)| input.live[*at]).collect();
-    let parts = Parts {
-        exprs: input.exprs,
-        objects: input.objects,
-        vars: input.vars,
-        funcs: input.funcs,
-        pointer_bits: input.pointer_bits,
-    };
-    let mut found = PointsTo::new(parts, &edges);
+    let mut found = PointsTo::new(input, &edges);
     // The first region takes what belongs to no class: accesses that no defined execution makes, and dead code.
     let mut result = Regions {
         regions: vec![Region { width: None, zeroed: false, objects: Vec::new(), others: true }],
         of_edges: BTreeMap::new(),
         of_objects: vec![RegionId::new(0); input.objects.len()],
-        open: order::open_values(input, &edges, &mut found),
+        placement: placement::dependences(input, &edges, &mut found),
         fresh: FxHashSet::default(),
-        foreign: Vec::new(),
+        unknown: Vec::new(),
     };
     if input.wants_fresh {
         result.fresh = bases::Bases::new(input, &edges, &mut found).fresh(input, &edges, &mut found);
@@ -79,9 +90,11 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
     if found.wild {
         for (at, edge) in &edges {
             if let Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Zero { addr, .. } = &edge.op
-                && found.is_foreign(*addr)
+                && found.is_unknown(*addr)
             {
-                result.foreign.push(*at);
+                let class = found.pointed(*addr);
+                let known = class.map(|class| intervals(input, &found, class)).unwrap_or_default();
+                result.unknown.push(UnknownAccess { edge: *at, known });
             }
         }
         return result.undivided(input);
@@ -164,6 +177,16 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
         }
     }
     result.without_unused(&used)
+}
+
+/// The address intervals that contain the objects of a class and no other fixed object.
+fn intervals(input: &Input<'_>, found: &PointsTo<'_>, class: usize) -> Vec<(u64, u64)> {
+    let end = |object: &Object| object.addr + object.size;
+    let members: Vec<usize> = (0..input.objects.len()).filter(|at| found.find(*at) == class).collect();
+    let runs = members.chunk_by(|a, b| a + 1 == *b);
+    let fixed = runs.map(|run| (input.objects[run[0]].addr, end(&input.objects[run[run.len() - 1]])));
+    let heap = (input.objects.last().map_or(0, end) + 1, u64::MAX >> (64 - input.pointer_bits));
+    found.is_allocated(class).then_some(heap).into_iter().chain(fixed).collect()
 }
 
 /// Whether an access stays within a certain object, whatever happens.

@@ -7,12 +7,12 @@
 //! distances modulo its stride: compare Miné, *Field-Sensitive Value Analysis of Embedded C Programs with Union Types and
 //! Pointer Arithmetics*. Everything only grows, or is united, until nothing changes.
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::exprs::Exprs;
 use crate::ids::{ExprId, VarId};
-use crate::ir::{BinOp, CmpOp, Edge, ExprKind, Function, HavocOrigin, IntTy, Object, Op, UnOp, Var};
+use crate::ir::{AllocKind, BinOp, CmpOp, Edge, ExprKind, HavocOrigin, IntTy, Op, Scope, UnOp};
 
+use super::Input;
 use super::congruence::{Congruence, gcd};
 
 /// How often the program is looked through before nothing is said about it; a few times are usual.
@@ -25,18 +25,22 @@ pub(super) struct Value {
     /// The class of the objects that it may point into.
     class: Option<usize>,
     /// The distance from the start of the object, or the value itself; none if there is no value at all.
-    at: Option<Congruence>,
+    pub(super) at: Option<Congruence>,
     /// Whether it may be a number from outside.
     input: bool,
     /// Whether it may be a number other than 0 that comes from no address.
-    number: bool,
+    pub(super) number: bool,
+    /// Whether it may be an address that the program converted to an integer.
+    pub(super) exposed: bool,
+    /// Whether it may be a pointer that the environment supplied.
+    unknown: bool,
 }
 
 impl Value {
-    const NONE: Value = Value { class: None, at: None, input: false, number: false };
+    const NONE: Value = Value { class: None, at: None, input: false, number: false, exposed: false, unknown: false };
 
     fn number(at: Congruence) -> Self {
-        Value { class: None, at: Some(at), input: false, number: at != Congruence::ZERO }
+        Value { at: Some(at), number: at != Congruence::ZERO, ..Value::NONE }
     }
 
     fn somewhere(self) -> Self {
@@ -55,6 +59,13 @@ pub(super) struct Field {
     content: Value,
 }
 
+impl Field {
+    /// Whether it may hold an address.
+    pub(super) fn holds_address(&self) -> bool {
+        self.content.class.is_some()
+    }
+}
+
 /// A class of objects that pointers do not tell apart.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Class {
@@ -62,23 +73,21 @@ pub(super) struct Class {
     pub(super) stride: u64,
     /// Ranges without common bytes.
     pub(super) fields: Vec<Field>,
-}
-
-/// The parts of a program that the analysis reads.
-#[derive(Clone, Copy)]
-pub(super) struct Parts<'p> {
-    pub(super) exprs: &'p Exprs,
-    pub(super) objects: &'p [Object],
-    pub(super) vars: &'p [Var],
-    pub(super) funcs: &'p [Function],
-    pub(super) pointer_bits: u32,
+    /// The alignment in bytes that all its objects have in every placement, at most 16.
+    pub(super) align: u64,
+    /// Whether the environment supplies the initial contents of one of its objects.
+    external: bool,
 }
 
 pub(super) struct PointsTo<'p> {
-    program: Parts<'p>,
+    program: &'p Input<'p>,
     parent: Vec<usize>,
     classes: Vec<Class>,
     values: Vec<Value>,
+    /// The variables that are read with pointer type.
+    pointer_vars: FxHashSet<VarId>,
+    /// The edges before the entry function; a havoc there is a value of the environment.
+    start: FxHashSet<usize>,
     /// The class of the object that an edge makes.
     made: FxHashMap<usize, usize>,
     /// Values that flow into the field of a class at a distance.
@@ -92,12 +101,18 @@ pub(super) struct PointsTo<'p> {
 
 impl<'p> PointsTo<'p> {
     /// Analyses the operations of some edges. The class of an object with a fixed address has its number at first.
-    pub(super) fn new(program: Parts<'p>, edges: &[(usize, &Edge)]) -> Self {
+    pub(super) fn new(program: &'p Input<'p>, edges: &[(usize, &Edge)]) -> Self {
         let count = program.objects.len();
+        let variable = |id: &ExprId| match program.exprs.get(*id).kind {
+            ExprKind::Var(var) => Some(var),
+            _ => None,
+        };
         let mut analysis = PointsTo {
             program,
             parent: (0..count).collect(),
-            classes: vec![Class::default(); count],
+            classes: fixed_classes(program),
+            pointer_vars: program.typing.pointers.iter().filter_map(variable).collect(),
+            start: program.start.iter().copied().collect(),
             values: vec![Value::NONE; program.vars.len()],
             made: FxHashMap::default(),
             deferred: Vec::new(),
@@ -106,10 +121,15 @@ impl<'p> PointsTo<'p> {
             wild: false,
         };
         for (at, edge) in edges {
-            if let Op::Alloc { .. } = edge.op {
+            if let Op::Alloc { kind, .. } = edge.op {
+                let align = match kind {
+                    AllocKind::Heap => u64::from(program.pointer_bits / 4),
+                    AllocKind::Arguments => u64::from(program.pointer_bits / 8),
+                    AllocKind::Stack | AllocKind::VariableLength => 1,
+                };
                 analysis.made.insert(*at, analysis.parent.len());
                 analysis.parent.push(analysis.parent.len());
-                analysis.classes.push(Class::default());
+                analysis.classes.push(Class { align, ..Class::default() });
             }
         }
         for _ in 0..MAX_ROUNDS {
@@ -140,9 +160,15 @@ impl<'p> PointsTo<'p> {
         self.made.get(&edge).map(|class| self.find(*class))
     }
 
+    /// Whether a class has dynamically allocated objects.
+    pub(super) fn is_allocated(&self, class: usize) -> bool {
+        self.made.values().any(|made| self.find(*made) == class)
+    }
+
     /// The class and the start of the field of an access; none if the address comes from no object.
     pub(super) fn access(&mut self, addr: ExprId, bytes: u32) -> Option<(usize, i64)> {
         let value = self.value(addr);
+        self.wild |= value.unknown;
         let Some(class) = value.class else {
             // What flows into it may still be found to come from an address.
             self.wild |= value.input && self.settled;
@@ -159,16 +185,15 @@ impl<'p> PointsTo<'p> {
         self.value(addr).class.map(|class| self.find(class))
     }
 
-    /// Whether an address is a number from outside of which nothing says that it is the address of an object.
-    pub(super) fn is_foreign(&mut self, addr: ExprId) -> bool {
+    /// Whether an address may come from the environment.
+    pub(super) fn is_unknown(&mut self, addr: ExprId) -> bool {
         let value = self.value(addr);
-        value.class.is_none() && value.input
+        value.unknown || (value.class.is_none() && value.input)
     }
 
-    /// The class that an address points into, if all its values but 0 are addresses or computed from them.
-    pub(super) fn address(&mut self, id: ExprId) -> Option<usize> {
-        let value = self.value(id);
-        value.class.filter(|_| !value.number).map(|class| self.find(class))
+    /// An arbitrary value that the environment supplies for a variable.
+    fn input(&self, var: VarId) -> Value {
+        Value { input: true, unknown: self.pointer_vars.contains(&var), ..Value::number(Congruence::ANY) }
     }
 
     fn edge(&mut self, at: usize, op: &Op) {
@@ -179,10 +204,10 @@ impl<'p> PointsTo<'p> {
                 let value = self.value(*value);
                 self.assign(*var, value);
             }
-            Op::Havoc { var, origin } => {
-                let input = *origin != HavocOrigin::Uninitialised;
-                self.assign(*var, Value { input, number: input, ..Value::number(Congruence::ANY) });
+            Op::Havoc { var, origin: HavocOrigin::Uninitialised } if !self.start.contains(&at) => {
+                self.assign(*var, Value { number: false, ..Value::number(Congruence::ANY) });
             }
+            Op::Havoc { var, .. } => self.assign(*var, self.input(*var)),
             Op::Call { callee, args, result } => {
                 let callee = &self.program.funcs[callee.index()];
                 for (param, arg) in callee.params.iter().zip(args) {
@@ -195,6 +220,10 @@ impl<'p> PointsTo<'p> {
             }
             Op::Load { var, addr, .. } => {
                 let bits = self.program.vars[var.index()].ty.bits;
+                let external = self.pointed(*addr).is_some_and(|class| self.classes[class].external);
+                if external || self.value(*addr).unknown {
+                    self.assign(*var, self.input(*var));
+                }
                 let Some((class, start)) = self.access(*addr, bits / 8) else {
                     // Its address may still be found.
                     return self.assign(*var, Value { number: false, ..Value::number(Congruence::ANY) });
@@ -258,21 +287,18 @@ impl<'p> PointsTo<'p> {
     }
 
     fn join(&mut self, a: Value, b: Value) -> Value {
-        match (a.class, b.class) {
-            (Some(_), None) => {
-                Value { class: a.class.map(|class| self.find(class)), number: a.number || b.number, ..a }
-            }
-            (None, Some(_)) => {
-                Value { class: b.class.map(|class| self.find(class)), number: a.number || b.number, ..b }
-            }
-            (class, other) => {
-                let at = match (a.at, b.at) {
-                    (Some(a), Some(b)) => Some(a.join(b)),
-                    (a, b) => a.or(b),
-                };
-                let (input, number) = (a.input || b.input, a.number || b.number);
-                Value { class: self.united(class, other), at, input, number }
-            }
+        let (at, input) = match (a.class, b.class) {
+            (Some(_), None) => (a.at, a.input),
+            (None, Some(_)) => (b.at, b.input),
+            _ => (a.at.into_iter().chain(b.at).reduce(Congruence::join), a.input || b.input),
+        };
+        Value {
+            class: self.united(a.class, b.class),
+            at,
+            input,
+            number: a.number || b.number,
+            exposed: a.exposed || b.exposed,
+            unknown: a.unknown || b.unknown,
         }
     }
 
@@ -284,6 +310,8 @@ impl<'p> PointsTo<'p> {
             self.changed = true;
             self.parent[b] = a;
             let from = std::mem::take(&mut self.classes[b]);
+            self.classes[a].align = self.classes[a].align.min(from.align);
+            self.classes[a].external |= from.external;
             let stride = gcd(i128::from(self.classes[a].stride), i128::from(from.stride));
             self.set_stride(a, u64::try_from(stride).expect("not greater than the strides"));
             for field in from.fields {
@@ -316,7 +344,7 @@ impl<'p> PointsTo<'p> {
 
     /// Adds a range of bytes, which is united with all fields that it meets; gives the start of the whole.
     fn insert(&mut self, class: usize, mut field: Field) -> i64 {
-        let Class { stride, fields } = &mut self.classes[class];
+        let Class { stride, fields, .. } = &mut self.classes[class];
         if *stride != 0 {
             let stride = *stride as i64;
             let length = field.end - field.start;
@@ -352,7 +380,7 @@ impl<'p> PointsTo<'p> {
 
     /// The field of a class at a distance.
     pub(super) fn locate(&self, class: usize, start: i64) -> usize {
-        let Class { stride, fields } = &self.classes[class];
+        let Class { stride, fields, .. } = &self.classes[class];
         let start = if *stride == 0 { start } else { start.rem_euclid(*stride as i64) };
         fields.iter().position(|field| field.start <= start && start < field.end).expect("fields are never taken away")
     }
@@ -379,7 +407,17 @@ impl<'p> PointsTo<'p> {
     }
 
     /// The abstraction of the value of an expression. Recursion is fine: the lowering bounds the depth of expressions.
-    fn value(&mut self, id: ExprId) -> Value {
+    pub(super) fn value(&mut self, id: ExprId) -> Value {
+        let mut value = self.evaluate(id);
+        let typing = self.program.typing;
+        match value.class {
+            Some(_) => value.exposed |= typing.exposed.contains(&id),
+            None => value.unknown |= self.settled && value.input && typing.pointers.contains(&id),
+        }
+        value
+    }
+
+    fn evaluate(&mut self, id: ExprId) -> Value {
         let expr = self.program.exprs.get(id);
         let any = Value::number(Congruence::ANY);
         match expr.kind {
@@ -404,7 +442,8 @@ impl<'p> PointsTo<'p> {
                 let value = self.value(arg);
                 let (from, to) = (self.program.exprs.ty(arg), expr.ty);
                 match value.class {
-                    Some(_) if to.bits < self.program.pointer_bits => value.somewhere(),
+                    // `placement` makes the truncation of an exposed address arbitrary.
+                    Some(_) if to.bits < self.program.pointer_bits => Value { exposed: false, ..value.somewhere() },
                     Some(_) => value,
                     None => Value { at: value.at.map(|at| converted(at, from, to)), ..value },
                 }
@@ -437,6 +476,10 @@ impl<'p> PointsTo<'p> {
         if distance <= i128::from(object.size) {
             return Value { class: Some(self.find(at)), at: Some(Congruence::constant(distance)), ..Value::NONE };
         }
+        let is_near = |bound: u64| (address - i128::from(bound)).abs() < 32;
+        if !is_near(object.addr + object.size) && !objects.get(behind).is_some_and(|next| is_near(next.addr)) {
+            return number;
+        }
         let class = self.united(Some(at), Some(behind).filter(|next| *next < objects.len()));
         Value { class, at: Some(Congruence::ANY), ..Value::NONE }
     }
@@ -451,7 +494,8 @@ impl<'p> PointsTo<'p> {
             (None, Some(_)) => b.number,
             _ => a.number || b.number,
         };
-        let combined = |at: Congruence| Value { class, at: Some(at), input: a.input || b.input, number };
+        let (input, exposed, unknown) = (a.input || b.input, a.exposed || b.exposed, a.unknown || b.unknown);
+        let combined = |at: Congruence| Value { class, at: Some(at), input, number, exposed, unknown };
         let (Some(x), Some(y)) = (a.at, b.at) else { return Value { class, ..Value::NONE } };
         match op {
             BinOp::Add if !both => combined(x.add(y)),
@@ -462,14 +506,37 @@ impl<'p> PointsTo<'p> {
             BinOp::Shl if class.is_none() && constant.is_some_and(|by| (0..32).contains(&by)) => {
                 combined(x.mul(Congruence::constant(1 << constant.unwrap_or(0))))
             }
-            // Objects begin at multiples of 16.
+            // A mask aligns the offset only as far as the object itself is aligned.
             BinOp::BitAnd if constant.is_some_and(|mask| mask != 0) => {
-                let zeros = constant.unwrap_or(1).trailing_zeros().min(4);
+                let align = class.map_or(16, |class| self.classes[class].align);
+                let zeros = constant.unwrap_or(1).trailing_zeros().min(align.trailing_zeros());
                 combined(Congruence::new(1 << zeros, 0))
             }
             _ => combined(Congruence::ANY),
         }
     }
+}
+
+/// One class for each object with a fixed address. A global object that is not initialised before
+/// the entry function is defined outside the program.
+fn fixed_classes(program: &Input<'_>) -> Vec<Class> {
+    let objects = program.objects;
+    let mut classes: Vec<Class> = (objects.iter().zip(program.aligns))
+        .map(|(object, align)| Class {
+            align: (*align).clamp(1, 16),
+            external: object.scope == Scope::Global && !object.constant,
+            ..Class::default()
+        })
+        .collect();
+    for at in program.start {
+        if let Op::Store { addr, .. } | Op::Zero { addr, .. } = program.edges[*at].op
+            && let Some(addr) = program.exprs.as_const(addr)
+            && let Some(object) = objects.partition_point(|object| i128::from(object.addr) <= addr).checked_sub(1)
+        {
+            classes[object].external = false;
+        }
+    }
+    classes
 }
 
 /// What is known of a number after a conversion between integer types.

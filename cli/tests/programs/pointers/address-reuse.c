@@ -1,0 +1,13 @@
+// expect: TRUE
+// output: Assumed: no address reuse
+#include <assert.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+int main(void) {
+  int *p = malloc(sizeof *p);
+  if (!p) return 0;
+  uintptr_t old = (uintptr_t)p;
+  free(p);
+  assert((uintptr_t)malloc(4) != old);
+}

@@ -1,0 +1,12 @@
+// expect: UNKNOWN
+// run: --bmc-incremental
+// output: pointer from outside the program
+#include <assert.h>
+int x;
+extern int *table[2];
+int main(void) {
+  int y;
+  table[0] = &y;
+  *table[1] = 1;
+  assert(x == 0);
+}

@@ -1,0 +1,12 @@
+// expect: UNKNOWN
+// run: --bmc-incremental
+// output: pointer from outside the program
+#include <assert.h>
+int x;
+int *lookup(void);
+int main(void) {
+  int y, *p = lookup();
+  if (!p) p = &y;
+  *p = 1;
+  assert(x == 0);
+}

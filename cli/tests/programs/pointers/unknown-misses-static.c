@@ -1,0 +1,8 @@
+// expect: TRUE
+#include <assert.h>
+static int x;
+extern int *cursor;
+int main(void) {
+  *cursor = 1;
+  assert(x == 0);
+}
