@@ -185,11 +185,14 @@ impl<'a> Lower<'a> {
             _ => return None,
         };
         let newest = temporary.index() + 1 == self.vars.len() && self.vars[temporary.index()].temporary;
-        (newest && target == temporary).then_some(self.graph.edges.len() - 1)
+        (newest && target == temporary && !self.memory.typing.exposed.contains(&value))
+            .then_some(self.graph.edges.len() - 1)
     }
 
     fn forget_temporary(&mut self) {
         let gone = self.vars.pop().expect("the temporary is the last variable");
+        // The next variable reuses its id.
+        self.memory.typing.pointers.remove(&self.exprs.var(VarId::new(self.vars.len()), gone.ty));
         self.var_names.remove(&*gone.name);
         self.cx.temporaries -= 1;
     }
@@ -373,6 +376,14 @@ impl<'a> Lower<'a> {
                 Some((units, ty)) => Type::Array(Type::Int(ty).into(), Some(units.len() as u64 + 1)),
                 None => Type::Unknown("string literal with unknown characters"),
             };
+        }
+        // The condition does not affect the type, so it may be unsupported. glibc's `assert` asks for
+        // `sizeof((condition) ? 1 : 0)`.
+        if let Expr::Cond(_, Some(yes), no) = *self.ast().expr(at)
+            && [yes, no].iter().all(|branch| matches!(self.ast().expr(*branch), Expr::Number(_)))
+            && let (Type::Int(yes), Type::Int(no)) = (self.type_of(yes), self.type_of(no))
+        {
+            return Type::Int(crate::types::common(yes, no));
         }
         let mark = self.graph.edges.len();
         let ty = self.unevaluated(|lower| {

@@ -241,7 +241,9 @@ impl Finder<'_, '_, '_> {
             ExprKind::Const(_) | ExprKind::Var(_) => None,
             ExprKind::Cmp(CmpOp::Lt | CmpOp::Le, left, right) => {
                 if self.is_order(left, right) {
-                    self.observe_either(id, left, right, ORDER)
+                    // Converted to integers, the addresses of different objects have a defined order.
+                    let exposed = self.found.value(left).exposed && self.found.value(right).exposed;
+                    self.observe_either(id, left, right, if exposed { Observation::Bits(1) } else { ORDER })
                 } else {
                     None
                 }

@@ -235,7 +235,7 @@ impl<'p> PointsTo<'p> {
                 let value = field.content;
                 // Numbers in memory may come from storage that nobody wrote, and parts of addresses are no addresses.
                 let exact = value.class.is_some() && bits >= self.program.pointer_bits;
-                let value = Value { at: Some(Congruence::ANY), ..value };
+                let value = Value { at: Some(Congruence::ANY), exposed: false, ..value };
                 let content = self.classes[class].fields[at].content;
                 self.assign(*var, if exact { content } else { value });
             }
