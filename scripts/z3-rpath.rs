@@ -19,7 +19,10 @@ fn main() {
     let library = Path::new(&folder).join("libz3.so");
     println!("cargo::rerun-if-changed={}", library.display());
     if !library.exists() {
-        println!("cargo::warning={} is missing, so linking will fail; scripts/setup fetches it", library.display());
+        println!(
+            "cargo::warning={} is missing, so linking will fail; scripts/setup fetches it",
+            library.display()
+        );
     }
     // Beside an installed program, in a clone that was moved as a whole, and where it is now.
     for place in ["$ORIGIN/../lib", "$ORIGIN/../../third_party/z3/lib", &folder.to_string_lossy()] {

@@ -12,8 +12,8 @@ use std::sync::Arc;
 use algo_bam::{Bam, Parts, Settings, Strategy};
 use cfa::{Blocks, NodeId, Options, Partitioning, Program, Property, Source};
 use cpa_core::{
-    Arg, ArgId, CallstackCpa, Composite, Counterexample, Cx, LocationCpa, Reducers, Refinement, Refiner, Remerge,
-    ReversePostOrder, Stop, Verdict,
+    Arg, ArgId, CallstackCpa, Composite, Counterexample, Cx, LocationCpa, Reducers, Refinement,
+    Refiner, Remerge, ReversePostOrder, Stop, Verdict,
 };
 use criterion::{BenchmarkId, Criterion};
 

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use algo_cegar::replay;
 use cfa::{Blocks, Program};
 use cpa_core::{
-    Assurance, Composite, Counterexample, Cx, Outcome, Progress, Reason, Reducers, Refinement, Refiner, Remerge, Step,
-    Stop, Target, Verdict, Waitlist,
+    Assurance, Composite, Counterexample, Cx, Outcome, Progress, Reason, Reducers, Refinement,
+    Refiner, Remerge, Step, Stop, Target, Verdict, Waitlist,
 };
 use rustc_hash::FxHashSet;
 
@@ -132,7 +132,8 @@ impl Bam {
 
     /// Runs until there is a verdict. A run that was stopped can be continued by another call.
     pub fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let verdict = self.verdict(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        let verdict =
+            self.verdict(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
         let mut assurance = Assurance::full();
         for reason in self.cpa.truncated() {
             assurance.lower_sound(reason);
@@ -150,7 +151,9 @@ impl Bam {
             }
             match self.explore(cx)? {
                 None => {
-                    self.verify().map_err(|broken| Stop::Internal(format!("the proof is not complete: {broken}")))?;
+                    self.verify().map_err(|broken| {
+                        Stop::Internal(format!("the proof is not complete: {broken}"))
+                    })?;
                     return Ok(Verdict::True);
                 }
                 Some(found) => self.pending = Some(found),
@@ -184,7 +187,9 @@ impl Bam {
                 )));
             }
             Refinement::Strengthened { .. } => {
-                return Err(Stop::GaveUp("blocks cannot be refined by strengthening states in place".to_owned()));
+                return Err(Stop::GaveUp(
+                    "blocks cannot be refined by strengthening states in place".to_owned(),
+                ));
             }
             Refinement::Spurious { cuts } => cuts,
         };
@@ -208,8 +213,10 @@ impl Bam {
         if self.stuck.insert(steps) {
             return Ok(None);
         }
-        let detail =
-            format!("the path to {} is refuted again and again without a new precision", self.program.place(node));
+        let detail = format!(
+            "the path to {} is refuted again and again without a new precision",
+            self.program.place(node)
+        );
         Ok(Some(Verdict::Unknown(Reason::Imprecise(detail))))
     }
 
@@ -222,10 +229,12 @@ impl Bam {
     /// A target is reached by a run of the program, says the refiner.
     fn feasible(&mut self, target: Option<Target>, cex: &Counterexample) -> Result<Verdict, Stop> {
         match target {
-            Some(Target::Unsupported { edge, construct }) => Ok(Verdict::Unknown(Reason::Unsupported {
-                construct: construct.to_string(),
-                place: self.program.location(self.program.edge(edge).span).to_string(),
-            })),
+            Some(Target::Unsupported { edge, construct }) => {
+                Ok(Verdict::Unknown(Reason::Unsupported {
+                    construct: construct.to_string(),
+                    place: self.program.location(self.program.edge(edge).span).to_string(),
+                }))
+            }
             Some(Target::Violation(node)) => Ok(match replay(&self.program, cex, node) {
                 Ok(()) => Verdict::False(cex.clone()),
                 Err(disbelief) => Verdict::Unknown(Reason::Unconfirmed(disbelief.to_string())),

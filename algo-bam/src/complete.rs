@@ -92,7 +92,9 @@ impl Bam {
             let location = arg.location(node);
             if block.ends_at(location) {
                 if !instance.exits.contains(&node) {
-                    return Err(format!("{node} of {id} is at the end of its block, but not known to be"));
+                    return Err(format!(
+                        "{node} of {id} is at the end of its block, but not known to be"
+                    ));
                 }
                 continue;
             }
@@ -125,7 +127,10 @@ impl Bam {
                     continue;
                 }
                 let parts = (arg.state(node).clone(), arg.precision(node).clone());
-                flat.insert((id, node), proof.arg.attach(&self.cpa, parts, arg.location(node), &[]));
+                flat.insert(
+                    (id, node),
+                    proof.arg.attach(&self.cpa, parts, arg.location(node), &[]),
+                );
                 proof.origins.push((id, node));
             }
         }
@@ -141,7 +146,8 @@ impl Bam {
                 }
                 let call = self.call_of(id, node);
                 for of in instance.uses.get(&node).into_iter().flatten() {
-                    let root = flat[&(of.inner, self.store.get(of.inner).exploration.arg().root()?)];
+                    let root =
+                        flat[&(of.inner, self.store.get(of.inner).exploration.arg().root()?)];
                     match call {
                         Some(edge) => proof.arg.link(here, Step::Enter(edge), root),
                         None => proof.arg.note_cover(here, root),
@@ -159,7 +165,8 @@ impl Bam {
     fn ends_loop(&self, id: InstanceId, node: ArgId) -> bool {
         let instance = self.store.get(id);
         let block = self.blocks.get(instance.block);
-        matches!(block.kind, BlockKind::Loop(_)) && block.ends_at(instance.exploration.arg().location(node))
+        matches!(block.kind, BlockKind::Loop(_))
+            && block.ends_at(instance.exploration.arg().location(node))
     }
 
     /// Where a step really begins that leads away from a node: at the end of the block that the node enters, if it does.
@@ -169,7 +176,9 @@ impl Bam {
         (id, node): (InstanceId, ArgId),
         step: Step,
     ) -> BTreeSet<ArgId> {
-        let Some(uses) = self.store.get(id).uses.get(&node) else { return BTreeSet::from([flat[&(id, node)]]) };
+        let Some(uses) = self.store.get(id).uses.get(&node) else {
+            return BTreeSet::from([flat[&(id, node)]]);
+        };
         let call = self.call_of(id, node);
         let mut found = BTreeSet::new();
         for of in uses {
@@ -179,8 +188,11 @@ impl Bam {
                     found.insert(flat[&(of.inner, exit)]);
                     continue;
                 }
-                let before = inner.exploration.arg().parents(exit).iter().filter(|&&(_, last)| last == step);
-                before.for_each(|&(parent, last)| found.extend(self.sources(flat, (of.inner, parent), last)));
+                let before =
+                    inner.exploration.arg().parents(exit).iter().filter(|&&(_, last)| last == step);
+                before.for_each(|&(parent, last)| {
+                    found.extend(self.sources(flat, (of.inner, parent), last))
+                });
             }
         }
         found

@@ -63,7 +63,12 @@ impl Bam {
     }
 
     /// Computes a block again whose graph has changed since it was used.
-    pub(crate) fn fill(&mut self, frames: &mut [Frame], frame: usize, node: ArgId) -> Result<(), Stop> {
+    pub(crate) fn fill(
+        &mut self,
+        frames: &mut [Frame],
+        frame: usize,
+        node: ArgId,
+    ) -> Result<(), Stop> {
         self.cut(frames, Place { frame, node, below: true }, &[]).map(|_| ())
     }
 
@@ -74,8 +79,10 @@ impl Bam {
         self.touched(flat.frames[place.frame].instance, place).into_iter().any(|old| {
             let (new, differs) = self.cpa.refine_precision(parts, &old);
             differs && {
-                let (new, old) =
-                    (self.reducers.reduce_precision(block, &new), self.reducers.reduce_precision(block, &old));
+                let (new, old) = (
+                    self.reducers.reduce_precision(block, &new),
+                    self.reducers.reduce_precision(block, &old),
+                );
                 !self.reducers.same_precision(&new, &old)
             }
         })
@@ -91,7 +98,12 @@ impl Bam {
     }
 
     /// Cuts at a place and behind the uses of the graphs around it.
-    fn cut(&mut self, frames: &mut [Frame], place: Place, parts: &[ComponentPrecision]) -> Result<bool, Stop> {
+    fn cut(
+        &mut self,
+        frames: &mut [Frame],
+        place: Place,
+        parts: &[ComponentPrecision],
+    ) -> Result<bool, Stop> {
         for old in self.touched(frames[place.frame].instance, place) {
             // Section 2.4: a refined precision is at least as strong as the old one.
             let (new, _) = self.cpa.refine_precision(parts, &old);
@@ -136,7 +148,11 @@ impl Bam {
     }
 
     /// The instance to change: itself, or a copy that takes its place.
-    fn writable(&mut self, old: InstanceId, copies: &mut BTreeMap<InstanceId, InstanceId>) -> InstanceId {
+    fn writable(
+        &mut self,
+        old: InstanceId,
+        copies: &mut BTreeMap<InstanceId, InstanceId>,
+    ) -> InstanceId {
         if let Some(&known) = copies.get(&old) {
             return known;
         }
@@ -187,13 +203,18 @@ impl Bam {
             for id in ids {
                 let instance = self.store.get(id);
                 let stays = match self.settings.strategy {
-                    Strategy::CopyOnWrite => instance.settled || copies.get(&id).is_some_and(|&copy| copy != id),
+                    Strategy::CopyOnWrite => {
+                        instance.settled || copies.get(&id).is_some_and(|&copy| copy != id)
+                    }
                     Strategy::InPlace => false,
                 };
                 if stays {
                     continue;
                 }
-                let using = instance.uses.iter().filter(|(_, uses)| uses.iter().any(|of| of.inner == inner));
+                let using = instance
+                    .uses
+                    .iter()
+                    .filter(|(_, uses)| uses.iter().any(|of| of.inner == inner));
                 let nodes: Vec<ArgId> = using.map(|(&node, _)| node).collect();
                 if nodes.is_empty() {
                     continue;
@@ -201,12 +222,18 @@ impl Bam {
                 let instance = self.store.get_mut(id);
                 for node in nodes {
                     if instance.exploration.arg().is_alive(node) {
-                        instance.exploration.cut_below(&self.cpa, node, if id == refined { parts } else { &[] });
+                        instance.exploration.cut_below(
+                            &self.cpa,
+                            node,
+                            if id == refined { parts } else { &[] },
+                        );
                     }
                 }
                 instance.settled = false;
                 instance.purge();
-                if self.settings.strategy == Strategy::InPlace && self.blocks.get(self.store.get(id).block).recursive {
+                if self.settings.strategy == Strategy::InPlace
+                    && self.blocks.get(self.store.get(id).block).recursive
+                {
                     changed.insert(id);
                 }
             }

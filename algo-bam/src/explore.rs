@@ -86,7 +86,8 @@ impl Bam {
             && self.store.created() > self.next_collection
         {
             self.store.collect(main);
-            self.next_collection = self.store.created() + self.store.len().max(self.settings.max_cached);
+            self.next_collection =
+                self.store.created() + self.store.len().max(self.settings.max_cached);
         }
     }
 
@@ -104,7 +105,9 @@ impl Bam {
         let mut open = vec![top];
         while let Some(id) = open.pop() {
             let instance = self.store.get(id);
-            for inner in instance.pending.iter().flat_map(|node| &instance.uses[node]).map(|of| of.inner) {
+            for inner in
+                instance.pending.iter().flat_map(|node| &instance.uses[node]).map(|of| of.inner)
+            {
                 let there = self.store.get(inner);
                 if there.settled || inner == top || found.members.contains(&inner) {
                     continue;
@@ -139,7 +142,8 @@ impl Bam {
         let (state, precision, location) = self.cpa.initial(cx)?;
         let mut exploration = Exploration::new((self.settings.waitlist)(), self.settings.remerge);
         exploration.start_at(&self.cpa, state.clone(), precision.clone(), location);
-        let main = self.store.insert(Instance::new(self.blocks.main(), state, precision, exploration));
+        let main =
+            self.store.insert(Instance::new(self.blocks.main(), state, precision, exploration));
         self.main = Some(main);
         Ok(main)
     }
@@ -148,7 +152,9 @@ impl Bam {
     fn advance(&mut self, cx: &mut Cx, at: InstanceId) -> Result<Pause, Stop> {
         loop {
             let instance = self.store.get_mut(at);
-            let Some(id) = next(cx, &mut self.cpa, &mut instance.exploration)? else { return Ok(Pause::Idle) };
+            let Some(id) = next(cx, &mut self.cpa, &mut instance.exploration)? else {
+                return Ok(Pause::Idle);
+            };
             self.statistics.expanded += 1;
             let location = instance.exploration.arg().location(id);
             let steps = instance.exploration.take_steps(&self.cpa, id);
@@ -160,7 +166,9 @@ impl Bam {
                 instance.exits.insert(id);
                 continue;
             }
-            if let Some(block) = self.blocks.of_head(location).filter(|&block| block != instance.block) {
+            if let Some(block) =
+                self.blocks.of_head(location).filter(|&block| block != instance.block)
+            {
                 if let Some(pause) = self.visit(cx, at, id, (block, None))? {
                     return Ok(pause);
                 }
@@ -188,7 +196,13 @@ impl Bam {
         }
     }
 
-    fn step(&mut self, cx: &mut Cx, at: InstanceId, id: ArgId, step: Step) -> Result<Option<Pause>, Stop> {
+    fn step(
+        &mut self,
+        cx: &mut Cx,
+        at: InstanceId,
+        id: ArgId,
+        step: Step,
+    ) -> Result<Option<Pause>, Stop> {
         let instance = self.store.get_mut(at);
         let target = explore(cx, &mut self.cpa, &mut instance.exploration, id, step)?;
         instance.targets.extend(target);
@@ -230,7 +244,8 @@ impl Bam {
             return Ok(Some(Pause::Target));
         }
         let uses = self.store.get(at).uses.get(&id).into_iter().flatten();
-        let unfinished = uses.map(|of| of.inner).find(|&inner| inner != at && !self.store.get(inner).settled);
+        let unfinished =
+            uses.map(|of| of.inner).find(|&inner| inner != at && !self.store.get(inner).settled);
         Ok(unfinished.map(Pause::Enter))
     }
 
@@ -250,14 +265,24 @@ impl Bam {
                 let step = Step::Enter(edge);
                 let location = step.destination(&self.program);
                 for entry in self.cpa.transfer(cx, &state, step, &precision)? {
-                    let Some(entry) = self.cpa.adjust(cx, entry, &precision, location, Some(step))? else { continue };
+                    let Some(entry) =
+                        self.cpa.adjust(cx, entry, &precision, location, Some(step))?
+                    else {
+                        continue;
+                    };
                     if self.cpa.target(&entry.0).is_none() {
                         entries.push(entry);
                         continue;
                     }
                     let instance = self.store.get_mut(at);
-                    let added =
-                        add_successor(cx, &mut self.cpa, &mut instance.exploration, entry, location, (id, step))?;
+                    let added = add_successor(
+                        cx,
+                        &mut self.cpa,
+                        &mut instance.exploration,
+                        entry,
+                        location,
+                        (id, step),
+                    )?;
                     instance.targets.insert(added.node());
                 }
             }
@@ -331,7 +356,10 @@ impl Bam {
                 self.leave(cx, at, id, index, exit)?;
             }
             finished &= settled;
-            if settled && let Some(of) = self.store.get_mut(at).uses.get_mut(&id).and_then(|uses| uses.get_mut(index)) {
+            if settled
+                && let Some(of) =
+                    self.store.get_mut(at).uses.get_mut(&id).and_then(|uses| uses.get_mut(index))
+            {
                 of.sealed = true;
             }
         }
@@ -342,7 +370,14 @@ impl Bam {
     }
 
     /// Expands an exit state and adds what follows it.
-    fn leave(&mut self, cx: &mut Cx, at: InstanceId, id: ArgId, index: usize, exit: ArgId) -> Result<(), Stop> {
+    fn leave(
+        &mut self,
+        cx: &mut Cx,
+        at: InstanceId,
+        id: ArgId,
+        index: usize,
+        exit: ArgId,
+    ) -> Result<(), Stop> {
         let of = self.store.get(at).uses[&id][index].clone();
         let caller = self.store.get(at).exploration.arg().state(id).clone();
         let inner = self.store.get(of.inner);
@@ -368,18 +403,36 @@ impl Bam {
                 Some(edge) if recursive => self.reducers.rebuild(edge, &caller, &successor),
                 _ => successor,
             };
-            let Some(adjusted) = self.cpa.adjust(cx, successor, &precision, location, Some(step))? else { continue };
+            let Some(adjusted) =
+                self.cpa.adjust(cx, successor, &precision, location, Some(step))?
+            else {
+                continue;
+            };
             let instance = self.store.get_mut(at);
-            let added = add_successor(cx, &mut self.cpa, &mut instance.exploration, adjusted, location, (id, step))?;
+            let added = add_successor(
+                cx,
+                &mut self.cpa,
+                &mut instance.exploration,
+                adjusted,
+                location,
+                (id, step),
+            )?;
             let child = added.node();
             if instance.exploration.arg().target(child).is_some() {
                 instance.targets.insert(child);
             }
-            let link = Link { inner: of.inner, exit, entry: of.entry.clone(), precision: of.precision.clone() };
+            let link = Link {
+                inner: of.inner,
+                exit,
+                entry: of.entry.clone(),
+                precision: of.precision.clone(),
+            };
             // The oldest origin is kept: following oldest origins a path back always ends.
             instance.links.entry((id, child)).or_insert(link);
         }
-        if let Some(of) = self.store.get_mut(at).uses.get_mut(&id).and_then(|uses| uses.get_mut(index)) {
+        if let Some(of) =
+            self.store.get_mut(at).uses.get_mut(&id).and_then(|uses| uses.get_mut(index))
+        {
             of.done.retain(|(done, _)| *done != exit);
             of.done.push((exit, state));
         }

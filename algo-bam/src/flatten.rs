@@ -63,7 +63,8 @@ impl Bam {
     /// The path through the whole program to a node of some instance.
     pub(crate) fn flatten(&mut self, cx: &mut Cx, found: Found) -> Result<Flattened, Stop> {
         let chain = self.context(found.0)?;
-        let mut flattener = Flattener { bam: self, arg: Arg::new(), frames: Vec::new(), origins: Vec::new() };
+        let mut flattener =
+            Flattener { bam: self, arg: Arg::new(), frames: Vec::new(), origins: Vec::new() };
         match flattener.run(cx, &chain, found.1) {
             Ok(target) => {
                 let Flattener { arg, frames, origins, .. } = flattener;
@@ -100,7 +101,9 @@ impl Bam {
         let mut current = of;
         while current != main {
             let Some((outer, node, link)) = came.remove(&current) else {
-                return Err(Stop::Internal(format!("{current} has a target, but the program does not use it")));
+                return Err(Stop::Internal(format!(
+                    "{current} has a target, but the program does not use it"
+                )));
             };
             chain.push((node, link));
             current = outer;
@@ -122,7 +125,8 @@ impl Flattener<'_> {
         let main = self.bam.main.expect("the exploration has started");
         let arg = self.bam.store.get(main).exploration.arg();
         let root = arg.root().expect("the exploration has started");
-        let (state, precision, location) = (arg.state(root).clone(), arg.precision(root).clone(), arg.location(root));
+        let (state, precision, location) =
+            (arg.state(root).clone(), arg.precision(root).clone(), arg.location(root));
         let entry = self.arg.attach(&self.bam.cpa, (state, precision), location, &[]);
         self.frames.push(Frame { instance: main, outer: None, entry });
         self.origins.push((0, root));
@@ -182,10 +186,12 @@ impl Flattener<'_> {
         let arg = self.bam.store.get(number).exploration.arg();
         let root = arg.root().expect("the exploration has started");
         let order = arg.between(root, end, |id| Ok(Self::parents(arg, id)))?;
-        let mut here: FxHashMap<ArgId, ArgId> = FxHashMap::from_iter([(root, self.frames[frame].entry)]);
+        let mut here: FxHashMap<ArgId, ArgId> =
+            FxHashMap::from_iter([(root, self.frames[frame].entry)]);
         for id in order.into_iter().filter(|&id| id != root) {
             let arg = self.bam.store.get(number).exploration.arg();
-            let (state, precision, location) = (arg.state(id).clone(), arg.precision(id).clone(), arg.location(id));
+            let (state, precision, location) =
+                (arg.state(id).clone(), arg.precision(id).clone(), arg.location(id));
             let mut arriving: Vec<(ArgId, Step)> = Vec::new();
             let mut same = None;
             for (parent, step) in Self::parents(arg, id).to_vec() {
@@ -220,7 +226,9 @@ impl Flattener<'_> {
                     self.arg.attach(&self.bam.cpa, (state, precision), location, &arriving)
                 }
                 (None, None) => {
-                    return Err(Break::Stop(Stop::Internal(format!("{id} has no parents, but it is not the root"))));
+                    return Err(Break::Stop(Stop::Internal(format!(
+                        "{id} has no parents, but it is not the root"
+                    ))));
                 }
             };
             here.insert(id, flat);

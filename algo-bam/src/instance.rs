@@ -87,7 +87,12 @@ pub struct Instance {
 }
 
 impl Instance {
-    pub(crate) fn new(block: BlockId, entry: State, precision: Precision, exploration: Exploration) -> Self {
+    pub(crate) fn new(
+        block: BlockId,
+        entry: State,
+        precision: Precision,
+        exploration: Exploration,
+    ) -> Self {
         Self {
             block,
             entry,
@@ -141,13 +146,18 @@ impl Instance {
     /// The nodes at the end of the block that stand for all of its exit states.
     pub fn exits(&self) -> impl Iterator<Item = ArgId> + '_ {
         let arg = self.exploration.arg();
-        self.exits.iter().copied().filter(move |&id| arg.is_alive(id) && arg.covered_by(id).is_none())
+        self.exits
+            .iter()
+            .copied()
+            .filter(move |&id| arg.is_alive(id) && arg.covered_by(id).is_none())
     }
 
     /// The exit nodes that a use has not taken up.
     pub(crate) fn news(&self, of: &Use) -> Vec<ArgId> {
         let arg = self.exploration.arg();
-        let known = |id: ArgId| of.done.iter().any(|(done, state)| *done == id && state.same(arg.state(id)));
+        let known = |id: ArgId| {
+            of.done.iter().any(|(done, state)| *done == id && state.same(arg.state(id)))
+        };
         self.exits().filter(|&id| !known(id)).collect()
     }
 }

@@ -50,7 +50,11 @@ impl Store {
 
     /// All instances that are alive.
     pub fn ids(&self) -> impl Iterator<Item = InstanceId> + '_ {
-        self.slots.iter().enumerate().filter(|(_, slot)| slot.is_some()).map(|(index, _)| InstanceId::new(index))
+        self.slots
+            .iter()
+            .enumerate()
+            .filter(|(_, slot)| slot.is_some())
+            .map(|(index, _)| InstanceId::new(index))
     }
 
     /// The number of instances that are alive.
@@ -102,7 +106,9 @@ impl Store {
         let candidates = self.cache.get(&key).cloned().unwrap_or_default();
         for id in candidates {
             let known = self.get(id);
-            if reducers.same_precision(&known.precision, precision) && cpa.equal(cx, &known.entry, state)? {
+            if reducers.same_precision(&known.precision, precision)
+                && cpa.equal(cx, &known.entry, state)?
+            {
                 let clock = self.clock;
                 let known = self.get_mut(id);
                 known.used = clock;
@@ -122,7 +128,8 @@ impl Store {
         let key = key(cpa, reducers, instance.block, &instance.entry);
         let bucket = self.cache.get(&key).cloned().unwrap_or_default();
         let copy = |other: &InstanceId| self.get(*other).entry.same(&instance.entry);
-        let (replaced, mut kept): (Vec<InstanceId>, Vec<InstanceId>) = bucket.into_iter().partition(copy);
+        let (replaced, mut kept): (Vec<InstanceId>, Vec<InstanceId>) =
+            bucket.into_iter().partition(copy);
         for old in replaced {
             self.keys.remove(&old);
         }
@@ -138,7 +145,8 @@ impl Store {
         if self.keys.len() <= bound {
             return;
         }
-        let mut order: Vec<(u64, InstanceId)> = self.keys.keys().map(|&id| (self.get(id).used, id)).collect();
+        let mut order: Vec<(u64, InstanceId)> =
+            self.keys.keys().map(|&id| (self.get(id).used, id)).collect();
         order.sort_unstable();
         for &(_, id) in order.iter().take(self.keys.len() - bound) {
             if let Some(key) = self.keys.remove(&id)

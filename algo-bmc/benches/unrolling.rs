@@ -20,20 +20,23 @@ const LOCK: &str = "int input(void); void reach_error(void); int main(void) { in
     if (!lock) reach_error(); return 0; }";
 
 /// Nested loops over an array.
-const SORT: &str = "int input(void); void reach_error(void); int a[16]; int main(void) { int n = input();
+const SORT: &str =
+    "int input(void); void reach_error(void); int a[16]; int main(void) { int n = input();
     if (n < 0 || n > 16) return 0; for (int i = 0; i < n; i++) { a[i] = input() & 255; int k = i;
     while (k > 0 && a[k - 1] > a[k]) { int t = a[k]; a[k] = a[k - 1]; a[k - 1] = t; k--; } }
     for (int i = 1; i < n; i++) if (a[i - 1] > a[i]) reach_error(); return 0; }";
 
 fn load(text: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
     let source = Source { name: "bench.c".into(), text: text.into() };
-    let program = Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("it is a program"));
+    let program =
+        Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("it is a program"));
     let targets = program.targets(&Property::default_errors());
     (program, targets)
 }
 
 fn manager(program: &Arc<Program>) -> Rc<RefCell<Manager>> {
-    let manager = Manager::new(program, Encoding::Bitvector, Library::default()).expect("bit-vectors are exact");
+    let manager = Manager::new(program, Encoding::Bitvector, Library::default())
+        .expect("bit-vectors are exact");
     Rc::new(RefCell::new(manager))
 }
 
@@ -49,7 +52,8 @@ fn main() {
                     || manager(&program),
                     |manager| {
                         let counting = Counting::Iterations;
-                        let mut unrolling = Unrolling::new(&program, &targets, &manager, Start::Entry, counting);
+                        let mut unrolling =
+                            Unrolling::new(&program, &targets, &manager, Start::Entry, counting);
                         unrolling.extend(&mut Cx::unlimited(), bound).expect("there is no limit");
                         unrolling
                     },

@@ -16,7 +16,9 @@ use std::time::Duration;
 use algo_cegar::replay;
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Arg, ArgId, Assurance, Counting, Cx, Outcome, Progress, Reason, Stop, Target, Verdict};
+use cpa_core::{
+    Arg, ArgId, Assurance, Counting, Cx, Outcome, Progress, Reason, Stop, Target, Verdict,
+};
 use cpa_predicate::{Manager, PredicateOptions};
 use smt::Value;
 
@@ -121,8 +123,16 @@ impl Bmc {
         manager: &Rc<RefCell<Manager>>,
         options: Options,
     ) -> Self {
-        let predicate = PredicateOptions { changes: options.changes, ..PredicateOptions::default() };
-        let unrolling = Unrolling::with_options(program, targets, manager, Start::Entry, options.counting, predicate);
+        let predicate =
+            PredicateOptions { changes: options.changes, ..PredicateOptions::default() };
+        let unrolling = Unrolling::with_options(
+            program,
+            targets,
+            manager,
+            Start::Entry,
+            options.counting,
+            predicate,
+        );
         Self { unrolling, options, times: Times::default(), k: 0, rounds: 0, open: None }
     }
 
@@ -164,7 +174,8 @@ impl Bmc {
     /// Runs until there is a verdict or the greatest bound is reached. After a timeout or cancellation it can be called
     /// again and goes on where it was.
     pub fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let verdict = self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        let verdict =
+            self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
         Outcome::conclude(verdict, Assurance::full(), Vec::new())
     }
 
@@ -183,7 +194,9 @@ impl Bmc {
 
     /// Why there is no verdict after all rounds.
     pub fn incomplete(&self, k: u32) -> Reason {
-        self.open.clone().unwrap_or_else(|| Reason::NotSound(format!("loops were unrolled at most {k} times")))
+        self.open
+            .clone()
+            .unwrap_or_else(|| Reason::NotSound(format!("loops were unrolled at most {k} times")))
     }
 
     /// One round with the bound `k`; none if neither a violation nor a proof was found.
@@ -205,9 +218,11 @@ impl Bmc {
             Counting::Visits => k + 1,
         };
         self.unrolling.extend(cx, bound)?;
-        let loops = self.unrolling.unfinished_loops().into_iter().map(|head| (head, k.into())).collect();
+        let loops =
+            self.unrolling.unfinished_loops().into_iter().map(|head| (head, k.into())).collect();
         cx.report(&Progress::GoingRound { loops });
-        if self.unrolling.frontier().is_empty() && self.options.check_targets && self.open.is_none() {
+        if self.unrolling.frontier().is_empty() && self.options.check_targets && self.open.is_none()
+        {
             cx.report(&Progress::LastQuestion);
         }
         self.rounds += 1;
@@ -239,20 +254,26 @@ impl Bmc {
         let manager = Rc::clone(self.unrolling.manager());
         let manager = &mut *manager.borrow_mut();
         while !violations.is_empty() {
-            let conditions: Vec<_> = violations.iter().map(|&id| self.unrolling.condition(id)).collect();
+            let conditions: Vec<_> =
+                violations.iter().map(|&id| self.unrolling.condition(id)).collect();
             let any = manager.terms.or_all(&conditions);
             let unrolling = &self.unrolling;
-            let read =
-                |manager: &mut Manager, model: &smt::solver::Model<'_>| trace(manager, unrolling, &violations, model);
+            let read = |manager: &mut Manager, model: &smt::solver::Model<'_>| {
+                trace(manager, unrolling, &violations, model)
+            };
             match ask_unrolled(cx, manager, &[any], None, read)? {
                 Answer::Unsat => break,
                 Answer::Unknown(why) => {
-                    self.note(Reason::Stopped(Stop::GaveUp(format!("the solver gave no answer: {why}"))));
+                    self.note(Reason::Stopped(Stop::GaveUp(format!(
+                        "the solver gave no answer: {why}"
+                    ))));
                     break;
                 }
                 Answer::Sat(found) => {
                     let Some((target, run)) = found? else {
-                        self.note(Reason::Unconfirmed("the solver's model describes no run".to_string()));
+                        self.note(Reason::Unconfirmed(
+                            "the solver's model describes no run".to_string(),
+                        ));
                         break;
                     };
                     let Some(Target::Violation(node)) = self.unrolling.arg().target(target) else {
@@ -280,7 +301,9 @@ impl Bmc {
         let conditions: Vec<_> = targets.iter().map(|&id| self.unrolling.condition(id)).collect();
         let any = manager.terms.or_all(&conditions);
         let read = |manager: &mut Manager, model: &smt::solver::Model<'_>| {
-            conditions.iter().position(|&c| model.eval(&manager.terms, c) == Some(Value::Bool(true)))
+            conditions
+                .iter()
+                .position(|&c| model.eval(&manager.terms, c) == Some(Value::Bool(true)))
         };
         let reached = match ask_unrolled(cx, manager, &[any], None, read)? {
             Answer::Unsat => return Ok(()),

@@ -80,7 +80,8 @@ pub fn ask<T>(
             CheckResult::Unknown(_) => {}
         }
     }
-    let answer = decide(Manager::path_solver, manager, formula, &limits, read).unwrap_or_else(|(answer, _)| answer);
+    let answer = decide(Manager::path_solver, manager, formula, &limits, read)
+        .unwrap_or_else(|(answer, _)| answer);
     cx.check()?;
     Ok(answer)
 }
@@ -133,7 +134,8 @@ pub(crate) fn ask_unrolled<T>(
         cx.check()?;
         (steps, slice) = (steps.saturating_mul(GROWTH.into()), slice.saturating_mul(GROWTH));
     }
-    let answer = decide(new_solver, manager, formula, &limited(cx, timeout), read).unwrap_or_else(|(answer, _)| answer);
+    let answer = decide(new_solver, manager, formula, &limited(cx, timeout), read)
+        .unwrap_or_else(|(answer, _)| answer);
     cx.check()?;
     Ok(answer)
 }

@@ -29,15 +29,24 @@ pub struct Ranges {
 }
 
 /// The unrolling of the part before the first loops and recursive calls, for [`input_ranges`].
-pub fn before_cycles(program: &Arc<Program>, targets: &BTreeSet<NodeId>, manager: &Rc<RefCell<Manager>>) -> Unrolling {
+pub fn before_cycles(
+    program: &Arc<Program>,
+    targets: &BTreeSet<NodeId>,
+    manager: &Rc<RefCell<Manager>>,
+) -> Unrolling {
     // The first visit of the head of a loop ends that part, or the second activation of a function.
-    let counting = if program.recursive().is_empty() { Counting::Visits } else { Counting::Iterations };
+    let counting =
+        if program.recursive().is_empty() { Counting::Visits } else { Counting::Iterations };
     Unrolling::new(program, targets, manager, Start::Entry, counting)
 }
 
 /// The ranges of all inputs with at most `most` values; `unrolling` is one of [`before_cycles`] that has not begun. None if the solver
 /// gave up on a question without which nothing can be said.
-pub fn input_ranges(cx: &mut Cx, unrolling: &mut Unrolling, most: i128) -> Result<Option<Ranges>, Stop> {
+pub fn input_ranges(
+    cx: &mut Cx,
+    unrolling: &mut Unrolling,
+    most: i128,
+) -> Result<Option<Ranges>, Stop> {
     unrolling.extend(cx, 1)?;
     let mut ends: Vec<ArgId> = unrolling.frontier().to_vec();
     ends.extend(unrolling.violations());
@@ -108,19 +117,31 @@ fn reachable(unrolling: &Unrolling, ends: &[ArgId]) -> Vec<bool> {
 }
 
 /// The terms of the values that the input edges before `ends` take, by edge.
-fn input_values(unrolling: &Unrolling, ends: &[ArgId]) -> Result<BTreeMap<EdgeId, (IntTy, BTreeSet<TermId>)>, Stop> {
+fn input_values(
+    unrolling: &Unrolling,
+    ends: &[ArgId],
+) -> Result<BTreeMap<EdgeId, (IntTy, BTreeSet<TermId>)>, Stop> {
     let program = std::sync::Arc::clone(unrolling.program());
     let mut manager = unrolling.manager().borrow_mut();
     let mut found: BTreeMap<EdgeId, (IntTy, BTreeSet<TermId>)> = BTreeMap::new();
-    let before: BTreeSet<ArgId> = ends.iter().flat_map(|&end| unrolling.arg().ancestors(end)).collect();
+    let before: BTreeSet<ArgId> =
+        ends.iter().flat_map(|&end| unrolling.arg().ancestors(end)).collect();
     for id in before {
         for &(from, step) in unrolling.arg().parents(id) {
-            let Op::Havoc { var, origin: HavocOrigin::Nondet { .. } } = &program.edge(step.edge()).op else { continue };
+            let Op::Havoc { var, origin: HavocOrigin::Nondet { .. } } =
+                &program.edge(step.edge()).op
+            else {
+                continue;
+            };
             let path = unrolling.state(from).follow(&mut manager, step)?;
             let manager = &mut *manager;
             let symbol = manager.encoder.symbol(&mut manager.terms, *var);
             let value = path.value(&mut manager.terms, symbol);
-            found.entry(step.edge()).or_insert_with(|| (program.var(*var).ty, BTreeSet::new())).1.insert(value);
+            found
+                .entry(step.edge())
+                .or_insert_with(|| (program.var(*var).ty, BTreeSet::new()))
+                .1
+                .insert(value);
         }
     }
     Ok(found)
@@ -148,8 +169,12 @@ impl Search<'_> {
             Answer::Unsat => return Ok(Found::Never),
             Answer::Unknown(_) => return Ok(Found::Unknown),
         };
-        let Some(low) = self.extreme(manager, some, some - most, false)? else { return Ok(Found::Wide) };
-        let Some(high) = self.extreme(manager, some, low + most, true)? else { return Ok(Found::Wide) };
+        let Some(low) = self.extreme(manager, some, some - most, false)? else {
+            return Ok(Found::Wide);
+        };
+        let Some(high) = self.extreme(manager, some, low + most, true)? else {
+            return Ok(Found::Wide);
+        };
         Ok(Found::Range(low, high))
     }
 
@@ -162,13 +187,15 @@ impl Search<'_> {
         upwards: bool,
     ) -> Result<Option<i128>, Stop> {
         // Values beyond `outer` do not occur; `inner` occurs.
-        let (mut inner, mut outer) = (some, if upwards { limit.min(self.ty.max()) } else { limit.max(self.ty.min()) });
+        let (mut inner, mut outer) =
+            (some, if upwards { limit.min(self.ty.max()) } else { limit.max(self.ty.min()) });
         match self.model(manager, Some((outer, upwards)))? {
             Answer::Unsat => {}
             Answer::Sat(_) | Answer::Unknown(_) => return Ok(None),
         }
         while inner != outer {
-            let middle = if upwards { inner + (outer - inner) / 2 } else { inner - (inner - outer) / 2 };
+            let middle =
+                if upwards { inner + (outer - inner) / 2 } else { inner - (inner - outer) / 2 };
             match self.model(manager, Some((middle, upwards)))? {
                 Answer::Sat(value) => inner = value,
                 Answer::Unsat => outer = middle,
@@ -179,15 +206,25 @@ impl Search<'_> {
     }
 
     /// A value beyond the bound in an execution that matters.
-    fn model(&self, manager: &mut cpa_predicate::Manager, beyond: Option<(i128, bool)>) -> Result<Answer<i128>, Stop> {
+    fn model(
+        &self,
+        manager: &mut cpa_predicate::Manager,
+        beyond: Option<(i128, bool)>,
+    ) -> Result<Answer<i128>, Stop> {
         let mut formulas = vec![self.matters];
         if let Some((bound, upwards)) = beyond {
             formulas.push(self.beyond(manager, bound, upwards));
         }
         let (value, ty) = (self.value, self.ty);
-        let answer = ask(self.cx, manager, &formulas, Some(std::time::Duration::from_secs(2)), |manager, model| {
-            model.eval(&manager.terms, value).map(|value| manager.encoder.integer(value, ty))
-        })?;
+        let answer = ask(
+            self.cx,
+            manager,
+            &formulas,
+            Some(std::time::Duration::from_secs(2)),
+            |manager, model| {
+                model.eval(&manager.terms, value).map(|value| manager.encoder.integer(value, ty))
+            },
+        )?;
         Ok(match answer {
             Answer::Sat(Some(value)) => Answer::Sat(value),
             Answer::Sat(None) => Answer::Unknown("a value does not fit into 128 bits".to_owned()),
@@ -202,14 +239,23 @@ impl Search<'_> {
         match terms.sort(self.value) {
             Sort::Int => {
                 let bound = terms.int(bound);
-                if upwards { terms.int_lt(bound, self.value) } else { terms.int_lt(self.value, bound) }
+                if upwards {
+                    terms.int_lt(bound, self.value)
+                } else {
+                    terms.int_lt(self.value, bound)
+                }
             }
             _ => {
                 let modulus = 1i128 << self.ty.bits;
-                let residue = u128::try_from(bound.rem_euclid(modulus)).expect("a residue is not negative");
+                let residue =
+                    u128::try_from(bound.rem_euclid(modulus)).expect("a residue is not negative");
                 let bound = terms.bv(self.ty.bits, residue);
                 let less = if self.ty.signed { BvCmp::Slt } else { BvCmp::Ult };
-                if upwards { terms.bv_cmp(less, bound, self.value) } else { terms.bv_cmp(less, self.value, bound) }
+                if upwards {
+                    terms.bv_cmp(less, bound, self.value)
+                } else {
+                    terms.bv_cmp(less, self.value, bound)
+                }
             }
         }
     }
@@ -230,7 +276,12 @@ mod tests {
         let manager = Manager::new(&program, Encoding::Bitvector, Library::default()).unwrap();
         let manager = Rc::new(RefCell::new(manager));
         let mut unrolling = before_cycles(&program, &targets, &manager);
-        input_ranges(&mut Cx::unlimited(), &mut unrolling, 1000).unwrap().unwrap().of.into_values().collect()
+        input_ranges(&mut Cx::unlimited(), &mut unrolling, 1000)
+            .unwrap()
+            .unwrap()
+            .of
+            .into_values()
+            .collect()
     }
 
     #[test]

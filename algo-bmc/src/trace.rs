@@ -33,7 +33,9 @@ pub fn trace(
     let arg = unrolling.arg();
     let conditions: Vec<TermId> = targets.iter().map(|&id| unrolling.condition(id)).collect();
     let Some(values) = model.values(&manager.terms, &conditions) else { return Ok(None) };
-    let Some(reached) = values.iter().position(|value| *value == Value::Bool(true)) else { return Ok(None) };
+    let Some(reached) = values.iter().position(|value| *value == Value::Bool(true)) else {
+        return Ok(None);
+    };
     let target = targets[reached];
     let ancestors = arg.ancestors(target);
     let mut roots: Vec<TermId> = Vec::new();
@@ -58,7 +60,8 @@ pub fn trace(
     let mut backwards: Vec<(Step, Option<Value>)> = Vec::new();
     let mut node = target;
     while Some(node) != arg.root() {
-        let taken = arrivals[&node].iter().find(|arrival| values[arrival.condition] == Value::Bool(true));
+        let taken =
+            arrivals[&node].iter().find(|arrival| values[arrival.condition] == Value::Bool(true));
         let Some(arrival) = taken else { return Ok(None) };
         backwards.push((arrival.step, arrival.input.map(|input| values[input].clone())));
         node = arrival.from;

@@ -14,10 +14,12 @@ use cfa::Program;
 use cfa::ids::{EdgeId, NodeId};
 use cpa_core::algorithm::{never, run};
 use cpa_core::{
-    Arg, ArgId, CallstackCpa, Composite, Counting, Cx, Exploration, Handle, LocationCpa, LocationState, LoopBoundCpa,
-    Remerge, Stop, Target, Unrolled,
+    Arg, ArgId, CallstackCpa, Composite, Counting, Cx, Exploration, Handle, LocationCpa,
+    LocationState, LoopBoundCpa, Remerge, Stop, Target, Unrolled,
 };
-use cpa_predicate::{BlockOperator, BlockOptions, Manager, PredicateCpa, PredicateOptions, PredicateState};
+use cpa_predicate::{
+    BlockOperator, BlockOptions, Manager, PredicateCpa, PredicateOptions, PredicateState,
+};
 use smt::{PathFormula, TermId};
 
 /// Where an unrolling begins.
@@ -75,7 +77,8 @@ impl Unrolling {
         predicate: PredicateOptions,
     ) -> Self {
         let mut cpa = Composite::new(Arc::clone(program));
-        let location = cpa.add(LocationCpa::new(Arc::clone(program), targets.clone()).towards_targets());
+        let location =
+            cpa.add(LocationCpa::new(Arc::clone(program), targets.clone()).towards_targets());
         let callstack = CallstackCpa::new(Arc::clone(program));
         // Below arbitrary states there are no activations whose variables could be kept apart.
         let callstack = cpa.add(match start {
@@ -84,7 +87,8 @@ impl Unrolling {
         });
         let bound = cpa.add(LoopBoundCpa::new(Arc::clone(program), counting, 1));
         let operator = BlockOperator::new(BlockOptions::NEVER, Arc::clone(program));
-        let predicate = cpa.add(PredicateCpa::with_options(Rc::clone(manager), operator, predicate));
+        let predicate =
+            cpa.add(PredicateCpa::with_options(Rc::clone(manager), operator, predicate));
         Self {
             manager: Rc::clone(manager),
             cpa,
@@ -139,7 +143,8 @@ impl Unrolling {
             self.cpa.cpa_mut(self.bound).set_bound(k);
             let precision = self.bound.precision(k);
             for id in std::mem::take(&mut self.frontier) {
-                let counters = self.exploration.arg().state(id).get(self.bound).in_round(self.round);
+                let counters =
+                    self.exploration.arg().state(id).get(self.bound).in_round(self.round);
                 let state = self.bound.state(counters);
                 self.exploration.reopen(&self.cpa, id, &state, &precision);
             }
@@ -178,13 +183,17 @@ impl Unrolling {
     /// The targets found in the last round that violate the property.
     pub fn violations(&self) -> Vec<ArgId> {
         let arg = self.arg();
-        self.nodes_of_round().filter(|&id| matches!(arg.target(id), Some(Target::Violation(_)))).collect()
+        self.nodes_of_round()
+            .filter(|&id| matches!(arg.target(id), Some(Target::Violation(_))))
+            .collect()
     }
 
     /// The targets found in the last round behind which nothing is known.
     pub fn unsupported(&self) -> Vec<ArgId> {
         let arg = self.arg();
-        self.nodes_of_round().filter(|&id| matches!(arg.target(id), Some(Target::Unsupported { .. }))).collect()
+        self.nodes_of_round()
+            .filter(|&id| matches!(arg.target(id), Some(Target::Unsupported { .. })))
+            .collect()
     }
 
     /// The states that the bound stopped.

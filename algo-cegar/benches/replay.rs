@@ -34,10 +34,13 @@ impl Inputs for Numbers {
 fn run(program: &Program) -> (Counterexample, NodeId) {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
-    let mut machine = Machine::new(Rc::new(Code::new(program, &setup).expect("it is small")), 1 << 20);
+    let mut machine =
+        Machine::new(Rc::new(Code::new(program, &setup).expect("it is small")), 1 << 20);
     machine.limit_steps(usize::MAX);
     let mut numbers = Numbers::default();
-    let Some(End::Target(target)) = machine.run(&mut numbers, u64::MAX) else { panic!("the error is reached") };
+    let Some(End::Target(target)) = machine.run(&mut numbers, u64::MAX) else {
+        panic!("the error is reached")
+    };
     let steps: Vec<Step> = machine.steps().iter().map(|taken| Step::from(*taken)).collect();
     (Counterexample { steps, inputs: numbers.0, ..Counterexample::default() }, target)
 }

@@ -10,8 +10,8 @@ use std::time::Duration;
 use cfa::{NodeId, Program};
 use cpa_core::algorithm::at_target;
 use cpa_core::{
-    Arg, ArgId, Assurance, Composite, Counterexample, Cx, Exploration, ForcedCovering, Outcome, Progress, Reason,
-    Refinement, Refiner, Status, Step, Stop, Target, Verdict, run,
+    Arg, ArgId, Assurance, Composite, Counterexample, Cx, Exploration, ForcedCovering, Outcome,
+    Progress, Reason, Refinement, Refiner, Status, Step, Stop, Target, Verdict, run,
 };
 use rustc_hash::FxHashSet;
 
@@ -125,7 +125,8 @@ impl Cegar {
     /// Runs until there is a verdict. After a timeout or cancellation the loop can be run again and goes on where it was.
     pub fn run(&mut self, cx: &mut Cx) -> Outcome {
         let start = cx.elapsed();
-        let verdict = self.verdict(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        let verdict =
+            self.verdict(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
         self.statistics.total += cx.elapsed().saturating_sub(start);
         let mut assurance = self.assurance.clone();
         for reason in self.cpa.truncated() {
@@ -158,9 +159,9 @@ impl Cegar {
     fn proved(&self) -> Result<Verdict, Stop> {
         self.verify()?;
         match self.arg().ids().find(|&id| self.arg().target(id).is_some()) {
-            Some(target) => {
-                Err(Stop::Internal(format!("the exploration ended, but the target {target} was not refuted")))
-            }
+            Some(target) => Err(Stop::Internal(format!(
+                "the exploration ended, but the target {target} was not refuted"
+            ))),
             None => Ok(Verdict::True),
         }
     }
@@ -195,9 +196,14 @@ impl Cegar {
                 (format!("spurious, cut at {}", pivots.join(" ")), changed, false)
             }
             Refinement::Strengthened { nodes, remove } => {
-                let applied = self.exploration.apply_strengthening(cx, &mut self.cpa, &nodes, &remove)?;
+                let applied =
+                    self.exploration.apply_strengthening(cx, &mut self.cpa, &nodes, &remove)?;
                 self.statistics.strengthened += 1;
-                (format!("spurious, {} nodes strengthened", nodes.len()), applied.changed, applied.covered.is_some())
+                (
+                    format!("spurious, {} nodes strengthened", nodes.len()),
+                    applied.changed,
+                    applied.covered.is_some(),
+                )
             }
         };
         self.statistics.refuted += 1;
@@ -218,7 +224,9 @@ impl Cegar {
     fn check_refuted(&self, target: ArgId, covered: bool) -> Result<(), Stop> {
         self.verify()?;
         if self.arg().is_alive(target) {
-            return Err(Stop::Internal(format!("the target {target} is still there after it was refuted")));
+            return Err(Stop::Internal(format!(
+                "the target {target} is still there after it was refuted"
+            )));
         }
         if self.exploration.waiting() == 0 && !covered {
             return Err(Stop::Internal("nothing is left to explore after a refinement".to_owned()));
@@ -246,20 +254,29 @@ impl Cegar {
         if self.stuck.insert(steps) {
             return None;
         }
-        let detail =
-            format!("the path to {} is refuted again and again without a new precision", self.program().place(node));
+        let detail = format!(
+            "the path to {} is refuted again and again without a new precision",
+            self.program().place(node)
+        );
         Some(Verdict::Unknown(Reason::Imprecise(detail)))
     }
 
     /// A target is reached by a run of the program, says the refiner.
-    fn feasible(&mut self, cx: &mut Cx, target: ArgId, cex: Counterexample) -> Result<Verdict, Stop> {
+    fn feasible(
+        &mut self,
+        cx: &mut Cx,
+        target: ArgId,
+        cex: Counterexample,
+    ) -> Result<Verdict, Stop> {
         let program = Arc::clone(self.program());
         let unconfirmed = |text: String| Ok(Verdict::Unknown(Reason::Unconfirmed(text)));
         match self.arg().target(target) {
-            Some(Target::Unsupported { edge, construct }) => Ok(Verdict::Unknown(Reason::Unsupported {
-                construct: construct.to_string(),
-                place: program.location(program.edges[edge.index()].span).to_string(),
-            })),
+            Some(Target::Unsupported { edge, construct }) => {
+                Ok(Verdict::Unknown(Reason::Unsupported {
+                    construct: construct.to_string(),
+                    place: program.location(program.edges[edge.index()].span).to_string(),
+                }))
+            }
             Some(Target::Violation(node)) => {
                 if let Err(disbelief) = replay(&program, &cex, *node) {
                     return unconfirmed(disbelief.to_string());
@@ -267,7 +284,9 @@ impl Cegar {
                 for check in &mut self.checks {
                     match check.check(cx, &program, &cex)? {
                         Believed::Yes => {}
-                        Believed::No(why) => return unconfirmed(format!("{}: {why}", check.name())),
+                        Believed::No(why) => {
+                            return unconfirmed(format!("{}: {why}", check.name()));
+                        }
                     }
                 }
                 Ok(Verdict::False(cex))

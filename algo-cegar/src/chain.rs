@@ -34,7 +34,9 @@ impl Refiner for Chain {
         for (index, refiner) in self.refiners.iter_mut().enumerate() {
             match refiner.refine(cx, arg, target)? {
                 Refinement::NotMine => {}
-                answer @ (Refinement::Feasible(_) | Refinement::Spurious { .. } | Refinement::Strengthened { .. }) => {
+                answer @ (Refinement::Feasible(_)
+                | Refinement::Spurious { .. }
+                | Refinement::Strengthened { .. }) => {
                     self.answered = Some(index);
                     return Ok(answer);
                 }

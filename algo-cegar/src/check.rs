@@ -18,5 +18,10 @@ pub trait CexCheck {
     /// A short name for messages.
     fn name(&self) -> &'static str;
     /// Checks a counterexample that the refiner found and the replay confirmed.
-    fn check(&mut self, cx: &mut Cx, program: &Program, cex: &Counterexample) -> Result<Believed, Stop>;
+    fn check(
+        &mut self,
+        cx: &mut Cx,
+        program: &Program,
+        cex: &Counterexample,
+    ) -> Result<Believed, Stop>;
 }

@@ -159,7 +159,8 @@ fn replay_with(
     let last = connected(program, cex)?;
     let targets = BTreeSet::from([target]);
     let setup = Setup { steps: true, nans, ..Setup::new(&targets, Storage::Inputs) };
-    let code = Code::new(program, &setup).map_err(|error| Disbelief::Exhausted { what: error.to_string() })?;
+    let code = Code::new(program, &setup)
+        .map_err(|error| Disbelief::Exhausted { what: error.to_string() })?;
     let mut machine = Machine::new(Rc::new(code), MEMORY);
     machine.limit_steps(cex.steps.len());
     let mut given = Given::new(program, cex);
@@ -204,17 +205,27 @@ fn replay_with(
         }
         Some(End::NeedsValue(edge, var)) => {
             let passed = cex.steps.get(..machine.step_count() as usize).unwrap_or(&[]);
-            Err(match var.and_then(|var| unmodelled(program, var)).or_else(|| last_unmodelled(program, passed)) {
-                Some(what) => {
-                    Disbelief::Unmodelled { what, place: place(program, call_of_library(program, passed, edge)) }
-                }
-                None => Disbelief::Unwritten {
-                    name: var.map_or("memory".to_owned(), |var| program.vars[var.index()].name.to_string()),
-                    place: place(program, edge),
+            Err(
+                match var
+                    .and_then(|var| unmodelled(program, var))
+                    .or_else(|| last_unmodelled(program, passed))
+                {
+                    Some(what) => Disbelief::Unmodelled {
+                        what,
+                        place: place(program, call_of_library(program, passed, edge)),
+                    },
+                    None => Disbelief::Unwritten {
+                        name: var.map_or("memory".to_owned(), |var| {
+                            program.vars[var.index()].name.to_string()
+                        }),
+                        place: place(program, edge),
+                    },
                 },
-            })
+            )
         }
-        Some(End::Undefined(edge, what)) => Err(Disbelief::Undefined { what, place: place(program, edge) }),
+        Some(End::Undefined(edge, what)) => {
+            Err(Disbelief::Undefined { what, place: place(program, edge) })
+        }
         Some(End::Unsupported(edge)) => {
             let construct = match &program.edges[edge.index()].op {
                 Op::Unsupported { construct } => construct.to_string(),
@@ -222,9 +233,9 @@ fn replay_with(
             };
             Err(Disbelief::Unsupported { construct, place: place(program, edge) })
         }
-        Some(End::Exhausted(edge, what)) => {
-            Err(Disbelief::Exhausted { what: format!("{}: not enough {what}", place(program, edge)) })
-        }
+        Some(End::Exhausted(edge, what)) => Err(Disbelief::Exhausted {
+            what: format!("{}: not enough {what}", place(program, edge)),
+        }),
     }
 }
 
@@ -280,7 +291,9 @@ fn call_of_library(program: &Program, passed: &[Step], edge: EdgeId) -> EdgeId {
 /// What a variable holds, if it is a value that is not modelled.
 fn unmodelled(program: &Program, var: VarId) -> Option<String> {
     program.edges.iter().find_map(|edge| match &edge.op {
-        Op::Havoc { var: written, origin } if *written == var => origin.unmodelled().map(str::to_owned),
+        Op::Havoc { var: written, origin } if *written == var => {
+            origin.unmodelled().map(str::to_owned)
+        }
         _ => None,
     })
 }
@@ -289,7 +302,9 @@ fn unmodelled(program: &Program, var: VarId) -> Option<String> {
 /// value has got it, perhaps through others.
 fn last_unmodelled(program: &Program, passed: &[Step]) -> Option<String> {
     passed.iter().rev().find_map(|step| match &program.edge(step.edge()).op {
-        Op::Havoc { origin, .. } if *origin != HavocOrigin::Placement => origin.unmodelled().map(str::to_owned),
+        Op::Havoc { origin, .. } if *origin != HavocOrigin::Placement => {
+            origin.unmodelled().map(str::to_owned)
+        }
         _ => None,
     })
 }
@@ -356,7 +371,9 @@ impl<'a> Given<'a> {
     /// Whether what is read of the array of the program's arguments can be there: the last pointer is null, and no other one is.
     fn may_be_argument(&mut self, addr: u64, byte: u8) -> bool {
         let Some((start, size)) = self.arguments else { return true };
-        let Some(offset) = addr.checked_sub(start).filter(|offset| *offset < size) else { return true };
+        let Some(offset) = addr.checked_sub(start).filter(|offset| *offset < size) else {
+            return true;
+        };
         let width = u64::from(self.program.machine.size_type().bits / 8);
         self.argument_bytes.insert(offset, byte);
         let first = offset / width * width;
@@ -393,7 +410,8 @@ impl Inputs for Given<'_> {
         let value = self.next(asked)?;
         if value < ty.min() || value > ty.max() {
             let name = written(self.program, asked.edge);
-            self.disbelief = Some(Disbelief::Range { name, value, place: place(self.program, asked.edge) });
+            self.disbelief =
+                Some(Disbelief::Range { name, value, place: place(self.program, asked.edge) });
             return None;
         }
         Some(value)
@@ -402,7 +420,8 @@ impl Inputs for Given<'_> {
     fn byte(&mut self, asked: Asked, addr: u64) -> Option<u8> {
         let byte = self.cex.memory.get(&addr).copied().unwrap_or(0);
         if !self.may_be_argument(addr, byte) {
-            let (what, place) = ("arguments of the program".to_owned(), place(self.program, asked.edge));
+            let (what, place) =
+                ("arguments of the program".to_owned(), place(self.program, asked.edge));
             self.disbelief.get_or_insert(Disbelief::Unmodelled { what, place });
         }
         Some(byte)
@@ -410,7 +429,8 @@ impl Inputs for Given<'_> {
 
     fn address(&mut self, asked: Asked, size: u64) -> Option<u64> {
         let addr = self.next(asked).and_then(|addr| u64::try_from(addr).ok());
-        if matches!(self.program.edge(asked.edge).op, Op::Alloc { kind: AllocKind::Arguments, .. }) {
+        if matches!(self.program.edge(asked.edge).op, Op::Alloc { kind: AllocKind::Arguments, .. })
+        {
             // It is the first new object.
             self.arguments = Some((addr.unwrap_or_else(|| self.program.heap_start()), size));
         }

@@ -34,11 +34,18 @@ fn sums(count: usize) -> String {
 fn rings(count: usize) -> String {
     let mut text: String = (0..count).map(|at| format!("int f{at}(unsigned n); ")).collect();
     for at in 0..count {
-        writeln!(text, "int f{at}(unsigned n) {{ return n == 0 ? {at} : f{}(n - 1); }}", (at + 1) % count)
-            .expect("strings take everything");
-    }
-    writeln!(text, "int main(void) {{ int r = f0(input()); check(0 <= r && r < {count}); return 0; }}")
+        writeln!(
+            text,
+            "int f{at}(unsigned n) {{ return n == 0 ? {at} : f{}(n - 1); }}",
+            (at + 1) % count
+        )
         .expect("strings take everything");
+    }
+    writeln!(
+        text,
+        "int main(void) {{ int r = f0(input()); check(0 <= r && r < {count}); return 0; }}"
+    )
+    .expect("strings take everything");
     text
 }
 
@@ -46,7 +53,8 @@ fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let mut group = criterion.benchmark_group("contracts");
     group.sample_size(10);
-    let benchmarks: [(&str, Text, [usize; 2]); 2] = [("sums", sums, [2, 4]), ("rings", rings, [2, 8])];
+    let benchmarks: [(&str, Text, [usize; 2]); 2] =
+        [("sums", sums, [2, 4]), ("rings", rings, [2, 8])];
     for (name, text, sizes) in benchmarks {
         for size in sizes {
             let text = format!(
@@ -54,12 +62,15 @@ fn main() {
                 text(size)
             );
             let source = Source { name: "bench.c".into(), text };
-            let program = Arc::new(cfa::load(&[source], &Options::default()).expect("it is a program"));
+            let program =
+                Arc::new(cfa::load(&[source], &Options::default()).expect("it is a program"));
             let targets = program.targets(&Property::default_errors());
             group.bench_function(BenchmarkId::new(name, size), |bench| {
                 bench.iter(|| {
-                    let manager = Manager::new(&program, Encoding::Bitvector, Library::Oxidd).expect("it is exact");
-                    let mut contracts = Contracts::new(&program, &targets, &Rc::new(RefCell::new(manager)));
+                    let manager = Manager::new(&program, Encoding::Bitvector, Library::Oxidd)
+                        .expect("it is exact");
+                    let mut contracts =
+                        Contracts::new(&program, &targets, &Rc::new(RefCell::new(manager)));
                     assert_eq!(*contracts.run(&mut Cx::unlimited()).verdict(), Verdict::True);
                 });
             });

@@ -69,7 +69,16 @@ pub(crate) fn body(
     signatures: &BTreeMap<FuncId, Signature>,
     func: Option<FuncId>,
 ) -> Result<Body, Stop> {
-    let mut walker = Walker { cx, manager, program, loops, targets, signatures, edges: 0, body: Body::default() };
+    let mut walker = Walker {
+        cx,
+        manager,
+        program,
+        loops,
+        targets,
+        signatures,
+        edges: 0,
+        body: Body::default(),
+    };
     let entry = match func {
         Some(func) => program.func(func).body.expect("recursive functions have bodies").entry,
         None => program.entry,
@@ -148,7 +157,9 @@ impl Walker<'_> {
                     )));
                 }
                 // Branching is deterministic, so paths that meet have no common execution.
-                let met = waiting.remove(&position).map(|(_, other)| other.merge(&mut self.manager.terms, &next, true));
+                let met = waiting
+                    .remove(&position)
+                    .map(|(_, other)| other.merge(&mut self.manager.terms, &next, true));
                 waiting.insert(position, (to, met.unwrap_or(next)));
             }
         }
@@ -177,7 +188,9 @@ impl Walker<'_> {
         let op = &program.edge(edge).op;
         match op {
             Op::Unsupported { construct } => {
-                self.body.problems.push((Problem::Unsupported(edge, construct.to_string()), path.pc));
+                self.body
+                    .problems
+                    .push((Problem::Unsupported(edge, construct.to_string()), path.pc));
                 Ok(None)
             }
             // Nothing is known about memory, so it can hold anything.
@@ -188,12 +201,16 @@ impl Walker<'_> {
             }
             Op::Store { .. } | Op::Free { .. } | Op::Zero { .. } => Ok(Some(path.clone())),
             Op::Call { callee, args, result } => match self.signatures.get(callee) {
-                Some(signature) => self.call(edge, (*callee, signature), args, *result, path).map(Some),
+                Some(signature) => {
+                    self.call(edge, (*callee, signature), args, *result, path).map(Some)
+                }
                 None => {
                     let entered = self.step(Step::Enter(edge), path)?;
-                    let entry = program.func(*callee).body.expect("called functions have bodies").entry;
+                    let entry =
+                        program.func(*callee).body.expect("called functions have bodies").entry;
                     let ends = self.walk(entry, entered)?.into_iter();
-                    let end = ends.reduce(|one, other| one.merge(&mut self.manager.terms, &other, true));
+                    let end =
+                        ends.reduce(|one, other| one.merge(&mut self.manager.terms, &other, true));
                     end.map(|end| self.step(Step::Leave(edge), &end)).transpose()
                 }
             },
@@ -220,7 +237,8 @@ impl Walker<'_> {
         let mut values = Values::default();
         let (params, globals) = signature.before.split_at(signature.params);
         for (atom, &arg) in params.iter().zip(args) {
-            let value = self.manager.encoder.value(&mut self.manager.terms, arg).map_err(gave_up)?;
+            let value =
+                self.manager.encoder.value(&mut self.manager.terms, arg).map_err(gave_up)?;
             values.insert(atom.symbol, path.instantiate(&mut self.manager.terms, value));
         }
         for atom in globals {

@@ -103,11 +103,17 @@ impl<'a> Guesser<'a> {
         signature: &'a Signature,
         samples: &'a [Activation],
     ) -> Self {
-        let numbers =
-            |atoms: &[Atom]| -> Vec<usize> { (0..atoms.len()).filter(|&at| atoms[at].numeric).take(NUMBERS).collect() };
+        let numbers = |atoms: &[Atom]| -> Vec<usize> {
+            (0..atoms.len()).filter(|&at| atoms[at].numeric).take(NUMBERS).collect()
+        };
         let (before, after) = (numbers(&signature.before), numbers(&signature.after));
         let constants = constants(program);
-        let moduli = constants.iter().copied().filter(|c| (3..=GREATEST_MODULUS).contains(c)).take(MODULI).collect();
+        let moduli = constants
+            .iter()
+            .copied()
+            .filter(|c| (3..=GREATEST_MODULUS).contains(c))
+            .take(MODULI)
+            .collect();
         Self { manager, signature, samples, constants: bounds(&constants), moduli, before, after }
     }
 
@@ -132,7 +138,9 @@ impl<'a> Guesser<'a> {
             self.bounds_after(&some, CLOSEST_DIVIDED, &mut there.after);
             self.equations(&linear, &some, &mut there);
             there.after.retain(|fact| !known.after.contains(fact));
-            facts.after.extend(there.after.into_iter().map(|fact| self.manager.terms.implies(guard, fact)));
+            facts.after.extend(
+                there.after.into_iter().map(|fact| self.manager.terms.implies(guard, fact)),
+            );
         }
         tidied(self.manager, facts)
     }
@@ -142,9 +150,15 @@ impl<'a> Guesser<'a> {
         let mut facts = Facts::default();
         let all: Vec<&Activation> = self.samples.iter().collect();
         let mut vectors = vec![vec![1; all.len()]];
-        vectors.extend(self.before.iter().map(|&at| all.iter().map(|sample| sample.before[at]).collect()));
-        let few: Vec<usize> =
-            independent(&vectors).into_iter().filter(|&at| at > 0).map(|at| self.before[at - 1]).take(FEW).collect();
+        vectors.extend(
+            self.before.iter().map(|&at| all.iter().map(|sample| sample.before[at]).collect()),
+        );
+        let few: Vec<usize> = independent(&vectors)
+            .into_iter()
+            .filter(|&at| at > 0)
+            .map(|at| self.before[at - 1])
+            .take(FEW)
+            .collect();
         let linear = self.arguments();
         let mut products = linear.clone();
         for (at, &a) in few.iter().enumerate() {
@@ -165,10 +179,14 @@ impl<'a> Guesser<'a> {
         let most = if is_only { TABLE } else { CASES };
         self.before.clone().into_iter().take(FEW).find_map(|at| {
             let atom = self.signature.before[at];
-            let constants: Vec<i128> = self.constants.iter().copied().filter(|&c| in_range(atom.ty, c)).collect();
-            let at_most = |guesser: &mut Self, c: i128| known.before.contains(&guesser.compared(atom, CmpOp::Le, c));
+            let constants: Vec<i128> =
+                self.constants.iter().copied().filter(|&c| in_range(atom.ty, c)).collect();
+            let at_most = |guesser: &mut Self, c: i128| {
+                known.before.contains(&guesser.compared(atom, CmpOp::Le, c))
+            };
             let high = constants.iter().copied().filter(|&c| at_most(self, c)).min()?;
-            let at_least = |guesser: &mut Self, c: i128| known.before.contains(&guesser.not_less(atom, c));
+            let at_least =
+                |guesser: &mut Self, c: i128| known.before.contains(&guesser.not_less(atom, c));
             let low = constants.iter().copied().filter(|&c| at_least(self, c)).max();
             // Below what is looked at, the function may simply return.
             let low = if is_only { low.unwrap_or(i128::MIN).max(high - TABLE + 1) } else { low? };
@@ -201,14 +219,19 @@ impl<'a> Guesser<'a> {
     pub(crate) fn cases(&mut self, narrow: Narrow) -> Facts {
         let mut facts = self.linear();
         let atom = self.signature.before[narrow.at];
-        let others: Vec<usize> = self.before.iter().copied().filter(|&at| at != narrow.at).collect();
+        let others: Vec<usize> =
+            self.before.iter().copied().filter(|&at| at != narrow.at).collect();
         for value in narrow.low..=narrow.high {
             let some: Vec<&Activation> =
                 self.samples.iter().filter(|sample| sample.before[narrow.at] == value).collect();
             let mut there = Facts::default();
             if let ([only], true) = (&some[..], others.is_empty()) {
                 for (number, result) in only.after.iter().flatten().enumerate() {
-                    there.after.push(self.compared(self.signature.after[number], CmpOp::Eq, *result));
+                    there.after.push(self.compared(
+                        self.signature.after[number],
+                        CmpOp::Eq,
+                        *result,
+                    ));
                 }
             }
             let linear: Vec<Monomial> = others.iter().map(|&at| Monomial::Before(at)).collect();
@@ -228,7 +251,8 @@ impl<'a> Guesser<'a> {
     /// What another parameter may be at most: the greatest constants, and numbers of some bits.
     fn bounds_of_case(&mut self, at: usize, out: &mut Vec<TermId>) {
         let atom = self.signature.before[at];
-        let mut bounds: Vec<i128> = self.constants.iter().copied().filter(|&constant| constant > 0).collect();
+        let mut bounds: Vec<i128> =
+            self.constants.iter().copied().filter(|&constant| constant > 0).collect();
         bounds.extend(BITS.map(|bits| (1 << bits) - 1));
         for bound in bounds.into_iter().filter(|&bound| in_range(atom.ty, bound)) {
             out.push(self.compared(atom, CmpOp::Le, bound));
@@ -252,7 +276,9 @@ impl<'a> Guesser<'a> {
                 for (guard, less) in [(below, true), (above, false)] {
                     let is_some = |sample: &&Activation| (sample.before[at] <= constant) == less;
                     let some: Vec<&Activation> = samples.iter().filter(is_some).collect();
-                    if some.len() < samples.len() && some.iter().any(|sample| sample.after.is_some()) {
+                    if some.len() < samples.len()
+                        && some.iter().any(|sample| sample.after.is_some())
+                    {
                         divisions.push((guard, some));
                     }
                 }
@@ -281,8 +307,10 @@ impl<'a> Guesser<'a> {
 
     /// What is not less or not greater than what comes out of a function.
     fn bounds_after(&mut self, samples: &[&Activation], constants: usize, out: &mut Vec<TermId>) {
-        let samples: Vec<(&[i128], &[i128])> =
-            samples.iter().filter_map(|sample| Some((&sample.before[..], sample.after.as_deref()?))).collect();
+        let samples: Vec<(&[i128], &[i128])> = samples
+            .iter()
+            .filter_map(|sample| Some((&sample.before[..], sample.after.as_deref()?)))
+            .collect();
         let after: Vec<&[i128]> = samples.iter().map(|sample| sample.1).collect();
         for &at in &self.after.clone() {
             let atom = self.signature.after[at];
@@ -300,14 +328,24 @@ impl<'a> Guesser<'a> {
     }
 
     /// The closest constants that are not less or not greater in all samples.
-    fn against_constants(&mut self, atom: Atom, samples: &[&[i128]], at: usize, most: usize, out: &mut Vec<TermId>) {
-        let constants: Vec<i128> = self.constants.iter().copied().filter(|&c| in_range(atom.ty, c)).collect();
+    fn against_constants(
+        &mut self,
+        atom: Atom,
+        samples: &[&[i128]],
+        at: usize,
+        most: usize,
+        out: &mut Vec<TermId>,
+    ) {
+        let constants: Vec<i128> =
+            self.constants.iter().copied().filter(|&c| in_range(atom.ty, c)).collect();
         let (least, greatest) = samples
             .iter()
             .map(|sample| sample[at])
             .fold((i128::MAX, i128::MIN), |(low, high), value| (low.min(value), high.max(value)));
-        let mut above: Vec<i128> = constants.iter().copied().filter(|&constant| greatest <= constant).collect();
-        let mut below: Vec<i128> = constants.iter().copied().filter(|&constant| constant <= least).collect();
+        let mut above: Vec<i128> =
+            constants.iter().copied().filter(|&constant| greatest <= constant).collect();
+        let mut below: Vec<i128> =
+            constants.iter().copied().filter(|&constant| constant <= least).collect();
         above.sort_unstable();
         below.sort_unstable_by_key(|&constant| std::cmp::Reverse(constant));
         for constant in above.into_iter().take(most) {
@@ -341,15 +379,21 @@ impl<'a> Guesser<'a> {
 
     /// What comes out of a function is even or odd with the numbers before it.
     fn parities(&mut self, out: &mut Vec<TermId>) {
-        let known: Vec<(&[i128], &[i128])> =
-            self.samples.iter().filter_map(|sample| Some((&sample.before[..], sample.after.as_deref()?))).collect();
+        let known: Vec<(&[i128], &[i128])> = self
+            .samples
+            .iter()
+            .filter_map(|sample| Some((&sample.before[..], sample.after.as_deref()?)))
+            .collect();
         for &at in &self.after {
             let mut others: Vec<Option<usize>> = self.before.iter().copied().map(Some).collect();
             others.push(None);
             for other in others {
                 for odd in [0, 1] {
-                    let sum = |before: &[i128], after: &[i128]| after[at] + other.map_or(0, |other| before[other]);
-                    if !known.iter().all(|(before, after)| sum(before, after).rem_euclid(2) == odd) {
+                    let sum = |before: &[i128], after: &[i128]| {
+                        after[at] + other.map_or(0, |other| before[other])
+                    };
+                    if !known.iter().all(|(before, after)| sum(before, after).rem_euclid(2) == odd)
+                    {
                         continue;
                     }
                     let terms = &mut self.manager.terms;
@@ -372,32 +416,53 @@ impl<'a> Guesser<'a> {
             return Facts::default();
         }
         let mut facts = self.linear();
-        let known: Vec<(&[i128], &[i128])> =
-            self.samples.iter().filter_map(|sample| Some((&sample.before[..], sample.after.as_deref()?))).collect();
+        let known: Vec<(&[i128], &[i128])> = self
+            .samples
+            .iter()
+            .filter_map(|sample| Some((&sample.before[..], sample.after.as_deref()?)))
+            .collect();
         for modulus in self.moduli.clone() {
             for &at in &self.after.clone() {
                 let mut sums = vec![(None, 0)];
-                sums.extend(self.before.iter().take(FEW).flat_map(|&other| [(Some(other), 1), (Some(other), -1)]));
+                sums.extend(
+                    self.before
+                        .iter()
+                        .take(FEW)
+                        .flat_map(|&other| [(Some(other), 1), (Some(other), -1)]),
+                );
                 for (other, sign) in sums {
                     let sum = |(before, after): &(&[i128], &[i128])| {
-                        (after[at] + other.map_or(0, |other| sign * before[other])).rem_euclid(modulus)
+                        (after[at] + other.map_or(0, |other| sign * before[other]))
+                            .rem_euclid(modulus)
                     };
-                    let Some(residue) = known.first().map(sum).filter(|first| known.iter().all(|k| sum(k) == *first))
+                    let Some(residue) = known
+                        .first()
+                        .map(sum)
+                        .filter(|first| known.iter().all(|k| sum(k) == *first))
                     else {
                         continue;
                     };
-                    let monomials: Vec<Monomial> =
-                        [Monomial::After(at)].into_iter().chain(other.map(Monomial::Before)).collect();
+                    let monomials: Vec<Monomial> = [Monomial::After(at)]
+                        .into_iter()
+                        .chain(other.map(Monomial::Before))
+                        .collect();
                     let coefficients = [-residue, 1, sign];
-                    facts.after.push(self.divisible(&monomials, &coefficients[..=monomials.len()], modulus));
+                    facts.after.push(self.divisible(
+                        &monomials,
+                        &coefficients[..=monomials.len()],
+                        modulus,
+                    ));
                 }
                 for &other in &self.before.clone() {
                     for residue in 0..modulus {
-                        let of_class = |(before, _): &&(&[i128], &[i128])| before[other].rem_euclid(modulus) == residue;
+                        let of_class = |(before, _): &&(&[i128], &[i128])| {
+                            before[other].rem_euclid(modulus) == residue
+                        };
                         let mut results = known.iter().filter(of_class).map(|(_, after)| after[at]);
                         let Some(first) = results.next() else { continue };
                         if results.all(|result| result == first) {
-                            let class = self.divisible(&[Monomial::Before(other)], &[-residue, 1], modulus);
+                            let class =
+                                self.divisible(&[Monomial::Before(other)], &[-residue, 1], modulus);
                             let result = self.compared(self.signature.after[at], CmpOp::Eq, first);
                             facts.after.push(self.manager.terms.implies(class, result));
                         }
@@ -410,7 +475,12 @@ impl<'a> Guesser<'a> {
 
     /// That a sum is a multiple of a number, without a division: of an odd number, the product with its inverse modulo the powers of
     /// two is the quotient, which is small for multiples only (Warren, *Hacker's Delight*, section 10-17).
-    fn divisible(&mut self, monomials: &[Monomial], coefficients: &[i128], modulus: i128) -> TermId {
+    fn divisible(
+        &mut self,
+        monomials: &[Monomial],
+        coefficients: &[i128],
+        modulus: i128,
+    ) -> TermId {
         // Two numbers and a small one need two bits more than each of them.
         let width = self.width(monomials) - ROOM + 2;
         let sum = self.sum(monomials, coefficients, width);
@@ -423,10 +493,14 @@ impl<'a> Guesser<'a> {
         }
         let greatest = ((1i128 << (width - 1).min(126)) - 1) / odd;
         let terms = &mut self.manager.terms;
-        let (inverse, low, high) =
-            (constant(terms, inverse, width), constant(terms, -greatest, width), constant(terms, greatest, width));
+        let (inverse, low, high) = (
+            constant(terms, inverse, width),
+            constant(terms, -greatest, width),
+            constant(terms, greatest, width),
+        );
         let quotient = terms.bv_bin(BvBin::Mul, inverse, sum);
-        let (above, below) = (terms.bv_cmp(BvCmp::Sle, low, quotient), terms.bv_cmp(BvCmp::Sle, quotient, high));
+        let (above, below) =
+            (terms.bv_cmp(BvCmp::Sle, low, quotient), terms.bv_cmp(BvCmp::Sle, quotient, high));
         let is_multiple = terms.and(above, below);
         if even == 0 {
             return is_multiple;
@@ -444,8 +518,10 @@ impl<'a> Guesser<'a> {
                 let own = coefficients[unknowns.len()];
                 // Linear ones are looked for without other monomials.
                 let nonlinear = unknowns.iter().map(Monomial::is_nonlinear);
-                let mut used = nonlinear.zip(&coefficients[1..]).filter(|(_, coefficient)| **coefficient != 0);
-                let fits = unknowns.iter().any(Monomial::is_nonlinear) == used.any(|(nonlinear, _)| nonlinear);
+                let mut used =
+                    nonlinear.zip(&coefficients[1..]).filter(|(_, coefficient)| **coefficient != 0);
+                let fits = unknowns.iter().any(Monomial::is_nonlinear)
+                    == used.any(|(nonlinear, _)| nonlinear);
                 if own == 0 || !fits {
                     continue;
                 }
@@ -481,7 +557,9 @@ impl<'a> Guesser<'a> {
         let bits = |monomial: &Monomial| match *monomial {
             Monomial::Before(at) => self.signature.before[at].ty.bits,
             Monomial::After(at) => self.signature.after[at].ty.bits,
-            Monomial::Product(a, b) => self.signature.before[a].ty.bits + self.signature.before[b].ty.bits,
+            Monomial::Product(a, b) => {
+                self.signature.before[a].ty.bits + self.signature.before[b].ty.bits
+            }
             Monomial::PowerOfTwo(at) => self.signature.before[at].ty.bits + EXPONENT as u32,
         };
         (monomials.iter().map(bits).max().unwrap_or(0) + ROOM).min(WIDEST)
@@ -492,12 +570,15 @@ impl<'a> Guesser<'a> {
         let (before, after) = (&self.signature.before, &self.signature.after);
         let terms = &mut self.manager.terms;
         let mut sum = constant(terms, coefficients[0], width);
-        for (monomial, &coefficient) in monomials.iter().zip(&coefficients[1..]).filter(|(_, c)| **c != 0) {
+        for (monomial, &coefficient) in
+            monomials.iter().zip(&coefficients[1..]).filter(|(_, c)| **c != 0)
+        {
             let value = match *monomial {
                 Monomial::Before(at) => value_of(terms, before[at], width),
                 Monomial::After(at) => value_of(terms, after[at], width),
                 Monomial::Product(a, b) => {
-                    let (a, b) = (value_of(terms, before[a], width), value_of(terms, before[b], width));
+                    let (a, b) =
+                        (value_of(terms, before[a], width), value_of(terms, before[b], width));
                     terms.bv_bin(BvBin::Mul, a, b)
                 }
                 Monomial::PowerOfTwo(at) => {
@@ -520,16 +601,24 @@ fn solutions(monomials: &[Monomial], samples: &[&Activation]) -> Vec<Vec<i128>> 
             Monomial::Before(at) => sample.before[at],
             Monomial::After(at) => sample.after.as_ref()?[at],
             Monomial::Product(a, b) => sample.before[a].checked_mul(sample.before[b])?,
-            Monomial::PowerOfTwo(at) if (0..=EXPONENT).contains(&sample.before[at]) => 1 << sample.before[at],
+            Monomial::PowerOfTwo(at) if (0..=EXPONENT).contains(&sample.before[at]) => {
+                1 << sample.before[at]
+            }
             Monomial::PowerOfTwo(_) => return None,
         };
         Some(value).filter(|value| value.abs() < LARGE)
     };
     let row = |sample: &&Activation| -> Option<Vec<i128>> {
-        std::iter::once(Some(1)).chain(monomials.iter().map(|monomial| value(monomial, sample))).collect()
+        std::iter::once(Some(1))
+            .chain(monomials.iter().map(|monomial| value(monomial, sample)))
+            .collect()
     };
     let rows: Vec<Vec<i128>> = samples.iter().filter_map(row).collect();
-    if rows.len() < monomials.len() + MORE { Vec::new() } else { null_space(rows, monomials.len() + 1) }
+    if rows.len() < monomials.len() + MORE {
+        Vec::new()
+    } else {
+        null_space(rows, monomials.len() + 1)
+    }
 }
 
 /// A number as one of `width` bits: extended, or its last bits.
@@ -561,7 +650,10 @@ fn constants(program: &Program) -> Vec<i128> {
     let mut found = BTreeSet::new();
     for edge in &program.edges {
         if matches!(edge.op, Op::Assume { .. } | Op::Assign { .. } | Op::Call { .. }) {
-            edge.op.operands().into_iter().for_each(|operand| collect(program, operand, &mut found));
+            edge.op
+                .operands()
+                .into_iter()
+                .for_each(|operand| collect(program, operand, &mut found));
         }
     }
     let mut list: Vec<i128> = found.into_iter().collect();
@@ -583,7 +675,9 @@ fn bounds(constants: &[i128]) -> Vec<i128> {
 fn tidied(manager: &Manager, mut facts: Facts) -> Facts {
     for list in [&mut facts.before, &mut facts.after] {
         let mut seen = BTreeSet::new();
-        list.retain(|&fact| !matches!(manager.terms.get(fact), Term::True | Term::False) && seen.insert(fact));
+        list.retain(|&fact| {
+            !matches!(manager.terms.get(fact), Term::True | Term::False) && seen.insert(fact)
+        });
     }
     facts
 }

@@ -43,7 +43,10 @@ enum Evaluated {
 }
 
 impl<'a> Evaluator<'a> {
-    pub(crate) fn new(bodies: &'a BTreeMap<Option<FuncId>, Body>, signatures: &'a BTreeMap<FuncId, Signature>) -> Self {
+    pub(crate) fn new(
+        bodies: &'a BTreeMap<Option<FuncId>, Body>,
+        signatures: &'a BTreeMap<FuncId, Signature>,
+    ) -> Self {
         Self { bodies, signatures, known: BTreeMap::new(), left: EVALUATIONS }
     }
 
@@ -96,13 +99,18 @@ impl<'a> Evaluator<'a> {
                 _ => return Evaluated::Open,
             }
             let signature = &self.signatures[&call.callee];
-            let arguments: Option<Vec<i128>> =
-                signature.before.iter().map(|atom| read(terms, &bound, call.values[&atom.symbol], *atom)).collect();
+            let arguments: Option<Vec<i128>> = signature
+                .before
+                .iter()
+                .map(|atom| read(terms, &bound, call.values[&atom.symbol], *atom))
+                .collect();
             let Some(arguments) = arguments else { return Evaluated::Open };
             let called = (call.callee, arguments);
             let Some(after) = self.known.get(&called) else { return Evaluated::Needs(called) };
             for (atom, &value) in signature.after.iter().zip(after) {
-                let Term::Var { sym, index } = *terms.get(call.values[&atom.symbol]) else { return Evaluated::Open };
+                let Term::Var { sym, index } = *terms.get(call.values[&atom.symbol]) else {
+                    return Evaluated::Open;
+                };
                 let value = number(terms, value, atom.ty);
                 bound.insert((sym, index), value);
             }
@@ -114,8 +122,10 @@ impl<'a> Evaluator<'a> {
         for (condition, values) in &body.exits {
             if value(terms, &bound, *condition) == Terms::tru() {
                 let after = &self.signatures[func].after;
-                let after: Option<Vec<i128>> =
-                    after.iter().map(|atom| read(terms, &bound, values[&atom.symbol], *atom)).collect();
+                let after: Option<Vec<i128>> = after
+                    .iter()
+                    .map(|atom| read(terms, &bound, values[&atom.symbol], *atom))
+                    .collect();
                 return after.map_or(Evaluated::Open, Evaluated::Returns);
             }
         }
@@ -131,7 +141,12 @@ fn number(terms: &mut Terms, value: i128, ty: IntTy) -> TermId {
     terms.bv(ty.bits, value.rem_euclid(1 << ty.bits).cast_unsigned())
 }
 
-fn read(terms: &mut Terms, bound: &FxHashMap<(SymId, u32), TermId>, term: TermId, atom: Atom) -> Option<i128> {
+fn read(
+    terms: &mut Terms,
+    bound: &FxHashMap<(SymId, u32), TermId>,
+    term: TermId,
+    atom: Atom,
+) -> Option<i128> {
     let term = value(terms, bound, term);
     match *terms.get(term) {
         Term::Bv { bits, .. } => Some(atom.ty.wrap(i128::try_from(bits).ok()?)),

@@ -92,7 +92,11 @@ struct Progress {
 impl Contracts {
     /// An analysis that shows that no target can be reached. The manager
     /// encodes numbers as bit-vectors.
-    pub fn new(program: &Arc<Program>, targets: &BTreeSet<NodeId>, manager: &Rc<RefCell<Manager>>) -> Self {
+    pub fn new(
+        program: &Arc<Program>,
+        targets: &BTreeSet<NodeId>,
+        manager: &Rc<RefCell<Manager>>,
+    ) -> Self {
         Self {
             program: Arc::clone(program),
             targets: targets.clone(),
@@ -115,7 +119,9 @@ impl Contracts {
             Some(verdict) => verdict,
             None => match self.prove(cx) {
                 Ok(verdict) => self.verdict.insert(verdict).clone(),
-                Err(stop @ Stop::GaveUp(_)) => self.verdict.insert(Verdict::Unknown(Reason::Stopped(stop))).clone(),
+                Err(stop @ Stop::GaveUp(_)) => {
+                    self.verdict.insert(Verdict::Unknown(Reason::Stopped(stop))).clone()
+                }
                 Err(stop) => Verdict::Unknown(Reason::Stopped(stop)),
             },
         };
@@ -141,7 +147,8 @@ impl Contracts {
             if progress.proposed == at {
                 for &func in &functions {
                     let samples = progress.samples.get(&func).map_or(&[][..], Vec::as_slice);
-                    let mut guesser = Guesser::new(manager, &self.program, &progress.signatures[&func], samples);
+                    let mut guesser =
+                        Guesser::new(manager, &self.program, &progress.signatures[&func], samples);
                     let facts = match stage {
                         Stage::Linear => guesser.linear(),
                         Stage::Nonlinear => guesser.nonlinear(),
@@ -176,29 +183,48 @@ impl Contracts {
             Problem::Error => {
                 let owner = self.program.func(owner.unwrap_or(self.program.main));
                 let of_memory = |edge: &Edge| matches!(edge.op, Op::Load { .. });
-                let without = if self.program.edges.iter().any(of_memory) { ", without looking at memory" } else { "" };
+                let without = if self.program.edges.iter().any(of_memory) {
+                    ", without looking at memory"
+                } else {
+                    ""
+                };
                 Reason::Imprecise(format!(
                     "the contracts of the recursive functions do not exclude an error in '{}'{without}",
                     owner.name
                 ))
             }
-            Problem::Unsupported(edge, construct) => Reason::Unsupported { construct, place: place(edge) },
+            Problem::Unsupported(edge, construct) => {
+                Reason::Unsupported { construct, place: place(edge) }
+            }
         }
     }
 }
 
 impl Progress {
-    fn begin(cx: &Cx, manager: &mut Manager, program: &Program, targets: &BTreeSet<NodeId>) -> Result<Self, Stop> {
+    fn begin(
+        cx: &Cx,
+        manager: &mut Manager,
+        program: &Program,
+        targets: &BTreeSet<NodeId>,
+    ) -> Result<Self, Stop> {
         let signatures = signature::signatures(manager, program);
         let proof = Proof::new(cx, manager, program, targets, &signatures)?;
         let samples = sample::activations(cx, program, targets, &signatures)?;
         Ok(Self { signatures, samples, proof, proposed: 0, done: 0 })
     }
     /// Candidates for each value of a parameter of a function, if one has few.
-    fn cases(&self, cx: &Cx, manager: &mut Manager, program: &Program, func: FuncId) -> Result<Facts, Stop> {
+    fn cases(
+        &self,
+        cx: &Cx,
+        manager: &mut Manager,
+        program: &Program,
+        func: FuncId,
+    ) -> Result<Facts, Stop> {
         let signature = &self.signatures[&func];
         let mut guesser = Guesser::new(manager, program, signature, &[]);
-        let Some(narrow) = guesser.narrow(self.proof.known(func)) else { return Ok(Facts::default()) };
+        let Some(narrow) = guesser.narrow(self.proof.known(func)) else {
+            return Ok(Facts::default());
+        };
         let grid = guesser.grid(narrow);
         let mut evaluator = Evaluator::new(self.proof.bodies(), &self.signatures);
         let mut computed = Vec::new();

@@ -39,7 +39,8 @@ impl Proof {
         targets: &BTreeSet<NodeId>,
         signatures: &BTreeMap<FuncId, Signature>,
     ) -> Result<Self, Stop> {
-        let loops = Blocks::find(program, Partitioning { functions: false, ..Partitioning::default() });
+        let loops =
+            Blocks::find(program, Partitioning { functions: false, ..Partitioning::default() });
         let mut bodies = BTreeMap::new();
         let mut open = vec![None];
         while let Some(func) = open.pop() {
@@ -51,7 +52,8 @@ impl Proof {
             open.extend(body.calls.iter().map(|call| Some(call.callee)));
             bodies.insert(func, body);
         }
-        let nothing: BTreeMap<FuncId, Facts> = bodies.keys().flatten().map(|&func| (func, Facts::default())).collect();
+        let nothing: BTreeMap<FuncId, Facts> =
+            bodies.keys().flatten().map(|&func| (func, Facts::default())).collect();
         Ok(Self { bodies, proved: nothing.clone(), tried: nothing, rounds: 0 })
     }
 
@@ -79,7 +81,12 @@ impl Proof {
     }
 
     /// Drops candidates until all that are left are inductive, which are proved then. Who was stopped goes on here.
-    pub(crate) fn establish(&mut self, cx: &Cx, manager: &mut Manager, timeout: Duration) -> Result<(), Stop> {
+    pub(crate) fn establish(
+        &mut self,
+        cx: &Cx,
+        manager: &mut Manager,
+        timeout: Duration,
+    ) -> Result<(), Stop> {
         loop {
             let mut stable = true;
             for owner in self.bodies.keys().copied().collect::<Vec<_>>() {
@@ -107,17 +114,33 @@ impl Proof {
     }
 
     /// Leaves out calls and ends of functions that the contracts exclude.
-    pub(crate) fn prune(&mut self, cx: &Cx, manager: &mut Manager, timeout: Duration) -> Result<(), Stop> {
+    pub(crate) fn prune(
+        &mut self,
+        cx: &Cx,
+        manager: &mut Manager,
+        timeout: Duration,
+    ) -> Result<(), Stop> {
         for owner in self.bodies.keys().copied().collect::<Vec<_>>() {
             let assumptions = self.assumptions(manager, owner, &self.bodies[&owner]);
             let mut is_possible = |condition: TermId| -> Result<bool, Stop> {
-                let possible =
-                    failing(cx, manager, &assumptions, condition, &[((), condition)], Timeouts::new(timeout))?;
+                let possible = failing(
+                    cx,
+                    manager,
+                    &assumptions,
+                    condition,
+                    &[((), condition)],
+                    Timeouts::new(timeout),
+                )?;
                 Ok(!possible.is_empty())
             };
             let body = self.bodies.get_mut(&owner).expect("it is one of the keys");
-            let calls = body.calls.iter().map(|call| is_possible(call.condition)).collect::<Result<Vec<_>, _>>()?;
-            let exits = body.exits.iter().map(|exit| is_possible(exit.0)).collect::<Result<Vec<_>, _>>()?;
+            let calls = body
+                .calls
+                .iter()
+                .map(|call| is_possible(call.condition))
+                .collect::<Result<Vec<_>, _>>()?;
+            let exits =
+                body.exits.iter().map(|exit| is_possible(exit.0)).collect::<Result<Vec<_>, _>>()?;
             let (mut calls, mut exits) = (calls.into_iter(), exits.into_iter());
             body.calls.retain(|_| calls.next().expect("one for each call"));
             body.exits.retain(|_| exits.next().expect("one for each end"));
@@ -139,7 +162,8 @@ impl Proof {
             let together: Vec<TermId> = claims.iter().map(|claim| claim.1).collect();
             let together = manager.terms.or_all(&together);
             self.rounds += 1;
-            let failing = failing(cx, manager, &assumptions, together, &claims, Timeouts::new(timeout))?;
+            let failing =
+                failing(cx, manager, &assumptions, together, &claims, Timeouts::new(timeout))?;
             if let Some(first) = failing.into_iter().min() {
                 return Ok(Some((owner, body.problems[first].0.clone())));
             }
@@ -148,7 +172,12 @@ impl Proof {
     }
 
     /// What holds in a body if the contracts do: at its entry, and of all calls that returned.
-    fn assumptions(&self, manager: &mut Manager, owner: Option<FuncId>, body: &Body) -> Vec<TermId> {
+    fn assumptions(
+        &self,
+        manager: &mut Manager,
+        owner: Option<FuncId>,
+        body: &Body,
+    ) -> Vec<TermId> {
         let mut assumptions = Vec::new();
         for known in [&self.proved, &self.tried] {
             if let Some(facts) = owner.and_then(|owner| known.get(&owner)) {

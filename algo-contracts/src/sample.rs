@@ -77,13 +77,18 @@ pub(crate) fn activations(
             if machine.run(&mut inputs, 0).is_some() {
                 break;
             }
-            let Some(&(func, enters)) = machine.pause().and_then(|node| ends.get(&node)) else { continue };
+            let Some(&(func, enters)) = machine.pause().and_then(|node| ends.get(&node)) else {
+                continue;
+            };
             if enters {
                 open.push((func, look(&machine, &signatures[&func].before)));
             } else if let Some((called, before)) = open.pop()
                 && called == func
             {
-                keep(func, Activation { before, after: Some(look(&machine, &signatures[&func].after)) });
+                keep(
+                    func,
+                    Activation { before, after: Some(look(&machine, &signatures[&func].after)) },
+                );
             }
         }
         // The outermost calls are those that differ most from what returned.

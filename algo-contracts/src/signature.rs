@@ -52,7 +52,9 @@ pub(crate) fn signatures(manager: &mut Manager, program: &Program) -> BTreeMap<F
     for func in program.recursive() {
         let (mut reached, mut open) = (BTreeSet::from([func]), vec![func]);
         while let Some(next) = open.pop() {
-            open.extend(callees[next.index()].iter().copied().filter(|&callee| reached.insert(callee)));
+            open.extend(
+                callees[next.index()].iter().copied().filter(|&callee| reached.insert(callee)),
+            );
         }
         let of_reached = |sets: &[BTreeSet<VarId>]| -> BTreeSet<VarId> {
             reached.iter().flat_map(|func| sets[func.index()].iter().copied()).collect()
@@ -62,17 +64,23 @@ pub(crate) fn signatures(manager: &mut Manager, program: &Program) -> BTreeMap<F
         let mut atom = |var: VarId, after: bool| {
             let variable = program.var(var);
             let symbol = match after {
-                true => manager.terms.symbol(&format!("{}!after", variable.name), Sort::Bv(variable.ty.bits)),
+                true => manager
+                    .terms
+                    .symbol(&format!("{}!after", variable.name), Sort::Bv(variable.ty.bits)),
                 false => manager.encoder.symbol(&mut manager.terms, var),
             };
             let numeric = variable.float.is_none() && !variable.temporary;
             Atom { var, symbol, ty: variable.ty, numeric }
         };
-        let before = data.params.iter().chain(used.union(&written)).map(|&var| atom(var, false)).collect();
+        let before =
+            data.params.iter().chain(used.union(&written)).map(|&var| atom(var, false)).collect();
         // Who returns something gives a value to a variable that has no name in the source.
-        let result = data.ret.map(|ret| Atom { numeric: program.var(ret).float.is_none(), ..atom(ret, true) });
+        let result = data
+            .ret
+            .map(|ret| Atom { numeric: program.var(ret).float.is_none(), ..atom(ret, true) });
         let after = result.into_iter().chain(written.iter().map(|&var| atom(var, true))).collect();
-        let signature = Signature { before, after, params: data.params.len(), returns: data.ret.is_some() };
+        let signature =
+            Signature { before, after, params: data.params.len(), returns: data.ret.is_some() };
         signatures.insert(func, signature);
     }
     signatures

@@ -7,7 +7,9 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::sync::Arc;
 
-use algo_exec::{Execution, Exhaustive, Options, Ranges, Rounds, States, StatesOptions, Subdivision};
+use algo_exec::{
+    Execution, Exhaustive, Options, Ranges, Rounds, States, StatesOptions, Subdivision,
+};
 use cfa::ir::Op;
 use cfa::{NodeId, Program, Property, Source};
 use cpa_core::{Cx, Verdict};
@@ -16,9 +18,12 @@ use criterion::{BenchmarkId, Criterion};
 const MEMORY: usize = 1 << 26;
 
 fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
-    let text = format!("extern int input(void); extern double real(void); void reach_error(void);\n{body}");
+    let text = format!(
+        "extern int input(void); extern double real(void); void reach_error(void);\n{body}"
+    );
     let source = Source { name: "bench.c".into(), text };
-    let program = Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("it is a program"));
+    let program =
+        Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("it is a program"));
     let targets = program.targets(&Property::default_errors());
     (program, targets)
 }
@@ -51,8 +56,11 @@ fn filters(count: usize) -> String {
     }
     text += "; while (1) { x = real(); if (!(x >= -1.0 && x <= 1.0)) return 0; ";
     for at in 0..count {
-        write!(text, "t{at} = x + 0.9 * y{at} - 0.4 * z{at}; z{at} = y{at}; y{at} = t{at}; x = 0.2 * y{at}; ")
-            .expect("strings take everything");
+        write!(
+            text,
+            "t{at} = x + 0.9 * y{at} - 0.4 * z{at}; z{at} = y{at}; y{at} = t{at}; x = 0.2 * y{at}; "
+        )
+        .expect("strings take everything");
     }
     text + "if (!(y0 <= 10.0)) reach_error(); } }"
 }
@@ -99,11 +107,13 @@ fn main() {
     }
     for values in [30, 100] {
         let (program, targets) = load(&pairs(values));
-        let inputs = program.edge_ids().filter(|&edge| matches!(program.edge(edge).op, Op::Havoc { .. }));
+        let inputs =
+            program.edge_ids().filter(|&edge| matches!(program.edge(edge).op, Op::Havoc { .. }));
         let ranges: Ranges = inputs.map(|edge| (edge, (0, values as i128 - 1))).collect();
         group.bench_function(BenchmarkId::new("all inputs", values * values), |bench| {
             bench.iter(|| {
-                let mut exhaustive = Exhaustive::new(Arc::clone(&program), targets.clone(), ranges.clone(), MEMORY);
+                let mut exhaustive =
+                    Exhaustive::new(Arc::clone(&program), targets.clone(), ranges.clone(), MEMORY);
                 assert_eq!(*exhaustive.run(&mut Cx::unlimited()).verdict(), Verdict::True);
             });
         });

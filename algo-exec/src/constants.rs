@@ -69,8 +69,11 @@ fn collect(
         if let Some(bits) = exprs.as_const(id)
             && doubles.len() < MAX
         {
-            let value =
-                if ty == FloatTy::F32 { f64::from(f32::from_bits(bits as u32)) } else { f64::from_bits(bits as u64) };
+            let value = if ty == FloatTy::F32 {
+                f64::from(f32::from_bits(bits as u32))
+            } else {
+                f64::from_bits(bits as u64)
+            };
             doubles.insert(value.to_bits());
         }
     };

@@ -111,7 +111,14 @@ pub struct Execution {
 impl Execution {
     /// An analysis that looks for the targets.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, options: Options) -> Self {
-        Execution { program, targets, options, stage: None, looks: Looks::default(), statistics: Statistics::default() }
+        Execution {
+            program,
+            targets,
+            options,
+            stage: None,
+            looks: Looks::default(),
+            statistics: Statistics::default(),
+        }
     }
 
     /// Counts of what happened so far.
@@ -121,7 +128,8 @@ impl Execution {
 
     /// Runs until there is a verdict. After a timeout or cancellation it can be run again and goes on where it was.
     pub fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let verdict = self.verdict(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        let verdict =
+            self.verdict(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
         Outcome::conclude(verdict, Assurance::full(), self.program.assumptions.clone())
     }
 
@@ -158,7 +166,12 @@ impl Execution {
     }
 
     /// A run without limit of its length, up to its end; goes on where it was stopped.
-    fn long_run(&mut self, cx: &mut Cx, machine: &mut Machine, inputs: &mut dyn Inputs) -> Result<End, Stop> {
+    fn long_run(
+        &mut self,
+        cx: &mut Cx,
+        machine: &mut Machine,
+        inputs: &mut dyn Inputs,
+    ) -> Result<End, Stop> {
         loop {
             cx.check()?;
             // Once in a while it is worth looking for a repetition.
@@ -259,7 +272,12 @@ impl Execution {
                 }
             }
             None => self.statistics.cut += 1,
-            Some(ref end @ (End::Undefined(..) | End::Unsupported(_) | End::Exhausted(..) | End::NeedsValue(..))) => {
+            Some(
+                ref end @ (End::Undefined(..)
+                | End::Unsupported(_)
+                | End::Exhausted(..)
+                | End::NeedsValue(..)),
+            ) => {
                 self.statistics.failed += 1;
                 if !asked {
                     return Ok(Some(no_answer(&self.program, end)));
@@ -320,7 +338,15 @@ impl Execution {
         memory: BTreeMap<u64, u8>,
     ) -> Result<Verdict, Stop> {
         let unconfirmed = |text: String| Verdict::Unknown(Reason::Unconfirmed(text));
-        let found = counterexample(cx, &self.program, target, values, memory, self.options.max_bytes, u64::MAX)?;
+        let found = counterexample(
+            cx,
+            &self.program,
+            target,
+            values,
+            memory,
+            self.options.max_bytes,
+            u64::MAX,
+        )?;
         let Some(cex) = found else {
             return Ok(unconfirmed("the same inputs lead somewhere else".to_string()));
         };
@@ -338,7 +364,10 @@ pub(crate) fn no_answer(program: &Program, end: &End) -> Verdict {
         End::NeedsInput(edge) => format!("{}: the execution depends on an input", place(edge)),
         End::NeedsValue(edge, Some(var)) => {
             let name = &program.var(*var).name;
-            format!("{}: the execution depends on '{name}', which has no certain value", place(edge))
+            format!(
+                "{}: the execution depends on '{name}', which has no certain value",
+                place(edge)
+            )
         }
         End::NeedsValue(edge, None) => {
             format!("{}: the execution depends on memory that was never written", place(edge))
@@ -346,7 +375,9 @@ pub(crate) fn no_answer(program: &Program, end: &End) -> Verdict {
         End::Undefined(edge, fault) => {
             format!("{}: {fault}; what happens then is not defined", place(edge))
         }
-        End::Exhausted(edge, what) => format!("{}: the execution needs too much {what}", place(edge)),
+        End::Exhausted(edge, what) => {
+            format!("{}: the execution needs too much {what}", place(edge))
+        }
         End::Unsupported(edge) => {
             let construct = match &program.edge(*edge).op {
                 Op::Unsupported { construct } => construct.to_string(),
@@ -354,7 +385,9 @@ pub(crate) fn no_answer(program: &Program, end: &End) -> Verdict {
             };
             return Verdict::Unknown(Reason::Unsupported { construct, place: place(edge) });
         }
-        End::Target(_) | End::Returned | End::Halted(_) | End::Diverges => "the execution ended".to_string(),
+        End::Target(_) | End::Returned | End::Halted(_) | End::Diverges => {
+            "the execution ended".to_string()
+        }
     })
 }
 

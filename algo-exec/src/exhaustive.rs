@@ -37,7 +37,12 @@ pub struct Exhaustive {
 
 impl Exhaustive {
     /// An analysis that looks for the targets; see the module for what `ranges` promises.
-    pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, ranges: Ranges, max_bytes: usize) -> Self {
+    pub fn new(
+        program: Arc<Program>,
+        targets: BTreeSet<NodeId>,
+        ranges: Ranges,
+        max_bytes: usize,
+    ) -> Self {
         let ranges = with_truths(&program, ranges);
         let odometer = Odometer { ranges, choices: Vec::new(), at: 0 };
         Exhaustive { program, targets, max_bytes, machine: None, odometer, runs: 0, verdict: None }
@@ -114,9 +119,19 @@ impl Exhaustive {
         let Some(values) = self.all_values(cx)? else {
             return Ok(gave_up("the run cannot be repeated".to_string()));
         };
-        let found = counterexample(cx, &self.program, target, &values, BTreeMap::new(), self.max_bytes, u64::MAX)?;
+        let found = counterexample(
+            cx,
+            &self.program,
+            target,
+            &values,
+            BTreeMap::new(),
+            self.max_bytes,
+            u64::MAX,
+        )?;
         let unconfirmed = |text: String| Ok(Verdict::Unknown(Reason::Unconfirmed(text)));
-        let Some(cex) = found else { return unconfirmed("the same inputs lead somewhere else".to_string()) };
+        let Some(cex) = found else {
+            return unconfirmed("the same inputs lead somewhere else".to_string());
+        };
         match replay(&self.program, &cex, target) {
             Ok(()) => Ok(Verdict::False(cex)),
             Err(disbelief) => unconfirmed(disbelief.to_string()),
@@ -233,7 +248,8 @@ mod tests {
 
     #[test]
     fn all_combinations_are_tried() {
-        let text = "int main(void) { int x = __VERIFIER_nondet_int(), y = __VERIFIER_nondet_int(), s = 0;
+        let text =
+            "int main(void) { int x = __VERIFIER_nondet_int(), y = __VERIFIER_nondet_int(), s = 0;
             for (int i = 0; i < x; i++) s += y; if (s != x * y) reach_error(); return 0; }";
         assert_eq!(verify(text, 0, 9), ("TRUE".to_string(), 100));
         assert_eq!(verify(text, -1, 0).0, "FALSE");

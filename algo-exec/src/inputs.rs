@@ -97,7 +97,12 @@ pub(crate) struct Chosen {
 impl Chosen {
     /// Inputs for a new run. The first runs try the plainest inputs one after the other; some of the later ones try all
     /// numbers from 0 on, the same one wherever a program asks.
-    pub(crate) fn new(program: &Arc<Program>, constants: &Rc<Constants>, number: u64, mut random: Random) -> Self {
+    pub(crate) fn new(
+        program: &Arc<Program>,
+        constants: &Rc<Constants>,
+        number: u64,
+        mut random: Random,
+    ) -> Self {
         let plan = match PLAIN.get(number as usize) {
             Some(way) => Plan::Uniform(*way),
             None if Self::sweeps(number) => Plan::Uniform(Way::Same(i128::from(number / SWEEP))),
@@ -153,7 +158,10 @@ impl Chosen {
 
     /// Whether a place is where the first parameter of `main` gets its value.
     fn is_argument_count(&self, edge: EdgeId) -> bool {
-        let Op::Havoc { var, origin: HavocOrigin::Uninitialised } = &self.program.edge(edge).op else { return false };
+        let Op::Havoc { var, origin: HavocOrigin::Uninitialised } = &self.program.edge(edge).op
+        else {
+            return false;
+        };
         let main = self.program.func(self.program.main);
         &*main.name == "main" && main.params.first() == Some(var)
     }
@@ -216,10 +224,16 @@ impl Chosen {
                     [value, value, value.next_up(), value.next_down(), -value][random.below(5)]
                 }
             },
-            Way::Extreme => {
-                [0.0, -0.0, f64::MAX, f64::MIN_POSITIVE, f64::INFINITY, f64::NEG_INFINITY, f64::NAN, 5e-324]
-                    [random.below(8)]
-            }
+            Way::Extreme => [
+                0.0,
+                -0.0,
+                f64::MAX,
+                f64::MIN_POSITIVE,
+                f64::INFINITY,
+                f64::NEG_INFINITY,
+                f64::NAN,
+                5e-324,
+            ][random.below(8)],
             Way::Any => f64::from_bits(random.next()),
             Way::Counting => self.count as f64,
             Way::CountingDown => -self.count as f64,
@@ -239,9 +253,9 @@ impl Inputs for Chosen {
         }
         self.count += 1;
         let kept = match self.earlier[..self.prefix].get(at) {
-            Some((edge, value)) if *edge == asked.edge => {
-                (self.change_one_in == 0 || self.random.below(self.change_one_in) != 0).then_some(*value)
-            }
+            Some((edge, value)) if *edge == asked.edge => (self.change_one_in == 0
+                || self.random.below(self.change_one_in) != 0)
+                .then_some(*value),
             Some(_) => {
                 // The run took another way; what comes later does not fit.
                 self.prefix = 0;
@@ -258,7 +272,11 @@ impl Inputs for Chosen {
                 if self.is_argument_count(asked.edge) {
                     value = value.rem_euclid(MOST_ARGUMENTS as i128);
                 }
-                if truth && value != 0 && value != 1 { i128::from(self.random.below(2) as u64) } else { value }
+                if truth && value != 0 && value != 1 {
+                    i128::from(self.random.below(2) as u64)
+                } else {
+                    value
+                }
             }
         };
         self.values.push((asked.edge, value));

@@ -66,7 +66,9 @@ impl Lengths {
         }
         self.current = Schedule::Mixed;
         self.mixed += 1;
-        SHORTEST.checked_shl(self.mixed.trailing_zeros()).map_or(self.longest, |length| length.min(self.longest))
+        SHORTEST
+            .checked_shl(self.mixed.trailing_zeros())
+            .map_or(self.longest, |length| length.min(self.longest))
     }
 
     /// Which way to choose the plainest inputs the run for which [`next`](Self::next) was asked should take, if it should: they
@@ -120,7 +122,8 @@ mod tests {
     #[test]
     fn long_runs_come_soon_if_no_short_one_ends() {
         let found = lengths(300_000, 1000);
-        let first = found.iter().position(|&length| length >= 300_000).expect("a run that is long enough");
+        let first =
+            found.iter().position(|&length| length >= 300_000).expect("a run that is long enough");
         let before: u64 = found[..first].iter().sum();
         assert!(before < 5 * 300_000, "{before} in vain");
     }

@@ -25,7 +25,11 @@ use cfa::Program;
 use cpa_core::{Assurance, Outcome, Reason, Stop, Verdict};
 
 /// The outcome of a run that covers all executions. Its verdict, if it has one, is kept for later calls.
-fn settled(kept: &mut Option<Verdict>, result: Result<Verdict, Stop>, program: &Program) -> Outcome {
+fn settled(
+    kept: &mut Option<Verdict>,
+    result: Result<Verdict, Stop>,
+    program: &Program,
+) -> Outcome {
     let verdict = match result {
         Ok(verdict) => kept.insert(verdict).clone(),
         Err(stop) => Verdict::Unknown(Reason::Stopped(stop)),

@@ -38,7 +38,12 @@ impl Looks {
         if !self.slices.is_multiple_of(SLICES) || !cx.has_listener() {
             return;
         }
-        let since = |head| self.loops.iter().find(|(known, _)| *known == head).map_or(self.slices, |&(_, since)| since);
+        let since = |head| {
+            self.loops
+                .iter()
+                .find(|(known, _)| *known == head)
+                .map_or(self.slices, |&(_, since)| since)
+        };
         let active = machine.active_loops(program, MAX_CALLS);
         self.loops = active.into_iter().map(|head| (head, since(head))).collect();
         // A loop that is left and entered again now and then will not be met by so many looks on end.

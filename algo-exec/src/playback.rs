@@ -56,7 +56,8 @@ pub fn counterexample(
     let left_out = inputs.drain(listed..).map(|(step, value)| (steps[step].edge(), value));
     let rest_inputs = left_out.chain(later).collect();
     steps.truncate(FIRST_STEPS);
-    let rest = Rest { target, steps: machine.step_count() - steps.len() as u64, inputs: rest_inputs };
+    let rest =
+        Rest { target, steps: machine.step_count() - steps.len() as u64, inputs: rest_inputs };
     Ok(Some(Counterexample { steps, inputs, memory, rest: Some(rest) }))
 }
 

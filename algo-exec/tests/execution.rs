@@ -13,7 +13,8 @@ use expect_test::{Expect, expect};
 use common::turn;
 
 fn program(text: &str) -> Arc<Program> {
-    let prefix = "extern int nondet_int(void); extern void reach_error(void); extern void abort(void);\n";
+    let prefix =
+        "extern int nondet_int(void); extern void reach_error(void); extern void abort(void);\n";
     let source = Source { name: "test.c".to_owned(), text: format!("{prefix}{text}") };
     Arc::new(cfa::load(&[source], &cfa::Options::default()).unwrap())
 }
@@ -130,7 +131,9 @@ fn what_is_not_determined_is_no_proof() {
     );
     check(
         "int main(void) { int x = 1; int y = 5 / (x - 1); return y; }",
-        expect!["UNKNOWN (the analysis gave up: test.c:2:33: division by zero; what happens then is not defined)"],
+        expect![
+            "UNKNOWN (the analysis gave up: test.c:2:33: division by zero; what happens then is not defined)"
+        ],
     );
     // It does not matter what is never looked at.
     check("int main(void) { int x; int y = x; y = 3; return y; }", expect!["TRUE"]);
@@ -139,7 +142,10 @@ fn what_is_not_determined_is_no_proof() {
 
 #[test]
 fn inputs_are_found() {
-    check("int main(void) { int x = nondet_int(); if (x == 123456) reach_error(); return 0; }", expect!["FALSE"]);
+    check(
+        "int main(void) { int x = nondet_int(); if (x == 123456) reach_error(); return 0; }",
+        expect!["FALSE"],
+    );
     check("int main(void) { int x; if (x == 7) reach_error(); return 0; }", expect!["FALSE"]);
     // One right input after the other: needs what earlier runs found out.
     check(

@@ -22,8 +22,12 @@ fn load(text: &str) -> Arc<Program> {
 
 fn proved(program: &Arc<Program>) -> bool {
     let targets = program.targets(&Property::default_errors());
-    let ranges = Fixpoint::new(Arc::clone(program), targets.clone()).run(&mut Cx::unlimited()).verdict().to_string();
-    let combinations = Rounds::new(Arc::clone(program), targets).run(&mut Cx::unlimited()).verdict().to_string();
+    let ranges = Fixpoint::new(Arc::clone(program), targets.clone())
+        .run(&mut Cx::unlimited())
+        .verdict()
+        .to_string();
+    let combinations =
+        Rounds::new(Arc::clone(program), targets).run(&mut Cx::unlimited()).verdict().to_string();
     let is_proof = |verdict: String| {
         assert!(verdict == "TRUE" || verdict.starts_with("UNKNOWN"), "{verdict}");
         verdict == "TRUE"
@@ -49,10 +53,12 @@ fn a_filter() {
 
 #[test]
 fn bounds_shrink_after_they_grew() {
-    let text = "int main(void) { float x = 0.0f; int n = 0; while (x < 1000.0f) { x += 0.75f; n++; }
+    let text =
+        "int main(void) { float x = 0.0f; int n = 0; while (x < 1000.0f) { x += 0.75f; n++; }
         check(x >= 1000.0f && x < BOUND); return 0; }";
     bounded(text, "1000.8f", "1000.0f");
-    let counter = "int main(void) { int i = 0; while (i < 123456) i += 3; check(i <= BOUND); return 0; }";
+    let counter =
+        "int main(void) { int i = 0; while (i < 123456) i += 3; check(i <= BOUND); return 0; }";
     bounded(counter, "123458", "123455");
 }
 
@@ -100,7 +106,8 @@ fn flags_keep_states_apart() {
 
 #[test]
 fn conditions_as_arguments_say_what_is_in_variables() {
-    let text = "int inside(double x) { return x >= 0.0 && x <= 4.0; } int main(void) { double s = 0.0;
+    let text =
+        "int inside(double x) { return x >= 0.0 && x <= 4.0; } int main(void) { double s = 0.0;
         for (;;) { double x = __VERIFIER_nondet_double(); int c = inside(x); if (!c) continue;
         s = s / 2.0 + x; check(s <= BOUND); } }";
     bounded(text, "10.0", "7.0");
@@ -140,18 +147,21 @@ fn loops_in_loops_and_functions() {
 fn what_cannot_be_run_with_ranges_proves_nothing() {
     let undefined = "int main(void) { int n = 0, x = 3; while (n < 10) { x = 10 / (5 - n); n++; } check(n == 10); }";
     assert!(!proved(&load(undefined)));
-    let recursive = "int f(int x) { return x > 0 ? f(x - 1) : 0; } int main(void) { check(f(7) == 0); }";
+    let recursive =
+        "int f(int x) { return x > 0 ? f(x - 1) : 0; } int main(void) { check(f(7) == 0); }";
     assert!(!proved(&load(recursive)));
     let unmodelled = "int main(void) { check(sin(1.0) <= 1.0); }";
     assert!(!proved(&load(unmodelled)));
-    let unknown_address = "int a[3], b = 1; int main(void) { int i = __VERIFIER_nondet_int(); b = 0;
+    let unknown_address =
+        "int a[3], b = 1; int main(void) { int i = __VERIFIER_nondet_int(); b = 0;
         assume(i >= 0 && i < 3); a[i] = 5; check(a[0] == 0); }";
     assert!(!proved(&load(unknown_address)));
 }
 
 #[test]
 fn a_run_goes_on_after_a_stop() {
-    let text = "int main(void) { double x = 0.0; while (__VERIFIER_nondet_int()) { x = x * 0.5 + 1.0;
+    let text =
+        "int main(void) { double x = 0.0; while (__VERIFIER_nondet_int()) { x = x * 0.5 + 1.0;
         check(x < 2.5); } return 0; }";
     let program = load(text);
     let targets = program.targets(&Property::default_errors());
@@ -166,7 +176,19 @@ struct Choices(Random);
 
 impl Inputs for Choices {
     fn value(&mut self, _asked: Asked, ty: IntTy) -> Option<i128> {
-        let simple = [0.0, -0.0, 1.0, -1.0, 0.5, 2.5, -3.0, 1e30, f64::INFINITY, f64::NEG_INFINITY, f64::NAN];
+        let simple = [
+            0.0,
+            -0.0,
+            1.0,
+            -1.0,
+            0.5,
+            2.5,
+            -3.0,
+            1e30,
+            f64::INFINITY,
+            f64::NEG_INFINITY,
+            f64::NAN,
+        ];
         let (small, number) = (self.0.below(8) as i128 - 3, self.0.pick(&simple));
         Some(ty.wrap(match self.0.below(6) {
             0 => i128::from(number.to_bits()),
@@ -230,7 +252,11 @@ fn statements(random: &mut Random, text: &mut String, depth: u32) {
             15 => write!(text, "assume({cond}); "),
             16 => write!(text, "if (j >= 0 && j < 2) a[j] = {n}; "),
             17 => {
-                let _ = write!(text, "for (i = 0; i < {}; i++) {{ ", random.pick(&["3", "10", "1000", "j"]));
+                let _ = write!(
+                    text,
+                    "for (i = 0; i < {}; i++) {{ ",
+                    random.pick(&["3", "10", "1000", "j"])
+                );
                 statements(random, text, 0);
                 write!(text, "}} ")
             }
@@ -268,13 +294,15 @@ fn reaches(program: &Program, inputs: &mut Choices) -> bool {
 
 #[test]
 fn executions_are_contained() {
-    let rounds = std::env::var("ROUNDS").map_or(ROUNDS, |rounds| rounds.parse().expect("a number of programs"));
+    let rounds = std::env::var("ROUNDS")
+        .map_or(ROUNDS, |rounds| rounds.parse().expect("a number of programs"));
     let mut choices = Choices(Random::new(1));
     let (mut proofs, mut errors) = (0, 0);
     for _ in 0..rounds {
-        let mut text = "double g, a[2] = { 0.0, -1.0 }; int main(void) { double x = 0.0, y = 1.0, *h = &g;
+        let mut text =
+            "double g, a[2] = { 0.0, -1.0 }; int main(void) { double x = 0.0, y = 1.0, *h = &g;
             float f = 0.5f; int i = 0, j = 1; unsigned u = 3; signed char c = -1; _Bool t = 0; "
-            .to_owned();
+                .to_owned();
         statements(&mut choices.0, &mut text, 2);
         statements(&mut choices.0, &mut text, 2);
         let _ = write!(
@@ -291,7 +319,10 @@ fn executions_are_contained() {
         errors += u32::from(is_reached);
     }
     let enough = rounds / 8;
-    assert!(proofs > enough && errors > enough, "{proofs} proofs and {errors} errors of {rounds} programs");
+    assert!(
+        proofs > enough && errors > enough,
+        "{proofs} proofs and {errors} errors of {rounds} programs"
+    );
 }
 
 #[test]

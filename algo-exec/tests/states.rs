@@ -17,8 +17,13 @@ fn explore(text: &str) -> (String, u64, usize) {
     let options = StatesOptions::default();
     let all = explore_with(text, options);
     let (within, across) = (options.merge_after, options.across_after);
-    let manners =
-        [(true, within, across), (false, 0, across), (true, 0, across), (false, within, 0), (true, within, 0)];
+    let manners = [
+        (true, within, across),
+        (false, 0, across),
+        (true, 0, across),
+        (false, within, 0),
+        (true, within, 0),
+    ];
     for (refine, merge_after, across_after) in manners {
         let other = StatesOptions { refine, merge_after, across_after, ..options };
         assert_eq!(explore_with(text, other).0, all.0);
@@ -155,13 +160,15 @@ fn arithmetic_wraps_around() {
 
 #[test]
 fn what_is_not_known_exactly_is_no_proof() {
-    let text = "int main(void) { int x = __VERIFIER_nondet_int(); while (__VERIFIER_nondet_bool()) {
+    let text =
+        "int main(void) { int x = __VERIFIER_nondet_int(); while (__VERIFIER_nondet_bool()) {
         if (x * x == 1522756) reach_error(); } return 0; }";
     assert!(verdict(text).starts_with("UNKNOWN"), "{}", verdict(text));
     let text = "int a[99]; int main(void) { int i = __VERIFIER_nondet_int(); assume(i >= 0 && i < 99);
         while (__VERIFIER_nondet_bool()) { a[i] = a[i] + 1; if (a[2] == 2) reach_error(); } return 0; }";
     assert!(verdict(text).starts_with("UNKNOWN"), "{}", verdict(text));
-    let text = "int f(int n) { return n ? f(n - 1) : 1; } int main(void) { check(f(3)); return 0; }";
+    let text =
+        "int f(int n) { return n ? f(n - 1) : 1; } int main(void) { check(f(3)); return 0; }";
     assert!(verdict(text).starts_with("UNKNOWN"), "{}", verdict(text));
     let text = "void g(void) { __asm__ volatile (\"nop\"); } int main(void) { g(); check(1 == 0); return 0; }";
     assert!(!verdict(text).starts_with("TRUE"), "{}", verdict(text));
@@ -169,8 +176,10 @@ fn what_is_not_known_exactly_is_no_proof() {
 
 /// A machine with inputs that are looked at again and again without influence on whether the error is reached.
 fn flags(count: usize, bad: &str) -> String {
-    let declared: String = (0..count).map(|i| format!("int f{i} = __VERIFIER_nondet_int();")).collect();
-    let read: String = (0..count).map(|i| format!("case {i}: s = f{i} ? {i} + 1 : {i} + 2; break;")).collect();
+    let declared: String =
+        (0..count).map(|i| format!("int f{i} = __VERIFIER_nondet_int();")).collect();
+    let read: String =
+        (0..count).map(|i| format!("case {i}: s = f{i} ? {i} + 1 : {i} + 2; break;")).collect();
     format!(
         "int main(void) {{ int s = 0, seen = 0; {declared}
              while (1) {{ switch (s) {{ {read} default: seen = 1; s = 0; }} if (seen && {bad}) reach_error(); }} }}"
@@ -180,7 +189,8 @@ fn flags(count: usize, bad: &str) -> String {
 #[test]
 fn variables_without_influence_are_not_tracked() {
     let safe = flags(8, "(seen > 1 || s > 9)");
-    let (verdict, attempts, states) = explore_with(&safe, StatesOptions { refine: true, ..StatesOptions::default() });
+    let (verdict, attempts, states) =
+        explore_with(&safe, StatesOptions { refine: true, ..StatesOptions::default() });
     assert_eq!(verdict, "TRUE");
     assert!(attempts > 1 && states < 40, "{attempts} {states}");
     let (verdict, _, states) = explore_with(&safe, StatesOptions::default());
@@ -231,7 +241,10 @@ fn memory_at_known_addresses() {
              }}"
         )
     };
-    assert_eq!(verdict(&text("(q->state < 8 || q->state == 9 || (signed char)p->low > 0)")), "TRUE");
+    assert_eq!(
+        verdict(&text("(q->state < 8 || q->state == 9 || (signed char)p->low > 0)")),
+        "TRUE"
+    );
     assert_eq!(verdict(&text("q->state == 10")), "FALSE");
     let text = |bad: &str| {
         format!(
@@ -245,7 +258,8 @@ fn memory_at_known_addresses() {
     let text = "int main(void) { int x = 258; unsigned char *p = (unsigned char *)&x; while (__VERIFIER_nondet_bool())
         { if (p[1] == 1) reach_error(); } return 0; }";
     assert_ne!(verdict(text), "TRUE");
-    let text = "int a[99]; int main(void) { int i = __VERIFIER_nondet_int(); assume(i >= 0 && i < 99);
+    let text =
+        "int a[99]; int main(void) { int i = __VERIFIER_nondet_int(); assume(i >= 0 && i < 99);
         while (1) { a[i] = 1; if (a[50]) reach_error(); } }";
     assert_ne!(verdict(text), "TRUE");
     let text = "union u { int i; short s[2]; }; union u a; int main(void) { a.i = 5; a.s[1] = 1;
@@ -301,7 +315,10 @@ fn ways_that_meet_in_the_same_state_are_one() {
 /// Bits in a number, one for each of some inputs, and a loop behind them.
 fn bits(count: u32, behind: &str) -> String {
     let bits = (0..count).map(|i| format!("if (__VERIFIER_nondet_bool()) s |= {}; ", 1u32 << i));
-    format!("int main(void) {{ unsigned s = 0, n = 0; {} while (1) {{ {behind} }} }}", bits.collect::<String>())
+    format!(
+        "int main(void) {{ unsigned s = 0, n = 0; {} while (1) {{ {behind} }} }}",
+        bits.collect::<String>()
+    )
 }
 
 /// Truth values that are only copied are not told apart.
@@ -345,9 +362,15 @@ fn an_error_that_there_was_no_time_for_is_not_lost() {
     for (text, refine) in machines.iter().flat_map(|text| [(text, false), (text, true)]) {
         for questions in 1..40 {
             let mut states = analysis(text, StatesOptions { refine, ..StatesOptions::default() });
-            let mut verdicts = (0..).map(|turns| states.run(&mut turn(questions + turns)).verdict().clone());
-            let verdict = verdicts.find(|verdict| *verdict != Verdict::Unknown(Reason::Stopped(Stop::Timeout)));
-            assert_ne!(verdict.map(|verdict| verdict.to_string()).as_deref(), Some("TRUE"), "{questions}: {text}");
+            let mut verdicts =
+                (0..).map(|turns| states.run(&mut turn(questions + turns)).verdict().clone());
+            let verdict = verdicts
+                .find(|verdict| *verdict != Verdict::Unknown(Reason::Stopped(Stop::Timeout)));
+            assert_ne!(
+                verdict.map(|verdict| verdict.to_string()).as_deref(),
+                Some("TRUE"),
+                "{questions}: {text}"
+            );
         }
     }
 }
@@ -388,11 +411,14 @@ fn what_happens_in_any_order_is_not_explored_in_all_orders() {
     }
     text += "int main(void) { while (1) {";
     for task in 0..tasks {
-        text += &format!("if (!begun{task} && __VERIFIER_nondet_bool()) {{ begun{task} = 1; count{task}++; }}");
+        text += &format!(
+            "if (!begun{task} && __VERIFIER_nondet_bool()) {{ begun{task} = 1; count{task}++; }}"
+        );
     }
     text += "check(count0 <= 1); } }";
     let steps = |across_after| {
-        let mut states = analysis(&text, StatesOptions { across_after, ..StatesOptions::default() });
+        let mut states =
+            analysis(&text, StatesOptions { across_after, ..StatesOptions::default() });
         assert_eq!(states.run(&mut Cx::unlimited()).verdict().to_string(), "TRUE");
         states.statistics().steps
     };

@@ -22,14 +22,18 @@ type Body = fn(usize) -> String;
 fn ring(size: usize) -> String {
     let set: String = (0..size).map(|at| format!("int x{at} = {at}; ")).collect();
     let shift: String = (1..size).map(|at| format!("x{} = x{at}; ", at - 1)).collect();
-    format!("while (1) {{ int first = x0; {shift} x{} = first; if (x0 >= {size}) reach_error(); }}", size - 1)
-        .replace("while", &format!("{set} while"))
+    format!(
+        "while (1) {{ int first = x0; {shift} x{} = first; if (x0 >= {size}) reach_error(); }}",
+        size - 1
+    )
+    .replace("while", &format!("{set} while"))
 }
 
 /// Counters below bounds.
 fn counters(size: usize) -> String {
     let set: String = (0..size).map(|at| format!("int x{at} = 0; ")).collect();
-    let count: String = (0..size).map(|at| format!("if (i == {at} && x{at} < 1000) x{at}++; ")).collect();
+    let count: String =
+        (0..size).map(|at| format!("if (i == {at} && x{at} < 1000) x{at}++; ")).collect();
     format!("{set} while (1) {{ int i = input(); {count} if (x0 > 5000) reach_error(); }}")
 }
 
@@ -51,10 +55,13 @@ fn main() {
     ];
     for (name, invariants, body, sizes) in benchmarks {
         for size in sizes {
-            let text =
-                format!("int input(void); void reach_error(void); int main(void) {{ {} return 0; }}", body(size));
+            let text = format!(
+                "int input(void); void reach_error(void); int main(void) {{ {} return 0; }}",
+                body(size)
+            );
             let source = Source { name: "bench.c".into(), text };
-            let program = Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("it is a program"));
+            let program =
+                Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("it is a program"));
             let targets = program.targets(&Property::default_errors());
             let base = Base { counting: Counting::Visits, ..Base::default() };
             group.bench_function(BenchmarkId::new(name, size), |bench| {
@@ -62,7 +69,8 @@ fn main() {
                     let manager = Manager::new(&program, Encoding::Bitvector, Library::default());
                     let manager = Rc::new(RefCell::new(manager.expect("bit-vectors are exact")));
                     let options = Options { base: base.clone(), invariants };
-                    let outcome = KInduction::new(&program, &targets, &manager, options).run(&mut Cx::unlimited());
+                    let outcome = KInduction::new(&program, &targets, &manager, options)
+                        .run(&mut Cx::unlimited());
                     assert_eq!(*outcome.verdict(), Verdict::True);
                 });
             });

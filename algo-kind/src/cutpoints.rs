@@ -65,7 +65,12 @@ impl Cutpoints {
         }
         let mut found = Cutpoints::default();
         let root = program.node(program.entry).func;
-        found.contexts.push(Context { calls: Vec::new(), func: root, parent: None, children: FxHashMap::default() });
+        found.contexts.push(Context {
+            calls: Vec::new(),
+            func: root,
+            parent: None,
+            children: FxHashMap::default(),
+        });
         let mut next = 0;
         while next < found.contexts.len() {
             let Context { calls, func, .. } = found.contexts[next].clone();
@@ -75,11 +80,16 @@ impl Cutpoints {
             for &call in calls_of.get(&func).into_iter().flatten() {
                 let Op::Call { callee, .. } = program.edge(call).op else { continue };
                 if found.is_active(next, callee) {
-                    return Err(format!("recursion of '{}' has no step case", program.func(callee).name));
+                    return Err(format!(
+                        "recursion of '{}' has no step case",
+                        program.func(callee).name
+                    ));
                 }
                 let child = found.contexts.len();
                 if child >= MAX_CONTEXTS {
-                    return Err("there are too many contexts of calls for the step case".to_string());
+                    return Err(
+                        "there are too many contexts of calls for the step case".to_string()
+                    );
                 }
                 found.contexts[next].children.insert(call, child);
                 let calls = calls.iter().copied().chain([call]).collect();

@@ -48,7 +48,9 @@ pub fn failing<K: Copy + PartialEq>(
     let formulas: Vec<TermId> = assumptions.iter().copied().chain([together]).collect();
     // What is hard together is often easy one by one, or the other way round.
     let Timeouts { first, whole } = timeouts;
-    if let Some(failing) = all_at_once(cx, manager, &formulas, claims, if claims.len() > 1 { first } else { whole })? {
+    if let Some(failing) =
+        all_at_once(cx, manager, &formulas, claims, if claims.len() > 1 { first } else { whole })?
+    {
         return Ok(failing);
     }
     if claims.len() < 2 {
@@ -116,5 +118,10 @@ fn one_by_one<K: Copy + PartialEq>(
 fn refuted<K: Copy>(manager: &Manager, model: &Model<'_>, claims: &[(K, TermId)]) -> Vec<K> {
     let roots: Vec<TermId> = claims.iter().map(|&(_, broken)| broken).collect();
     let Some(values) = model.values(&manager.terms, &roots) else { return Vec::new() };
-    claims.iter().zip(values).filter(|(_, value)| *value == Value::Bool(true)).map(|(&(key, _), _)| key).collect()
+    claims
+        .iter()
+        .zip(values)
+        .filter(|(_, value)| *value == Value::Bool(true))
+        .map(|(&(key, _), _)| key)
+        .collect()
 }

@@ -50,7 +50,14 @@ impl RandomInputs {
                 interesting.extend([value, value + 1]);
             }
         }
-        Self { random: Random(0x9e37_79b9_7f4a_7c15), interesting, run: 0, spread: 1, sorted: None, varied: false }
+        Self {
+            random: Random(0x9e37_79b9_7f4a_7c15),
+            interesting,
+            run: 0,
+            spread: 1,
+            sorted: None,
+            varied: false,
+        }
     }
 
     /// The same, in some runs often with zeros and the least and greatest numbers of small types.
@@ -179,7 +186,8 @@ impl<'a> Rewinding<'a> {
 
 impl Inputs for Rewinding<'_> {
     fn character(&mut self, asked: Asked) -> Option<u8> {
-        self.next(|inputs| inputs.character(asked).map(i128::from)).and_then(|character| u8::try_from(character).ok())
+        self.next(|inputs| inputs.character(asked).map(i128::from))
+            .and_then(|character| u8::try_from(character).ok())
     }
 
     fn value(&mut self, asked: Asked, ty: IntTy) -> Option<i128> {
@@ -216,7 +224,8 @@ mod tests {
 
     #[test]
     fn a_run_that_is_made_again_begins_as_before() {
-        let source = cfa::Source { name: "t.c".into(), text: "int main(void) { return 0; }".into() };
+        let source =
+            cfa::Source { name: "t.c".into(), text: "int main(void) { return 0; }".into() };
         let program = cfa::load(&[source], &cfa::Options::default()).expect("it is a program");
         let mut inputs = RandomInputs::new(&program);
         inputs.spread = 1 << 40;

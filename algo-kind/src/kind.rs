@@ -97,7 +97,8 @@ impl KInduction {
         let count = cutpoints.as_ref().map_or(0, |cutpoints| cutpoints.points().len());
         let strategy = options.invariants;
         let step = cutpoints.map(|cutpoints| {
-            let generator = Generator::new(program, targets, manager, Rc::clone(&cutpoints), strategy);
+            let generator =
+                Generator::new(program, targets, manager, Rc::clone(&cutpoints), strategy);
             (Step::new(program, targets, manager, cutpoints), generator)
         });
         Self {
@@ -147,7 +148,8 @@ impl KInduction {
     /// Runs until there is a verdict or the greatest bound is reached. After a timeout or cancellation it can be called
     /// again and goes on where it was.
     pub fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let verdict = self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        let verdict =
+            self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
         Outcome::conclude(verdict, Assurance::full(), Vec::new())
     }
 
@@ -198,11 +200,14 @@ impl KInduction {
                 Effort::Polynomials if self.tried.as_ref() == Some(&self.invariants) => false,
                 Effort::Polynomials if self.tried.is_none() => {
                     step.extend(cx, k + 1)?;
-                    step.holds(cx, &self.invariants, Some(FIRST_TIMEOUT))? || step.excluded(cx, &self.invariants)?
+                    step.holds(cx, &self.invariants, Some(FIRST_TIMEOUT))?
+                        || step.excluded(cx, &self.invariants)?
                 }
                 Effort::Polynomials => step.excluded(cx, &self.invariants)?,
                 Effort::All if divides && step.excluded(cx, &self.invariants)? => true,
-                Effort::All => step.holds(cx, &self.invariants, Some(STEP_TIMEOUT.max(begin / 5)))?,
+                Effort::All => {
+                    step.holds(cx, &self.invariants, Some(STEP_TIMEOUT.max(begin / 5)))?
+                }
             };
             self.times.check += cx.elapsed().saturating_sub(begin);
             if effort == Effort::Polynomials {

@@ -48,7 +48,11 @@ fn contradictory(cx: &Cx, manager: &mut Manager, formula: TermId) -> Result<bool
 }
 
 /// The same with lemmas for each case.
-pub(crate) fn contradictory_in_all_cases(cx: &Cx, manager: &mut Manager, formula: TermId) -> Result<bool, Stop> {
+pub(crate) fn contradictory_in_all_cases(
+    cx: &Cx,
+    manager: &mut Manager,
+    formula: TermId,
+) -> Result<bool, Stop> {
     cx.check()?;
     let Some(cases) = cases(manager, formula) else { return Ok(false) };
     for case in cases {
@@ -73,7 +77,9 @@ fn with_lemmas(cx: &Cx, manager: &mut Manager, formula: TermId) -> Result<TermId
         let not = manager.terms.not(conjecture);
         // Mostly what is known without products is enough.
         let (few, all) = (manager.terms.and(simple, not), manager.terms.and(formula, not));
-        if ask(cx, manager, &[few], Some(TIMEOUT), |_, _| ())? == Answer::Unsat || contradictory(cx, manager, all)? {
+        if ask(cx, manager, &[few], Some(TIMEOUT), |_, _| ())? == Answer::Unsat
+            || contradictory(cx, manager, all)?
+        {
             formula = manager.terms.and(formula, conjecture);
             simple = manager.terms.and(simple, conjecture);
         }
@@ -90,7 +96,8 @@ pub(crate) fn unproved<K: Copy>(
     claims: &[(K, TermId)],
 ) -> Result<Vec<K>, Stop> {
     let mut known = manager.terms.and_all(assumptions);
-    let mut open: Vec<(K, TermId)> = claims.iter().copied().filter(|claim| claim.1 != Terms::fls()).collect();
+    let mut open: Vec<(K, TermId)> =
+        claims.iter().copied().filter(|claim| claim.1 != Terms::fls()).collect();
     let mut lemmas = false;
     while !open.is_empty() && known != Terms::fls() {
         let before = open.len();

@@ -63,7 +63,12 @@ impl StepUnrolling {
     }
 
     /// Unrolls to `segments` segments, at least as many as before.
-    pub fn extend(&mut self, cx: &mut Cx, cutpoints: &Cutpoints, segments: u32) -> Result<(), Stop> {
+    pub fn extend(
+        &mut self,
+        cx: &mut Cx,
+        cutpoints: &Cutpoints,
+        segments: u32,
+    ) -> Result<(), Stop> {
         while self.done < segments {
             // A segment whose unrolling was stopped goes on here.
             self.unrolling.extend(cx, self.done + 1)?;
@@ -145,8 +150,10 @@ impl Step {
         manager: &Rc<RefCell<Manager>>,
         cutpoints: Rc<Cutpoints>,
     ) -> Self {
-        let start =
-            |point: &crate::cutpoints::Cutpoint| Start::Anywhere { calls: point.calls.clone(), node: point.head };
+        let start = |point: &crate::cutpoints::Cutpoint| Start::Anywhere {
+            calls: point.calls.clone(),
+            node: point.head,
+        };
         let unrollings = cutpoints
             .points()
             .iter()
@@ -186,9 +193,9 @@ impl Step {
     /// Whether the condition of a violation in the first segments has such a part.
     fn violated_by(&self, part: fn(&Terms, TermId) -> bool) -> bool {
         let terms = &self.manager.borrow().terms;
-        self.unrollings
-            .iter()
-            .any(|unrolling| unrolling.first_bad.iter().any(|&id| part(terms, unrolling.unrolling.condition(id))))
+        self.unrollings.iter().any(|unrolling| {
+            unrolling.first_bad.iter().any(|&id| part(terms, unrolling.unrolling.condition(id)))
+        })
     }
 
     /// Whether what is known excludes violations in all segments, each for itself, found out with products as polynomials.
@@ -196,7 +203,8 @@ impl Step {
         let manager = &mut *self.manager.borrow_mut();
         for (number, unrolling) in self.unrollings.iter().enumerate() {
             let program = Arc::clone(unrolling.unrolling().program());
-            let known = with_instances(manager, &program, unrolling, true, vec![invariants.term(number)]);
+            let known =
+                with_instances(manager, &program, unrolling, true, vec![invariants.term(number)]);
             let known = manager.terms.and_all(&known);
             for &id in &unrolling.first_bad {
                 let broken = manager.terms.and(known, unrolling.unrolling.condition(id));
@@ -210,7 +218,12 @@ impl Step {
 
     /// Whether no path from a state that satisfies the invariants violates the property in its last segment. `false` also
     /// means that this was not found out in time.
-    pub fn holds(&self, cx: &mut Cx, invariants: &Invariants, timeout: Option<Duration>) -> Result<bool, Stop> {
+    pub fn holds(
+        &self,
+        cx: &mut Cx,
+        invariants: &Invariants,
+        timeout: Option<Duration>,
+    ) -> Result<bool, Stop> {
         let manager = &mut *self.manager.borrow_mut();
         for (number, unrolling) in self.unrollings.iter().enumerate() {
             let mut formulas = vec![unrolling.bad(manager)];

@@ -83,7 +83,8 @@ fn program(random: &mut Random) -> String {
     let mut text = String::from("int main(void) { ");
     let wide = random.below(2) == 0;
     for name in ["x", "y", "p", "c", "d"] {
-        let (ty, function) = if wide && name != "d" { TYPES[2 + random.below(2)] } else { random.pick(&TYPES) };
+        let (ty, function) =
+            if wide && name != "d" { TYPES[2 + random.below(2)] } else { random.pick(&TYPES) };
         let input = format!("__VERIFIER_nondet_{function}()");
         let value = if random.below(3) == 0 { random.below(3).to_string() } else { input };
         let _ = write!(text, "{ty} {name} = {value}; ");
@@ -99,7 +100,11 @@ fn program(random: &mut Random) -> String {
         2 => format!("p == {cast}(x * y) + c"),
         _ => format!("p - {cast} d * c == x * y"),
     };
-    text += random.pick(&["p = 0; x = 0; c = 0; ", "c = 0; p = x * y; ", "y = 1; x = 1; p = 1; c = 0; "]);
+    text += random.pick(&[
+        "p = 0; x = 0; c = 0; ",
+        "c = 0; p = x * y; ",
+        "y = 1; x = 1; p = 1; c = 0; ",
+    ]);
     text += "while (__VERIFIER_nondet_int()) { ";
     if random.below(3) > 0 {
         let _ = write!(text, "check({invariant}); ");
@@ -117,8 +122,12 @@ fn program(random: &mut Random) -> String {
             5 => "if (x % 2 == 1) { x = x - 1; p = p - y; } ".to_string(),
             6 => format!("p = 2 * p; x = x * 2; c = 2 * c + {wrong}; "),
             7 => format!("c = c + {k}; p = p + {l}; "),
-            8 => format!("if (p % 2 == 0 && x % 2 == {wrong}) {{ p = p / 2; x = x / 2; c = c / 2; }} "),
-            _ => format!("if (x > {k}) {{ p = p - y; x = x - 1; }} else {{ c = c + {k}; p = p + d * {l}; }} "),
+            8 => format!(
+                "if (p % 2 == 0 && x % 2 == {wrong}) {{ p = p / 2; x = x / 2; c = c / 2; }} "
+            ),
+            _ => format!(
+                "if (x > {k}) {{ p = p - y; x = x - 1; }} else {{ c = c + {k}; p = p + d * {l}; }} "
+            ),
         };
     }
     let _ = write!(text, "}} check({invariant}); return 0; }}");
@@ -132,7 +141,8 @@ type Visits = Vec<Vec<Option<i128>>>;
 fn runs(program: &Program, random: &mut Random) -> (Visits, bool) {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { pauses: &program.loops.heads, ..Setup::new(&targets, Storage::Inputs) };
-    let mut machine = Machine::new(Rc::new(Code::new(program, &setup).expect("few variables")), 1 << 20);
+    let mut machine =
+        Machine::new(Rc::new(Code::new(program, &setup).expect("few variables")), 1 << 20);
     let (mut visits, mut violated) = (Visits::new(), false);
     for _ in 0..RUNS {
         machine.reset();
@@ -146,7 +156,8 @@ fn runs(program: &Program, random: &mut Random) -> (Visits, bool) {
                 Some(_) => break,
                 None if machine.pause().is_some() => {
                     visited = true;
-                    let values = (0..program.vars.len()).map(|var| machine.variable(program, VarId::new(var)));
+                    let values = (0..program.vars.len())
+                        .map(|var| machine.variable(program, VarId::new(var)));
                     visits.push(values.collect());
                 }
                 None => {}
@@ -166,7 +177,8 @@ fn check(text: &str, stages: usize, random: &mut Random) -> (bool, bool) {
     let manager = manager(&program);
     let mut cx = Cx::unlimited();
     let mut step = Step::new(&program, &targets, &manager, Rc::clone(&cutpoints));
-    let mut generator = Generator::new(&program, &targets, &manager, cutpoints, Strategy::Induction);
+    let mut generator =
+        Generator::new(&program, &targets, &manager, cutpoints, Strategy::Induction);
     step.extend(&mut cx, 1).expect("no limits");
     let mut known = Invariants::none(1);
     for _ in 0..stages {
@@ -181,7 +193,12 @@ fn check(text: &str, stages: usize, random: &mut Random) -> (bool, bool) {
             let var = manager.encoder.variable(symbol).expect("invariants are about variables");
             manager.encoder.model_value(visit[var.index()].unwrap_or(0), program.var(var).ty)
         });
-        assert_eq!(value, Some(Value::Bool(true)), "{} in {text}", manager.terms.display(known.term(0)));
+        assert_eq!(
+            value,
+            Some(Value::Bool(true)),
+            "{} in {text}",
+            manager.terms.display(known.term(0))
+        );
     }
     let excluded = step.excluded(&cx, &known).expect("no limits");
     assert!(!(excluded && violated), "excluded, but there is a run: {text}");
@@ -190,7 +207,10 @@ fn check(text: &str, stages: usize, random: &mut Random) -> (bool, bool) {
 
 #[test]
 fn random_programs() {
-    let programs = std::env::var("CPA_RANDOM_PROGRAMS").ok().and_then(|number| number.parse().ok()).unwrap_or(120);
+    let programs = std::env::var("CPA_RANDOM_PROGRAMS")
+        .ok()
+        .and_then(|number| number.parse().ok())
+        .unwrap_or(120);
     let mut random = Random::new(2026);
     let (mut excluded, mut violated) = (0, 0);
     for number in 0..programs {
@@ -202,5 +222,8 @@ fn random_programs() {
             eprintln!("{} programs, {excluded} proved, {violated} with violations", number + 1);
         }
     }
-    assert!(excluded * 20 > programs && violated * 20 > programs, "{excluded} proved, {violated} violated");
+    assert!(
+        excluded * 20 > programs && violated * 20 > programs,
+        "{excluded} proved, {violated} violated"
+    );
 }

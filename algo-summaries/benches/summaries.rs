@@ -26,7 +26,8 @@ fn sums(degree: usize) -> String {
 
 /// Each loop fills an array from the one before.
 fn arrays(count: usize) -> String {
-    let mut text = String::from("static int a0[1000]; for (int i = 0; i < 1000; i++) a0[i] = 2 * i;\n");
+    let mut text =
+        String::from("static int a0[1000]; for (int i = 0; i < 1000; i++) a0[i] = 2 * i;\n");
     for at in 1..count {
         writeln!(
             text,
@@ -45,7 +46,8 @@ fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let mut group = criterion.benchmark_group("summaries");
     group.sample_size(20);
-    let benchmarks: [(&str, Body, [usize; 2]); 2] = [("sums", sums, [2, 4]), ("arrays", arrays, [2, 8])];
+    let benchmarks: [(&str, Body, [usize; 2]); 2] =
+        [("sums", sums, [2, 4]), ("arrays", arrays, [2, 8])];
     for (name, body, sizes) in benchmarks {
         for size in sizes {
             let text = format!(
@@ -54,11 +56,13 @@ fn main() {
                 body(size)
             );
             let source = Source { name: "bench.c".into(), text };
-            let program = Arc::new(cfa::load(&[source], &Options::default()).expect("it is a program"));
+            let program =
+                Arc::new(cfa::load(&[source], &Options::default()).expect("it is a program"));
             let targets = program.targets(&Property::default_errors());
             group.bench_function(BenchmarkId::new(name, size), |bench| {
                 bench.iter(|| {
-                    let outcome = Summaries::new(Arc::clone(&program), targets.clone()).run(&mut Cx::unlimited());
+                    let outcome = Summaries::new(Arc::clone(&program), targets.clone())
+                        .run(&mut Cx::unlimited());
                     assert_eq!(*outcome.verdict(), Verdict::True);
                 });
             });

@@ -24,9 +24,16 @@ fn known(pool: &mut Pool, cond: CondId, decide: Decide) -> Result<Option<bool>, 
 
 impl Pool {
     /// The element at a position.
-    pub(crate) fn read(&mut self, array: ArrayId, index: &Poly, decide: Decide) -> Result<Poly, Stop> {
+    pub(crate) fn read(
+        &mut self,
+        array: ArrayId,
+        index: &Poly,
+        decide: Decide,
+    ) -> Result<Poly, Stop> {
         match self.array(array).clone() {
-            ArrayKind::Unknown(..) => Ok(Poly::atom(self.atom(AtomKind::Element(array, index.clone())))),
+            ArrayKind::Unknown(..) => {
+                Ok(Poly::atom(self.atom(AtomKind::Element(array, index.clone()))))
+            }
             ArrayKind::Zero => Ok(Poly::constant(0)),
             ArrayKind::Store(base, at, value) => {
                 let same = self.equal(index, &at)?;
@@ -70,7 +77,11 @@ impl Pool {
     }
 
     /// The iteration that writes to a position, if the condition holds; no other one does.
-    pub(crate) fn iteration(&mut self, writes: &Writes, index: &Poly) -> Result<(Poly, CondId), Stop> {
+    pub(crate) fn iteration(
+        &mut self,
+        writes: &Writes,
+        index: &Poly,
+    ) -> Result<(Poly, CondId), Stop> {
         let sign = writes.stride.signum();
         let distance = index.minus(&writes.start)?.times_constant(sign)?;
         let stride = writes.stride.abs();
@@ -101,7 +112,11 @@ impl Pool {
             Some(true) => Ok(base),
             Some(false) => {
                 let below = self.without(base, index, decide)?;
-                Ok(if below == base { array } else { self.intern_array(ArrayKind::Store(below, at, value)) })
+                Ok(if below == base {
+                    array
+                } else {
+                    self.intern_array(ArrayKind::Store(below, at, value))
+                })
             }
             None => Ok(array),
         }
@@ -120,7 +135,8 @@ impl Pool {
             return Ok(base);
         }
         let (depth, value, guard) = self.close(&write.value, write.guard, variable)?;
-        let writes = Writes { depth, start: write.start.clone(), stride: write.stride, value, guard };
+        let writes =
+            Writes { depth, start: write.start.clone(), stride: write.stride, value, guard };
         Ok(self.intern_array(ArrayKind::Layer(base, upper.clone(), writes)))
     }
 }
@@ -215,9 +231,15 @@ impl Pool {
 
     /// The summands in the other order, if the number of summands occurs in the given ones and not in these: those of a loop that
     /// counts down are then the same as those of one that counts up.
-    fn better_reversed(&mut self, body: &Poly, variable: Atom, upper: &Poly) -> Result<Option<Poly>, Stop> {
+    fn better_reversed(
+        &mut self,
+        body: &Poly,
+        variable: Atom,
+        upper: &Poly,
+    ) -> Result<Option<Poly>, Stop> {
         let of_upper: Vec<Atom> = upper.parts().0.keys().flatten().map(|(atom, _)| *atom).collect();
-        let depends = |pool: &Pool, body: &Poly| pool.mentions(body, &|atom| of_upper.contains(&atom));
+        let depends =
+            |pool: &Pool, body: &Poly| pool.mentions(body, &|atom| of_upper.contains(&atom));
         if of_upper.contains(&variable) || !depends(self, body) {
             return Ok(None);
         }
@@ -238,7 +260,8 @@ impl Pool {
             let (number, body, _) = self.close(body, Pool::truth(true), variable)?;
             return Ok(Poly::atom(self.atom(AtomKind::Sum(number, body, upper.clone()))));
         }
-        let mut sum = if unrolled { Poly::constant(0) } else { self.opaque_sum(body, variable, &before)? };
+        let mut sum =
+            if unrolled { Poly::constant(0) } else { self.opaque_sum(body, variable, &before)? };
         for step in constant.min(0)..constant.max(0) {
             let at = before.plus_constant(step)?;
             let summand = self.replace(body, variable, &at)?;
@@ -306,8 +329,10 @@ mod tests {
         let hole = pool.hole();
         let forwards = pool.read(array, &Poly::atom(hole), &mut never).unwrap();
         let last = n.plus_constant(-1).unwrap();
-        let backwards = pool.read(array, &last.minus(&Poly::atom(hole)).unwrap(), &mut never).unwrap();
-        let [forwards, backwards] = [forwards, backwards].map(|body| pool.sum(&body, hole, &n).unwrap());
+        let backwards =
+            pool.read(array, &last.minus(&Poly::atom(hole)).unwrap(), &mut never).unwrap();
+        let [forwards, backwards] =
+            [forwards, backwards].map(|body| pool.sum(&body, hole, &n).unwrap());
         assert_eq!(pool.show(&backwards), "sum(b1 < x0(): A7()[b1])");
         assert_eq!(forwards, backwards);
         // One position further it is another sum.
@@ -321,10 +346,18 @@ mod tests {
         let array = pool.intern_array(ArrayKind::Zero);
         let hole = pool.hole();
         let value = Poly::atom(hole).times_constant(10).unwrap();
-        let write = Write { start: Poly::constant(5), stride: -2, value, guard: Pool::truth(true), table: None };
+        let write = Write {
+            start: Poly::constant(5),
+            stride: -2,
+            value,
+            guard: Pool::truth(true),
+            table: None,
+        };
         let array = pool.layer(array, &Poly::constant(3), &write, hole).unwrap();
         // Positions 5, 3, 1.
-        let read = |pool: &mut Pool, at| pool.read(array, &Poly::constant(at), &mut never).unwrap().as_constant();
+        let read = |pool: &mut Pool, at| {
+            pool.read(array, &Poly::constant(at), &mut never).unwrap().as_constant()
+        };
         let found: Vec<_> = (-2..8).map(|at| read(&mut pool, at).unwrap()).collect();
         assert_eq!(found, [0, 0, 0, 20, 0, 10, 0, 0, 0, 0]);
     }

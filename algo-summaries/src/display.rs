@@ -35,8 +35,12 @@ impl Pool {
             AtomKind::Bound(number) => format!("b{number}"),
             AtomKind::Base(object) => format!("&o{object}"),
             AtomKind::Row(object, index) => format!("&o{object}[{}]", self.show(index)),
-            AtomKind::Input(name, parameters, ..) => format!("x{name}({})", self.show_all(parameters)),
-            AtomKind::Element(array, index) => format!("{}[{}]", self.show_array(*array), self.show(index)),
+            AtomKind::Input(name, parameters, ..) => {
+                format!("x{name}({})", self.show_all(parameters))
+            }
+            AtomKind::Element(array, index) => {
+                format!("{}[{}]", self.show_array(*array), self.show(index))
+            }
             AtomKind::Sum(number, body, upper) => {
                 format!("sum(b{number} < {}: {})", self.show(upper), self.show(body))
             }
@@ -45,17 +49,26 @@ impl Pool {
             }
             AtomKind::Wrap(value, ty) => format!("{}({})", ty.c_name(), self.show(value)),
             AtomKind::Mod(value, divisor) => format!("({} mod {divisor})", self.show(value)),
-            AtomKind::Opaque(op, left, right, _) => format!("{op:?}({}, {})", self.show(left), self.show(right)),
+            AtomKind::Opaque(op, left, right, _) => {
+                format!("{op:?}({}, {})", self.show(left), self.show(right))
+            }
         }
     }
 
     /// What is in an array: `A3{[n] = 0}`.
     pub(crate) fn show_array(&self, array: ArrayId) -> String {
         match self.array(array) {
-            ArrayKind::Unknown(name, parameters, _) => format!("A{name}({})", self.show_all(parameters)),
+            ArrayKind::Unknown(name, parameters, _) => {
+                format!("A{name}({})", self.show_all(parameters))
+            }
             ArrayKind::Zero => "0".to_string(),
             ArrayKind::Store(base, index, value) => {
-                format!("{}{{[{}] = {}}}", self.show_array(*base), self.show(index), self.show(value))
+                format!(
+                    "{}{{[{}] = {}}}",
+                    self.show_array(*base),
+                    self.show(index),
+                    self.show(value)
+                )
             }
             ArrayKind::Layer(base, upper, writes) => format!(
                 "{}{{b{} < {}: [{} + {}*b] = {} if {}}}",
@@ -73,7 +86,11 @@ impl Pool {
     /// A condition.
     pub(crate) fn show_cond(&self, cond: CondId) -> String {
         let all = |parts: &[CondId], between: &str| {
-            parts.iter().map(|part| format!("({})", self.show_cond(*part))).collect::<Vec<_>>().join(between)
+            parts
+                .iter()
+                .map(|part| format!("({})", self.show_cond(*part)))
+                .collect::<Vec<_>>()
+                .join(between)
         };
         match self.cond(cond) {
             CondKind::True => "true".to_string(),

@@ -48,10 +48,13 @@ impl Walker<'_> {
         if !self.pool.has_address(value) {
             return Ok(None);
         }
-        let starts = |atom: &Atom| matches!(self.pool.kind(*atom), AtomKind::Base(_) | AtomKind::Row(..));
+        let starts =
+            |atom: &Atom| matches!(self.pool.kind(*atom), AtomKind::Base(_) | AtomKind::Row(..));
         let base = value.atoms().into_iter().find(starts);
         match base {
-            Some(base) if !self.pool.has_address(&value.minus(&Poly::atom(base))?) => Ok(Some(base)),
+            Some(base) if !self.pool.has_address(&value.minus(&Poly::atom(base))?) => {
+                Ok(Some(base))
+            }
             _ => gave_up("an address is used as a number"),
         }
     }
@@ -102,7 +105,9 @@ impl Walker<'_> {
         let expr = self.program.exprs.get(id).clone();
         let ty = expr.ty;
         let modular = modular && ty.bits == self.program.machine.size_type().bits;
-        let fit = |walker: &mut Self, value: Poly| if modular { Ok(value) } else { walker.fit(state, value, ty) };
+        let fit = |walker: &mut Self, value: Poly| {
+            if modular { Ok(value) } else { walker.fit(state, value, ty) }
+        };
         match expr.kind {
             ExprKind::Const(value) => Ok(Poly::constant(value)),
             ExprKind::Var(var) => match state.vars.get(&var) {
@@ -151,7 +156,11 @@ impl Walker<'_> {
 
     /// Refuses addresses.
     fn plain(&self, value: &Poly) -> Result<(), Stop> {
-        if self.pool.has_address(value) { gave_up("an address is used as a number") } else { Ok(()) }
+        if self.pool.has_address(value) {
+            gave_up("an address is used as a number")
+        } else {
+            Ok(())
+        }
     }
 
     fn binary(
@@ -184,9 +193,18 @@ impl Walker<'_> {
     }
 
     /// Division, shifts and bit operators, by the case that holds.
-    fn other(&mut self, state: &State, op: BinOp, a: &Poly, b: &Poly, ty: IntTy) -> Result<Poly, Stop> {
+    fn other(
+        &mut self,
+        state: &State,
+        op: BinOp,
+        a: &Poly,
+        b: &Poly,
+        ty: IntTy,
+    ) -> Result<Poly, Stop> {
         let value = self.pool.operation(op, a, b, ty)?;
-        let Some(AtomKind::Ite(cond, yes, no)) = value.as_atom().map(|atom| self.pool.kind(atom).clone()) else {
+        let Some(AtomKind::Ite(cond, yes, no)) =
+            value.as_atom().map(|atom| self.pool.kind(atom).clone())
+        else {
             return Ok(value);
         };
         if self.holds(state, cond)? {
@@ -242,23 +260,35 @@ impl Walker<'_> {
     }
 
     /// Compares an address with 0 or with another one in the same object.
-    fn compare_addresses(&mut self, state: &State, op: CmpOp, a: &Poly, b: &Poly) -> Result<CondId, Stop> {
+    fn compare_addresses(
+        &mut self,
+        state: &State,
+        op: CmpOp,
+        a: &Poly,
+        b: &Poly,
+    ) -> Result<CondId, Stop> {
         let equality = matches!(op, CmpOp::Eq | CmpOp::Ne);
-        let (pointer, other, turned) = if self.pool.has_address(a) { (a, b, false) } else { (b, a, true) };
+        let (pointer, other, turned) =
+            if self.pool.has_address(a) { (a, b, false) } else { (b, a, true) };
         let kind = pointer.as_atom().map(|atom| self.pool.kind(atom).clone());
         if let Some(AtomKind::Ite(cond, yes, no)) = kind
             && equality
         {
             let of_case = |walker: &mut Self, case: &Poly| {
-                if turned { walker.compare(state, op, other, case) } else { walker.compare(state, op, case, other) }
+                if turned {
+                    walker.compare(state, op, other, case)
+                } else {
+                    walker.compare(state, op, case, other)
+                }
             };
             let (yes, no) = (of_case(self, &yes)?, of_case(self, &no)?);
             let not = self.pool.not(cond)?;
             let (first, second) = (self.pool.and(vec![cond, yes]), self.pool.and(vec![not, no]));
             return Ok(self.pool.or(vec![first, second]));
         }
-        let same =
-            self.base(pointer)?.filter(|base| other.as_constant() == Some(0) || self.base(other) == Ok(Some(*base)));
+        let same = self
+            .base(pointer)?
+            .filter(|base| other.as_constant() == Some(0) || self.base(other) == Ok(Some(*base)));
         let Some(base) = same else {
             if self.guess {
                 // One of the pointers is not known in this round.
@@ -270,15 +300,23 @@ impl Walker<'_> {
         let distance = pointer.minus(&Poly::atom(base))?;
         if other.as_constant() == Some(0) && equality {
             // A new object does not lie at 0, nor does its end.
-            let inside = distance.as_constant() == Some(0) || self.guess || self.reaches(state, base, &distance)?;
-            return if inside { Ok(Pool::truth(op == CmpOp::Ne)) } else { gave_up("addresses are compared") };
+            let inside = distance.as_constant() == Some(0)
+                || self.guess
+                || self.reaches(state, base, &distance)?;
+            return if inside {
+                Ok(Pool::truth(op == CmpOp::Ne))
+            } else {
+                gave_up("addresses are compared")
+            };
         }
         if !self.pool.has_address(other) {
             return gave_up("addresses are compared");
         }
         let from = other.minus(&Poly::atom(base))?;
         let (distance, from) = if turned { (from, distance) } else { (distance, from) };
-        if self.guess || self.reaches(state, base, &distance)? && self.reaches(state, base, &from)? {
+        if self.guess
+            || self.reaches(state, base, &distance)? && self.reaches(state, base, &from)?
+        {
             return self.compare(state, op, &distance, &from);
         }
         gave_up("addresses are compared that may lie outside of an object")
@@ -286,20 +324,33 @@ impl Walker<'_> {
 
     /// Whether a distance from the start of an object stays in it, or is that of its end.
     fn reaches(&mut self, state: &State, base: Atom, distance: &Poly) -> Result<bool, Stop> {
-        let (AtomKind::Base(object) | AtomKind::Row(object, _)) = *self.pool.kind(base) else { return Ok(false) };
-        let Some(size) = state.objects.get(&object).map(|extent| extent.size.clone()) else { return Ok(false) };
+        let (AtomKind::Base(object) | AtomKind::Row(object, _)) = *self.pool.kind(base) else {
+            return Ok(false);
+        };
+        let Some(size) = state.objects.get(&object).map(|extent| extent.size.clone()) else {
+            return Ok(false);
+        };
         self.stays(state, distance, 0, &size)
     }
 
     /// Whether what begins at a distance from the start of something and is so long stays inside of it.
-    fn stays(&mut self, state: &State, distance: &Poly, length: i128, size: &Poly) -> Result<bool, Stop> {
+    fn stays(
+        &mut self,
+        state: &State,
+        distance: &Poly,
+        length: i128,
+        size: &Poly,
+    ) -> Result<bool, Stop> {
         let begins = self.pool.at_most(&Poly::constant(0), distance)?;
         let ends = self.pool.at_most(&distance.plus_constant(length)?, size)?;
         Ok(self.holds(state, begins)? && self.holds(state, ends)?)
     }
 
     /// The objects with fixed addresses of which a part may lie in the region.
-    pub(crate) fn fixed_objects(&self, region: RegionId) -> impl Iterator<Item = ObjectId> + use<'_> {
+    pub(crate) fn fixed_objects(
+        &self,
+        region: RegionId,
+    ) -> impl Iterator<Item = ObjectId> + use<'_> {
         let objects = &self.program.objects;
         let of = |addr: &u64| objects.binary_search_by_key(addr, |object| object.addr).ok();
         self.program.region(region).objects.iter().filter_map(of).map(|at| at as ObjectId)
@@ -345,23 +396,28 @@ impl Walker<'_> {
                     _ => unreachable!("it is an address"),
                 };
                 let mut distance = address.minus(&Poly::atom(base))?;
-                let rows = state.objects.get(&object).map_or(Vec::new(), |extent| extent.rows.clone());
+                let rows =
+                    state.objects.get(&object).map_or(Vec::new(), |extent| extent.rows.clone());
                 if !rows.is_empty() {
                     let Some((number, rest)) = self.row(state, &rows, distance, bytes)? else {
                         return gave_up("an access may be out of bounds");
                     };
                     (row, distance) = (Some(number), rest);
-                } else if !self.guess && !self.inside_new(state, (object, row.is_some()), region, &distance, bytes)? {
+                } else if !self.guess
+                    && !self.inside_new(state, (object, row.is_some()), region, &distance, bytes)?
+                {
                     return gave_up("an access may be out of bounds");
                 }
                 (object, row, distance)
             }
-            None => match (self.fixed(state, &address, region, bytes)?, state.objects.keys().next()) {
-                (Some((object, distance)), _) => (object, None, distance),
-                // The pointer becomes known in the next round.
-                (None, Some(&object)) if self.guess => (object, None, address),
-                _ => return gave_up("an access may be out of bounds"),
-            },
+            None => {
+                match (self.fixed(state, &address, region, bytes)?, state.objects.keys().next()) {
+                    (Some((object, distance)), _) => (object, None, distance),
+                    // The pointer becomes known in the next round.
+                    (None, Some(&object)) if self.guess => (object, None, address),
+                    _ => return gave_up("an access may be out of bounds"),
+                }
+            }
         };
         let column = if self.pool.is_multiple(&distance, bytes)? {
             distance.over(bytes)?
@@ -396,7 +452,8 @@ impl Walker<'_> {
                     (row, within) = (before, from_end);
                 }
             }
-            let is_row = self.guess || self.stays(state, &row, 1, count)? && (at == 0 || self.fits(state, count)?);
+            let is_row = self.guess
+                || self.stays(state, &row, 1, count)? && (at == 0 || self.fits(state, count)?);
             if !is_row {
                 return Ok(None);
             }
@@ -404,7 +461,8 @@ impl Walker<'_> {
             rest = within;
         }
         let Some((_, length)) = rows.last() else { return Ok(None) };
-        let is_inside = self.guess || self.stays(state, &rest, bytes, length)? && self.fits(state, length)?;
+        let is_inside =
+            self.guess || self.stays(state, &rest, bytes, length)? && self.fits(state, length)?;
         Ok(is_inside.then_some((number, rest)))
     }
 
@@ -424,7 +482,9 @@ impl Walker<'_> {
         distance: &Poly,
         bytes: i128,
     ) -> Result<bool, Stop> {
-        let Some(size) = state.objects.get(&object).map(|extent| extent.size.clone()) else { return Ok(false) };
+        let Some(size) = state.objects.get(&object).map(|extent| extent.size.clone()) else {
+            return Ok(false);
+        };
         let inside = self.stays(state, distance, bytes, &size)?;
         if is_row {
             // A row that is longer than the distance of rows in the contents would reach into the next one.

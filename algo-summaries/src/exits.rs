@@ -35,7 +35,11 @@ impl Walker<'_> {
     }
 
     /// The ways out from the head, if no execution goes on there.
-    fn left_at_head(&mut self, scope: &Scope, state: &State) -> Result<Option<Vec<(NodeId, State)>>, Stop> {
+    fn left_at_head(
+        &mut self,
+        scope: &Scope,
+        state: &State,
+    ) -> Result<Option<Vec<(NodeId, State)>>, Stop> {
         let program = self.program;
         let mut exits = Vec::new();
         let mut open = vec![(scope.head, state.clone())];
@@ -43,14 +47,18 @@ impl Walker<'_> {
         while let Some((node, state)) = open.pop() {
             for edge in &program.node(node).leaving {
                 edges += 1;
-                if edges > CONDITIONS || !matches!(program.edge(*edge).op, Op::Skip | Op::Assume { .. }) {
+                if edges > CONDITIONS
+                    || !matches!(program.edge(*edge).op, Op::Skip | Op::Assume { .. })
+                {
                     return Ok(None);
                 }
                 let mut branch = state.clone();
                 match self.step(&mut branch, *edge)? {
                     None => {}
                     Some(next) if !scope.body.contains(&next) => exits.push((next, branch)),
-                    Some(next) if next == scope.head || self.targets.contains(&next) => return Ok(None),
+                    Some(next) if next == scope.head || self.targets.contains(&next) => {
+                        return Ok(None);
+                    }
                     Some(next) => open.push((next, branch)),
                 }
             }
@@ -83,7 +91,9 @@ impl Walker<'_> {
         }
         for (at, state) in walked.hits.into_iter().enumerate() {
             // Told apart from the ways out by the location.
-            for state in self.left(subject, &solution, state, (subject.scope.head, at), (goes_on, stops))? {
+            for state in
+                self.left(subject, &solution, state, (subject.scope.head, at), (goes_on, stops))?
+            {
                 hits.push(state);
             }
         }
@@ -105,7 +115,9 @@ impl Walker<'_> {
                 continue;
             }
             for (cells, _) in &relation.members {
-                let name = self.names.name(Named::ContentsAfter(subject.scope.head, way, *cells), subject.before);
+                let name = self
+                    .names
+                    .name(Named::ContentsAfter(subject.scope.head, way, *cells), subject.before);
                 let mut parameters = self.parameters();
                 parameters.push(Poly::atom(subject.time));
                 let ty = self.cell_type(*cells);
@@ -165,7 +177,8 @@ impl Walker<'_> {
     fn impossible(&mut self, state: &State) -> Result<bool, Stop> {
         if self.guess {
             let known = bounds(&self.pool, &state.facts);
-            return Ok(state.facts.contains(&Pool::truth(false)) || known.values().any(|range| range.lo > range.hi));
+            return Ok(state.facts.contains(&Pool::truth(false))
+                || known.values().any(|range| range.lo > range.hi));
         }
         self.prover.excluded(&mut self.pool, &state.facts, Pool::truth(true))
     }
@@ -200,7 +213,12 @@ impl Walker<'_> {
     }
 
     /// The state of a first iteration, in which what is unknown at the start of iterations is what it was before the loop.
-    fn at_first(&mut self, subject: &Subject, solution: &Solution, mut state: State) -> Result<State, Stop> {
+    fn at_first(
+        &mut self,
+        subject: &Subject,
+        solution: &Solution,
+        mut state: State,
+    ) -> Result<State, Stop> {
         let (head, before) = (subject.scope.head, subject.before);
         let mut parameters = self.parameters();
         parameters.push(Poly::constant(0));
@@ -216,7 +234,10 @@ impl Walker<'_> {
         for cells in &subject.cells {
             let (ty, old) = (self.cell_type(*cells), self.contents(before, *cells));
             let name = self.names.name(Named::ContentsAt(head, *cells), before);
-            arrays.push((self.pool.intern_array(ArrayKind::Unknown(name, parameters.clone(), ty)), old));
+            arrays.push((
+                self.pool.intern_array(ArrayKind::Unknown(name, parameters.clone(), ty)),
+                old,
+            ));
             let Some(Form::Elements(elements)) = solution.cells.get(cells) else { continue };
             for (at, (index, _)) in elements.iter().enumerate() {
                 let name = self.names.name(Named::ElementAt(head, *cells, at), before);
@@ -256,6 +277,9 @@ impl Walker<'_> {
             return Ok(Some(both.clone()));
         }
         let known = bounds(&self.pool, facts);
-        Ok(known.get(&symbol).filter(|range| range.lo == range.hi).map(|range| Poly::constant(range.lo)))
+        Ok(known
+            .get(&symbol)
+            .filter(|range| range.lo == range.hi)
+            .map(|range| Poly::constant(range.lo)))
     }
 }

@@ -59,14 +59,17 @@ impl Walker<'_> {
         for var in subject.vars.iter().filter(|var| !solution.vars.contains_key(var)) {
             let now = self.value_at(subject, *var);
             for state in back {
-                let Some(seen) = state.vars.get(var).filter(|value| **value != now).cloned() else { continue };
+                let Some(seen) = state.vars.get(var).filter(|value| **value != now).cloned() else {
+                    continue;
+                };
                 let seen = self.settled(&state.facts, &seen)?;
                 if unsolved.in_poly(&self.pool, &seen) || self.pool.has_address(&seen) {
                     continue;
                 }
                 let mut guesses = self.extreme(subject, state, (*var, &now), &seen)?;
                 if guesses.is_empty() {
-                    guesses = self.triggered(subject, (state, base), (*var, &now), &seen, unsolved)?;
+                    guesses =
+                        self.triggered(subject, (state, base), (*var, &now), &seen, unsolved)?;
                 }
                 for guess in guesses {
                     if !failed.extrema.contains(&guess) && !solution.extrema.contains(&guess) {
@@ -191,7 +194,8 @@ impl Walker<'_> {
             }
         }
         let least = step < 0;
-        let mut guesses: Vec<Extremum> = self.not_beyond_old(subject, least, (var, now))?.into_iter().collect();
+        let mut guesses: Vec<Extremum> =
+            self.not_beyond_old(subject, least, (var, now))?.into_iter().collect();
         let last = Poly::atom(subject.time).plus_constant(-1)?;
         let last = self.pool.replace(seen, subject.time, &last)?;
         let excluded = self.beyond(least, now, &last)?;
@@ -221,8 +225,9 @@ impl Walker<'_> {
         iteration: &Poly,
         value: &Poly,
     ) -> Result<CondId, Stop> {
-        let values =
-            [(subject.time, iteration.clone())].into_iter().chain(now.as_atom().map(|now| (now, value.clone())));
+        let values = [(subject.time, iteration.clone())]
+            .into_iter()
+            .chain(now.as_atom().map(|now| (now, value.clone())));
         Replacement::new(values.collect()).cond(&mut self.pool, cond)
     }
 
@@ -260,10 +265,14 @@ impl Walker<'_> {
         state: &State,
         unsolved: &Unsolved,
     ) -> Result<Vec<Extremum>, Stop> {
-        let Some(after) = state.vars.get(&var).and_then(Poly::as_atom) else { return Ok(Vec::new()) };
+        let Some(after) = state.vars.get(&var).and_then(Poly::as_atom) else {
+            return Ok(Vec::new());
+        };
         for fact in &state.facts {
             let CondKind::Not(some) = *self.pool.cond(*fact) else { continue };
-            let CondKind::Exists(number, body, upper) = self.pool.cond(some).clone() else { continue };
+            let CondKind::Exists(number, body, upper) = self.pool.cond(some).clone() else {
+                continue;
+            };
             let CondKind::AtMostZero(value) = self.pool.cond(body).clone() else { continue };
             // If the number of places is none, they are numbered as the elements of rows of such a length are.
             let constant = upper.as_constant();
@@ -271,22 +280,25 @@ impl Walker<'_> {
             let Some((sign @ (1 | -1), rest)) = value.linear_in(after) else { continue };
             // `seen < var` is `seen - var + 1 <= 0`, `var < seen` is `var - seen + 1 <= 0`.
             let least = sign == -1;
-            let seen = if least { rest.plus_constant(-1)? } else { Poly::constant(1).minus(&rest)? };
+            let seen =
+                if least { rest.plus_constant(-1)? } else { Poly::constant(1).minus(&rest)? };
             let bound = self.pool.atom(AtomKind::Bound(number));
             let all = Poly::atom(subject.time);
-            let (iteration, place) = (self.pool.div(&all, places)?, self.pool.modulo(&all, places)?);
+            let (iteration, place) =
+                (self.pool.div(&all, places)?, self.pool.modulo(&all, places)?);
             let map = [(subject.time, iteration), (bound, place.clone())];
             let mut replacement = Replacement::new(map.into_iter().collect());
             let seen = replacement.poly(&mut self.pool, &seen)?;
             let upper = replacement.poly(&mut self.pool, &upper)?;
             // A counter that such a loop ends with is no value that was seen there.
-            let reads = |atom| matches!(self.pool.kind(atom), AtomKind::Element(..) | AtomKind::Input(..));
+            let reads =
+                |atom| matches!(self.pool.kind(atom), AtomKind::Element(..) | AtomKind::Input(..));
             if places > 1
                 && self.pool.mentions(&seen, &reads)
                 && !self.pool.mentions(&seen, &|atom| atom == after || atom == bound)
-                && [&seen, &upper]
-                    .iter()
-                    .all(|value| !unsolved.in_poly(&self.pool, value) && !self.pool.has_address(value))
+                && [&seen, &upper].iter().all(|value| {
+                    !unsolved.in_poly(&self.pool, value) && !self.pool.has_address(value)
+                })
             {
                 let now = self.value_at(subject, var);
                 let mut excluded = self.beyond(least, &seen, &now)?;

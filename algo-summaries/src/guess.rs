@@ -111,7 +111,8 @@ impl Walker<'_> {
             if solution.vars.contains_key(var) || failed.vars.contains(var) {
                 continue;
             }
-            let values: Option<Vec<Poly>> = back.iter().map(|state| state.vars.get(var).cloned()).collect();
+            let values: Option<Vec<Poly>> =
+                back.iter().map(|state| state.vars.get(var).cloned()).collect();
             let Some(new) = values.and_then(|values| self.merged(&ends, values)) else { continue };
             let new = self.settled(&ends.facts, &new)?;
             let now = self.value_at(subject, *var);
@@ -139,12 +140,20 @@ impl Walker<'_> {
 
     /// Whether of two writes to the same position, up to the iteration of which the facts are known, the one of the later
     /// iteration comes last.
-    pub(crate) fn in_order(&mut self, time: Atom, facts: &[CondId], writes: &[Write]) -> Result<bool, Stop> {
+    pub(crate) fn in_order(
+        &mut self,
+        time: Atom,
+        facts: &[CondId],
+        writes: &[Write],
+    ) -> Result<bool, Stop> {
         for (at, other) in writes.iter().enumerate() {
             for one in &writes[..at] {
                 let in_order = match delay(other, one)? {
                     Some(delay) => delay > 0,
-                    None => self.apart(time, facts, one, other)? && self.apart(time, facts, other, one)?,
+                    None => {
+                        self.apart(time, facts, one, other)?
+                            && self.apart(time, facts, other, one)?
+                    }
                 };
                 if !in_order {
                     return Ok(false);
@@ -155,7 +164,13 @@ impl Walker<'_> {
     }
 
     /// Whether one write is not in this iteration where the other one was in an earlier one, or is in this one.
-    fn apart(&mut self, time: Atom, facts: &[CondId], now: &Write, earlier: &Write) -> Result<bool, Stop> {
+    fn apart(
+        &mut self,
+        time: Atom,
+        facts: &[CondId],
+        now: &Write,
+        earlier: &Write,
+    ) -> Result<bool, Stop> {
         let (this, other) = (Poly::atom(time), Poly::atom(self.pool.hole()));
         let mut facts = facts.to_vec();
         facts.push(self.pool.at_most(&Poly::constant(0), &other)?);
@@ -168,7 +183,11 @@ impl Walker<'_> {
 
     /// A closed form as the manner of guessing wants it.
     fn in_manner(&mut self, manner: Guessing, form: Poly, ty: IntTy) -> Poly {
-        if manner == Guessing::Wrapped && !self.pool.has_address(&form) { self.pool.wrap(&form, ty) } else { form }
+        if manner == Guessing::Wrapped && !self.pool.has_address(&form) {
+            self.pool.wrap(&form, ty)
+        } else {
+            form
+        }
     }
 
     /// One value for all ends.
@@ -176,7 +195,8 @@ impl Walker<'_> {
         let mut values = values.into_iter().zip(&ends.conds).rev();
         let (mut merged, _) = values.next()?;
         for (value, cond) in values {
-            if value != merged && (self.pool.has_address(&value) || self.pool.has_address(&merged)) {
+            if value != merged && (self.pool.has_address(&value) || self.pool.has_address(&merged))
+            {
                 return None;
             }
             merged = self.pool.ite(*cond, value, merged);
@@ -186,7 +206,9 @@ impl Walker<'_> {
 
     /// `value - now`, also below conditions.
     fn increase(&mut self, value: &Poly, now: &Poly) -> Result<Poly, Stop> {
-        if let Some(AtomKind::Ite(cond, yes, no)) = value.as_atom().map(|atom| self.pool.kind(atom).clone()) {
+        if let Some(AtomKind::Ite(cond, yes, no)) =
+            value.as_atom().map(|atom| self.pool.kind(atom).clone())
+        {
             let (yes, no) = (self.increase(&yes, now)?, self.increase(&no, now)?);
             return Ok(self.pool.ite(cond, yes, no));
         }
@@ -227,7 +249,10 @@ impl Walker<'_> {
                 return Ok(Some(self.pool.ite(happened, value, old)));
             }
         }
-        if !unsolved.in_poly(&self.pool, new) && !self.pool.has_address(new) && !self.pool.has_address(&old) {
+        if !unsolved.in_poly(&self.pool, new)
+            && !self.pool.has_address(new)
+            && !self.pool.has_address(&old)
+        {
             let last = Poly::atom(time).plus_constant(-1)?;
             let before = self.pool.replace(new, time, &last)?;
             if self.pool.replace(&before, time, &Poly::constant(0))? == old {
@@ -304,7 +329,11 @@ impl Walker<'_> {
         }
         let old = self.contents(subject.before, cells);
         let mut families = vec![Family { now, old, writes: writes.clone() }];
-        for other in subject.cells.iter().filter(|&&other| other != cells && !solution.cells.contains_key(&other)) {
+        for other in subject
+            .cells
+            .iter()
+            .filter(|&&other| other != cells && !solution.cells.contains_key(&other))
+        {
             families.extend(self.family(subject, ends, *other, unsolved)?);
         }
         for write in &mut writes {
@@ -352,11 +381,21 @@ impl Walker<'_> {
 
     /// Where a position that does not change is on some path the same as one that does, as `a[n]` if `i == n` is as `a[i]`, it is
     /// replaced by that.
-    fn same_positions(&mut self, subject: &Subject, ends: &Ends, stores: &mut [Vec<(Poly, Poly)>]) -> Result<(), Stop> {
+    fn same_positions(
+        &mut self,
+        subject: &Subject,
+        ends: &Ends,
+        stores: &mut [Vec<(Poly, Poly)>],
+    ) -> Result<(), Stop> {
         let time = subject.time;
         let moves = |pool: &Pool, index: &Poly| pool.mentions(index, &|atom| atom == time);
-        let moving: BTreeSet<Poly> =
-            stores.iter().flatten().map(|(index, _)| index).filter(|index| moves(&self.pool, index)).cloned().collect();
+        let moving: BTreeSet<Poly> = stores
+            .iter()
+            .flatten()
+            .map(|(index, _)| index)
+            .filter(|index| moves(&self.pool, index))
+            .cloned()
+            .collect();
         for (stores, state) in stores.iter_mut().zip(ends.states) {
             for (index, _) in stores.iter_mut().filter(|(index, _)| !moving.contains(index)) {
                 for other in &moving {
@@ -372,7 +411,12 @@ impl Walker<'_> {
     }
 
     /// What is written to a position, and on which condition.
-    fn written(&mut self, ends: &Ends, stores: &[Vec<(Poly, Poly)>], index: &Poly) -> Option<(Poly, CondId)> {
+    fn written(
+        &mut self,
+        ends: &Ends,
+        stores: &[Vec<(Poly, Poly)>],
+        index: &Poly,
+    ) -> Option<(Poly, CondId)> {
         let mut found: Vec<(CondId, Poly)> = Vec::new();
         for (of_end, cond) in stores.iter().zip(&ends.conds) {
             if let Some((_, value)) = of_end.iter().rev().find(|(at, _)| at == index) {
@@ -423,11 +467,13 @@ impl Walker<'_> {
             for other in writes {
                 let distance = index.minus(&other.start)?.times_constant(other.stride.signum())?;
                 let stride = other.stride.abs();
-                if self.pool.modulo(&distance, stride)?.as_constant().is_some_and(|rest| rest != 0) {
+                if self.pool.modulo(&distance, stride)?.as_constant().is_some_and(|rest| rest != 0)
+                {
                     continue;
                 }
                 let iteration = self.pool.div(&distance, stride)?;
-                if at == 0 && iteration.minus(&time)?.as_constant() == Some(-1) && writes.len() == 1 {
+                if at == 0 && iteration.minus(&time)?.as_constant() == Some(-1) && writes.len() == 1
+                {
                     carried = Some(element);
                     untouched = false;
                     continue;
@@ -465,7 +511,8 @@ impl Walker<'_> {
                 if carries(&self.pool, &increase) {
                     return Ok(false);
                 }
-                let begin = [(element, first), (subject.time, Poly::constant(0))].into_iter().collect();
+                let begin =
+                    [(element, first), (subject.time, Poly::constant(0))].into_iter().collect();
                 let begin = Replacement::new(begin).poly(&mut self.pool, &write.value)?;
                 let increase = self.pool.replace(&increase, subject.time, &next)?;
                 begin.plus(&self.pool.sum(&increase, subject.time, &time)?)?

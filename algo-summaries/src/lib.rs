@@ -90,7 +90,9 @@ impl Summaries {
         }
         match result {
             Ok(()) => self.verdict.insert(Verdict::True).clone(),
-            Err(stop @ Stop::GaveUp(_)) => self.verdict.insert(Verdict::Unknown(Reason::Stopped(stop))).clone(),
+            Err(stop @ Stop::GaveUp(_)) => {
+                self.verdict.insert(Verdict::Unknown(Reason::Stopped(stop))).clone()
+            }
             Err(stop) => Verdict::Unknown(Reason::Stopped(stop)),
         }
     }
@@ -102,14 +104,24 @@ impl Summaries {
         let mut walker = Walker::new(cx, &program, &self.targets, manner);
         let result = walker.walk(program.entry, State::new(), None).and_then(|walked| {
             for mut state in walked.hits {
-                if walker.prover.excluded(&mut walker.pool, &state.facts, pool::Pool::truth(true))? {
+                if walker.prover.excluded(
+                    &mut walker.pool,
+                    &state.facts,
+                    pool::Pool::truth(true),
+                )? {
                     continue;
                 }
                 if let Some(facts) = walker.totals(&state)? {
                     state.facts = facts;
                 }
-                if !walker.prover.excluded(&mut walker.pool, &state.facts, pool::Pool::truth(true))? {
-                    return Err(Stop::GaveUp("the summaries of the loops do not exclude an error".to_string()));
+                if !walker.prover.excluded(
+                    &mut walker.pool,
+                    &state.facts,
+                    pool::Pool::truth(true),
+                )? {
+                    return Err(Stop::GaveUp(
+                        "the summaries of the loops do not exclude an error".to_string(),
+                    ));
                 }
             }
             Ok(())

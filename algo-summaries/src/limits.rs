@@ -32,7 +32,8 @@ impl Walker<'_> {
         if !walks && !self.conditions_wrap(subject) && self.tested_at_head(subject) {
             return Ok(());
         }
-        let mut facts: Vec<CondId> = back.iter().flat_map(|state| &state.facts[base..]).copied().collect();
+        let mut facts: Vec<CondId> =
+            back.iter().flat_map(|state| &state.facts[base..]).copied().collect();
         while let Some(fact) = facts.pop() {
             let (distance, differs) = match self.pool.cond(fact) {
                 CondKind::And(parts) => {
@@ -62,7 +63,9 @@ impl Walker<'_> {
             } else {
                 continue;
             };
-            if solution.limits.len() < LIMITS && !solution.limits.contains(&excess) && !failed.limits.contains(&excess)
+            if solution.limits.len() < LIMITS
+                && !solution.limits.contains(&excess)
+                && !failed.limits.contains(&excess)
             {
                 solution.limits.push(excess);
             }
@@ -92,13 +95,16 @@ impl Walker<'_> {
     /// Whether there are comparisons for equality in the loop, or of results that may have wrapped around.
     fn conditions_wrap(&self, subject: &Subject) -> bool {
         let exprs = &self.program.exprs;
-        let sum = |value: ExprId| matches!(exprs.get(value).kind, ExprKind::Binary(BinOp::Add | BinOp::Sub, ..));
+        let sum = |value: ExprId| {
+            matches!(exprs.get(value).kind, ExprKind::Binary(BinOp::Add | BinOp::Sub, ..))
+        };
         let wraps = |cond: ExprId| match exprs.get(cond).kind {
             ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, ..) => true,
             ExprKind::Cmp(CmpOp::Lt | CmpOp::Le, left, right) => sum(left) || sum(right),
             _ => false,
         };
-        let mut leaving = subject.scope.body.iter().flat_map(|node| &self.program.node(*node).leaving);
+        let mut leaving =
+            subject.scope.body.iter().flat_map(|node| &self.program.node(*node).leaving);
         leaving.any(|edge| match self.program.edge(*edge).op {
             Op::Assume { cond, .. } => wraps(cond),
             _ => false,
@@ -121,7 +127,12 @@ impl Walker<'_> {
     }
 
     /// Whether a limit is not passed before the loop, and not by an iteration that begins within it.
-    pub(crate) fn limit_holds(&mut self, subject: &Subject, back: &[State], excess: &Poly) -> Result<bool, Stop> {
+    pub(crate) fn limit_holds(
+        &mut self,
+        subject: &Subject,
+        back: &[State],
+        excess: &Poly,
+    ) -> Result<bool, Stop> {
         let first = self.within(subject, excess, &Poly::constant(0))?;
         if !self.prover.follows(&mut self.pool, &subject.before.facts, first)? {
             return Ok(false);

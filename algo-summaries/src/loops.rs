@@ -128,7 +128,11 @@ impl Walker<'_> {
         if !found.reducible {
             return gave_up("a loop has several entries");
         }
-        let scope = Scope { head: found.head, body: found.body.iter().copied().collect(), depth: state.calls.len() };
+        let scope = Scope {
+            head: found.head,
+            body: found.body.iter().copied().collect(),
+            depth: state.calls.len(),
+        };
         if !self.manner.peel {
             return self.iterate(&state, &scope);
         }
@@ -182,7 +186,8 @@ impl Walker<'_> {
     fn made(&self, subject: &Subject, walked: &Walked) -> Made {
         let others = walked.exits.iter().map(|(_, state)| state).chain(&walked.hits);
         let objects = walked.back.iter().chain(others).flat_map(|state| &state.objects);
-        let new = objects.filter(|(object, extent)| subject.before.objects.get(object) != Some(extent));
+        let new =
+            objects.filter(|(object, extent)| subject.before.objects.get(object) != Some(extent));
         new.map(|(object, extent)| (*object, extent.clone())).collect()
     }
 
@@ -210,9 +215,22 @@ impl Walker<'_> {
                     Ok(last) => last,
                     Err(made) => return Ok(Err(made)),
                 };
-                if !exact || !self.refute(subject, &last.start, &last.walked.back, &mut solution, &mut failed)? {
+                if !exact
+                    || !self.refute(
+                        subject,
+                        &last.start,
+                        &last.walked.back,
+                        &mut solution,
+                        &mut failed,
+                    )?
+                {
                     let (base, told) = (last.start.facts.len(), last.unsolved.told);
-                    solved = Some(Solved { walked: last.walked, base, told, solution: solution.clone() });
+                    solved = Some(Solved {
+                        walked: last.walked,
+                        base,
+                        told,
+                        solution: solution.clone(),
+                    });
                     break;
                 }
             }
@@ -221,7 +239,10 @@ impl Walker<'_> {
                 break;
             }
         }
-        solved.map_or_else(|| gave_up("closed forms of a loop could not be shown"), |solved| Ok(Ok(solved)))
+        solved.map_or_else(
+            || gave_up("closed forms of a loop could not be shown"),
+            |solved| Ok(Ok(solved)),
+        )
     }
 
     /// Begins or ends to guess.
@@ -231,7 +252,11 @@ impl Walker<'_> {
     }
 
     /// Walks along the body with the closed forms that are known; ends with new objects, if there are any.
-    fn round(&mut self, subject: &Subject, solution: &Solution) -> Result<Result<Pass, Made>, Stop> {
+    fn round(
+        &mut self,
+        subject: &Subject,
+        solution: &Solution,
+    ) -> Result<Result<Pass, Made>, Stop> {
         let (start, unsolved) = self.state_at(subject, solution)?;
         let walked = self.iteration(subject.scope, start.clone())?;
         let made = self.made(subject, &walked);
@@ -284,7 +309,11 @@ impl Walker<'_> {
     }
 
     /// The state at the start of iteration `t`, and what is unknown there.
-    pub(crate) fn state_at(&mut self, subject: &Subject, solution: &Solution) -> Result<(State, Unsolved), Stop> {
+    pub(crate) fn state_at(
+        &mut self,
+        subject: &Subject,
+        solution: &Solution,
+    ) -> Result<(State, Unsolved), Stop> {
         let (head, before) = (subject.scope.head, subject.before);
         let mut state = before.clone();
         let mut unsolved = Unsolved::default();
@@ -328,12 +357,14 @@ impl Walker<'_> {
                         let value = match value {
                             Some(value) => value.clone(),
                             None => {
-                                let value = self.unknown(Named::ElementAt(head, *cells, at), before, ty);
+                                let value =
+                                    self.unknown(Named::ElementAt(head, *cells, at), before, ty);
                                 unsolved.atoms.extend(value.as_atom());
                                 value
                             }
                         };
-                        array = self.pool.intern_array(ArrayKind::Store(array, index.clone(), value));
+                        array =
+                            self.pool.intern_array(ArrayKind::Store(array, index.clone(), value));
                     }
                     array
                 }
@@ -354,7 +385,11 @@ impl Walker<'_> {
 
     /// The unknown value of a variable at the start of an iteration.
     pub(crate) fn value_at(&mut self, subject: &Subject, var: VarId) -> Poly {
-        self.unknown(Named::VariableAt(subject.scope.head, var), subject.before, self.program.var(var).ty)
+        self.unknown(
+            Named::VariableAt(subject.scope.head, var),
+            subject.before,
+            self.program.var(var).ty,
+        )
     }
 
     /// Adds that the closed form of a variable has values of its type only.
@@ -370,7 +405,10 @@ impl Walker<'_> {
 
     /// The type that elements are taken to have.
     pub(crate) fn cell_type(&self, cells: Cells) -> IntTy {
-        IntTy { bits: self.program.region(cells.1).width.unwrap_or(8), signed: self.signed[cells.1.index()] }
+        IntTy {
+            bits: self.program.region(cells.1).width.unwrap_or(8),
+            signed: self.signed[cells.1.index()],
+        }
     }
 
     /// Drops the closed forms that do not hold at the end of an iteration for certain; says whether there were any.
@@ -403,7 +441,9 @@ impl Walker<'_> {
         for (cells, form) in solution.cells.clone() {
             let shown = match &form {
                 Form::Layers(writes) => self.layers_hold(subject, start, back, cells, writes)?,
-                Form::Elements(elements) => self.elements_hold(subject, back, cells, elements, solution, failed)?,
+                Form::Elements(elements) => {
+                    self.elements_hold(subject, back, cells, elements, solution, failed)?
+                }
             };
             if !shown {
                 solution.cells.remove(&cells);
@@ -441,7 +481,13 @@ impl Walker<'_> {
     }
 
     /// Whether two values are equal at every iteration; the first one is looked at by itself.
-    fn equal_at(&mut self, time: Atom, facts: &[CondId], left: &Poly, right: &Poly) -> Result<bool, Stop> {
+    fn equal_at(
+        &mut self,
+        time: Atom,
+        facts: &[CondId],
+        left: &Poly,
+        right: &Poly,
+    ) -> Result<bool, Stop> {
         if left == right {
             return Ok(true);
         }
@@ -484,7 +530,9 @@ impl Walker<'_> {
             if !self.in_order(subject.time, &state.facts, writes)? {
                 return Ok(false);
             }
-            let Some(mut stores) = self.stores(state.memory[&cells], base) else { return Ok(false) };
+            let Some(mut stores) = self.stores(state.memory[&cells], base) else {
+                return Ok(false);
+            };
             for write in writes {
                 let now = Poly::atom(subject.time);
                 let index = write.start.plus(&now.times_constant(write.stride)?)?;
@@ -502,8 +550,11 @@ impl Walker<'_> {
                 match found {
                     Some(at) => {
                         let (_, value) = stores.remove(at);
-                        let same = self.equal_at(subject.time, &state.facts, &value, &write.value)?;
-                        if !same || !self.prover.follows(&mut self.pool, &state.facts, write.guard)? {
+                        let same =
+                            self.equal_at(subject.time, &state.facts, &value, &write.value)?;
+                        if !same
+                            || !self.prover.follows(&mut self.pool, &state.facts, write.guard)?
+                        {
                             return Ok(false);
                         }
                     }
@@ -530,14 +581,17 @@ impl Walker<'_> {
     ) -> Result<bool, Stop> {
         let old = self.contents(subject.before, cells);
         let next = Poly::atom(subject.time).plus_constant(1)?;
-        if elements.iter().any(|(index, _)| self.pool.mentions(index, &|atom| atom == subject.time)) {
+        if elements.iter().any(|(index, _)| self.pool.mentions(index, &|atom| atom == subject.time))
+        {
             return Ok(false);
         }
         for (at, (index, form)) in elements.iter().enumerate() {
             let Some(form) = form else { continue };
             let value = self.element(subject.before, old, index)?;
             if !self.begins(subject, form, &value)? {
-                let Some(Form::Elements(known)) = solution.cells.get_mut(&cells) else { return Ok(false) };
+                let Some(Form::Elements(known)) = solution.cells.get_mut(&cells) else {
+                    return Ok(false);
+                };
                 known[at].1 = None;
                 failed.elements.insert((cells, at));
             }
@@ -553,7 +607,9 @@ impl Walker<'_> {
                 let wanted = self.pool.replace(form, subject.time, &next)?;
                 let value = self.element(state, array, index)?;
                 if !self.equal_at(subject.time, &state.facts, &value, &wanted)? {
-                    let Some(Form::Elements(known)) = solution.cells.get_mut(&cells) else { return Ok(false) };
+                    let Some(Form::Elements(known)) = solution.cells.get_mut(&cells) else {
+                        return Ok(false);
+                    };
                     known[at].1 = None;
                     failed.elements.insert((cells, at));
                 }
@@ -606,7 +662,12 @@ pub(crate) struct Failed {
 impl Failed {
     fn count(&self) -> usize {
         let relations = usize::from(self.relations);
-        self.vars.len() + self.cells.len() + self.elements.len() + relations + self.extrema.len() + self.limits.len()
+        self.vars.len()
+            + self.cells.len()
+            + self.elements.len()
+            + relations
+            + self.extrema.len()
+            + self.limits.len()
     }
 
     fn add(&mut self, other: Failed) {
@@ -618,7 +679,9 @@ impl Failed {
     /// Whether there is nothing else instead of one of them.
     fn lacks(&self, solution: &Solution) -> bool {
         let element = |(cells, at): &(Cells, usize)| match solution.cells.get(cells) {
-            Some(Form::Elements(elements)) => elements.get(*at).is_some_and(|(_, form)| form.is_none()),
+            Some(Form::Elements(elements)) => {
+                elements.get(*at).is_some_and(|(_, form)| form.is_none())
+            }
             Some(Form::Layers(_)) => false,
             None => true,
         };

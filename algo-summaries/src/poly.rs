@@ -70,10 +70,12 @@ impl Poly {
     /// The atom that it is.
     pub(crate) fn as_atom(&self) -> Option<Atom> {
         match self.summands.iter().next() {
-            Some((monomial, 1)) if self.divisor == 1 && self.summands.len() == 1 => match monomial[..] {
-                [(atom, 1)] => Some(atom),
-                _ => None,
-            },
+            Some((monomial, 1)) if self.divisor == 1 && self.summands.len() == 1 => {
+                match monomial[..] {
+                    [(atom, 1)] => Some(atom),
+                    _ => None,
+                }
+            }
             _ => None,
         }
     }
@@ -84,7 +86,10 @@ impl Poly {
     }
 
     /// The polynomial with these summands.
-    pub(crate) fn from_parts(summands: BTreeMap<Monomial, i128>, divisor: i128) -> Result<Poly, Stop> {
+    pub(crate) fn from_parts(
+        summands: BTreeMap<Monomial, i128>,
+        divisor: i128,
+    ) -> Result<Poly, Stop> {
         let mut poly = Poly { divisor, summands };
         poly.normalise();
         let degree = |monomial: &Monomial| monomial.iter().map(|(_, power)| power).sum::<u32>();
@@ -97,7 +102,10 @@ impl Poly {
 
     fn normalise(&mut self) {
         self.summands.retain(|_, coefficient| *coefficient != 0);
-        let common = self.summands.values().fold(self.divisor, |common, coefficient| gcd(common, *coefficient));
+        let common = self
+            .summands
+            .values()
+            .fold(self.divisor, |common, coefficient| gcd(common, *coefficient));
         if common > 1 {
             self.divisor /= common;
             self.summands.values_mut().for_each(|coefficient| *coefficient /= common);
@@ -145,7 +153,8 @@ impl Poly {
     pub(crate) fn over(&self, divisor: i128) -> Result<Poly, Stop> {
         let sign = divisor.signum();
         let whole = too_large(self.divisor.checked_mul(divisor.abs()))?;
-        let summands = self.summands.iter().map(|(monomial, c)| (monomial.clone(), c * sign)).collect();
+        let summands =
+            self.summands.iter().map(|(monomial, c)| (monomial.clone(), c * sign)).collect();
         Poly::from_parts(summands, whole)
     }
 
@@ -178,7 +187,8 @@ impl Poly {
     pub(crate) fn divided(&self, by: &Poly) -> Result<(Poly, Poly), Stop> {
         let degree = |monomial: &Monomial| monomial.iter().map(|(_, power)| power).sum::<u32>();
         let (mut quotient, mut rest) = (Poly::constant(0), self.clone());
-        let Some((lead, &factor)) = by.summands.iter().max_by_key(|(monomial, _)| degree(monomial)) else {
+        let Some((lead, &factor)) = by.summands.iter().max_by_key(|(monomial, _)| degree(monomial))
+        else {
             return Ok((quotient, rest));
         };
         for _ in 0..SUMMANDS {
@@ -186,7 +196,9 @@ impl Poly {
                 let whole = rest.divisor == 1 && by.divisor == 1 && coefficient % factor == 0;
                 Some((without(monomial, lead)?, coefficient / factor)).filter(|_| whole)
             };
-            let Some((monomial, coefficient)) = rest.summands.iter().find_map(multiple) else { break };
+            let Some((monomial, coefficient)) = rest.summands.iter().find_map(multiple) else {
+                break;
+            };
             let part = Poly::from_parts(BTreeMap::from([(monomial, coefficient)]), 1)?;
             quotient = quotient.plus(&part)?;
             rest = rest.minus(&part.times(by)?)?;
@@ -197,10 +209,13 @@ impl Poly {
     /// A product of two atoms and a positive constant as an atom, and the constant times the other one, which is to be one that
     /// `is_second` chooses.
     pub(crate) fn split_product(&self, is_second: impl Fn(Atom) -> bool) -> Option<(Poly, Poly)> {
-        let (monomial, &factor) = self.summands.iter().next().filter(|_| self.summands.len() == 1)?;
-        let atoms: Vec<Atom> = monomial.iter().flat_map(|&(atom, power)| (0..power).map(move |_| atom)).collect();
+        let (monomial, &factor) =
+            self.summands.iter().next().filter(|_| self.summands.len() == 1)?;
+        let atoms: Vec<Atom> =
+            monomial.iter().flat_map(|&(atom, power)| (0..power).map(move |_| atom)).collect();
         let (&[one, other], 1, 1..) = (&atoms[..], self.divisor, factor) else { return None };
-        let (first, second) = [(one, other), (other, one)].into_iter().find(|pair| is_second(pair.1))?;
+        let (first, second) =
+            [(one, other), (other, one)].into_iter().find(|pair| is_second(pair.1))?;
         Some((Poly::atom(first), Poly::atom(second).times_constant(factor).ok()?))
     }
 
@@ -283,7 +298,8 @@ mod tests {
         let (x, y) = (Poly::atom(Atom(0)), Poly::atom(Atom(1)));
         let sum = x.plus(&y).unwrap();
         let square = sum.times(&sum).unwrap();
-        let parts = x.times(&x).unwrap().plus(&x.times(&y).unwrap().times_constant(2).unwrap()).unwrap();
+        let parts =
+            x.times(&x).unwrap().plus(&x.times(&y).unwrap().times_constant(2).unwrap()).unwrap();
         let parts = parts.plus(&y.power(2).unwrap()).unwrap();
         assert_eq!(square, parts);
         assert_eq!(square.minus(&parts).unwrap().as_constant(), Some(0));

@@ -194,7 +194,9 @@ impl Pool {
     pub(crate) fn without_addresses(&self, poly: &Poly) -> Result<Poly, Stop> {
         let (summands, divisor) = poly.parts();
         let mut summands = summands.clone();
-        summands.retain(|monomial, _| !monomial.iter().any(|(atom, _)| self.infos[atom.0 as usize].address));
+        summands.retain(|monomial, _| {
+            !monomial.iter().any(|(atom, _)| self.infos[atom.0 as usize].address)
+        });
         Poly::from_parts(summands, divisor)
     }
 
@@ -237,7 +239,11 @@ impl Pool {
                 polys.extend([body, upper]);
                 let count = self.range(upper);
                 // Below 0 a sum is what the recurrence says, and the range of the body says nothing about that.
-                if count.lo < 0 { Range::ALL } else { self.range(body).times(count).join(Range::of(0)) }
+                if count.lo < 0 {
+                    Range::ALL
+                } else {
+                    self.range(body).times(count).join(Range::of(0))
+                }
             }
             AtomKind::Ite(cond, yes, no) => {
                 depth = self.cond_depths[cond.0 as usize];
@@ -258,8 +264,8 @@ impl Pool {
             }
         };
         let depth = polys.iter().map(|poly| self.poly_depth(poly)).fold(depth, u32::max);
-        let address =
-            matches!(kind, AtomKind::Base(_) | AtomKind::Row(..)) || polys.iter().any(|poly| self.has_address(poly));
+        let address = matches!(kind, AtomKind::Base(_) | AtomKind::Row(..))
+            || polys.iter().any(|poly| self.has_address(poly));
         self.infos.push(AtomInfo { range, depth, address });
         Atom(self.atoms.insert_full(kind).0 as u32)
     }
@@ -272,10 +278,13 @@ impl Pool {
                 parameters.iter().map(|poly| self.poly_depth(poly)).max().unwrap_or(0)
             }
             ArrayKind::Zero => 0,
-            ArrayKind::Store(base, index, value) => of(base).max(self.poly_depth(index)).max(self.poly_depth(value)),
-            ArrayKind::Layer(base, upper, writes) => {
-                of(base).max(self.poly_depth(upper)).max(self.poly_depth(&writes.start)).max(writes.depth)
+            ArrayKind::Store(base, index, value) => {
+                of(base).max(self.poly_depth(index)).max(self.poly_depth(value))
             }
+            ArrayKind::Layer(base, upper, writes) => of(base)
+                .max(self.poly_depth(upper))
+                .max(self.poly_depth(&writes.start))
+                .max(writes.depth),
         };
         let (index, new) = self.arrays.insert_full(kind);
         if new {
@@ -312,13 +321,16 @@ impl Pool {
         for (monomial, coefficient) in summands {
             let mut range = Range::of(*coefficient);
             for (atom, power) in monomial {
-                range = range.times(self.infos[atom.0 as usize].range.meet(known(*atom)).power(*power));
+                range =
+                    range.times(self.infos[atom.0 as usize].range.meet(known(*atom)).power(*power));
             }
             sum = sum.plus(range);
         }
         // The value is an integer, so the bounds are rounded inwards.
         Range {
-            lo: sum.low().map_or(sum.lo, |lo| lo.div_euclid(divisor) + i128::from(lo.rem_euclid(divisor) != 0)),
+            lo: sum.low().map_or(sum.lo, |lo| {
+                lo.div_euclid(divisor) + i128::from(lo.rem_euclid(divisor) != 0)
+            }),
             hi: sum.high().map_or(sum.hi, |hi| hi.div_euclid(divisor)),
         }
     }
@@ -343,11 +355,15 @@ impl Pool {
                     if let Some(bound) = self.atoms.get_index_of(&AtomKind::Bound(*number)) {
                         inside.insert(Atom(bound as u32), Range { lo: 0, hi: count.hi.max(1) - 1 });
                     }
-                    self.range_to_depth(body, &inside, depth).times(count).join(Range::of(0)).meet(range)
+                    self.range_to_depth(body, &inside, depth)
+                        .times(count)
+                        .join(Range::of(0))
+                        .meet(range)
                 }
-                AtomKind::Ite(_, yes, no) => {
-                    self.range_to_depth(yes, known, depth).join(self.range_to_depth(no, known, depth)).meet(range)
-                }
+                AtomKind::Ite(_, yes, no) => self
+                    .range_to_depth(yes, known, depth)
+                    .join(self.range_to_depth(no, known, depth))
+                    .meet(range),
                 _ => range,
             }
         })
@@ -370,10 +386,19 @@ impl Pool {
     }
 
     /// `value` and `guard` as bodies: with a bound variable in place of the atom, and its number.
-    pub(crate) fn close(&mut self, value: &Poly, guard: CondId, variable: Atom) -> Result<(u32, Poly, CondId), Stop> {
+    pub(crate) fn close(
+        &mut self,
+        value: &Poly,
+        guard: CondId,
+        variable: Atom,
+    ) -> Result<(u32, Poly, CondId), Stop> {
         let number = 1 + self.poly_depth(value).max(self.cond_depths[guard.0 as usize]);
         let bound = Poly::atom(self.atom(AtomKind::Bound(number)));
-        Ok((number, self.replace(value, variable, &bound)?, self.replace_in_cond(guard, variable, &bound)?))
+        Ok((
+            number,
+            self.replace(value, variable, &bound)?,
+            self.replace_in_cond(guard, variable, &bound)?,
+        ))
     }
 
     /// `if cond then yes else no`.
@@ -389,7 +414,9 @@ impl Pool {
             return self.ite(inner, no, yes);
         }
         let below = |value: &Poly, first: bool| match value.as_atom().map(|atom| self.kind(atom)) {
-            Some(AtomKind::Ite(same, a, b)) if *same == cond => Some(if first { a.clone() } else { b.clone() }),
+            Some(AtomKind::Ite(same, a, b)) if *same == cond => {
+                Some(if first { a.clone() } else { b.clone() })
+            }
             _ => None,
         };
         let (yes, no) = (below(&yes, true).unwrap_or(yes), below(&no, false).unwrap_or(no));
@@ -400,7 +427,8 @@ impl Pool {
             && (if_so, if_not) != (1, 0)
             && let Some(difference) = if_so.checked_sub(if_not)
         {
-            let indicator = Poly::atom(self.atom(AtomKind::Ite(cond, Poly::constant(1), Poly::constant(0))));
+            let indicator =
+                Poly::atom(self.atom(AtomKind::Ite(cond, Poly::constant(1), Poly::constant(0))));
             let scaled = indicator.times_constant(difference).and_then(|scaled| scaled.plus(&no));
             return scaled.unwrap_or_else(|_| Poly::atom(self.atom(AtomKind::Ite(cond, yes, no))));
         }
@@ -414,7 +442,13 @@ impl Pool {
 
     /// Division, shifts and bit operators on numbers of a type, as in C but without wrap-around; without a closed form it is
     /// opaque, also for divisors that may be 0.
-    pub(crate) fn operation(&mut self, op: BinOp, a: &Poly, b: &Poly, ty: IntTy) -> Result<Poly, Stop> {
+    pub(crate) fn operation(
+        &mut self,
+        op: BinOp,
+        a: &Poly,
+        b: &Poly,
+        ty: IntTy,
+    ) -> Result<Poly, Stop> {
         match (op, b.as_constant()) {
             (BinOp::Div | BinOp::Rem, Some(divisor)) if divisor > 0 => {
                 let negative = a.times_constant(-1)?;
@@ -430,9 +464,15 @@ impl Pool {
                 let undefined = self.opaque(op, a, b, ty);
                 Ok(self.ite(zero, undefined, Poly::constant(i128::from(op == BinOp::Div))))
             }
-            (BinOp::Shl, Some(amount)) if (0..i128::from(ty.bits)).contains(&amount) => a.times_constant(1 << amount),
-            (BinOp::Shr, Some(amount)) if (0..i128::from(ty.bits)).contains(&amount) => self.div(a, 1 << amount),
-            (BinOp::BitAnd, Some(mask)) if mask >= 0 && (mask + 1).count_ones() == 1 => self.modulo(a, mask + 1),
+            (BinOp::Shl, Some(amount)) if (0..i128::from(ty.bits)).contains(&amount) => {
+                a.times_constant(1 << amount)
+            }
+            (BinOp::Shr, Some(amount)) if (0..i128::from(ty.bits)).contains(&amount) => {
+                self.div(a, 1 << amount)
+            }
+            (BinOp::BitAnd, Some(mask)) if mask >= 0 && (mask + 1).count_ones() == 1 => {
+                self.modulo(a, mask + 1)
+            }
             _ => Ok(self.opaque(op, a, b, ty)),
         }
     }
@@ -462,7 +502,8 @@ impl Pool {
                 (step % divisor.checked_mul(of)? == 0).then(|| (atom, inner.clone(), coefficient))
             });
             let Some((atom, inner, coefficient)) = remainder else { return Ok(false) };
-            let change = inner.minus(&Poly::atom(atom))?.times_constant(coefficient)?.over(divisor)?;
+            let change =
+                inner.minus(&Poly::atom(atom))?.times_constant(coefficient)?.over(divisor)?;
             value = value.plus(&change)?;
         }
         Ok(false)
@@ -612,11 +653,13 @@ impl Pool {
                 self.at_most_zero(&over)
             }
             CondKind::And(parts) => {
-                let parts = parts.into_iter().map(|part| self.not(part)).collect::<Result<Vec<_>, _>>()?;
+                let parts =
+                    parts.into_iter().map(|part| self.not(part)).collect::<Result<Vec<_>, _>>()?;
                 Ok(self.or(parts))
             }
             CondKind::Or(parts) => {
-                let parts = parts.into_iter().map(|part| self.not(part)).collect::<Result<Vec<_>, _>>()?;
+                let parts =
+                    parts.into_iter().map(|part| self.not(part)).collect::<Result<Vec<_>, _>>()?;
                 Ok(self.and(parts))
             }
             CondKind::Zero(_) | CondKind::Exists(..) => Ok(self.intern_cond(CondKind::Not(cond))),
@@ -635,12 +678,14 @@ impl Pool {
 
     /// The conjunction or disjunction.
     fn junction(&mut self, parts: Vec<CondId>, conjunction: bool) -> CondId {
-        let parts: Vec<CondId> = parts.iter().flat_map(|part| self.parts(*part, conjunction)).collect();
+        let parts: Vec<CondId> =
+            parts.iter().flat_map(|part| self.parts(*part, conjunction)).collect();
         let (neutral, absorbing) = (Pool::truth(conjunction), Pool::truth(!conjunction));
         let mut all: Vec<CondId> = parts.into_iter().filter(|part| *part != neutral).collect();
         all.sort_unstable();
         all.dedup();
-        let opposite = |cond: &CondId| matches!(self.cond(*cond), CondKind::Not(inner) if all.contains(inner));
+        let opposite =
+            |cond: &CondId| matches!(self.cond(*cond), CondKind::Not(inner) if all.contains(inner));
         if all.contains(&absorbing) || all.iter().any(opposite) {
             return absorbing;
         }
@@ -650,11 +695,16 @@ impl Pool {
             _ => {}
         }
         // (a || b) && (a || c) is a || (b && c), and the other way round.
-        let inner: Vec<Vec<CondId>> = all.iter().map(|part| self.parts(*part, !conjunction)).collect();
+        let inner: Vec<Vec<CondId>> =
+            all.iter().map(|part| self.parts(*part, !conjunction)).collect();
         let mut common = inner[0].clone();
         common.retain(|cond| inner.iter().all(|parts| parts.contains(cond)));
         if common.is_empty() {
-            return self.intern_cond(if conjunction { CondKind::And(all) } else { CondKind::Or(all) });
+            return self.intern_cond(if conjunction {
+                CondKind::And(all)
+            } else {
+                CondKind::Or(all)
+            });
         }
         let mut rests = Vec::new();
         for mut parts in inner {
@@ -675,7 +725,12 @@ impl Pool {
     }
 
     /// Whether the condition, in which `variable` is the variable, holds for one of its values from 0 to before `upper`.
-    pub(crate) fn exists(&mut self, body: CondId, variable: Atom, upper: &Poly) -> Result<CondId, Stop> {
+    pub(crate) fn exists(
+        &mut self,
+        body: CondId,
+        variable: Atom,
+        upper: &Poly,
+    ) -> Result<CondId, Stop> {
         if Pool::as_truth(body) == Some(false) || self.range(upper).hi <= 0 {
             return Ok(Pool::truth(false));
         }
@@ -685,7 +740,10 @@ impl Pool {
         }
         let constant = upper.constant_part();
         let before = upper.plus_constant(-constant)?;
-        if (1..=4).contains(&constant) && before.as_constant().is_none() && self.range(&before).lo >= 0 {
+        if (1..=4).contains(&constant)
+            && before.as_constant().is_none()
+            && self.range(&before).lo >= 0
+        {
             let mut parts = vec![self.exists(body, variable, &before)?];
             for step in 0..constant {
                 let at = before.plus_constant(step)?;

@@ -85,8 +85,11 @@ fn tighten(pool: &Pool, value: &Poly, negated: bool, known: &mut FxHashMap<Atom,
         let rest = pool.range_with(&rest, &of);
         let old = of(atom);
         // coefficient * atom + rest <= 0, or >= 0.
-        let (coefficient, rest) =
-            if negated { (-coefficient, Range { lo: -rest.hi, hi: -rest.lo }) } else { (coefficient, rest) };
+        let (coefficient, rest) = if negated {
+            (-coefficient, Range { lo: -rest.hi, hi: -rest.lo })
+        } else {
+            (coefficient, rest)
+        };
         let Some(low) = rest.low() else { continue };
         let bound = if coefficient > 0 {
             Range { hi: (-low).div_euclid(coefficient), ..Range::ALL }
@@ -123,7 +126,12 @@ impl<'a> Prover<'a> {
     }
 
     /// The same as [`Prover::follows`] with more time.
-    pub(crate) fn follows_patiently(&mut self, pool: &mut Pool, facts: &[CondId], cond: CondId) -> Result<bool, Stop> {
+    pub(crate) fn follows_patiently(
+        &mut self,
+        pool: &mut Pool,
+        facts: &[CondId],
+        cond: CondId,
+    ) -> Result<bool, Stop> {
         self.limit = PATIENT;
         let result = self.follows(pool, facts, cond);
         self.limit = QUERY;
@@ -131,7 +139,12 @@ impl<'a> Prover<'a> {
     }
 
     /// Whether the condition certainly holds where all facts hold.
-    pub(crate) fn follows(&mut self, pool: &mut Pool, facts: &[CondId], cond: CondId) -> Result<bool, Stop> {
+    pub(crate) fn follows(
+        &mut self,
+        pool: &mut Pool,
+        facts: &[CondId],
+        cond: CondId,
+    ) -> Result<bool, Stop> {
         if Pool::as_truth(cond) == Some(true) || facts.contains(&cond) {
             return Ok(true);
         }
@@ -140,7 +153,12 @@ impl<'a> Prover<'a> {
     }
 
     /// Whether the condition certainly holds, or certainly does not, where all facts hold.
-    pub(crate) fn decides(&mut self, pool: &mut Pool, facts: &[CondId], cond: CondId) -> Result<Option<bool>, Stop> {
+    pub(crate) fn decides(
+        &mut self,
+        pool: &mut Pool,
+        facts: &[CondId],
+        cond: CondId,
+    ) -> Result<Option<bool>, Stop> {
         if self.follows(pool, facts, cond)? {
             return Ok(Some(true));
         }
@@ -148,7 +166,12 @@ impl<'a> Prover<'a> {
     }
 
     /// Whether no state has all facts and the condition.
-    pub(crate) fn excluded(&mut self, pool: &mut Pool, facts: &[CondId], cond: CondId) -> Result<bool, Stop> {
+    pub(crate) fn excluded(
+        &mut self,
+        pool: &mut Pool,
+        facts: &[CondId],
+        cond: CondId,
+    ) -> Result<bool, Stop> {
         if Pool::as_truth(cond) == Some(false) || facts.contains(&Pool::truth(false)) {
             return Ok(true);
         }
@@ -161,7 +184,9 @@ impl<'a> Prover<'a> {
             return Ok(true);
         }
         match pool.cond(cond) {
-            CondKind::AtMostZero(value) if pool.range_within(value, &known).lo > 0 => return Ok(true),
+            CondKind::AtMostZero(value) if pool.range_within(value, &known).lo > 0 => {
+                return Ok(true);
+            }
             CondKind::Zero(value) => {
                 let range = pool.range_within(value, &known);
                 if range.lo > 0 || range.hi < 0 {
@@ -262,7 +287,12 @@ struct Query {
 }
 
 impl Query {
-    fn poly(&mut self, prover: &mut Prover<'_>, pool: &mut Pool, poly: &Poly) -> Result<TermId, Stop> {
+    fn poly(
+        &mut self,
+        prover: &mut Prover<'_>,
+        pool: &mut Pool,
+        poly: &Poly,
+    ) -> Result<TermId, Stop> {
         let (summands, divisor) = poly.parts();
         let mut sum = prover.terms.int(0);
         for (monomial, coefficient) in summands {
@@ -278,7 +308,12 @@ impl Query {
         Ok(if divisor == 1 { sum } else { prover.terms.int_div(sum, divisor) })
     }
 
-    fn atom(&mut self, prover: &mut Prover<'_>, pool: &mut Pool, atom: Atom) -> Result<TermId, Stop> {
+    fn atom(
+        &mut self,
+        prover: &mut Prover<'_>,
+        pool: &mut Pool,
+        atom: Atom,
+    ) -> Result<TermId, Stop> {
         if !self.seen.insert(atom)
             && let Some(term) = prover.symbols.get(&atom)
         {
@@ -295,7 +330,8 @@ impl Query {
                 wrapped(&mut prover.terms, value, ty)
             }
             AtomKind::Mod(value, divisor) => {
-                let small = Range::new(0, divisor - 1).contains(pool.range_within(&value, &self.known));
+                let small =
+                    Range::new(0, divisor - 1).contains(pool.range_within(&value, &self.known));
                 let value = self.poly(prover, pool, &value)?;
                 if small { value } else { prover.terms.int_mod(value, divisor) }
             }
@@ -328,7 +364,12 @@ impl Query {
         term
     }
 
-    fn cond(&mut self, prover: &mut Prover<'_>, pool: &mut Pool, cond: CondId) -> Result<TermId, Stop> {
+    fn cond(
+        &mut self,
+        prover: &mut Prover<'_>,
+        pool: &mut Pool,
+        cond: CondId,
+    ) -> Result<TermId, Stop> {
         Ok(match pool.cond(cond).clone() {
             CondKind::True => TermId::TRUE,
             CondKind::False => TermId::FALSE,
@@ -347,13 +388,17 @@ impl Query {
                 prover.terms.not(inner)
             }
             CondKind::And(parts) => {
-                let parts =
-                    parts.into_iter().map(|part| self.cond(prover, pool, part)).collect::<Result<Vec<_>, _>>()?;
+                let parts = parts
+                    .into_iter()
+                    .map(|part| self.cond(prover, pool, part))
+                    .collect::<Result<Vec<_>, _>>()?;
                 prover.terms.and_all(&parts)
             }
             CondKind::Or(parts) => {
-                let parts =
-                    parts.into_iter().map(|part| self.cond(prover, pool, part)).collect::<Result<Vec<_>, _>>()?;
+                let parts = parts
+                    .into_iter()
+                    .map(|part| self.cond(prover, pool, part))
+                    .collect::<Result<Vec<_>, _>>()?;
                 prover.terms.or_all(&parts)
             }
             CondKind::Exists(..) => {
@@ -370,13 +415,16 @@ impl Query {
     fn instances(&mut self, prover: &mut Prover<'_>, pool: &mut Pool) -> Result<(), Stop> {
         let mut done: BTreeSet<(CondId, Poly)> = BTreeSet::new();
         let mut witnessed: BTreeSet<CondId> = BTreeSet::new();
-        let (rounds, instances) = if prover.coarse { (1, INSTANCES / 2) } else { (ROUNDS, INSTANCES) };
+        let (rounds, instances) =
+            if prover.coarse { (1, INSTANCES / 2) } else { (ROUNDS, INSTANCES) };
         for _ in 0..rounds {
             let elements = self.elements(pool);
             let inputs = self.inputs(pool);
             // The latest ones, which the loop at hand has brought, come first.
             for (cond, holds) in self.quantified.clone().into_iter().rev() {
-                let CondKind::Exists(number, body, upper) = pool.cond(cond).clone() else { continue };
+                let CondKind::Exists(number, body, upper) = pool.cond(cond).clone() else {
+                    continue;
+                };
                 let bound = pool.atom(AtomKind::Bound(number));
                 if !self.denied.contains(&cond) && witnessed.insert(cond) {
                     let witness = pool.input(u32::MAX, vec![name_of(cond)], Range::NATURAL);
@@ -476,7 +524,8 @@ impl Query {
         for (same, left, right) in alike {
             if Pool::as_truth(same) != Some(false) {
                 let same = self.cond(prover, pool, same)?;
-                let (left, right) = (self.atom(prover, pool, left)?, self.atom(prover, pool, right)?);
+                let (left, right) =
+                    (self.atom(prover, pool, left)?, self.atom(prover, pool, right)?);
                 let equal = prover.terms.eq(left, right);
                 let fact = prover.terms.implies(same, equal);
                 self.side.push(fact);
@@ -511,8 +560,12 @@ fn name_of(cond: CondId) -> Poly {
 
 /// That a value is in the range, multiplied by `factor`.
 fn bounded(terms: &mut Terms, value: TermId, range: Range, factor: TermId) -> Vec<TermId> {
-    let low = range.low().map(|low| terms.int_mul_const(low, factor)).map(|low| terms.int_le(low, value));
-    let high = range.high().map(|high| terms.int_mul_const(high, factor)).map(|high| terms.int_le(value, high));
+    let low =
+        range.low().map(|low| terms.int_mul_const(low, factor)).map(|low| terms.int_le(low, value));
+    let high = range
+        .high()
+        .map(|high| terms.int_mul_const(high, factor))
+        .map(|high| terms.int_le(value, high));
     low.into_iter().chain(high).collect()
 }
 
@@ -540,7 +593,9 @@ fn iterations(
     Search::new(pool).cond(body, &mut |atom| {
         match pool.kind(atom) {
             AtomKind::Element(array, index) => inside.push((*array, index.clone())),
-            AtomKind::Input(name, parameters, ..) if !parameters.is_empty() => asked.push((*name, parameters.clone())),
+            AtomKind::Input(name, parameters, ..) if !parameters.is_empty() => {
+                asked.push((*name, parameters.clone()))
+            }
             _ => {}
         }
         false
@@ -572,7 +627,9 @@ fn iterations(
     }
     for (array, index) in inside {
         let Some((stride, start)) = index.linear_in(bound) else { continue };
-        if !matches!(pool.array(array), ArrayKind::Unknown(..)) || pool.mentions(&start, &|atom| atom == bound) {
+        if !matches!(pool.array(array), ArrayKind::Unknown(..))
+            || pool.mentions(&start, &|atom| atom == bound)
+        {
             continue;
         }
         for (_, at) in elements.iter().filter(|(same, _)| *same == array) {

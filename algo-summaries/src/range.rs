@@ -80,8 +80,9 @@ impl Range {
             product(self.hi, other.lo),
             product(self.hi, other.hi),
         ];
-        let (lo, hi) =
-            corners.iter().fold((INFINITE, -INFINITE), |(lo, hi), corner| (lo.min(*corner), hi.max(*corner)));
+        let (lo, hi) = corners
+            .iter()
+            .fold((INFINITE, -INFINITE), |(lo, hi), corner| (lo.min(*corner), hi.max(*corner)));
         Range { lo, hi }
     }
 

@@ -34,7 +34,11 @@ pub(crate) struct Relation<A> {
 
 impl Relation<ArrayId> {
     /// The same after a replacement.
-    pub(crate) fn replaced(&self, pool: &mut Pool, replacement: &mut Replacement) -> Result<Self, Stop> {
+    pub(crate) fn replaced(
+        &self,
+        pool: &mut Pool,
+        replacement: &mut Replacement,
+    ) -> Result<Self, Stop> {
         let mut new = self.clone();
         new.domain = replacement.cond(pool, new.domain)?;
         for (array, at) in &mut new.members {
@@ -71,7 +75,11 @@ impl Relation<ArrayId> {
 impl Relation<Cells> {
     /// The same of the contents that the arrays have in a state.
     pub(crate) fn in_state(&self, walker: &mut Walker, state: &State) -> Relation<ArrayId> {
-        let members = self.members.iter().map(|(cells, at)| (walker.contents(state, *cells), at.clone())).collect();
+        let members = self
+            .members
+            .iter()
+            .map(|(cells, at)| (walker.contents(state, *cells), at.clone()))
+            .collect();
         Relation { domain: self.domain, members, tuples: self.tuples.clone() }
     }
 }
@@ -149,7 +157,8 @@ impl Walker<'_> {
         }
         let mut now = FxHashMap::default();
         for cells in subject.cells.iter().filter(|cells| !solution.cells.contains_key(cells)) {
-            let name = self.names.name(Named::ContentsAt(subject.scope.head, *cells), subject.before);
+            let name =
+                self.names.name(Named::ContentsAt(subject.scope.head, *cells), subject.before);
             let (parameters, ty) = (self.parameters(), self.cell_type(*cells));
             now.insert(*cells, self.pool.intern_array(ArrayKind::Unknown(name, parameters, ty)));
         }
@@ -169,9 +178,15 @@ impl Walker<'_> {
         for (_, stored) in &mut ends {
             stored.retain(|(cells, _)| now.contains_key(cells));
         }
-        let Some((cells, _)) = ends.iter().flat_map(|(_, stored)| stored).next() else { return Ok(false) };
+        let Some((cells, _)) = ends.iter().flat_map(|(_, stored)| stored).next() else {
+            return Ok(false);
+        };
         let table = self.tables.contains(&cells.0);
-        if ends.iter().flat_map(|(_, stored)| stored).any(|(cells, _)| self.tables.contains(&cells.0) != table) {
+        if ends
+            .iter()
+            .flat_map(|(_, stored)| stored)
+            .any(|(cells, _)| self.tables.contains(&cells.0) != table)
+        {
             return Ok(false);
         }
         let place = if table {
@@ -184,14 +199,19 @@ impl Walker<'_> {
         let Some(members) = self.members(&guess)? else { return Ok(false) };
         let Some(visits) = self.visits(&guess, &members)? else { return Ok(false) };
         let domain = self.domain(&guess, &visits)?;
-        let Some(tuples) = self.tuples(&guess, &members, domain, &visits)? else { return Ok(false) };
+        let Some(tuples) = self.tuples(&guess, &members, domain, &visits)? else {
+            return Ok(false);
+        };
         let mut relation = Relation { domain, members, tuples };
         if let (Some(row), Some(column)) =
             (guess.place.row.as_ref().and_then(Poly::as_atom), guess.place.column.as_atom())
             && table
         {
             let position = Poly::atom(self.pool.position());
-            let to = [(row, self.pool.div(&position, PITCH)?), (column, self.pool.modulo(&position, PITCH)?)];
+            let to = [
+                (row, self.pool.div(&position, PITCH)?),
+                (column, self.pool.modulo(&position, PITCH)?),
+            ];
             let mut replacement = Replacement::new(to.into_iter().collect());
             relation.domain = replacement.cond(&mut self.pool, relation.domain)?;
             for (_, at) in &mut relation.members {
@@ -251,11 +271,17 @@ impl Walker<'_> {
     fn reduced_cond(&mut self, facts: &[CondId], cond: CondId) -> Result<CondId, Stop> {
         match self.pool.cond(cond).clone() {
             CondKind::And(parts) => {
-                let parts = parts.into_iter().map(|part| self.reduced_cond(facts, part)).collect::<Result<_, _>>()?;
+                let parts = parts
+                    .into_iter()
+                    .map(|part| self.reduced_cond(facts, part))
+                    .collect::<Result<_, _>>()?;
                 Ok(self.pool.and(parts))
             }
             CondKind::Or(parts) => {
-                let parts = parts.into_iter().map(|part| self.reduced_cond(facts, part)).collect::<Result<_, _>>()?;
+                let parts = parts
+                    .into_iter()
+                    .map(|part| self.reduced_cond(facts, part))
+                    .collect::<Result<_, _>>()?;
                 Ok(self.pool.or(parts))
             }
             _ => Ok(self.prover.decides(&mut self.pool, facts, cond)?.map_or(cond, Pool::truth)),
@@ -264,14 +290,23 @@ impl Walker<'_> {
 
     /// What inputs of an iteration must be for `value` to be `wanted`; `None` if that cannot be told. Where nothing in the value depends on
     /// the iteration, that is a condition.
-    fn solved(&mut self, guess: &Guess, value: &Poly, wanted: &Poly) -> Result<Option<Solved>, Stop> {
+    fn solved(
+        &mut self,
+        guess: &Guess,
+        value: &Poly,
+        wanted: &Poly,
+    ) -> Result<Option<Solved>, Stop> {
         for atom in value.atoms() {
-            let local = matches!(self.pool.kind(atom), AtomKind::Input(..)) && self.is_local(guess, &Poly::atom(atom));
+            let local = matches!(self.pool.kind(atom), AtomKind::Input(..))
+                && self.is_local(guess, &Poly::atom(atom));
             if let Some((sign @ (1 | -1), rest)) = value.linear_in(atom)
                 && local
                 && !self.is_local(guess, &rest)
             {
-                return Ok(Some((Some((atom, wanted.minus(&rest)?.times_constant(sign)?)), Pool::truth(true))));
+                return Ok(Some((
+                    Some((atom, wanted.minus(&rest)?.times_constant(sign)?)),
+                    Pool::truth(true),
+                )));
             }
         }
         if self.is_local(guess, value) {
@@ -281,7 +316,12 @@ impl Walker<'_> {
     }
 
     /// For which inputs an iteration comes to the place with this store, and on which condition.
-    fn coming(&mut self, guess: &Guess, index: &Poly, to: &Place) -> Result<Option<(Replacement, CondId)>, Stop> {
+    fn coming(
+        &mut self,
+        guess: &Guess,
+        index: &Poly,
+        to: &Place,
+    ) -> Result<Option<(Replacement, CondId)>, Stop> {
         let at = Place::of(index, guess.table)?;
         let mut map = FxHashMap::default();
         let mut conds = Vec::new();
@@ -409,22 +449,31 @@ impl Walker<'_> {
     }
 
     /// What iterations do when one of their stores comes to one of the members.
-    fn visits(&mut self, guess: &Guess, members: &[(Cells, Poly)]) -> Result<Option<Vec<Visit>>, Stop> {
+    fn visits(
+        &mut self,
+        guess: &Guess,
+        members: &[(Cells, Poly)],
+    ) -> Result<Option<Vec<Visit>>, Stop> {
         let mut visits: Vec<Visit> = Vec::new();
         for (state, stored) in &guess.ends {
             for (cells, index) in stored {
                 for (_, at) in members.iter().filter(|(other, _)| other == cells) {
                     let to = Place::of(at, guess.table)?;
-                    let Some((mut replacement, when)) = self.coming(guess, index, &to)? else { return Ok(None) };
+                    let Some((mut replacement, when)) = self.coming(guess, index, &to)? else {
+                        return Ok(None);
+                    };
                     let mut conds = vec![when];
                     for fact in &state.facts[guess.base..] {
                         let fact = replacement.cond(&mut self.pool, *fact)?;
                         // What depends on other inputs may hold or not.
                         let elements: Vec<Atom> = members
                             .iter()
-                            .map(|(cells, at)| self.pool.atom(AtomKind::Element(guess.now[cells], at.clone())))
+                            .map(|(cells, at)| {
+                                self.pool.atom(AtomKind::Element(guess.now[cells], at.clone()))
+                            })
                             .collect();
-                        let zeros = elements.iter().map(|atom| (*atom, Poly::constant(0))).collect();
+                        let zeros =
+                            elements.iter().map(|atom| (*atom, Poly::constant(0))).collect();
                         let others = Replacement::new(zeros).cond(&mut self.pool, fact)?;
                         if !self.pool.mentions_in_cond(others, &|atom| atom == guess.subject.time) {
                             conds.push(fact);
@@ -433,7 +482,8 @@ impl Walker<'_> {
                     let guard = self.pool.and(conds);
                     let mut elements = Vec::new();
                     for (cells, at) in members {
-                        let after = self.pool.read(state.memory[cells], at, &mut |_, _| Ok(None))?;
+                        let after =
+                            self.pool.read(state.memory[cells], at, &mut |_, _| Ok(None))?;
                         elements.push(replacement.poly(&mut self.pool, &after)?);
                     }
                     visits.push(Visit { guard, elements });
@@ -462,7 +512,11 @@ impl Walker<'_> {
     }
 
     /// Whether a relation holds in a state.
-    pub(crate) fn relation_holds_in(&mut self, state: &State, relation: &Relation<Cells>) -> Result<bool, Stop> {
+    pub(crate) fn relation_holds_in(
+        &mut self,
+        state: &State,
+        relation: &Relation<Cells>,
+    ) -> Result<bool, Stop> {
         let mut holds = relation.in_state(self, state).at_position(&mut self.pool)?;
         let mut facts = state.facts.clone();
         let position = self.pool.position();
@@ -473,7 +527,8 @@ impl Walker<'_> {
             facts.push(self.pool.less(&column, &Poly::constant(PITCH))?);
             at = row.times_constant(PITCH)?.plus(&column)?;
             let old = self.pool.modulo(&Poly::atom(position), PITCH)?;
-            let mut map: FxHashMap<Atom, Poly> = old.as_atom().map(|atom| (atom, column)).into_iter().collect();
+            let mut map: FxHashMap<Atom, Poly> =
+                old.as_atom().map(|atom| (atom, column)).into_iter().collect();
             map.insert(position, at.clone());
             holds = Replacement::new(map).cond(&mut self.pool, holds)?;
         }
@@ -482,7 +537,11 @@ impl Walker<'_> {
     }
 
     /// Adds a relation between the contents that the arrays have in a state.
-    pub(crate) fn relate(&mut self, state: &mut State, relation: &Relation<Cells>) -> Result<(), Stop> {
+    pub(crate) fn relate(
+        &mut self,
+        state: &mut State,
+        relation: &Relation<Cells>,
+    ) -> Result<(), Stop> {
         let relation = relation.in_state(self, state);
         let fact = relation.everywhere(&mut self.pool)?;
         state.know(&self.pool, fact);

@@ -107,7 +107,10 @@ impl Names {
     pub(crate) fn name(&mut self, named: Named, state: &State) -> Name {
         let calls = state.calls.iter().map(|call| call.index() as u32);
         // Calls and marks are told apart by what is between them.
-        let context = calls.chain([u32::MAX]).chain(state.marks.iter().map(|mark| mark.index() as u32)).collect();
+        let context = calls
+            .chain([u32::MAX])
+            .chain(state.marks.iter().map(|mark| mark.index() as u32))
+            .collect();
         let next = self.names.len() as Name;
         *self.names.entry((named, context)).or_insert(next)
     }

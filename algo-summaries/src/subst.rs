@@ -36,13 +36,25 @@ impl<'p> Search<'p> {
         }
         let pool = self.pool;
         match pool.kind(atom) {
-            AtomKind::Iteration(_) | AtomKind::Hole(_) | AtomKind::Bound(_) | AtomKind::Base(_) => false,
-            AtomKind::Input(_, parameters, ..) => parameters.iter().any(|poly| self.poly(poly, wanted)),
-            AtomKind::Element(array, index) => self.array(*array, wanted) || self.poly(index, wanted),
+            AtomKind::Iteration(_) | AtomKind::Hole(_) | AtomKind::Bound(_) | AtomKind::Base(_) => {
+                false
+            }
+            AtomKind::Input(_, parameters, ..) => {
+                parameters.iter().any(|poly| self.poly(poly, wanted))
+            }
+            AtomKind::Element(array, index) => {
+                self.array(*array, wanted) || self.poly(index, wanted)
+            }
             AtomKind::Sum(_, body, upper) => self.poly(body, wanted) || self.poly(upper, wanted),
-            AtomKind::Ite(cond, yes, no) => self.cond(*cond, wanted) || self.poly(yes, wanted) || self.poly(no, wanted),
-            AtomKind::Wrap(value, _) | AtomKind::Mod(value, _) | AtomKind::Row(_, value) => self.poly(value, wanted),
-            AtomKind::Opaque(_, left, right, _) => self.poly(left, wanted) || self.poly(right, wanted),
+            AtomKind::Ite(cond, yes, no) => {
+                self.cond(*cond, wanted) || self.poly(yes, wanted) || self.poly(no, wanted)
+            }
+            AtomKind::Wrap(value, _) | AtomKind::Mod(value, _) | AtomKind::Row(_, value) => {
+                self.poly(value, wanted)
+            }
+            AtomKind::Opaque(_, left, right, _) => {
+                self.poly(left, wanted) || self.poly(right, wanted)
+            }
         }
     }
 
@@ -53,7 +65,9 @@ impl<'p> Search<'p> {
         }
         let pool = self.pool;
         match pool.array(array) {
-            ArrayKind::Unknown(_, parameters, _) => parameters.iter().any(|poly| self.poly(poly, wanted)),
+            ArrayKind::Unknown(_, parameters, _) => {
+                parameters.iter().any(|poly| self.poly(poly, wanted))
+            }
             ArrayKind::Zero => false,
             ArrayKind::Store(base, index, value) => {
                 self.array(*base, wanted) || self.poly(index, wanted) || self.poly(value, wanted)
@@ -78,8 +92,12 @@ impl<'p> Search<'p> {
             CondKind::True | CondKind::False => false,
             CondKind::AtMostZero(value) | CondKind::Zero(value) => self.poly(value, wanted),
             CondKind::Not(inner) => self.cond(*inner, wanted),
-            CondKind::And(parts) | CondKind::Or(parts) => parts.iter().any(|part| self.cond(*part, wanted)),
-            CondKind::Exists(_, body, upper) => self.cond(*body, wanted) || self.poly(upper, wanted),
+            CondKind::And(parts) | CondKind::Or(parts) => {
+                parts.iter().any(|part| self.cond(*part, wanted))
+            }
+            CondKind::Exists(_, body, upper) => {
+                self.cond(*body, wanted) || self.poly(upper, wanted)
+            }
         }
     }
 }
@@ -122,7 +140,9 @@ impl Replacement {
         for (monomial, coefficient) in summands {
             let mut product = Poly::constant(*coefficient);
             for (atom, power) in monomial {
-                let at = new.binary_search_by_key(atom, |(atom, _)| *atom).expect("all atoms were replaced");
+                let at = new
+                    .binary_search_by_key(atom, |(atom, _)| *atom)
+                    .expect("all atoms were replaced");
                 product = product.times(&new[at].1.power(*power)?)?;
             }
             sum = sum.plus(&product)?;
@@ -135,7 +155,9 @@ impl Replacement {
             return Ok(value.clone());
         }
         let value = match pool.kind(atom).clone() {
-            AtomKind::Iteration(_) | AtomKind::Hole(_) | AtomKind::Bound(_) | AtomKind::Base(_) => Poly::atom(atom),
+            AtomKind::Iteration(_) | AtomKind::Hole(_) | AtomKind::Bound(_) | AtomKind::Base(_) => {
+                Poly::atom(atom)
+            }
             AtomKind::Row(object, index) => {
                 let index = self.poly(pool, &index)?;
                 Poly::atom(pool.atom(AtomKind::Row(object, index)))
@@ -234,11 +256,17 @@ impl Replacement {
                 pool.not(inner)?
             }
             CondKind::And(parts) => {
-                let parts = parts.into_iter().map(|part| self.cond(pool, part)).collect::<Result<Vec<_>, _>>()?;
+                let parts = parts
+                    .into_iter()
+                    .map(|part| self.cond(pool, part))
+                    .collect::<Result<Vec<_>, _>>()?;
                 pool.and(parts)
             }
             CondKind::Or(parts) => {
-                let parts = parts.into_iter().map(|part| self.cond(pool, part)).collect::<Result<Vec<_>, _>>()?;
+                let parts = parts
+                    .into_iter()
+                    .map(|part| self.cond(pool, part))
+                    .collect::<Result<Vec<_>, _>>()?;
                 pool.or(parts)
             }
             CondKind::Exists(number, body, upper) => {
@@ -275,7 +303,12 @@ impl Pool {
     }
 
     /// The condition with one atom replaced.
-    pub(crate) fn replace_in_cond(&mut self, cond: CondId, atom: Atom, value: &Poly) -> Result<CondId, Stop> {
+    pub(crate) fn replace_in_cond(
+        &mut self,
+        cond: CondId,
+        atom: Atom,
+        value: &Poly,
+    ) -> Result<CondId, Stop> {
         self.replacing(atom, value).cond(self, cond)
     }
 
@@ -286,13 +319,25 @@ impl Pool {
     }
 
     /// The same for a condition.
-    pub(crate) fn open_cond(&mut self, body: CondId, number: u32, hole: Atom) -> Result<CondId, Stop> {
+    pub(crate) fn open_cond(
+        &mut self,
+        body: CondId,
+        number: u32,
+        hole: Atom,
+    ) -> Result<CondId, Stop> {
         let bound = self.atom(AtomKind::Bound(number));
         self.replace_in_cond(body, bound, &Poly::atom(hole))
     }
 
     /// Value and guard of the writes of an iteration.
-    pub(crate) fn open_writes(&mut self, writes: &Writes, hole: Atom) -> Result<(Poly, CondId), Stop> {
-        Ok((self.open(&writes.value, writes.depth, hole)?, self.open_cond(writes.guard, writes.depth, hole)?))
+    pub(crate) fn open_writes(
+        &mut self,
+        writes: &Writes,
+        hole: Atom,
+    ) -> Result<(Poly, CondId), Stop> {
+        Ok((
+            self.open(&writes.value, writes.depth, hole)?,
+            self.open_cond(writes.guard, writes.depth, hole)?,
+        ))
     }
 }

@@ -24,7 +24,12 @@ struct Patch {
 
 impl Walker<'_> {
     /// Contents with what the iterations before iteration `time` write.
-    pub(crate) fn layer_at(&mut self, array: ArrayId, write: &Write, time: Atom) -> Result<ArrayId, Stop> {
+    pub(crate) fn layer_at(
+        &mut self,
+        array: ArrayId,
+        write: &Write,
+        time: Atom,
+    ) -> Result<ArrayId, Stop> {
         match &write.table {
             None => self.pool.layer(array, &Poly::atom(time), write, time),
             Some(Table::Rows { length }) => {
@@ -36,7 +41,8 @@ impl Walker<'_> {
                 let begun = self.pool.less(&iteration, &Poly::atom(time))?;
                 let guard = self.pool.replace_in_cond(write.guard, time, &Poly::atom(number))?;
                 let value = self.pool.replace(&write.value, time, &Poly::atom(number))?;
-                let write = Write { guard: self.pool.and(vec![begun, guard]), value, ..write.clone() };
+                let write =
+                    Write { guard: self.pool.and(vec![begun, guard]), value, ..write.clone() };
                 self.pool.layer(array, &height.times_constant(*distance)?, &write, number)
             }
         }
@@ -57,7 +63,8 @@ impl Walker<'_> {
                 // Rows and columns alike go in the direction in which the iterations go.
                 let step = start.linear_in(subject.time).map_or(0, |(step, _)| step);
                 if step.signum() == stride.signum()
-                    && let Some(layer) = self.one_layer(&state.facts, state.memory[&cells], now, (&start, stride))?
+                    && let Some(layer) =
+                        self.one_layer(&state.facts, state.memory[&cells], now, (&start, stride))?
                     && self.guess_rows(subject, cells, layer, unsolved, solution)?
                 {
                     return Ok(true);
@@ -94,7 +101,8 @@ impl Walker<'_> {
         };
         // The number of the write tells iteration and place within it.
         let number = Poly::atom(subject.time);
-        let (quotient, rest) = (self.pool.div(&number, divisor)?, self.pool.modulo(&number, divisor)?);
+        let (quotient, rest) =
+            (self.pool.div(&number, divisor)?, self.pool.modulo(&number, divisor)?);
         let (iteration, place) = match table {
             Table::Rows { .. } => (quotient, rest),
             Table::Columns { .. } => (rest, quotient),
@@ -103,14 +111,20 @@ impl Walker<'_> {
         let (value, guard) = self.pool.open_writes(&inner, hole)?;
         let within = self.pool.less(&Poly::atom(hole), &upper)?;
         let guard = self.pool.and(vec![within, guard]);
-        let mut replacement = Replacement::new([(subject.time, iteration), (hole, place)].into_iter().collect());
+        let mut replacement =
+            Replacement::new([(subject.time, iteration), (hole, place)].into_iter().collect());
         let value = replacement.poly(&mut self.pool, &value)?;
         let guard = replacement.cond(&mut self.pool, guard)?;
-        if self.pool.has_address(&value) || unsolved.in_poly(&self.pool, &value) || unsolved.in_cond(&self.pool, guard)
+        if self.pool.has_address(&value)
+            || unsolved.in_poly(&self.pool, &value)
+            || unsolved.in_cond(&self.pool, guard)
         {
             return Ok(false);
         }
-        solution.cells.insert(cells, Form::Layers(vec![Write { start, stride, value, guard, table: Some(table) }]));
+        solution.cells.insert(
+            cells,
+            Form::Layers(vec![Write { start, stride, value, guard, table: Some(table) }]),
+        );
         Ok(true)
     }
 
@@ -134,7 +148,8 @@ impl Walker<'_> {
         let start = write.start.plus(&first.times_constant(write.stride)?)?;
         let Some(stride) = write.stride.checked_mul(distance) else { return Ok(false) };
         for state in back {
-            let layer = self.one_layer(&state.facts, state.memory[&cells], base, (&start, stride))?;
+            let layer =
+                self.one_layer(&state.facts, state.memory[&cells], base, (&start, stride))?;
             let Some((upper, inner)) = layer else { return Ok(false) };
             // How many there may be, and what makes all numbers different.
             let (length, apart) = match table {
@@ -169,7 +184,9 @@ impl Walker<'_> {
             let wanted = self.pool.replace(&write.value, subject.time, &number)?;
             let (value, wanted) = (self.settled(&facts, &value)?, self.settled(&facts, &wanted)?);
             let same = self.pool.equal(&value, &wanted)?;
-            if self.pool.has_address(&value) || !self.prover.follows(&mut self.pool, &facts, same)? {
+            if self.pool.has_address(&value)
+                || !self.prover.follows(&mut self.pool, &facts, same)?
+            {
                 return Ok(false);
             }
             facts.pop();
@@ -193,7 +210,8 @@ impl Walker<'_> {
         if array == base {
             let nothing = Poly::constant(0);
             let guard = Pool::truth(false);
-            let writes = Writes { depth: 1, start: start.clone(), stride, value: nothing.clone(), guard };
+            let writes =
+                Writes { depth: 1, start: start.clone(), stride, value: nothing.clone(), guard };
             return Ok(Some((nothing, writes)));
         }
         let variable = self.pool.hole();
@@ -204,10 +222,14 @@ impl Walker<'_> {
                 }
                 (below, writes.start.clone(), upper, self.pool.open_writes(&writes, variable)?)
             }
-            ArrayKind::Store(below, index, value) => (below, index, Poly::constant(1), (value, Pool::truth(true))),
+            ArrayKind::Store(below, index, value) => {
+                (below, index, Poly::constant(1), (value, Pool::truth(true)))
+            }
             _ => return Ok(None),
         };
-        let Some(under) = self.one_layer(facts, below, base, (start, stride))? else { return Ok(None) };
+        let Some(under) = self.one_layer(facts, below, base, (start, stride))? else {
+            return Ok(None);
+        };
         let (first, hits) = self.pool.iteration(&under.1, &at)?;
         if !self.prover.follows(&mut self.pool, facts, hits)? {
             return Ok(None);
@@ -259,14 +281,17 @@ impl Walker<'_> {
         patch: Patch,
     ) -> Result<Option<(Poly, Writes)>, Stop> {
         let end = patch.first.plus(&patch.length)?;
-        let (begins, meets) =
-            (self.pool.at_most(&Poly::constant(0), &patch.first)?, self.pool.at_most(&patch.first, &upper)?);
+        let (begins, meets) = (
+            self.pool.at_most(&Poly::constant(0), &patch.first)?,
+            self.pool.at_most(&patch.first, &upper)?,
+        );
         for cond in [begins, meets] {
             if !self.prover.follows(&mut self.pool, facts, cond)? {
                 return Ok(None);
             }
         }
-        let (longer, shorter) = (self.pool.at_most(&upper, &end)?, self.pool.at_most(&end, &upper)?);
+        let (longer, shorter) =
+            (self.pool.at_most(&upper, &end)?, self.pool.at_most(&end, &upper)?);
         let both = if self.prover.follows(&mut self.pool, facts, shorter)? {
             upper.clone()
         } else if self.prover.follows(&mut self.pool, facts, longer)? {
@@ -279,7 +304,8 @@ impl Walker<'_> {
         let within = place.minus(&patch.first)?;
         let value = self.pool.replace(&patch.value, patch.variable, &within)?;
         let guard = self.pool.replace_in_cond(patch.guard, patch.variable, &within)?;
-        let (begun, ended) = (self.pool.at_most(&patch.first, &place)?, self.pool.less(&place, &end)?);
+        let (begun, ended) =
+            (self.pool.at_most(&patch.first, &place)?, self.pool.less(&place, &end)?);
         let over = self.pool.and(vec![begun, ended, guard]);
         let (old_value, old_guard) = self.pool.open_writes(&under, hole)?;
         let inside = self.pool.less(&place, &upper)?;

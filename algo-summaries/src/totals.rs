@@ -33,15 +33,20 @@ impl Found {
             CondKind::True | CondKind::False | CondKind::Exists(..) => Ok(()),
             CondKind::AtMostZero(value) | CondKind::Zero(value) => self.poly(pool, value),
             CondKind::Not(inner) => self.cond(pool, *inner),
-            CondKind::And(parts) | CondKind::Or(parts) => parts.iter().try_for_each(|part| self.cond(pool, *part)),
+            CondKind::And(parts) | CondKind::Or(parts) => {
+                parts.iter().try_for_each(|part| self.cond(pool, *part))
+            }
         }
     }
 
     fn poly(&mut self, pool: &Pool, poly: &Poly) -> Result<(), Stop> {
         let (summands, _) = poly.parts();
         let is_sum = |atom: Atom| matches!(pool.kind(atom), AtomKind::Sum(..));
-        let linear = summands.iter().filter(|(monomial, _)| matches!(monomial[..], [(atom, 1)] if is_sum(atom)));
-        let combination = Poly::from_parts(linear.map(|(monomial, c)| (monomial.clone(), *c)).collect(), 1)?;
+        let linear = summands
+            .iter()
+            .filter(|(monomial, _)| matches!(monomial[..], [(atom, 1)] if is_sum(atom)));
+        let combination =
+            Poly::from_parts(linear.map(|(monomial, c)| (monomial.clone(), *c)).collect(), 1)?;
         if !combination.atoms().is_empty() {
             self.combinations.insert(combination);
         }
@@ -124,8 +129,15 @@ impl Walker<'_> {
     }
 
     /// A sum without cases, as far as they can be told apart.
-    fn sum_total(&mut self, facts: &[CondId], atom: Atom, effort: &mut Effort) -> Result<Poly, Stop> {
-        let AtomKind::Sum(number, body, upper) = self.pool.kind(atom).clone() else { return Ok(Poly::atom(atom)) };
+    fn sum_total(
+        &mut self,
+        facts: &[CondId],
+        atom: Atom,
+        effort: &mut Effort,
+    ) -> Result<Poly, Stop> {
+        let AtomKind::Sum(number, body, upper) = self.pool.kind(atom).clone() else {
+            return Ok(Poly::atom(atom));
+        };
         let natural = self.pool.at_most(&Poly::constant(0), &upper)?;
         if !self.prover.follows(&mut self.pool, facts, natural)? {
             return Ok(Poly::atom(atom));
@@ -172,8 +184,12 @@ impl Walker<'_> {
         let mut sum = Poly::constant(0);
         for (monomial, coefficient) in summands.clone() {
             let part = Poly::from_parts(std::iter::once((monomial, coefficient)).collect(), 1)?;
-            let skipped = self.skipped(&part, hole).filter(|skipped| (1..=SHIFT).contains(skipped)).unwrap_or(0);
-            let early = self.pool.replace(&part, hole, &Poly::atom(hole).plus_constant(-skipped)?)?;
+            let skipped = self
+                .skipped(&part, hole)
+                .filter(|skipped| (1..=SHIFT).contains(skipped))
+                .unwrap_or(0);
+            let early =
+                self.pool.replace(&part, hole, &Poly::atom(hole).plus_constant(-skipped)?)?;
             sum = sum.plus(&self.pool.sum(&early, hole, upper)?)?;
             for at in 0..skipped {
                 sum = sum.plus(&self.pool.replace(&early, hole, &upper.plus_constant(at)?)?)?;
@@ -237,14 +253,17 @@ impl Walker<'_> {
             // A comparison of values by cases.
             let mut on = |value: &Poly| -> Result<Poly, Stop> {
                 let cond = self.pool.replace_in_cond(cond, atom, value)?;
-                let (yes, no) = (self.pool.replace(&yes, atom, value)?, self.pool.replace(&no, atom, value)?);
+                let (yes, no) =
+                    (self.pool.replace(&yes, atom, value)?, self.pool.replace(&no, atom, value)?);
                 Ok(self.pool.ite(cond, yes, no))
             };
             let cases = (on(&if_so)?, on(&if_not)?);
             return self.by_case(facts, inner, cases, (hole, upper), effort);
         }
         match kind {
-            CondKind::Not(inner) => return self.by_case(facts, inner, (no, yes), (hole, upper), effort),
+            CondKind::Not(inner) => {
+                return self.by_case(facts, inner, (no, yes), (hole, upper), effort);
+            }
             CondKind::And(mut parts) => {
                 let first = parts.remove(0);
                 let rest = self.pool.and(parts);
@@ -258,7 +277,9 @@ impl Walker<'_> {
                 return self.by_case(facts, first, (yes, no), (hole, upper), effort);
             }
             CondKind::Zero(value) => match value.linear_in(hole) {
-                Some((sign @ (1 | -1), rest)) if !self.pool.mentions(&rest, &|atom| atom == hole) => {
+                Some((sign @ (1 | -1), rest))
+                    if !self.pool.mentions(&rest, &|atom| atom == hole) =>
+                {
                     let at = rest.times_constant(-sign)?;
                     return self.at_one(facts, &at, (yes, no), (hole, upper), effort);
                 }
@@ -269,7 +290,9 @@ impl Walker<'_> {
                 }
             },
             CondKind::AtMostZero(value) => match value.linear_in(hole) {
-                Some((sign @ (1 | -1), rest)) if !self.pool.mentions(&rest, &|atom| atom == hole) => {
+                Some((sign @ (1 | -1), rest))
+                    if !self.pool.mentions(&rest, &|atom| atom == hole) =>
+                {
                     return if sign == 1 {
                         // hole <= -rest.
                         let end = rest.times_constant(-1)?.plus_constant(1)?;
@@ -288,13 +311,21 @@ impl Walker<'_> {
     }
 
     /// A value by cases that is wanted and in a value, but not in what is said about a variable of its own.
-    fn case_in(&self, value: &Poly, wanted: &dyn Fn(Atom) -> bool) -> Option<(Atom, CondId, Poly, Poly)> {
+    fn case_in(
+        &self,
+        value: &Poly,
+        wanted: &dyn Fn(Atom) -> bool,
+    ) -> Option<(Atom, CondId, Poly, Poly)> {
         value.atoms().into_iter().find_map(|atom| match self.pool.kind(atom) {
-            AtomKind::Ite(cond, yes, no) if wanted(atom) => Some((atom, *cond, yes.clone(), no.clone())),
+            AtomKind::Ite(cond, yes, no) if wanted(atom) => {
+                Some((atom, *cond, yes.clone(), no.clone()))
+            }
             AtomKind::Wrap(inner, _) | AtomKind::Mod(inner, _) | AtomKind::Element(_, inner) => {
                 self.case_in(inner, wanted)
             }
-            AtomKind::Opaque(_, left, right, _) => self.case_in(left, wanted).or_else(|| self.case_in(right, wanted)),
+            AtomKind::Opaque(_, left, right, _) => {
+                self.case_in(left, wanted).or_else(|| self.case_in(right, wanted))
+            }
             _ => None,
         })
     }
@@ -345,8 +376,16 @@ impl Walker<'_> {
         let (early, late) = (self.pool.less(end, &Poly::constant(0))?, self.pool.less(upper, end)?);
         let is_early = self.prover.decides(&mut self.pool, facts, early)?;
         let is_late = self.prover.decides(&mut self.pool, facts, late)?;
-        let never = if is_early == Some(false) { None } else { Some(self.total(facts, &no, hole, upper, effort)?) };
-        let always = if is_late == Some(false) { None } else { Some(self.total(facts, &yes, hole, upper, effort)?) };
+        let never = if is_early == Some(false) {
+            None
+        } else {
+            Some(self.total(facts, &no, hole, upper, effort)?)
+        };
+        let always = if is_late == Some(false) {
+            None
+        } else {
+            Some(self.total(facts, &yes, hole, upper, effort)?)
+        };
         match (is_early, is_late, never, always) {
             (Some(true), _, Some(never), _) => Ok(never),
             (_, Some(true), _, Some(always)) => Ok(always),
@@ -377,9 +416,14 @@ impl Walker<'_> {
         else {
             return Ok(None);
         };
-        let (Some(rest), Some((factor, start))) = (rest.as_constant(), inner.linear_in(hole)) else { return Ok(None) };
+        let (Some(rest), Some((factor, start))) = (rest.as_constant(), inner.linear_in(hole))
+        else {
+            return Ok(None);
+        };
         let wanted = -sign * rest;
-        let Some(start) = start.as_constant().filter(|_| (0..step).contains(&wanted)) else { return Ok(None) };
+        let Some(start) = start.as_constant().filter(|_| (0..step).contains(&wanted)) else {
+            return Ok(None);
+        };
         Ok(match factor.rem_euclid(step) {
             1 => Some(((wanted - start).rem_euclid(step), step)),
             factor if factor == step - 1 => Some(((start - wanted).rem_euclid(step), step)),
@@ -389,14 +433,17 @@ impl Walker<'_> {
 
     /// The sums of a combination as one, if they go over the same numbers and no bound is negative.
     fn nest(&mut self, facts: &[CondId], combination: &Poly) -> Result<Option<Nest>, Stop> {
-        let mut nest = Nest { variables: Vec::new(), body: combination.clone(), facts: facts.to_vec() };
+        let mut nest =
+            Nest { variables: Vec::new(), body: combination.clone(), facts: facts.to_vec() };
         while nest.variables.len() < 2 {
             let (summands, divisor) = nest.body.parts();
             let mut parts = Vec::new();
             for (monomial, coefficient) in summands {
                 match monomial[..] {
                     [(atom, 1)] => match self.pool.kind(atom).clone() {
-                        AtomKind::Sum(number, body, upper) => parts.push((*coefficient, number, body, upper)),
+                        AtomKind::Sum(number, body, upper) => {
+                            parts.push((*coefficient, number, body, upper))
+                        }
                         _ => break,
                     },
                     _ => break,
@@ -505,7 +552,8 @@ impl Walker<'_> {
         let mut total = body.clone();
         let mut effort = Effort(CASES);
         for (at, (hole, upper)) in nest.variables.iter().enumerate().rev() {
-            total = self.total(&nest.facts[..nest.known() + at], &total, *hole, upper, &mut effort)?;
+            total =
+                self.total(&nest.facts[..nest.known() + at], &total, *hole, upper, &mut effort)?;
         }
         Ok(total)
     }
@@ -515,14 +563,18 @@ impl Walker<'_> {
         let table = nest.variables.len() == 2;
         let place = Place::of(other, table)?;
         let to: Vec<Poly> = place.row.into_iter().chain([place.column]).collect();
-        let map: FxHashMap<Atom, Poly> = nest.variables.iter().map(|(hole, _)| *hole).zip(to.iter().cloned()).collect();
+        let map: FxHashMap<Atom, Poly> =
+            nest.variables.iter().map(|(hole, _)| *hole).zip(to.iter().cloned()).collect();
         let mut turn = Replacement::new(map);
         for ((hole, upper), to) in nest.variables.iter().zip(&to) {
             let upper = turn.poly(&mut self.pool, upper)?;
-            let (begun, ended) = (self.pool.at_most(&Poly::constant(0), to)?, self.pool.less(to, &upper)?);
+            let (begun, ended) =
+                (self.pool.at_most(&Poly::constant(0), to)?, self.pool.less(to, &upper)?);
             let inside = self.pool.and(vec![begun, ended]);
             let back = turn.poly(&mut self.pool, to)?;
-            if back != Poly::atom(*hole) || !self.prover.follows(&mut self.pool, &nest.facts, inside)? {
+            if back != Poly::atom(*hole)
+                || !self.prover.follows(&mut self.pool, &nest.facts, inside)?
+            {
                 return Ok(None);
             }
         }
@@ -530,7 +582,12 @@ impl Walker<'_> {
     }
 
     /// If summands differ from one of their values at one place at the most: what the sum is then.
-    fn at_one_place(&mut self, nest: &Nest, whole: &Poly, values: &[Poly]) -> Result<Option<CondId>, Stop> {
+    fn at_one_place(
+        &mut self,
+        nest: &Nest,
+        whole: &Poly,
+        values: &[Poly],
+    ) -> Result<Option<CondId>, Stop> {
         let mut elsewhere = FxHashMap::default();
         for (hole, _) in &nest.variables {
             elsewhere.insert(*hole, Poly::atom(self.pool.hole()));

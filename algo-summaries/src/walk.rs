@@ -80,7 +80,12 @@ pub(crate) struct Walker<'a> {
 
 impl<'a> Walker<'a> {
     /// A walk that has not begun.
-    pub(crate) fn new(cx: &'a Cx, program: &'a Program, targets: &'a BTreeSet<NodeId>, manner: Manner) -> Self {
+    pub(crate) fn new(
+        cx: &'a Cx,
+        program: &'a Program,
+        targets: &'a BTreeSet<NodeId>,
+        manner: Manner,
+    ) -> Self {
         Walker {
             program,
             targets,
@@ -113,7 +118,12 @@ impl<'a> Walker<'a> {
     }
 
     /// Follows all paths from a location; within a scope until they leave it or are at its head again.
-    pub(crate) fn walk(&mut self, from: NodeId, state: State, scope: Option<&Scope>) -> Result<Walked, Stop> {
+    pub(crate) fn walk(
+        &mut self,
+        from: NodeId,
+        state: State,
+        scope: Option<&Scope>,
+    ) -> Result<Walked, Stop> {
         let mut walked = Walked::default();
         let mut paths = 1;
         let mut open = vec![(from, state, true)];
@@ -177,7 +187,12 @@ impl<'a> Walker<'a> {
     }
 
     /// Goes back to where a function was called, if `node` is its exit; elsewhere the execution has ended.
-    fn returned(&mut self, state: &mut State, node: NodeId, call: EdgeId) -> Result<Option<NodeId>, Stop> {
+    fn returned(
+        &mut self,
+        state: &mut State,
+        node: NodeId,
+        call: EdgeId,
+    ) -> Result<Option<NodeId>, Stop> {
         let program = self.program;
         let edge = program.edge(call);
         let Op::Call { callee, result, .. } = &edge.op else { return gave_up("a call is none") };
@@ -205,7 +220,10 @@ impl<'a> Walker<'a> {
     /// Does what an edge says; nothing if no execution gets behind it. Tells where it is if the analysis gives up there.
     pub(crate) fn step(&mut self, state: &mut State, id: EdgeId) -> Result<Option<NodeId>, Stop> {
         self.operation(state, id).map_err(|stop| match stop {
-            Stop::GaveUp(why) => Stop::GaveUp(format!("{}: {why}", self.program.location(self.program.edge(id).span))),
+            Stop::GaveUp(why) => Stop::GaveUp(format!(
+                "{}: {why}",
+                self.program.location(self.program.edge(id).span)
+            )),
             _ => stop,
         })
     }
@@ -220,7 +238,9 @@ impl<'a> Walker<'a> {
                 if !truth {
                     cond = self.pool.not(cond)?;
                 }
-                if Pool::as_truth(cond) == Some(false) || self.prover.excluded(&mut self.pool, &state.facts, cond)? {
+                if Pool::as_truth(cond) == Some(false)
+                    || self.prover.excluded(&mut self.pool, &state.facts, cond)?
+                {
                     return Ok(None);
                 }
                 state.know(&self.pool, cond);
@@ -254,12 +274,14 @@ impl<'a> Walker<'a> {
                 let mut value = self.element(state, array, &index)?;
                 while self.guess
                     && self.pool.has_address(&value)
-                    && let Some(AtomKind::Ite(_, yes, no)) = value.as_atom().map(|atom| self.pool.kind(atom).clone())
+                    && let Some(AtomKind::Ite(_, yes, no)) =
+                        value.as_atom().map(|atom| self.pool.kind(atom).clone())
                 {
                     // One of several addresses, as long as it is not known which.
                     value = if self.pool.has_address(&yes) { yes } else { no };
                 }
-                let value = if self.pool.has_address(&value) { value } else { self.fit(state, value, ty)? };
+                let value =
+                    if self.pool.has_address(&value) { value } else { self.fit(state, value, ty)? };
                 state.vars.insert(*var, value);
             }
             Op::Store { addr, value, region } => {
@@ -287,7 +309,10 @@ impl<'a> Walker<'a> {
                         }
                         AtomKind::Base(object)
                     }
-                    [time] if extent.rows.is_empty() && !self.pool.mentions(&extent.size, &|atom| atom == time) => {
+                    [time]
+                        if extent.rows.is_empty()
+                            && !self.pool.mentions(&extent.size, &|atom| atom == time) =>
+                    {
                         self.tables.insert(object);
                         AtomKind::Row(object, Poly::atom(time))
                     }
@@ -302,18 +327,28 @@ impl<'a> Walker<'a> {
                 state.vars.insert(*var, Poly::atom(base));
             }
             Op::Zero { addr, size, region } => self.clear(state, *addr, *size, *region)?,
-            Op::Unsupported { construct } => return gave_up(format!("{construct} is not summarised")),
+            Op::Unsupported { construct } => {
+                return gave_up(format!("{construct} is not summarised"));
+            }
         }
         Ok(Some(edge.dst))
     }
 
     /// How large a new object is. The size of an array of arrays is the number of rows times the size of a row; so is that of a
     /// table in an object of the heap, "`a[i * n + j]`".
-    fn extent(&mut self, state: &State, size: ExprId, kind: AllocKind, region: RegionId) -> Result<Extent, Stop> {
+    fn extent(
+        &mut self,
+        state: &State,
+        size: ExprId,
+        kind: AllocKind,
+        region: RegionId,
+    ) -> Result<Extent, Stop> {
         let variable = kind == AllocKind::VariableLength;
         let mut extent = Extent { size: self.value(state, size, variable)?, rows: Vec::new() };
         let mut part = size;
-        while variable && let ExprKind::Binary(BinOp::Mul, count, length) = self.program.exprs.get(part).kind {
+        while variable
+            && let ExprKind::Binary(BinOp::Mul, count, length) = self.program.exprs.get(part).kind
+        {
             let bytes = self.value(state, length, true)?;
             if bytes.as_constant().is_some() {
                 break;
@@ -323,14 +358,20 @@ impl<'a> Walker<'a> {
         }
         if kind == AllocKind::Heap {
             let of_region = self.row_lengths.iter().filter(|(of, _)| *of == region);
-            let lengths: BTreeSet<Atom> = of_region.filter_map(|(_, var)| state.vars.get(var)?.as_atom()).collect();
+            let lengths: BTreeSet<Atom> =
+                of_region.filter_map(|(_, var)| state.vars.get(var)?.as_atom()).collect();
             extent.rows.extend(extent.size.split_product(|atom| lengths.contains(&atom)));
         }
         Ok(extent)
     }
 
     /// The element at a position, as far as the facts tell.
-    pub(crate) fn element(&mut self, state: &State, array: ArrayId, index: &Poly) -> Result<Poly, Stop> {
+    pub(crate) fn element(
+        &mut self,
+        state: &State,
+        array: ArrayId,
+        index: &Poly,
+    ) -> Result<Poly, Stop> {
         let (prover, facts) = (&mut self.prover, &state.facts);
         let mut decide = |pool: &mut Pool, cond| prover.decides(pool, facts, cond);
         let value = self.pool.read(array, index, &mut decide)?;
@@ -338,7 +379,13 @@ impl<'a> Walker<'a> {
     }
 
     /// A value by cases, each simplified with what holds there; one value if it is right in both cases.
-    fn branches(&mut self, facts: &[CondId], cond: CondId, yes: &Poly, no: &Poly) -> Result<Poly, Stop> {
+    fn branches(
+        &mut self,
+        facts: &[CondId],
+        cond: CondId,
+        yes: &Poly,
+        no: &Poly,
+    ) -> Result<Poly, Stop> {
         let not = self.pool.not(cond)?;
         let (mut if_so, mut if_not) = (facts.to_vec(), facts.to_vec());
         if_so.push(cond);
@@ -374,8 +421,10 @@ impl<'a> Walker<'a> {
                     continue;
                 }
                 AtomKind::Input(name, parameters, low, high) => {
-                    let parameters =
-                        parameters.iter().map(|of| self.settled(facts, of)).collect::<Result<Vec<_>, _>>()?;
+                    let parameters = parameters
+                        .iter()
+                        .map(|of| self.settled(facts, of))
+                        .collect::<Result<Vec<_>, _>>()?;
                     let settled = self.pool.atom(AtomKind::Input(name, parameters, low, high));
                     if settled != atom {
                         map.insert(atom, Poly::atom(settled));
@@ -391,11 +440,21 @@ impl<'a> Walker<'a> {
             };
             map.insert(atom, settled);
         }
-        if map.is_empty() { Ok(value.clone()) } else { Replacement::new(map).poly(&mut self.pool, value) }
+        if map.is_empty() {
+            Ok(value.clone())
+        } else {
+            Replacement::new(map).poly(&mut self.pool, value)
+        }
     }
 
     /// Clears a part of an object.
-    fn clear(&mut self, state: &mut State, addr: ExprId, size: ExprId, region: RegionId) -> Result<(), Stop> {
+    fn clear(
+        &mut self,
+        state: &mut State,
+        addr: ExprId,
+        size: ExprId,
+        region: RegionId,
+    ) -> Result<(), Stop> {
         let Some(bits) = self.program.region(region).width else {
             return gave_up("memory is accessed with different widths");
         };
@@ -431,7 +490,9 @@ impl<'a> Walker<'a> {
             return gave_up("new objects that are cleared are not summarised");
         }
         let object = &self.program.objects[cells.0 as usize];
-        let fits = index.as_constant().is_some_and(|index| (index + count) * bytes <= i128::from(object.size));
+        let fits = index
+            .as_constant()
+            .is_some_and(|index| (index + count) * bytes <= i128::from(object.size));
         if !fits {
             return gave_up("an access may be out of bounds");
         }
@@ -439,9 +500,21 @@ impl<'a> Walker<'a> {
     }
 
     /// Clears so many cells, which are not fewer than 0.
-    fn clear_cells(&mut self, state: &mut State, cells: Cells, start: Poly, count: &Poly) -> Result<(), Stop> {
+    fn clear_cells(
+        &mut self,
+        state: &mut State,
+        cells: Cells,
+        start: Poly,
+        count: &Poly,
+    ) -> Result<(), Stop> {
         let array = self.contents(state, cells);
-        let write = Write { start, stride: 1, value: Poly::constant(0), guard: Pool::truth(true), table: None };
+        let write = Write {
+            start,
+            stride: 1,
+            value: Poly::constant(0),
+            guard: Pool::truth(true),
+            table: None,
+        };
         let hole = self.pool.hole();
         let array = self.pool.layer(array, count, &write, hole)?;
         state.memory.insert(cells, array);
@@ -455,11 +528,14 @@ fn row_lengths(program: &Program) -> BTreeSet<(RegionId, VarId)> {
     let exprs = &program.exprs;
     let mut found = BTreeSet::new();
     for edge in &program.edges {
-        let (Op::Load { addr, region, .. } | Op::Store { addr, region, .. }) = edge.op else { continue };
+        let (Op::Load { addr, region, .. } | Op::Store { addr, region, .. }) = edge.op else {
+            continue;
+        };
         let mut todo = vec![addr];
         while let Some(id) = todo.pop() {
             if let ExprKind::Binary(BinOp::Mul, left, right) = exprs.get(id).kind {
-                let factors = [left, right].into_iter().filter_map(|factor| exprs.converted_var(factor));
+                let factors =
+                    [left, right].into_iter().filter_map(|factor| exprs.converted_var(factor));
                 found.extend(factors.map(|var| (region, var)));
             }
             todo.extend(exprs.operands(id));

@@ -62,7 +62,8 @@ fn main() {
     for tasks in [1_000, 10_000] {
         let (old, new) = (records(tasks, 1), records(tasks, 2));
         let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("bench-{tasks}.jsonl"));
-        let lines = old.iter().map(|record| serde_json::to_string(record).expect("it is a record") + "\n");
+        let lines =
+            old.iter().map(|record| serde_json::to_string(record).expect("it is a record") + "\n");
         fs::write(&path, lines.collect::<String>()).expect("the target folder can be written");
         group.bench_function(BenchmarkId::new("reading", tasks), |bench| {
             bench.iter(|| black_box(Source::read(&path).expect("it was written above")));
@@ -71,8 +72,9 @@ fn main() {
             bench.iter(|| black_box(compare::compare(&old, &new).report(&new)));
         });
         let sources = [source("old", old), source("new", new)];
-        group
-            .bench_function(BenchmarkId::new("matrix", tasks), |bench| bench.iter(|| black_box(Matrix::new(&sources))));
+        group.bench_function(BenchmarkId::new("matrix", tasks), |bench| {
+            bench.iter(|| black_box(Matrix::new(&sources)))
+        });
         let matrix = Matrix::new(&sources);
         group.bench_function(BenchmarkId::new("table", tasks), |bench| {
             bench.iter(|| black_box(table(&matrix, Style::Thesis, Rows::All, &Metric::Cpu)));
@@ -89,7 +91,11 @@ fn main() {
         output.push_str("Verification result: TRUE\n");
         group.throughput(Throughput::Bytes(output.len() as u64));
         group.bench_function(BenchmarkId::new("output of a run", lines), |bench| {
-            bench.iter(|| black_box(Answer::read(output.as_bytes(), &Patterns::default()).expect("it is in memory")));
+            bench.iter(|| {
+                black_box(
+                    Answer::read(output.as_bytes(), &Patterns::default()).expect("it is in memory"),
+                )
+            });
         });
     }
     group.finish();

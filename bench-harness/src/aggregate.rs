@@ -55,7 +55,8 @@ impl Aggregate {
             "solved_by_only_one" => Kind::OnlyOne,
             "cpu_per_wall" => Kind::CpuPerWall,
             _ => {
-                let (fold, rest) = name.split_once(' ').ok_or_else(|| format!("'{name}' is not known"))?;
+                let (fold, rest) =
+                    name.split_once(' ').ok_or_else(|| format!("'{name}' is not known"))?;
                 let fold = match fold {
                     "sum" => Fold::Sum,
                     "avg" => Fold::Average,
@@ -88,8 +89,9 @@ impl Aggregate {
             Kind::Fold(fold, only, metric) => fold.over(correct(*only), metric),
             Kind::FoldAll(fold, metric) => fold.over(matrix.records(column), metric),
             Kind::CpuPerWall => {
-                let (cpu, wall) = correct(Only::All)
-                    .fold((0.0, 0.0), |(cpu, wall), record| (cpu + record.cpu_s, wall + record.wall_s));
+                let (cpu, wall) = correct(Only::All).fold((0.0, 0.0), |(cpu, wall), record| {
+                    (cpu + record.cpu_s, wall + record.wall_s)
+                });
                 (wall > 0.0).then(|| cpu / wall)
             }
         }
@@ -117,11 +119,17 @@ mod tests {
     fn names() {
         let kind = |name| format!("{:?}", Aggregate::parse(name).unwrap().kind);
         let expected = |kind: Kind| format!("{kind:?}");
-        assert_eq!(kind("avg proofs cpu"), expected(Kind::Fold(Fold::Average, Only::Proofs, Metric::Cpu)));
+        assert_eq!(
+            kind("avg proofs cpu"),
+            expected(Kind::Fold(Fold::Average, Only::Proofs, Metric::Cpu))
+        );
         let label = Metric::Statistic("Number of CEGAR refinements".into());
         let sum = Kind::Fold(Fold::Sum, Only::All, label.clone());
         assert_eq!(kind("sum Number of CEGAR refinements"), expected(sum));
-        assert_eq!(kind("max all Number of CEGAR refinements"), expected(Kind::FoldAll(Fold::Max, label)));
+        assert_eq!(
+            kind("max all Number of CEGAR refinements"),
+            expected(Kind::FoldAll(Fold::Max, label))
+        );
         assert!(Aggregate::parse("corect").is_err() && Aggregate::parse("mean cpu").is_err());
     }
 }

@@ -101,8 +101,10 @@ impl Answer {
 
     fn line(&mut self, line: &str, patterns: &Patterns) {
         let own = || VerdictLine::parse(line).filter(|_| patterns.verdicts.is_empty());
-        if let Some((groups, verdict)) =
-            patterns.verdicts.iter().find_map(|(pattern, verdict)| Some((pattern.captures(line)?, verdict)))
+        if let Some((groups, verdict)) = patterns
+            .verdicts
+            .iter()
+            .find_map(|(pattern, verdict)| Some((pattern.captures(line)?, verdict)))
         {
             let group = groups.get(1).map(|group| group.as_str().to_string());
             if *verdict == Verdict::Unknown {
@@ -142,14 +144,18 @@ impl Answer {
 
     /// The best explanation of a missing verdict.
     pub fn explanation(&self) -> Option<&str> {
-        [&self.reason, &self.panic, &self.error, &self.last_line].into_iter().find_map(|text| text.as_deref())
+        [&self.reason, &self.panic, &self.error, &self.last_line]
+            .into_iter()
+            .find_map(|text| text.as_deref())
     }
 }
 
 /// The number at the beginning of a text; a unit may follow.
 fn number(text: &str) -> Option<f64> {
     let text = text.trim();
-    let end = text.find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | '-' | '+')).unwrap_or(text.len());
+    let end = text
+        .find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | '-' | '+'))
+        .unwrap_or(text.len());
     text[..end].parse().ok().filter(|value: &f64| value.is_finite())
 }
 
@@ -157,7 +163,9 @@ fn shortened(line: &str) -> String {
     // Log lines end in the place that wrote them, such as `(Cegar.run, INFO)`.
     let line = match line.rsplit_once(" (") {
         Some((text, place))
-            if place.ends_with(", INFO)") || place.ends_with(", WARNING)") || place.ends_with(", SEVERE)") =>
+            if place.ends_with(", INFO)")
+                || place.ends_with(", WARNING)")
+                || place.ends_with(", SEVERE)") =>
         {
             text
         }
@@ -180,18 +188,28 @@ mod tests {
     #[test]
     fn verdict_lines() {
         assert_eq!(
-            read("Verification result: TRUE. No property violation found by chosen configuration.\n").verdict,
+            read(
+                "Verification result: TRUE. No property violation found by chosen configuration.\n"
+            )
+            .verdict,
             Some(Verdict::True)
         );
         let answer = read(
             "x\nVerification result: FALSE. Property violation (unreach-call: a) found by chosen configuration.\ny",
         );
-        assert_eq!((answer.verdict, answer.violated.as_deref()), (Some(Verdict::False), Some("unreach-call")));
         assert_eq!(
-            read("Verification result: FALSE. Property violation found by chosen configuration.").violated,
+            (answer.verdict, answer.violated.as_deref()),
+            (Some(Verdict::False), Some("unreach-call"))
+        );
+        assert_eq!(
+            read("Verification result: FALSE. Property violation found by chosen configuration.")
+                .violated,
             None
         );
-        assert_eq!(read("Verification result: UNKNOWN, incomplete analysis.").verdict, Some(Verdict::Unknown));
+        assert_eq!(
+            read("Verification result: UNKNOWN, incomplete analysis.").verdict,
+            Some(Verdict::Unknown)
+        );
         assert_eq!(
             read("The Verification result: TRUE.\nVerification result: MAYBE\nverification result: TRUE").verdict,
             None
@@ -206,14 +224,16 @@ mod tests {
 
     #[test]
     fn explanations() {
-        let log =
-            "Starting (Main.run, INFO)\nReason: recursion of f\nVerification result: UNKNOWN, incomplete analysis.\n";
+        let log = "Starting (Main.run, INFO)\nReason: recursion of f\nVerification result: UNKNOWN, incomplete analysis.\n";
         assert_eq!(read(log).explanation(), Some("recursion of f"));
         assert_eq!(
             read("a\nNo more interpolants (Cegar.run, WARNING)\n\n").explanation(),
             Some("No more interpolants")
         );
-        assert_eq!(read("Error: no such file: a.c\nsee --help\n").explanation(), Some("no such file: a.c"));
+        assert_eq!(
+            read("Error: no such file: a.c\nsee --help\n").explanation(),
+            Some("no such file: a.c")
+        );
         let panic = "thread 'main' panicked at cfa/src/lower.rs:12:5:\nindex out of bounds\nnote: run with\n";
         assert_eq!(read(panic).explanation(), Some("panic at cfa/src/lower.rs:12:5"));
         let internal = "Error: internal error: index out of bounds (cfa/src/lower.rs:12:5). Please report it.\n";
@@ -230,15 +250,25 @@ mod tests {
                 verdict("^VERIFICATION FAILED \\((.*)\\)", Verdict::False),
                 verdict("^ERROR: (.*)", Verdict::Unknown),
             ],
-            statistics: vec![("steps".into(), Regex::new("^size of program expression: (.*) steps").unwrap())],
+            statistics: vec![(
+                "steps".into(),
+                Regex::new("^size of program expression: (.*) steps").unwrap(),
+            )],
             labels: vec!["Runtime".into()],
         };
         let read = |output: &str| Answer::read(output.as_bytes(), &patterns).unwrap();
-        let answer = read("size of program expression: 54 steps\nRuntime: 0.25s\nVERIFICATION SUCCESSFUL\n");
+        let answer =
+            read("size of program expression: 54 steps\nRuntime: 0.25s\nVERIFICATION SUCCESSFUL\n");
         assert_eq!(answer.verdict, Some(Verdict::True));
-        assert_eq!(answer.statistics, [("Runtime".to_string(), 0.25), ("steps".to_string(), 54.0)].into());
+        assert_eq!(
+            answer.statistics,
+            [("Runtime".to_string(), 0.25), ("steps".to_string(), 54.0)].into()
+        );
         let answer = read("VERIFICATION FAILED (overflow)\n");
-        assert_eq!((answer.verdict, answer.violated.as_deref()), (Some(Verdict::False), Some("overflow")));
+        assert_eq!(
+            (answer.verdict, answer.violated.as_deref()),
+            (Some(Verdict::False), Some("overflow"))
+        );
         assert_eq!(read("ERROR: out of memory\n").explanation(), Some("out of memory"));
         // The lines of cpa-verify mean nothing then.
         assert_eq!(read("Verification result: TRUE.\n").verdict, None);

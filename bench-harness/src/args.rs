@@ -106,7 +106,14 @@ pub fn execute(cli: Cli) -> Result<u8, Error> {
 fn merge(args: &MergeArgs) -> Result<(), Error> {
     let mut places = BTreeMap::new();
     let mut records: Vec<Record> = Vec::new();
-    for record in args.results.iter().map(|path| read(path)).collect::<Result<Vec<_>, _>>()?.into_iter().flatten() {
+    for record in args
+        .results
+        .iter()
+        .map(|path| read(path))
+        .collect::<Result<Vec<_>, _>>()?
+        .into_iter()
+        .flatten()
+    {
         let place = *places.entry(record.key()).or_insert(records.len());
         match records.get_mut(place) {
             Some(earlier) => *earlier = record,

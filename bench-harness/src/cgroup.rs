@@ -83,19 +83,25 @@ impl Drop for Cgroups {
 
 /// The folder of this process's own group.
 fn own_folder(mounts: &str, own: &str) -> Result<PathBuf, String> {
-    let mount = mounts.lines().map(|line| line.split(' ').collect::<Vec<_>>()).find(|f| f.get(2) == Some(&"cgroup2"));
+    let mount = mounts
+        .lines()
+        .map(|line| line.split(' ').collect::<Vec<_>>())
+        .find(|f| f.get(2) == Some(&"cgroup2"));
     let mount = mount
         .and_then(|fields| fields.get(1).map(PathBuf::from))
         .ok_or("control groups of version 2 are not mounted")?;
-    let path =
-        own.lines().find_map(|line| line.strip_prefix("0::/")).ok_or("this process is in no group of version 2")?;
+    let path = own
+        .lines()
+        .find_map(|line| line.strip_prefix("0::/"))
+        .ok_or("this process is in no group of version 2")?;
     Ok(mount.join(path))
 }
 
 /// Moves this process to a group of its own below, because a group that passes on controllers must have no processes,
 /// and makes the folder in which the runs' groups are created.
 fn prepare(own: &Path) -> Result<PathBuf, String> {
-    let read = |folder: &Path, name: &str| fs::read_to_string(folder.join(name)).unwrap_or_default();
+    let read =
+        |folder: &Path, name: &str| fs::read_to_string(folder.join(name)).unwrap_or_default();
     let controllers = read(own, "cgroup.controllers");
     for needed in ["cpu", "memory"] {
         if !controllers.split_whitespace().any(|name| name == needed) {
@@ -103,7 +109,8 @@ fn prepare(own: &Path) -> Result<PathBuf, String> {
         }
     }
     let failed = |what: &str, e: io::Error| format!("cannot {what} in {}: {e}", own.display());
-    let (main, base) = (own.join("cpa-bench"), own.join(format!("cpa-bench-runs.{}", process::id())));
+    let (main, base) =
+        (own.join("cpa-bench"), own.join(format!("cpa-bench-runs.{}", process::id())));
     fs::create_dir(&main)
         .or_else(|e| if main.is_dir() { Ok(()) } else { Err(e) })
         .map_err(|e| failed("create a group", e))?;
@@ -131,7 +138,9 @@ impl Cgroup {
     /// What it has used; nothing if it cannot be read.
     pub(crate) fn usage(&self) -> Option<CgroupUsage> {
         let read = |name: &str| fs::read_to_string(self.folder.join(name)).ok();
-        let cpu = read("cpu.stat")?.lines().find_map(|line| line.strip_prefix("usage_usec ")?.parse().ok())?;
+        let cpu = read("cpu.stat")?
+            .lines()
+            .find_map(|line| line.strip_prefix("usage_usec ")?.parse().ok())?;
         let current = read("memory.current")?.trim().parse().ok()?;
         let peak = read("memory.peak").and_then(|text| text.trim().parse().ok());
         Some(CgroupUsage { cpu: Duration::from_micros(cpu), current, peak })
@@ -140,7 +149,9 @@ impl Cgroup {
     /// Whether the kernel ended a process for its memory.
     pub(crate) fn ran_out_of_memory(&self) -> bool {
         let events = fs::read_to_string(self.folder.join("memory.events")).unwrap_or_default();
-        events.lines().any(|line| line.strip_prefix("oom_kill ").is_some_and(|count| count.trim() != "0"))
+        events
+            .lines()
+            .any(|line| line.strip_prefix("oom_kill ").is_some_and(|count| count.trim() != "0"))
     }
 
     /// Kills everything in it. Kernels before 5.14 cannot; the caller kills the processes it knows in any case.
@@ -169,7 +180,11 @@ mod tests {
         let mounts = "proc /proc proc rw 0 0\ncgroup2 /sys/fs/cgroup cgroup2 rw,nosuid 0 0\n";
         let own = "0::/user.slice/user-1000.slice\n";
         assert_eq!(own_folder(mounts, own), Ok("/sys/fs/cgroup/user.slice/user-1000.slice".into()));
-        assert!(own_folder("cgroup /sys/fs/cgroup/cpu cgroup rw 0 0\n", own).unwrap_err().contains("not mounted"));
+        assert!(
+            own_folder("cgroup /sys/fs/cgroup/cpu cgroup rw 0 0\n", own)
+                .unwrap_err()
+                .contains("not mounted")
+        );
         assert!(own_folder(mounts, "1:cpu:/\n").is_err());
     }
 

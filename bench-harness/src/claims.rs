@@ -173,7 +173,9 @@ impl Claim {
     pub fn mistake(&self) -> Option<String> {
         let mistake = |check: &Check| {
             let what = match &check.kind {
-                Kind::Order { what, .. } | Kind::Greatest { what, .. } | Kind::Trend { what, .. } => what,
+                Kind::Order { what, .. }
+                | Kind::Greatest { what, .. }
+                | Kind::Trend { what, .. } => what,
                 Kind::Ratio { what, .. } | Kind::Value { what, .. } => what,
                 _ => return None,
             };
@@ -185,15 +187,23 @@ impl Claim {
 
 impl Check {
     /// An error is the reason why it cannot be told.
-    fn outcome(&self, matrix: &Matrix, unavailable: &[(String, String)]) -> Result<Outcome, String> {
+    fn outcome(
+        &self,
+        matrix: &Matrix,
+        unavailable: &[(String, String)],
+    ) -> Result<Outcome, String> {
         let mut matrix = matrix.clone();
         if !self.select.is_empty() {
-            matrix.retain_rows(|row, _| self.select.iter().any(|text| row.task.contains(text.as_str())));
+            matrix.retain_rows(|row, _| {
+                self.select.iter().any(|text| row.task.contains(text.as_str()))
+            });
         }
         if let Some(Range { label, from, to }) = &self.range {
             let metric = Metric::parse(label);
             let inside = |value: f64| in_range(value, *from, *to);
-            matrix.retain_rows(|_, cells| cells.iter().flatten().filter_map(|r| metric.of(r)).all(inside));
+            matrix.retain_rows(|_, cells| {
+                cells.iter().flatten().filter_map(|r| metric.of(r)).all(inside)
+            });
         }
         let view = View { matrix: &matrix, unavailable, fewest: self.fewest.unwrap_or(FEWEST) };
         let outcome = self.kind.outcome(&view)?;
@@ -225,12 +235,17 @@ impl Kind {
                     .filter(|other| view.unsolved(*other).is_empty())
                     .map(|other| matrix.columns[other].label.as_str())
                     .collect();
-                Ok(Outcome::from(all.is_empty(), format!("{} others solve all{}", all.len(), list(&all))))
+                Ok(Outcome::from(
+                    all.is_empty(),
+                    format!("{} others solve all{}", all.len(), list(&all)),
+                ))
             }
             Kind::Order { what, columns, strict } => {
-                let values = columns.iter().map(|c| view.value(what, c)).collect::<Result<Vec<f64>, _>>()?;
-                let ordered =
-                    values.windows(2).all(|pair| if *strict { pair[0] < pair[1] } else { pair[0] <= pair[1] });
+                let values =
+                    columns.iter().map(|c| view.value(what, c)).collect::<Result<Vec<f64>, _>>()?;
+                let ordered = values
+                    .windows(2)
+                    .all(|pair| if *strict { pair[0] < pair[1] } else { pair[0] <= pair[1] });
                 Ok(Outcome::from(ordered, view.shown(what, columns, &values)))
             }
             Kind::Greatest { what, column, among } => {
@@ -239,25 +254,36 @@ impl Kind {
                     Some(names) => names.clone(),
                     None => matrix.columns.iter().map(|column| column.label.clone()).collect(),
                 };
-                let others: Vec<String> = labels.into_iter().filter(|label| label != column).collect();
-                let values = others.iter().map(|c| view.value(what, c)).collect::<Result<Vec<f64>, _>>()?;
+                let others: Vec<String> =
+                    labels.into_iter().filter(|label| label != column).collect();
+                let values =
+                    others.iter().map(|c| view.value(what, c)).collect::<Result<Vec<f64>, _>>()?;
                 let names: Vec<String> = [column.clone()].into_iter().chain(others).collect();
                 let all: Vec<f64> = [best].into_iter().chain(values.iter().copied()).collect();
-                Ok(Outcome::from(values.iter().all(|value| *value <= best), view.shown(what, &names, &all)))
+                Ok(Outcome::from(
+                    values.iter().all(|value| *value <= best),
+                    view.shown(what, &names, &all),
+                ))
             }
             Kind::Trend { what, series, up } => view.trend(what, series, *up),
             Kind::Growth { what, column, at_least, at_most, linear } => {
                 view.growth(what, column, (*at_least, *at_most), *linear)
             }
             Kind::Same { columns, what } => view.same(columns, what),
-            Kind::Ratio { what, columns, from, to, common } => view.ratio(what, columns, (*from, *to), *common),
+            Kind::Ratio { what, columns, from, to, common } => {
+                view.ratio(what, columns, (*from, *to), *common)
+            }
             Kind::Value { what, column, from, to } => {
                 let value = view.value(what, column)?;
                 Ok(Outcome::from(in_range(value, *from, *to), format!("{what} {}", show(value))))
             }
             Kind::Result { column, is } => view.result(column, *is),
-            Kind::Gains { columns, at_least, within_s } => view.gains(columns, *at_least, *within_s),
-            Kind::Test { names } => Err(format!("by runs; shown by the tests {}", names.join(", "))),
+            Kind::Gains { columns, at_least, within_s } => {
+                view.gains(columns, *at_least, *within_s)
+            }
+            Kind::Test { names } => {
+                Err(format!("by runs; shown by the tests {}", names.join(", ")))
+            }
         }
     }
 }
@@ -292,9 +318,14 @@ impl View<'_> {
     }
 
     fn column(&self, name: &str) -> Result<usize, String> {
-        let known = self.matrix.column(name).filter(|column| self.matrix.records(*column).next().is_some());
+        let known =
+            self.matrix.column(name).filter(|column| self.matrix.records(*column).next().is_some());
         known.ok_or_else(|| {
-            let reason = self.unavailable.iter().find(|(column, _)| column == name).map(|(_, reason)| reason.as_str());
+            let reason = self
+                .unavailable
+                .iter()
+                .find(|(column, _)| column == name)
+                .map(|(_, reason)| reason.as_str());
             format!("{name}: {}", reason.unwrap_or("no results"))
         })
     }
@@ -309,7 +340,8 @@ impl View<'_> {
     }
 
     fn shown(&self, what: &str, columns: &[String], values: &[f64]) -> String {
-        let parts: Vec<String> = columns.iter().zip(values).map(|(c, v)| format!("{c} {}", show(*v))).collect();
+        let parts: Vec<String> =
+            columns.iter().zip(values).map(|(c, v)| format!("{c} {}", show(*v))).collect();
         format!("{what}: {}", parts.join(", "))
     }
 
@@ -320,7 +352,9 @@ impl View<'_> {
 
     fn nothing_wrong(&self, columns: Option<&[String]>) -> Result<Outcome, String> {
         let chosen = match columns {
-            Some(names) => names.iter().map(|name| self.column(name)).collect::<Result<Vec<_>, _>>()?,
+            Some(names) => {
+                names.iter().map(|name| self.column(name)).collect::<Result<Vec<_>, _>>()?
+            }
             None => (0..self.matrix.columns.len()).collect(),
         };
         let verdicts: Vec<&Record> = chosen
@@ -331,7 +365,11 @@ impl View<'_> {
         if verdicts.is_empty() {
             return Err("no verdicts".into());
         }
-        let wrong: Vec<&str> = verdicts.iter().filter(|r| r.status == Status::Wrong).map(|r| r.task.as_str()).collect();
+        let wrong: Vec<&str> = verdicts
+            .iter()
+            .filter(|r| r.status == Status::Wrong)
+            .map(|r| r.task.as_str())
+            .collect();
         Ok(Outcome::from(
             wrong.is_empty(),
             format!("{} of {} verdicts are wrong{}", wrong.len(), verdicts.len(), list(&wrong)),
@@ -341,13 +379,17 @@ impl View<'_> {
     fn trend(&self, what: &str, series: &str, up: bool) -> Result<Outcome, String> {
         let columns = self.matrix.series(series);
         if columns.len() < 3 {
-            let unavailable = self.unavailable.iter().find(|(column, _)| column.starts_with(series));
-            let reason = unavailable.map_or("fewer than three values of the parameter", |(_, reason)| reason);
+            let unavailable =
+                self.unavailable.iter().find(|(column, _)| column.starts_with(series));
+            let reason = unavailable
+                .map_or("fewer than three values of the parameter", |(_, reason)| reason);
             return Err(format!("{series}: {reason}"));
         }
         let aggregate = Aggregate::parse(what)?;
-        let points: Vec<(f64, f64)> =
-            columns.iter().filter_map(|(x, column)| Some((*x, aggregate.of(self.matrix, *column)?))).collect();
+        let points: Vec<(f64, f64)> = columns
+            .iter()
+            .filter_map(|(x, column)| Some((*x, aggregate.of(self.matrix, *column)?)))
+            .collect();
         if points.len() < 3 {
             return Err(format!("{series}: too few values of {what}"));
         }
@@ -373,11 +415,13 @@ impl View<'_> {
         let mut points: Vec<(f64, f64)> =
             solved.filter_map(|r| Some((number_in(&r.task)?, metric.of(r)?.max(1e-3)))).collect();
         points.sort_by(|a, b| a.0.total_cmp(&b.0));
-        let (Some(first), Some(last), true) = (points.first(), points.last(), points.len() >= 3) else {
+        let (Some(first), Some(last), true) = (points.first(), points.last(), points.len() >= 3)
+        else {
             return Err(format!("{column}: fewer than three solved tasks with a number"));
         };
         let factor = last.1 / first.1;
-        let mut seen = format!("{what} from {} ({}) to {} ({})", show(first.1), first.0, show(last.1), last.0);
+        let mut seen =
+            format!("{what} from {} ({}) to {} ({})", show(first.1), first.0, show(last.1), last.0);
         let mut holds = in_range(factor, at_least, at_most);
         if linear {
             let (slope, correlation) = line(&points);
@@ -390,9 +434,13 @@ impl View<'_> {
     /// Pairs of correct results.
     fn both(&self, columns: &[String; 2]) -> Result<Vec<[&Record; 2]>, String> {
         let [a, b] = [self.column(&columns[0])?, self.column(&columns[1])?];
-        let pairs = self.matrix.cells.iter().filter_map(|row| Some([row[a].as_ref()?, row[b].as_ref()?]));
-        let pairs: Vec<_> = pairs.filter(|pair| pair.iter().all(|record| record.status == Status::Correct)).collect();
-        self.enough(pairs.len()).map_err(|why| format!("{why} that {} and {} solve", columns[0], columns[1]))?;
+        let pairs =
+            self.matrix.cells.iter().filter_map(|row| Some([row[a].as_ref()?, row[b].as_ref()?]));
+        let pairs: Vec<_> = pairs
+            .filter(|pair| pair.iter().all(|record| record.status == Status::Correct))
+            .collect();
+        self.enough(pairs.len())
+            .map_err(|why| format!("{why} that {} and {} solve", columns[0], columns[1]))?;
         Ok(pairs)
     }
 
@@ -423,7 +471,9 @@ impl View<'_> {
         if common {
             self.both(columns)?;
             let indices = [self.column(&columns[0])?, self.column(&columns[1])?];
-            let solved = |record: &Option<Record>| record.as_ref().is_some_and(|r| r.status == Status::Correct);
+            let solved = |record: &Option<Record>| {
+                record.as_ref().is_some_and(|r| r.status == Status::Correct)
+            };
             part.retain_rows(|_, cells| indices.iter().all(|&index| solved(&cells[index])));
         }
         self.enough(part.rows.len())?;
@@ -433,7 +483,8 @@ impl View<'_> {
             return Err(format!("{}: {what} is zero", columns[1]));
         }
         let ratio = values[0] / values[1];
-        let shown = format!("{}; ratio {}", self.shown(what, columns, &values), significant(ratio, 3));
+        let shown =
+            format!("{}; ratio {}", self.shown(what, columns, &values), significant(ratio, 3));
         Ok(Outcome::from(in_range(ratio, from, to), shown))
     }
 
@@ -448,7 +499,13 @@ impl View<'_> {
         let different: Vec<String> = self
             .records(index)
             .filter(|record| !matches(record))
-            .map(|record| format!("{} {}", record.task, record.verdict.map_or(record.status.name(), Verdict::name)))
+            .map(|record| {
+                format!(
+                    "{} {}",
+                    record.task,
+                    record.verdict.map_or(record.status.name(), Verdict::name)
+                )
+            })
             .collect();
         let names: Vec<&str> = different.iter().map(String::as_str).collect();
         let all = self.records(index).count();
@@ -458,15 +515,24 @@ impl View<'_> {
         ))
     }
 
-    fn gains(&self, columns: &[String; 2], at_least: usize, within_s: Option<f64>) -> Result<Outcome, String> {
+    fn gains(
+        &self,
+        columns: &[String; 2],
+        at_least: usize,
+        within_s: Option<f64>,
+    ) -> Result<Outcome, String> {
         let [a, b] = [self.column(&columns[0])?, self.column(&columns[1])?];
-        let pairs = self.matrix.cells.iter().filter_map(|row| Some([row[a].as_ref()?, row[b].as_ref()?]));
+        let pairs =
+            self.matrix.cells.iter().filter_map(|row| Some([row[a].as_ref()?, row[b].as_ref()?]));
         let gained: Vec<&str> = pairs
             .filter(|[a, b]| a.status != Status::Correct && b.status == Status::Correct)
             .filter(|[_, b]| within_s.is_none_or(|limit| b.cpu_s <= limit))
             .map(|[_, b]| b.task.as_str())
             .collect();
-        Ok(Outcome::from(gained.len() >= at_least, format!("{} gained{}", gained.len(), list(&gained))))
+        Ok(Outcome::from(
+            gained.len() >= at_least,
+            format!("{} gained{}", gained.len(), list(&gained)),
+        ))
     }
 }
 
@@ -483,7 +549,9 @@ fn kendall(points: &[(f64, f64)]) -> f64 {
     let mut pairs = 0.0;
     for (index, a) in points.iter().enumerate() {
         for b in &points[index + 1..] {
-            sum += ((b.0 - a.0) * (b.1 - a.1)).partial_cmp(&0.0).map_or(0.0, |order| order as i8 as f64);
+            sum += ((b.0 - a.0) * (b.1 - a.1))
+                .partial_cmp(&0.0)
+                .map_or(0.0, |order| order as i8 as f64);
             pairs += 1.0;
         }
     }
@@ -493,7 +561,8 @@ fn kendall(points: &[(f64, f64)]) -> f64 {
 /// Slope and correlation of the regression line.
 fn line(points: &[(f64, f64)]) -> (f64, f64) {
     let n = points.len() as f64;
-    let (mean_x, mean_y) = points.iter().fold((0.0, 0.0), |(x, y), point| (x + point.0 / n, y + point.1 / n));
+    let (mean_x, mean_y) =
+        points.iter().fold((0.0, 0.0), |(x, y), point| (x + point.0 / n, y + point.1 / n));
     let sums = points.iter().fold((0.0, 0.0, 0.0), |(xy, xx, yy), (x, y)| {
         let (x, y) = (x - mean_x, y - mean_y);
         (xy + x * y, xx + x * x, yy + y * y)

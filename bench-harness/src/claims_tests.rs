@@ -6,7 +6,8 @@ use crate::matrix::Source;
 
 /// A record of a configuration `NAME` or `NAME k=VALUE`, CPU time and statistic `n`; `verdict` is the only one expected.
 fn record(column: &str, task: &str, solved: bool, cpu: f64, n: f64) -> Record {
-    let (config, parameter) = column.split_once(" k=").map_or((column, None), |(config, k)| (config, Some(k)));
+    let (config, parameter) =
+        column.split_once(" k=").map_or((column, None), |(config, k)| (config, Some(k)));
     let mut value = serde_json::json!({
         "task": task, "category": "a", "property": "unreach-call", "expected": "true",
         "verdict": if solved { "true" } else { "unknown" }, "status": if solved { "correct" } else { "unknown" },
@@ -25,7 +26,8 @@ fn matrix(records: Vec<Record>) -> Matrix {
 
 /// `holds`, `fails` or `unmeasured`.
 fn outcome(matrix: &Matrix, check: &str) -> &'static str {
-    let claim: Claim = toml::from_str(&format!("id = 'C0'\nsays = ''\n[[check]]\n{check}")).unwrap();
+    let claim: Claim =
+        toml::from_str(&format!("id = 'C0'\nsays = ''\n[[check]]\n{check}")).unwrap();
     assert_eq!(claim.mistake(), None);
     match claim.check(matrix, &[("missing".into(), "no such preset".into())]) {
         Outcome::Holds(_) => "holds",
@@ -51,7 +53,10 @@ fn two_configurations() {
     assert_eq!(check("kind = 'solves-all'\ncolumn = 'b'\nselect = ['t_1', 't_2']"), "holds");
     assert_eq!(check("kind = 'solves-all'\ncolumn = 'missing'"), "unmeasured");
     assert_eq!(check("kind = 'others-do-not-solve-all'\ncolumn = 'a'"), "holds");
-    assert_eq!(check("kind = 'order'\nwhat = 'correct'\ncolumns = ['b', 'a']\nstrict = true"), "holds");
+    assert_eq!(
+        check("kind = 'order'\nwhat = 'correct'\ncolumns = ['b', 'a']\nstrict = true"),
+        "holds"
+    );
     assert_eq!(check("kind = 'order'\nwhat = 'correct'\ncolumns = ['a', 'b']"), "fails");
     assert_eq!(check("kind = 'greatest'\nwhat = 'proofs'\ncolumn = 'a'"), "holds");
     assert_eq!(check("kind = 'greatest'\nwhat = 'proofs'\ncolumn = 'b'"), "fails");
@@ -63,26 +68,45 @@ fn two_configurations() {
     assert_eq!(check("kind = 'same'\ncolumns = ['a', 'b']\nwhat = ['cpu']"), "fails");
     assert_eq!(check("kind = 'same'\ncolumns = ['a', 'b']\nwhat = ['other']"), "unmeasured");
     assert_eq!(check("kind = 'ratio'\nwhat = 'sum cpu'\ncolumns = ['b', 'a']\nto = 0.5"), "holds");
-    assert_eq!(check("kind = 'ratio'\nwhat = 'sum cpu'\ncolumns = ['b', 'a']\ncommon = true\nto = 0.5"), "fails");
+    assert_eq!(
+        check("kind = 'ratio'\nwhat = 'sum cpu'\ncolumns = ['b', 'a']\ncommon = true\nto = 0.5"),
+        "fails"
+    );
     assert_eq!(check("kind = 'value'\nwhat = 'max n'\ncolumn = 'a'\nfrom = 9\nto = 9"), "holds");
-    assert_eq!(check("kind = 'value'\nwhat = 'max n'\ncolumn = 'a'\nfrom = 9\nto = 9\nselect = ['t_1']"), "fails");
+    assert_eq!(
+        check("kind = 'value'\nwhat = 'max n'\ncolumn = 'a'\nfrom = 9\nto = 9\nselect = ['t_1']"),
+        "fails"
+    );
     assert_eq!(check("kind = 'result'\ncolumn = 'b'\nis = 'unsolved'\nselect = ['t_3']"), "holds");
     assert_eq!(check("kind = 'result'\ncolumn = 'b'\nis = 'true'\nselect = ['t_3']"), "fails");
-    assert_eq!(check("kind = 'gains'\ncolumns = ['b', 'a']\nat_least = 1\nwithin_s = 5.0"), "holds");
-    assert_eq!(check("kind = 'gains'\ncolumns = ['b', 'a']\nat_least = 1\nwithin_s = 3.0"), "fails");
+    assert_eq!(
+        check("kind = 'gains'\ncolumns = ['b', 'a']\nat_least = 1\nwithin_s = 5.0"),
+        "holds"
+    );
+    assert_eq!(
+        check("kind = 'gains'\ncolumns = ['b', 'a']\nat_least = 1\nwithin_s = 3.0"),
+        "fails"
+    );
     assert_eq!(check("kind = 'test'\nnames = ['golden']"), "unmeasured");
     // Three tasks are too few to compare configurations, unless the check says so.
     assert_eq!(outcome(&matrix, "kind = 'greatest'\nwhat = 'proofs'\ncolumn = 'a'"), "unmeasured");
     assert_eq!(outcome(&matrix, "kind = 'same'\ncolumns = ['a', 'b']"), "unmeasured");
     // Of the two other tasks, 8 and 9 are not both at most 8.
-    assert_eq!(check("kind = 'solves-all'\ncolumn = 'b'\nrange = { label = 'n', to = 8 }"), "holds");
+    assert_eq!(
+        check("kind = 'solves-all'\ncolumn = 'b'\nrange = { label = 'n', to = 8 }"),
+        "holds"
+    );
 }
 
 #[test]
 fn trends() {
     let series = |solved: [bool; 4]| {
         let records = solved.iter().enumerate();
-        matrix(records.map(|(k, solved)| record(&format!("a k={}", k + 1), "a/t", *solved, 1.0, k as f64)).collect())
+        matrix(
+            records
+                .map(|(k, solved)| record(&format!("a k={}", k + 1), "a/t", *solved, 1.0, k as f64))
+                .collect(),
+        )
     };
     let up = "fewest = 1\nkind = 'trend'\nwhat = 'correct'\nseries = 'a'\nup = true";
     assert_eq!(outcome(&series([false, false, true, true]), up), "holds");

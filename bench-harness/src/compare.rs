@@ -69,7 +69,9 @@ fn name(record: &Record) -> String {
 /// Compares task by task, in the order of the new file. Configurations of the same name are compared; if each file has
 /// only one, these are, whatever they are called.
 pub fn compare<'a>(old: &'a [Record], new: &'a [Record]) -> Comparison<'a> {
-    let single = [old, new].iter().all(|records| records.windows(2).all(|pair| pair[0].column() == pair[1].column()));
+    let single = [old, new]
+        .iter()
+        .all(|records| records.windows(2).all(|pair| pair[0].column() == pair[1].column()));
     let key = |record: &Record| {
         let (column, task, property) = record.key();
         (if single { String::new() } else { column }, task, property)
@@ -115,7 +117,9 @@ impl Comparison<'_> {
     /// The whole report.
     pub fn report(&self, new: &[Record]) -> String {
         let mut text = summary::wrong(new);
-        for (title, pairs) in [("LOST", &self.lost), ("gained", &self.gained), ("changed", &self.changed)] {
+        for (title, pairs) in
+            [("LOST", &self.lost), ("gained", &self.gained), ("changed", &self.changed)]
+        {
             if !pairs.is_empty() {
                 let _ = writeln!(text, "{title}: {}", pairs.len());
                 for pair in pairs {
@@ -124,9 +128,12 @@ impl Comparison<'_> {
                 text.push('\n');
             }
         }
-        for (title, records) in [("only in the old results", &self.dropped), ("only in the new results", &self.added)] {
+        for (title, records) in
+            [("only in the old results", &self.dropped), ("only in the new results", &self.added)]
+        {
             if !records.is_empty() {
-                let solved = records.iter().filter(|record| record.status == Status::Correct).count();
+                let solved =
+                    records.iter().filter(|record| record.status == Status::Correct).count();
                 let _ = writeln!(text, "{title}: {} tasks, {solved} of them solved", records.len());
             }
         }
@@ -161,10 +168,19 @@ impl Comparison<'_> {
         let mut sorted: Vec<&Pair> = self.both.iter().collect();
         sorted.sort_by(|a, b| b.ratio().total_cmp(&a.ratio()));
         let notable = |pair: &&&Pair| (pair.new.cpu_s - pair.old.cpu_s).abs() >= SECONDS;
-        let slower = sorted.iter().filter(notable).take_while(|pair| pair.ratio() >= FACTOR).take(MOST_CHANGES);
-        let faster =
-            sorted.iter().rev().filter(notable).take_while(|pair| pair.ratio() <= 1.0 / FACTOR).take(MOST_CHANGES);
-        for (title, pairs) in [("slower", slower.collect::<Vec<_>>()), ("faster", faster.collect())] {
+        let slower = sorted
+            .iter()
+            .filter(notable)
+            .take_while(|pair| pair.ratio() >= FACTOR)
+            .take(MOST_CHANGES);
+        let faster = sorted
+            .iter()
+            .rev()
+            .filter(notable)
+            .take_while(|pair| pair.ratio() <= 1.0 / FACTOR)
+            .take(MOST_CHANGES);
+        for (title, pairs) in [("slower", slower.collect::<Vec<_>>()), ("faster", faster.collect())]
+        {
             for pair in pairs {
                 let [old, new] = [pair.old, pair.new].map(|record| show_seconds(record.cpu_s));
                 let _ = writeln!(text, "  {title}: {}  {old} s -> {new} s", name(pair.new));

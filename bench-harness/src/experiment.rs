@@ -222,8 +222,8 @@ struct ToolFile {
 /// Reads a file that describes tools.
 pub fn read_tools(path: &Path) -> Result<BTreeMap<String, Description>, Error> {
     let text = fs::read_to_string(path).map_err(Error::file("read", path))?;
-    let file: ToolFile =
-        toml::from_str(&text).map_err(|e| Error::Experiment { path: path.into(), message: e.to_string() })?;
+    let file: ToolFile = toml::from_str(&text)
+        .map_err(|e| Error::Experiment { path: path.into(), message: e.to_string() })?;
     Ok(file.tools)
 }
 
@@ -234,13 +234,28 @@ impl Experiment {
         let bad = |message: String| Error::Experiment { path: path.into(), message };
         let mut experiment: Experiment = toml::from_str(&text).map_err(|e| bad(e.to_string()))?;
         experiment.folder = path.parent().unwrap_or(Path::new("")).to_path_buf();
-        experiment.results_name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+        experiment.results_name =
+            path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         if let Some(name) = experiment.results.take() {
             if !experiment.run.is_empty() || !experiment.tasks.is_empty() {
-                return Err(bad("has runs or tasks of its own beside the results of another".into()));
+                return Err(bad(
+                    "has runs or tasks of its own beside the results of another".into()
+                ));
             }
-            let base = Experiment::read(&experiment.folder.join(&name).with_added_extension("toml"))?;
-            let Experiment { tasks, select, property, statistics, limits, quick, tools, run, results_name, .. } = base;
+            let base =
+                Experiment::read(&experiment.folder.join(&name).with_added_extension("toml"))?;
+            let Experiment {
+                tasks,
+                select,
+                property,
+                statistics,
+                limits,
+                quick,
+                tools,
+                run,
+                results_name,
+                ..
+            } = base;
             experiment = Experiment {
                 tasks,
                 select,
@@ -259,10 +274,16 @@ impl Experiment {
         }
         for run in &experiment.run {
             if run.sweep.len() > 1 {
-                return Err(bad(format!("the configuration '{}' has more than one parameter", run.name)));
+                return Err(bad(format!(
+                    "the configuration '{}' has more than one parameter",
+                    run.name
+                )));
             }
             if run.tool != "cpa-verify" && !experiment.tools.contains_key(&run.tool) {
-                return Err(bad(format!("the tool '{}' is not described; add [tools.{}]", run.tool, run.tool)));
+                return Err(bad(format!(
+                    "the tool '{}' is not described; add [tools.{}]",
+                    run.tool, run.tool
+                )));
             }
         }
         if let Some(message) = experiment.claims.iter().find_map(Claim::mistake) {
@@ -274,10 +295,14 @@ impl Experiment {
     /// The names of all configurations, with the values of their parameters.
     pub fn columns(&self) -> Vec<String> {
         let values = |run| self.values(run, &Wishes::default());
-        let name = |run: &Run, value: &Option<Parameter>| crate::result::column(Some(&run.name), value.as_ref());
+        let name = |run: &Run, value: &Option<Parameter>| {
+            crate::result::column(Some(&run.name), value.as_ref())
+        };
         self.run
             .iter()
-            .flat_map(|run| values(run).iter().filter_map(|value| name(run, value)).collect::<Vec<_>>())
+            .flat_map(|run| {
+                values(run).iter().filter_map(|value| name(run, value)).collect::<Vec<_>>()
+            })
             .collect()
     }
 
@@ -290,10 +315,12 @@ impl Experiment {
             if !wishes.only.is_empty() && !wishes.only.contains(&run.name) {
                 continue;
             }
-            let tool = tools.entry(&run.tool).or_insert_with(|| self.find_tool(&run.tool, wishes)).clone();
+            let tool =
+                tools.entry(&run.tool).or_insert_with(|| self.find_tool(&run.tool, wishes)).clone();
             let mut refused: Option<String> = None;
             for (index, parameter) in self.values(run, wishes).into_iter().enumerate() {
-                let column = crate::result::column(Some(&run.name), parameter.as_ref()).unwrap_or_default();
+                let column =
+                    crate::result::column(Some(&run.name), parameter.as_ref()).unwrap_or_default();
                 work.columns.push(column.clone());
                 let configuration = match (&tool, &refused) {
                     (Err(reason), _) | (_, Some(reason)) => {
@@ -311,8 +338,10 @@ impl Experiment {
                     }
                 }
                 let chosen = tasks.iter().filter(|task| selected(task, &run.select));
-                work.jobs
-                    .extend(chosen.map(|task| Job { configuration: Arc::clone(&configuration), task: task.clone() }));
+                work.jobs.extend(chosen.map(|task| Job {
+                    configuration: Arc::clone(&configuration),
+                    task: task.clone(),
+                }));
             }
         }
         Ok(work)
@@ -338,7 +367,8 @@ impl Experiment {
         }
         let mut tasks = task::load(&files, &self.property)?.tasks;
         tasks.retain(|task| {
-            selected(task, &self.select) && wishes.filter.as_ref().is_none_or(|text| task.name.contains(text.as_str()))
+            selected(task, &self.select)
+                && wishes.filter.as_ref().is_none_or(|text| task.name.contains(text.as_str()))
         });
         if wishes.quick {
             tasks.retain(|task| selected(task, &self.quick.select));
@@ -350,7 +380,8 @@ impl Experiment {
     fn find_tool(&self, name: &str, wishes: &Wishes) -> Result<Arc<Tool>, String> {
         let description = self.tools.get(name).cloned().unwrap_or_else(Description::cpa_verify);
         let program = wishes.programs.get(name).map(PathBuf::as_path);
-        let mut tool = Tool::find(&description, program, &self.statistics).map_err(|e| e.to_string())?;
+        let mut tool =
+            Tool::find(&description, program, &self.statistics).map_err(|e| e.to_string())?;
         run::ask_name(&mut tool).map_err(|e| e.to_string())?;
         Ok(Arc::new(tool))
     }
@@ -370,17 +401,26 @@ impl Experiment {
     ) -> Result<Configuration, Error> {
         let fill = |option: &String| match &parameter {
             None => option.clone(),
-            Some(Parameter { name, value }) => option.replace(&format!("{{{name}}}"), &value.to_string()),
+            Some(Parameter { name, value }) => {
+                option.replace(&format!("{{{name}}}"), &value.to_string())
+            }
         };
         let options: Vec<String> = run.options.iter().map(fill).collect();
         let table = self.limits()?;
         let quick = |text: &Option<String>| text.clone().filter(|_| wishes.quick);
-        let time = wishes.time.clone().or(quick(&self.quick.time)).or(run.time.clone()).unwrap_or(table.time.clone());
-        let memory = wishes.memory.clone().or(quick(&self.quick.memory)).unwrap_or(table.memory.clone());
+        let time = wishes
+            .time
+            .clone()
+            .or(quick(&self.quick.time))
+            .or(run.time.clone())
+            .unwrap_or(table.time.clone());
+        let memory =
+            wishes.memory.clone().or(quick(&self.quick.memory)).unwrap_or(table.memory.clone());
         let wall = wishes.wall.clone().or(table.wall.clone().filter(|_| !wishes.quick));
         let bad = |message: String| Error::Usage(format!("limits of '{}': {message}", run.name));
         let cpu: Duration = parse_duration(&time).map_err(bad)?;
-        let wall = wall.map(|wall| parse_duration(&wall).map_err(bad)).transpose()?.unwrap_or(cpu * 3);
+        let wall =
+            wall.map(|wall| parse_duration(&wall).map_err(bad)).transpose()?.unwrap_or(cpu * 3);
         let limits = Limits { cpu, wall, memory: parse_bytes(&memory).map_err(bad)? };
         Ok(Configuration {
             name: Some(run.name.clone()),
@@ -403,8 +443,10 @@ pub(crate) fn spread<T>(values: Vec<T>, most: Option<usize>) -> Vec<T> {
     if all <= most {
         return values;
     }
-    let mut chosen = (0..most).map(|n| if most == 1 { 0 } else { n * (all - 1) / (most - 1) }).peekable();
-    let take = |(index, value)| if chosen.next_if_eq(&index).is_some() { Some(value) } else { None };
+    let mut chosen =
+        (0..most).map(|n| if most == 1 { 0 } else { n * (all - 1) / (most - 1) }).peekable();
+    let take =
+        |(index, value)| if chosen.next_if_eq(&index).is_some() { Some(value) } else { None };
     values.into_iter().enumerate().filter_map(take).collect()
 }
 

@@ -38,7 +38,9 @@ impl Grid {
             Format::Text | Format::Html => self.text(),
             Format::Markdown => self.markdown(),
             Format::Latex => self.latex(),
-            Format::Csv => self.lines(|row| row.iter().map(|c| csv(c)).collect::<Vec<_>>().join(",")),
+            Format::Csv => {
+                self.lines(|row| row.iter().map(|c| csv(c)).collect::<Vec<_>>().join(","))
+            }
         }
     }
 
@@ -63,13 +65,15 @@ impl Grid {
     fn text(&self) -> String {
         let widths = self.widths();
         let show = |row: &Vec<String>| {
-            let cells = row.iter().zip(&widths).enumerate().map(|(index, (cell, &width))| match index {
-                0 => format!("{cell:width$}"),
-                _ => format!("{cell:>width$}"),
-            });
+            let cells =
+                row.iter().zip(&widths).enumerate().map(|(index, (cell, &width))| match index {
+                    0 => format!("{cell:width$}"),
+                    _ => format!("{cell:>width$}"),
+                });
             cells.collect::<Vec<_>>().join("  ").trim_end().to_string() + "\n"
         };
-        let rule = "-".repeat(widths.iter().sum::<usize>() + 2 * widths.len().saturating_sub(1)) + "\n";
+        let rule =
+            "-".repeat(widths.iter().sum::<usize>() + 2 * widths.len().saturating_sub(1)) + "\n";
         let mut text = show(&self.header) + &rule;
         text.extend(self.rows.iter().map(show));
         if !self.footer.is_empty() && !self.rows.is_empty() {
@@ -85,15 +89,20 @@ impl Grid {
             format!("| {} |\n", cells.join(" | "))
         };
         let rules = (0..self.header.len()).map(|index| if index == 0 { ":--" } else { "--:" });
-        let mut text = show(&self.header) + &format!("| {} |\n", rules.collect::<Vec<_>>().join(" | "));
+        let mut text =
+            show(&self.header) + &format!("| {} |\n", rules.collect::<Vec<_>>().join(" | "));
         text.extend(self.rows.iter().chain(&self.footer).map(show));
         text
     }
 
     fn latex(&self) -> String {
-        let show = |row: &Vec<String>| row.iter().map(|cell| latex(cell)).collect::<Vec<_>>().join(" & ") + " \\\\\n";
-        let mut text =
-            format!("\\begin{{tabular}}{{l{}}}\n\\toprule\n", "r".repeat(self.header.len().saturating_sub(1)));
+        let show = |row: &Vec<String>| {
+            row.iter().map(|cell| latex(cell)).collect::<Vec<_>>().join(" & ") + " \\\\\n"
+        };
+        let mut text = format!(
+            "\\begin{{tabular}}{{l{}}}\n\\toprule\n",
+            "r".repeat(self.header.len().saturating_sub(1))
+        );
         text += &show(&self.header);
         text += "\\midrule\n";
         text.extend(self.rows.iter().map(show));
@@ -106,7 +115,11 @@ impl Grid {
 }
 
 fn csv(cell: &str) -> String {
-    if cell.contains([',', '"', '\n', '\r']) { format!("\"{}\"", cell.replace('"', "\"\"")) } else { cell.to_string() }
+    if cell.contains([',', '"', '\n', '\r']) {
+        format!("\"{}\"", cell.replace('"', "\"\""))
+    } else {
+        cell.to_string()
+    }
 }
 
 fn latex(cell: &str) -> String {

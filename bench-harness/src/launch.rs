@@ -117,7 +117,9 @@ pub(crate) struct Shard {
 }
 
 fn shard(text: &str) -> Result<Shard, String> {
-    let parts = text.split_once('/').and_then(|(i, n)| Some((i.parse::<usize>().ok()?, n.parse::<usize>().ok()?)));
+    let parts = text
+        .split_once('/')
+        .and_then(|(i, n)| Some((i.parse::<usize>().ok()?, n.parse::<usize>().ok()?)));
     match parts {
         Some((number, of)) if (1..=of).contains(&number) => Ok(Shard { number, of }),
         _ => Err("expected I/N with 1 <= I <= N, such as 2/10".into()),
@@ -146,7 +148,8 @@ pub(crate) fn run(args: RunArgs) -> Result<u8, Error> {
         return Ok(code);
     }
     let source = Source { name: String::new(), folder: PathBuf::new(), records, cut_off: false };
-    let grid = table::table(&Matrix::new(&[source]), table::Style::Thesis, table::Rows::All, &Metric::Cpu);
+    let grid =
+        table::table(&Matrix::new(&[source]), table::Style::Thesis, table::Rows::All, &Metric::Cpu);
     print(&grid.render(crate::grid::Format::Text))?;
     Ok(code)
 }
@@ -155,7 +158,8 @@ impl RunArgs {
     /// The runs, and the file of the experiment if there is one.
     pub(crate) fn any_work(&self) -> Result<(Work, Option<&Path>), Error> {
         let [path] = &self.tasks[..] else { return Ok((self.work()?, None)) };
-        let Some(ending @ ("toml" | "xml")) = path.extension().and_then(|ending| ending.to_str()) else {
+        let Some(ending @ ("toml" | "xml")) = path.extension().and_then(|ending| ending.to_str())
+        else {
             return Ok((self.work()?, None));
         };
         if !self.options.is_empty() || !self.set.is_empty() {
@@ -176,14 +180,21 @@ impl RunArgs {
     fn work(&self) -> Result<Work, Error> {
         let files: Vec<PathBuf> = self.set.iter().chain(&self.tasks).cloned().collect();
         if files.is_empty() {
-            return Err(Error::Usage("no tasks; name task definitions (.yml) or lists of them (.set)".into()));
+            return Err(Error::Usage(
+                "no tasks; name task definitions (.yml) or lists of them (.set)".into(),
+            ));
         }
         let loaded = task::load(&files, &self.property)?;
         if loaded.without_property > 0 {
-            note(&format!("{} tasks without the property {} are left out", loaded.without_property, self.property));
+            note(&format!(
+                "{} tasks without the property {} are left out",
+                loaded.without_property, self.property
+            ));
         }
         let mut tasks = loaded.tasks;
-        tasks.retain(|task| self.common.filter.as_ref().is_none_or(|text| task.name.contains(text.as_str())));
+        tasks.retain(|task| {
+            self.common.filter.as_ref().is_none_or(|text| task.name.contains(text.as_str()))
+        });
         tasks.truncate(self.limit.unwrap_or(usize::MAX));
         if tasks.is_empty() {
             return Err(Error::Usage("no task is left to run".into()));
@@ -195,16 +206,26 @@ impl RunArgs {
         let time = self.common.timelimit.clone().unwrap_or("20s".into());
         let memory = self.common.memlimit.clone().unwrap_or("4GB".into());
         let cpu: Duration = parse_duration(&time).map_err(bad)?;
-        let wall = self.common.walllimit.as_ref().map(|text| parse_duration(text).map_err(bad)).transpose()?;
+        let wall = self
+            .common
+            .walllimit
+            .as_ref()
+            .map(|text| parse_duration(text).map_err(bad))
+            .transpose()?;
         let configuration = Arc::new(Configuration {
             name: None,
             parameter: None,
             tool: Arc::new(tool),
             options: self.options.clone(),
-            limits: Limits { cpu, wall: wall.unwrap_or(cpu * 3), memory: parse_bytes(&memory).map_err(bad)? },
+            limits: Limits {
+                cpu,
+                wall: wall.unwrap_or(cpu * 3),
+                memory: parse_bytes(&memory).map_err(bad)?,
+            },
             limit_texts: LimitTexts { time, memory },
         });
-        let jobs = tasks.into_iter().map(|task| Job { configuration: Arc::clone(&configuration), task });
+        let jobs =
+            tasks.into_iter().map(|task| Job { configuration: Arc::clone(&configuration), task });
         Ok(Work { jobs: jobs.collect(), ..Work::default() })
     }
 }
@@ -219,7 +240,10 @@ impl Common {
             .map(|(name, program)| (name.to_string(), PathBuf::from(program)))
             .collect();
         Ok(Wishes {
-            tasks: self.task_folder.clone().or_else(|| std::env::var_os("CPA_TASKS").map(PathBuf::from)),
+            tasks: self
+                .task_folder
+                .clone()
+                .or_else(|| std::env::var_os("CPA_TASKS").map(PathBuf::from)),
             programs,
             quick: self.quick,
             sample: self.sample,
@@ -233,7 +257,8 @@ impl Common {
 
     /// Where the results go.
     pub(crate) fn output(&self, name: &Path) -> PathBuf {
-        let default = || PathBuf::from(name.file_stem().unwrap_or_default()).with_extension("jsonl");
+        let default =
+            || PathBuf::from(name.file_stem().unwrap_or_default()).with_extension("jsonl");
         self.output.clone().unwrap_or_else(default)
     }
 
@@ -249,9 +274,13 @@ impl Common {
                 (index - 1) % of == number - 1
             });
         }
-        if let Some(job) = jobs.iter().find(|job| self.validate && job.configuration.tool.validation.is_none()) {
+        if let Some(job) =
+            jobs.iter().find(|job| self.validate && job.configuration.tool.validation.is_none())
+        {
             let name = &job.configuration.tool.name;
-            return Err(Error::Usage(format!("--validate: the description of {name} does not say how")));
+            return Err(Error::Usage(format!(
+                "--validate: the description of {name} does not say how"
+            )));
         }
         let existing = match (self.resume, self.overwrite) {
             (true, _) => Existing::Resume,
@@ -295,7 +324,15 @@ impl Common {
         }
         let cgroups = if self.polling { Cgroups::none() } else { Cgroups::find() };
         let results = output.parent().unwrap_or(Path::new("")).to_path_buf();
-        Plan { workers, cores, pin, logs: self.log_dir.clone(), results, cgroups, validate: self.validate }
+        Plan {
+            workers,
+            cores,
+            pin,
+            logs: self.log_dir.clone(),
+            results,
+            cgroups,
+            validate: self.validate,
+        }
     }
 }
 

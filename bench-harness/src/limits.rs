@@ -184,8 +184,8 @@ fn watch(
         let (cpu, memory) = group.usage();
         usage.cpu = usage.cpu.max(cpu);
         usage.peak = usage.peak.max(memory);
-        let over_time =
-            cpu > limits.cpu.saturating_add(OWN_TIME) || started.elapsed() > limits.wall.saturating_add(OWN_TIME);
+        let over_time = cpu > limits.cpu.saturating_add(OWN_TIME)
+            || started.elapsed() > limits.wall.saturating_add(OWN_TIME);
         let end = if stop() {
             End::Interrupted
         } else if memory > limits.memory {
@@ -241,7 +241,8 @@ impl Group {
     fn search(&mut self) {
         let Ok(entries) = fs::read_dir("/proc") else { return };
         let pids = entries.flatten().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-        self.pids = pids.filter(|pid| *pid == self.leader.id() || self.member(*pid).is_some()).collect();
+        self.pids =
+            pids.filter(|pid| *pid == self.leader.id() || self.member(*pid).is_some()).collect();
     }
 
     fn members(&self) -> impl Iterator<Item = Member> {
@@ -253,7 +254,8 @@ impl Group {
         if let Some(usage) = self.cgroup.as_ref().and_then(Cgroup::usage) {
             return (usage.cpu, usage.current);
         }
-        self.members().fold((Duration::ZERO, 0), |(cpu, memory), m| (cpu + m.cpu, memory + m.resident))
+        self.members()
+            .fold((Duration::ZERO, 0), |(cpu, memory), m| (cpu + m.cpu, memory + m.resident))
     }
 
     fn ask_to_end(&self) {
@@ -269,7 +271,8 @@ impl Group {
             }
             self.leader.kill_group();
             self.search();
-            let alive: Vec<i32> = self.members().filter(|member| member.alive).map(|member| member.pid).collect();
+            let alive: Vec<i32> =
+                self.members().filter(|member| member.alive).map(|member| member.pid).collect();
             if alive.is_empty() {
                 break;
             }
@@ -284,14 +287,22 @@ impl Group {
         if fields.number(2)? != self.leader.id() as u64 {
             // The environment is only looked at for processes that may belong to the run.
             let later = fields.number(19)? >= self.since;
-            if !later || !contains(&fs::read(format!("/proc/{pid}/environ")).ok()?, self.mark.as_bytes()) {
+            if !later
+                || !contains(&fs::read(format!("/proc/{pid}/environ")).ok()?, self.mark.as_bytes())
+            {
                 return None;
             }
         }
         // User and system time of itself and of the children it has waited for.
-        let ticks = fields.number(11)? + fields.number(12)? + fields.number(13)? + fields.number(14)?;
+        let ticks =
+            fields.number(11)? + fields.number(12)? + fields.number(13)? + fields.number(14)?;
         let cpu = Duration::from_millis(ticks * 1000 / self.ticks_per_second);
-        Some(Member { pid, alive: fields.is_alive(), cpu, resident: fields.number(21)? * self.page_size })
+        Some(Member {
+            pid,
+            alive: fields.is_alive(),
+            cpu,
+            resident: fields.number(21)? * self.page_size,
+        })
     }
 }
 

@@ -164,15 +164,17 @@ impl Matrix {
                     matrix.columns.push(Column::of(record, index, &source.name));
                     matrix.columns.len() - 1
                 });
-                let row = *rows.entry((record.task.clone(), record.property.clone())).or_insert_with(|| {
-                    matrix.rows.push(Row {
-                        task: record.task.clone(),
-                        category: record.category.clone(),
-                        property: record.property.clone(),
-                        expected: record.expected.clone(),
+                let row = *rows
+                    .entry((record.task.clone(), record.property.clone()))
+                    .or_insert_with(|| {
+                        matrix.rows.push(Row {
+                            task: record.task.clone(),
+                            category: record.category.clone(),
+                            property: record.property.clone(),
+                            expected: record.expected.clone(),
+                        });
+                        matrix.rows.len() - 1
                     });
-                    matrix.rows.len() - 1
-                });
                 entries.push((row, column, record));
             }
         }
@@ -210,7 +212,8 @@ impl Matrix {
     /// The number of the column with this label, or of the only one of the configuration.
     pub fn column(&self, name: &str) -> Option<usize> {
         self.columns.iter().position(|column| column.label == name).or_else(|| {
-            let mut found = self.columns.iter().enumerate().filter(|(_, column)| column.config == name);
+            let mut found =
+                self.columns.iter().enumerate().filter(|(_, column)| column.config == name);
             let first = found.next()?;
             found.next().is_none().then_some(first.0)
         })
@@ -241,7 +244,8 @@ impl Matrix {
 
     /// Keeps the rows for which the function says so.
     pub fn retain_rows(&mut self, keep: impl Fn(&Row, &[Option<Record>]) -> bool) {
-        let flags: Vec<bool> = self.rows.iter().zip(&self.cells).map(|(row, cells)| keep(row, cells)).collect();
+        let flags: Vec<bool> =
+            self.rows.iter().zip(&self.cells).map(|(row, cells)| keep(row, cells)).collect();
         let mut flag = flags.iter();
         self.rows.retain(|_| *flag.next().unwrap_or(&true));
         let mut flag = flags.iter();
@@ -250,14 +254,22 @@ impl Matrix {
 
     /// Keeps these columns, in this order. An error names one that does not exist.
     pub fn select_columns(&mut self, names: &[String]) -> Result<(), Error> {
-        let known = || self.columns.iter().map(|c| format!("'{}'", c.label)).collect::<Vec<_>>().join(", ");
+        let known =
+            || self.columns.iter().map(|c| format!("'{}'", c.label)).collect::<Vec<_>>().join(", ");
         let mut chosen = Vec::new();
         for name in names {
             let series = self.series(name);
             match self.column(name) {
                 Some(column) => chosen.push(column),
-                None if !series.is_empty() => chosen.extend(series.into_iter().map(|(_, column)| column)),
-                None => return Err(Error::Usage(format!("no configuration '{name}'; there are {}", known()))),
+                None if !series.is_empty() => {
+                    chosen.extend(series.into_iter().map(|(_, column)| column))
+                }
+                None => {
+                    return Err(Error::Usage(format!(
+                        "no configuration '{name}'; there are {}",
+                        known()
+                    )));
+                }
             }
         }
         self.columns = chosen.iter().map(|&column| self.columns[column].clone()).collect();
@@ -282,7 +294,8 @@ impl Matrix {
     /// Whether the columns differ in what they make of a row.
     pub fn differs(cells: &[Option<Record>]) -> bool {
         cells.windows(2).any(|pair| {
-            let [a, b] = [&pair[0], &pair[1]].map(|cell| cell.as_ref().map(|r| (r.status, r.verdict)));
+            let [a, b] =
+                [&pair[0], &pair[1]].map(|cell| cell.as_ref().map(|r| (r.status, r.verdict)));
             a != b
         })
     }

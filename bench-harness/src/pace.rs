@@ -56,10 +56,16 @@ impl Pace {
         self.done += most;
     }
 
-    fn fit_after(&self, elapsed: Duration, work: &mut Work, most: Duration) -> Option<(usize, usize)> {
+    fn fit_after(
+        &self,
+        elapsed: Duration,
+        work: &mut Work,
+        most: Duration,
+    ) -> Option<(usize, usize)> {
         let left = self.within?.saturating_sub(elapsed);
         let expected = self.together(self.done).as_secs_f64();
-        let slowness = if expected > 0.0 { (elapsed.as_secs_f64() / expected).max(1.0) } else { 1.0 };
+        let slowness =
+            if expected > 0.0 { (elapsed.as_secs_f64() / expected).max(1.0) } else { 1.0 };
         let part = left.as_secs_f64() / (self.together(most).as_secs_f64() * slowness);
         if part >= 1.0 || work.jobs.is_empty() {
             return None;
@@ -94,7 +100,8 @@ mod tests {
     fn work(tasks: usize) -> Work {
         let described = Description { command: vec!["sh".into()], ..Description::cpa_verify() };
         let tool = Arc::new(Tool::find(&described, None, &[]).unwrap());
-        let limits = Limits { cpu: Duration::from_secs(10), wall: Duration::from_secs(30), memory: 1 << 30 };
+        let limits =
+            Limits { cpu: Duration::from_secs(10), wall: Duration::from_secs(30), memory: 1 << 30 };
         let configuration = |name: &str| {
             Arc::new(Configuration {
                 name: Some(name.into()),
@@ -118,7 +125,10 @@ mod tests {
                 data_model: None,
             },
         };
-        let jobs = configurations.iter().flat_map(|one| (0..tasks).map(move |number| job(one, number))).collect();
+        let jobs = configurations
+            .iter()
+            .flat_map(|one| (0..tasks).map(move |number| job(one, number)))
+            .collect();
         Work { jobs, ..Work::default() }
     }
 

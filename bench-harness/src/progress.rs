@@ -51,7 +51,8 @@ impl Progress {
 
     /// To be called a few times a second.
     pub fn tick(&mut self) {
-        let pause = if self.terminal { Duration::from_millis(200) } else { Duration::from_secs(10) };
+        let pause =
+            if self.terminal { Duration::from_millis(200) } else { Duration::from_secs(10) };
         if self.drawn.elapsed() >= pause {
             self.drawn = Instant::now();
             let end = if self.terminal { "" } else { "\n" };
@@ -75,9 +76,14 @@ impl Progress {
         let left = (self.total - self.done) as u32;
         let rest = match self.done {
             0 => String::new(),
-            done => format!(", about {} left", show_rough(self.started.elapsed() * left / done as u32)),
+            done => {
+                format!(", about {} left", show_rough(self.started.elapsed() * left / done as u32))
+            }
         };
-        format!("{}/{} done, {} correct, {} wrong{rest}", self.done, self.total, self.correct, self.wrong)
+        format!(
+            "{}/{} done, {} correct, {} wrong{rest}",
+            self.done, self.total, self.correct, self.wrong
+        )
     }
 
     fn write(&self, text: &str) {

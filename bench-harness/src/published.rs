@@ -70,7 +70,8 @@ impl Published {
 
     fn tasks(&self, published: &Table, matrix: &Matrix) -> Grid {
         let metric = Metric::parse(&self.metric);
-        let first = if published.header.get(1).is_some_and(|name| name == "program") { 2 } else { 1 };
+        let first =
+            if published.header.get(1).is_some_and(|name| name == "program") { 2 } else { 1 };
         let labels = &published.header[first..];
         let mut grid = Grid { header: vec!["task".into()], ..Grid::default() };
         grid.header.extend(labels.iter().cloned());
@@ -83,19 +84,30 @@ impl Published {
         for row in &published.rows {
             let name = if row[0].is_empty() { &row[1] } else { &row[0] };
             let cells = labels.iter().zip(&row[first..]);
-            let cells =
-                cells.map(|(label, theirs)| format!("{} | {theirs}", ours(&row[0], label).unwrap_or_else(dash)));
+            let cells = cells.map(|(label, theirs)| {
+                format!("{} | {theirs}", ours(&row[0], label).unwrap_or_else(dash))
+            });
             grid.rows.push([name.clone()].into_iter().chain(cells).collect());
         }
-        for row in matrix.rows.iter().filter(|row| published.rows.iter().all(|known| known[0] != row.task)) {
-            let cells = labels.iter().map(|label| format!("{} |", ours(&row.task, label).unwrap_or_else(dash)));
+        for row in
+            matrix.rows.iter().filter(|row| published.rows.iter().all(|known| known[0] != row.task))
+        {
+            let cells = labels
+                .iter()
+                .map(|label| format!("{} |", ours(&row.task, label).unwrap_or_else(dash)));
             grid.rows.push([row.task.clone()].into_iter().chain(cells).collect());
         }
         let solved = labels.iter().enumerate().map(|(index, label)| {
-            let ours = matrix.column(label).map(|column| matrix.counts(column)).filter(|counts| counts.tasks > 0);
-            let ours = ours.map_or_else(dash, |counts| format!("{}/{}", counts.solved(), counts.tasks));
-            let theirs: Vec<&str> = published.rows.iter().map(|row| row[first + index].as_str()).collect();
-            let theirs_solved = theirs.iter().filter(|cell| !cell.starts_with('>') && **cell != "MO").count();
+            let ours = matrix
+                .column(label)
+                .map(|column| matrix.counts(column))
+                .filter(|counts| counts.tasks > 0);
+            let ours =
+                ours.map_or_else(dash, |counts| format!("{}/{}", counts.solved(), counts.tasks));
+            let theirs: Vec<&str> =
+                published.rows.iter().map(|row| row[first + index].as_str()).collect();
+            let theirs_solved =
+                theirs.iter().filter(|cell| !cell.starts_with('>') && **cell != "MO").count();
             format!("{ours} | {theirs_solved}/{}", theirs.len())
         });
         grid.footer.push(["solved".to_string()].into_iter().chain(solved).collect());

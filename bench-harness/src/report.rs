@@ -117,7 +117,12 @@ struct PlotCommon {
 
 impl PlotCommon {
     fn wish(&self) -> Wish {
-        Wish { metric: Metric::parse(&self.metric), only: self.only, linear: self.linear, title: self.title.clone() }
+        Wish {
+            metric: Metric::parse(&self.metric),
+            only: self.only,
+            linear: self.linear,
+            title: self.title.clone(),
+        }
     }
 }
 
@@ -147,10 +152,14 @@ pub(crate) struct ExportArgs {
 
 /// Writes files for BenchExec and prints their names.
 pub(crate) fn export(args: &ExportArgs) -> Result<(), Error> {
-    let sources: Vec<Source> = args.results.iter().map(|path| Source::read(path)).collect::<Result<_, _>>()?;
-    let name = args.name.clone().or(sources.first().map(|source| source.name.clone())).unwrap_or_default();
+    let sources: Vec<Source> =
+        args.results.iter().map(|path| Source::read(path)).collect::<Result<_, _>>()?;
+    let name =
+        args.name.clone().or(sources.first().map(|source| source.name.clone())).unwrap_or_default();
     let mut names = String::new();
-    for (file, xml) in benchexec::result_files(&Matrix::new(&sources), &sources, &name, &args.output) {
+    for (file, xml) in
+        benchexec::result_files(&Matrix::new(&sources), &sources, &name, &args.output)
+    {
         let path = args.output.join(file);
         write(&path, &xml)?;
         names += &format!("{}\n", path.display());
@@ -164,34 +173,42 @@ pub(crate) fn table(args: &TableArgs) -> Result<(), Error> {
     let text = match args.format {
         Format::Html => html::page(&matrix, &sources, &args.title),
         format if args.raw => table::raw(&matrix).render(format),
-        format => table::table(&matrix, args.style, args.rows, &Metric::parse(&args.metric)).render(format),
+        format => table::table(&matrix, args.style, args.rows, &Metric::parse(&args.metric))
+            .render(format),
     };
     args.selection.write(&text)
 }
 
 /// Writes a plot.
 pub(crate) fn plot(args: &PlotArgs) -> Result<(), Error> {
-    let (PlotKind::Quantile { common, .. } | PlotKind::Scatter { common } | PlotKind::Parameter { common, .. }) =
-        &args.kind;
+    let (PlotKind::Quantile { common, .. }
+    | PlotKind::Scatter { common }
+    | PlotKind::Parameter { common, .. }) = &args.kind;
     let (matrix, _) = common.selection.load()?;
     let scene = match &args.kind {
         PlotKind::Quantile { by_score, .. } => plot::quantile(&matrix, &common.wish(), *by_score),
         PlotKind::Scatter { .. } if matrix.columns.len() != 2 => {
-            let labels: Vec<_> = matrix.columns.iter().map(|column| format!("'{}'", column.label)).collect();
-            let message =
-                format!("a scatter plot needs two configurations; choose with --columns from {}", labels.join(", "));
+            let labels: Vec<_> =
+                matrix.columns.iter().map(|column| format!("'{}'", column.label)).collect();
+            let message = format!(
+                "a scatter plot needs two configurations; choose with --columns from {}",
+                labels.join(", ")
+            );
             return Err(Error::Usage(message));
         }
         PlotKind::Scatter { .. } => plot::scatter(&matrix, &common.wish(), 0, 1),
         PlotKind::Parameter { series, .. } => {
             let first = matrix.columns.iter().find(|column| column.parameter.is_some());
             let name = series.as_deref().or(first.map(|column| column.config.as_str()));
-            let name = name.ok_or_else(|| Error::Usage("no configuration has a parameter".into()))?;
+            let name =
+                name.ok_or_else(|| Error::Usage("no configuration has a parameter".into()))?;
             plot::parameter(&matrix, &common.wish(), name)?
         }
     };
     let path = common.selection.output.as_deref();
-    match path.filter(|path| path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("png"))) {
+    match path
+        .filter(|path| path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("png")))
+    {
         None => common.selection.write(&scene.svg()),
         Some(path) => write(path, scene.png().map_err(Error::Usage)?),
     }
@@ -205,7 +222,8 @@ pub(crate) fn score(args: &ScoreArgs) -> Result<(), Error> {
 
 impl Selection {
     fn load(&self) -> Result<(Matrix, Vec<Source>), Error> {
-        let sources: Vec<Source> = self.results.iter().map(|path| Source::read(path)).collect::<Result<_, _>>()?;
+        let sources: Vec<Source> =
+            self.results.iter().map(|path| Source::read(path)).collect::<Result<_, _>>()?;
         for (source, path) in sources.iter().zip(&self.results) {
             if source.cut_off {
                 note(&format!("{}: the last line is incomplete and left out", path.display()));
@@ -226,7 +244,11 @@ impl Selection {
             })?;
             let metric = Metric::parse(label);
             matrix.retain_rows(|_, cells| {
-                cells.iter().flatten().filter_map(|record| metric.of(record)).any(|value| (from..=to).contains(&value))
+                cells
+                    .iter()
+                    .flatten()
+                    .filter_map(|record| metric.of(record))
+                    .any(|value| (from..=to).contains(&value))
             });
         }
         Ok((matrix, sources))

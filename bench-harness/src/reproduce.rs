@@ -99,7 +99,10 @@ pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8, Error> {
         return print(&titles.collect::<Result<String, Error>>()?).map(|()| 0);
     }
     if let Some(unknown) = args.names.iter().find(|name| !all.contains(name)) {
-        return Err(Error::Usage(format!("no experiment '{unknown}'; there are {}", all.join(", "))));
+        return Err(Error::Usage(format!(
+            "no experiment '{unknown}'; there are {}",
+            all.join(", ")
+        )));
     }
     let chosen = if args.names.is_empty() { all } else { args.names.clone() };
     // What is there already is not run again.
@@ -119,7 +122,8 @@ pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8, Error> {
     }
     let mut left: Duration = planned.iter().map(|one| one.most).sum();
     if !args.no_run {
-        let runs: usize = planned.iter().filter(|one| !one.most.is_zero()).map(|one| one.work.jobs.len()).sum();
+        let runs: usize =
+            planned.iter().filter(|one| !one.most.is_zero()).map(|one| one.work.jobs.len()).sum();
         let most = show_rough(pace.together(left));
         note(&format!("{} experiments with {runs} runs, at most {most}", planned.len()));
     }
@@ -143,7 +147,12 @@ pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8, Error> {
 }
 
 /// What is to be done for an experiment; nothing if it looks at results that another one makes.
-fn plan(experiment: Experiment, name: String, args: &ReproduceArgs, first: bool) -> Result<Planned, Error> {
+fn plan(
+    experiment: Experiment,
+    name: String,
+    args: &ReproduceArgs,
+    first: bool,
+) -> Result<Planned, Error> {
     let mut work = experiment.work(&args.common.wishes(&args.tool)?)?;
     let run = first && !args.no_run;
     if !run {
@@ -174,9 +183,15 @@ impl ReproduceArgs {
 fn find_folder() -> Result<PathBuf, Error> {
     let here = std::env::current_dir().unwrap_or_default();
     let program = std::env::current_exe().unwrap_or_default();
-    let candidates = here.ancestors().chain(program.ancestors().skip(1)).map(|folder| folder.join("experiments"));
-    let found = candidates.into_iter().find(|folder| names(folder).is_ok_and(|names| !names.is_empty()));
-    found.ok_or_else(|| Error::Usage("no folder `experiments` is near; name it with --experiments".into()))
+    let candidates = here
+        .ancestors()
+        .chain(program.ancestors().skip(1))
+        .map(|folder| folder.join("experiments"));
+    let found =
+        candidates.into_iter().find(|folder| names(folder).is_ok_and(|names| !names.is_empty()));
+    found.ok_or_else(|| {
+        Error::Usage("no folder `experiments` is near; name it with --experiments".into())
+    })
 }
 
 /// The names of the experiments in the folder.
@@ -184,8 +199,9 @@ fn names(folder: &Path) -> Result<Vec<String>, Error> {
     let entries = fs::read_dir(folder).map_err(Error::file("read", folder))?;
     let files = entries.flatten().map(|entry| entry.path());
     let experiments = files.filter(|path| path.extension().is_some_and(|ending| ending == "toml"));
-    let mut names: Vec<String> =
-        experiments.map(|path| path.file_stem().unwrap_or_default().to_string_lossy().into_owned()).collect();
+    let mut names: Vec<String> = experiments
+        .map(|path| path.file_stem().unwrap_or_default().to_string_lossy().into_owned())
+        .collect();
     names.sort();
     Ok(names)
 }
@@ -200,7 +216,8 @@ fn run_one(
     let Planned { name, experiment, mut work, run, .. } = planned;
     let (quick, results) = (args.ending(), args.results(&experiment));
     args.common.output = Some(results.clone());
-    args.common.log_dir = Some(args.folder.join("logs").join(format!("{}{quick}", experiment.results_name)));
+    args.common.log_dir =
+        Some(args.folder.join("logs").join(format!("{}{quick}", experiment.results_name)));
     let mut text = format!("# {name}: {}\n\n", experiment.title);
     if !experiment.source.is_empty() {
         let _ = writeln!(text, "{}\n", experiment.source);
@@ -226,7 +243,8 @@ fn run_one(
     };
     let sources = if results.exists() { vec![Source::read(&results)?] } else { Vec::new() };
     let mut matrix = Matrix::new(&sources);
-    let present: Vec<String> = columns.into_iter().filter(|column| matrix.column(column).is_some()).collect();
+    let present: Vec<String> =
+        columns.into_iter().filter(|column| matrix.column(column).is_some()).collect();
     matrix.select_columns(&present)?;
     for published in &experiment.published {
         let _ = writeln!(text, "\n## {}: ours | published\n", published.title);
@@ -238,7 +256,10 @@ fn run_one(
     let _ = writeln!(text, "\n## Our results\n");
     text.push_str(&fenced(&table::table(&matrix, Style::Thesis, Rows::None, &Metric::Cpu)));
     for wish in &experiment.plots {
-        let file = format!("{name}{quick}-{}.svg", wish.title.replace(|c: char| !c.is_ascii_alphanumeric(), "-"));
+        let file = format!(
+            "{name}{quick}-{}.svg",
+            wish.title.replace(|c: char| !c.is_ascii_alphanumeric(), "-")
+        );
         match draw(wish, &matrix) {
             Ok(svg) => {
                 write(&args.folder.join(&file), &svg)?;
@@ -255,11 +276,19 @@ fn run_one(
     for claim in &experiment.claims {
         let outcome = claim.check(&matrix, &unavailable);
         let _ = writeln!(text, "- {}: {}\n  {}", claim.id, claim.says, outcome.show());
-        checked.push(Checked { id: claim.id.clone(), says: claim.says.clone(), experiment: name.clone(), outcome });
+        checked.push(Checked {
+            id: claim.id.clone(),
+            says: claim.says.clone(),
+            experiment: name.clone(),
+            outcome,
+        });
     }
     text.push('\n');
     write(&args.folder.join(format!("{name}{quick}.md")), &text)?;
-    write(&args.folder.join(format!("{name}{quick}.html")), html::page(&matrix, &sources, &experiment.title))?;
+    write(
+        &args.folder.join(format!("{name}{quick}.html")),
+        html::page(&matrix, &sources, &experiment.title),
+    )?;
     Ok((text, code))
 }
 
@@ -280,15 +309,28 @@ fn draw(wish: &PlotWish, matrix: &Matrix) -> Result<String, String> {
             cells.iter().flatten().filter_map(|record| metric.of(record)).collect::<Vec<f64>>()
         };
         (wish.select.is_empty() || wish.select.iter().any(|text| row.task.contains(text.as_str())))
-            && wish.at_least.iter().all(|(label, least)| values(label).iter().any(|value| value >= least))
-            && wish.at_most.iter().all(|(label, most)| values(label).iter().all(|value| value <= most))
+            && wish
+                .at_least
+                .iter()
+                .all(|(label, least)| values(label).iter().any(|value| value >= least))
+            && wish
+                .at_most
+                .iter()
+                .all(|(label, most)| values(label).iter().all(|value| value <= most))
     });
     let only = wish.only;
-    let drawn = Wish { metric: Metric::parse(&wish.metric), only, linear: false, title: wish.title.clone() };
+    let drawn = Wish {
+        metric: Metric::parse(&wish.metric),
+        only,
+        linear: false,
+        title: wish.title.clone(),
+    };
     let scene = match wish.kind {
         PlotKind::Quantile if matrix.columns.is_empty() => return Err("no results".into()),
         PlotKind::Quantile => plot::quantile(&matrix, &drawn, false),
-        PlotKind::Scatter if matrix.columns.len() != 2 => return Err("not both configurations have results".into()),
+        PlotKind::Scatter if matrix.columns.len() != 2 => {
+            return Err("not both configurations have results".into());
+        }
         PlotKind::Scatter => plot::scatter(&matrix, &drawn, 0, 1),
         PlotKind::Parameter => {
             let config = wish.columns.first().ok_or("no configuration is named")?;
@@ -300,8 +342,12 @@ fn draw(wish: &PlotWish, matrix: &Matrix) -> Result<String, String> {
 
 /// All claims in their order, and how many hold.
 fn overview(checked: &mut [Checked]) -> String {
-    let number = |id: &str| id.trim_start_matches(|c: char| !c.is_ascii_digit()).parse::<u32>().unwrap_or(u32::MAX);
-    checked.sort_by(|a, b| number(&a.id).cmp(&number(&b.id)).then_with(|| a.experiment.cmp(&b.experiment)));
+    let number = |id: &str| {
+        id.trim_start_matches(|c: char| !c.is_ascii_digit()).parse::<u32>().unwrap_or(u32::MAX)
+    };
+    checked.sort_by(|a, b| {
+        number(&a.id).cmp(&number(&b.id)).then_with(|| a.experiment.cmp(&b.experiment))
+    });
     let mut text = String::from("# All claims\n\n");
     let mut counts = [0; 3];
     for claim in checked.iter() {

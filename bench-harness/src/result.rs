@@ -182,14 +182,19 @@ pub fn judge(
         if let (Some(known), Some(violated)) = (&expected.subproperty, &answer.violated)
             && known != violated
         {
-            return (Status::Wrong, Some(format!("expected {}, got false({violated})", expected.text())));
+            return (
+                Status::Wrong,
+                Some(format!("expected {}, got false({violated})", expected.text())),
+            );
         }
     }
     if let Some(panic) = &answer.panic {
         return (Status::Crash, Some(panic.clone()));
     }
     match outcome.end {
-        End::Signal(signal) => return (Status::Crash, Some(format!("killed by {}", signal_name(signal)))),
+        End::Signal(signal) => {
+            return (Status::Crash, Some(format!("killed by {}", signal_name(signal))));
+        }
         End::Time => return (Status::Timeout, None),
         End::Memory => return (Status::Memory, None),
         End::Output => return (Status::Error, Some("printed too much".into())),
@@ -229,7 +234,10 @@ pub fn judge(
                 End::Exited(code) if code != 0 => format!("exit code {code}"),
                 _ => "no verdict".into(),
             };
-            (Status::Error, Some(explanation().map_or(code.clone(), |text| format!("{code}: {text}"))))
+            (
+                Status::Error,
+                Some(explanation().map_or(code.clone(), |text| format!("{code}: {text}"))),
+            )
         }
     }
 }
@@ -264,7 +272,11 @@ pub struct Results {
 pub fn read(path: &Path) -> Result<Results, Error> {
     let bytes = fs::read(path).map_err(Error::file("read", path))?;
     let complete = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
-    let mut results = Results { complete: complete as u64, cut_off: complete < bytes.len(), ..Results::default() };
+    let mut results = Results {
+        complete: complete as u64,
+        cut_off: complete < bytes.len(),
+        ..Results::default()
+    };
     let mut places = BTreeMap::new();
     for (index, line) in bytes[..complete].split(|byte| *byte == b'\n').enumerate() {
         if line.is_empty() {
@@ -310,11 +322,18 @@ impl Writer {
         if let Some(folder) = path.parent() {
             fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
         }
-        let file = OpenOptions::new().append(true).create(true).open(path).map_err(Error::file("write", path))?;
+        let file = OpenOptions::new()
+            .append(true)
+            .create(true)
+            .open(path)
+            .map_err(Error::file("write", path))?;
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
-                return Err(Error::Usage(format!("{} is being written by another process", path.display())));
+                return Err(Error::Usage(format!(
+                    "{} is being written by another process",
+                    path.display()
+                )));
             }
             Err(TryLockError::Error(source)) => return Err(Error::file("lock", path)(source)),
         }
@@ -324,7 +343,8 @@ impl Writer {
         if metadata.is_file() && length > 0 {
             match existing {
                 Existing::Keep => {
-                    let message = "exists; --resume adds the tasks it lacks, --overwrite begins anew";
+                    let message =
+                        "exists; --resume adds the tasks it lacks, --overwrite begins anew";
                     return Err(Error::Usage(format!("{} {message}", path.display())));
                 }
                 Existing::Resume => {
@@ -341,7 +361,9 @@ impl Writer {
 
     /// Writes one line at once. If that fails, the file still ends in a complete line.
     pub fn append(&mut self, record: &Record) -> Result<(), Error> {
-        let mut line = serde_json::to_vec(record).map_err(io::Error::from).map_err(Error::file("write", &self.path))?;
+        let mut line = serde_json::to_vec(record)
+            .map_err(io::Error::from)
+            .map_err(Error::file("write", &self.path))?;
         line.push(b'\n');
         if let Err(source) = self.file.write_all(&line) {
             // The first error is the one to report; a device such as /dev/full has no length.
@@ -356,7 +378,14 @@ impl Writer {
     pub fn finish(self) -> Result<(), Error> {
         match self.file.sync_data() {
             // Not a file on a disk.
-            Err(error) if matches!(error.raw_os_error(), Some(libc::EINVAL | libc::ENOTSUP | libc::EROFS)) => Ok(()),
+            Err(error)
+                if matches!(
+                    error.raw_os_error(),
+                    Some(libc::EINVAL | libc::ENOTSUP | libc::EROFS)
+                ) =>
+            {
+                Ok(())
+            }
             other => other.map_err(Error::file("write", self.path)),
         }
     }

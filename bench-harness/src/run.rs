@@ -174,7 +174,10 @@ pub fn run(plan: &Plan, jobs: &[Job], writer: &mut Writer) -> Result<Batch, Erro
     progress.finish();
     match failure {
         Some(error) => Err(error),
-        None => Ok(Batch { interrupted: interrupted.load(Ordering::Relaxed) && records.len() < jobs.len(), records }),
+        None => Ok(Batch {
+            interrupted: interrupted.load(Ordering::Relaxed) && records.len() < jobs.len(),
+            records,
+        }),
     }
 }
 
@@ -196,7 +199,12 @@ pub fn can_pin(workers: usize, cores: usize) -> bool {
 }
 
 /// `None` if the run was ended before its time, so that it has no result.
-fn run_one(plan: &Plan, job: &Job, folder: &Path, stop: &(dyn Fn() -> bool + Sync)) -> Result<Option<Record>, Error> {
+fn run_one(
+    plan: &Plan,
+    job: &Job,
+    folder: &Path,
+    stop: &(dyn Fn() -> bool + Sync),
+) -> Result<Option<Record>, Error> {
     let Job { configuration, task } = job;
     let Configuration { tool, limits, .. } = &**configuration;
     // A tool may write files where it is started; runs must not see each other's.
@@ -222,13 +230,15 @@ fn run_one(plan: &Plan, job: &Job, folder: &Path, stop: &(dyn Fn() -> bool + Syn
     };
     command.current_dir(&work).args(tool.arguments(task, &circumstances));
     let (mut log, start) = new_log(&path, &command)?;
-    let outcome = limits::run(&mut command, &log, limits, &plan.cgroups, stop)
-        .map_err(|e| Error::Tool { tool: tool.program.display().to_string(), message: e.to_string() })?;
+    let outcome = limits::run(&mut command, &log, limits, &plan.cgroups, stop).map_err(|e| {
+        Error::Tool { tool: tool.program.display().to_string(), message: e.to_string() }
+    })?;
     if outcome.end == End::Interrupted {
         return Ok(None);
     }
     log.seek(SeekFrom::Start(start)).map_err(Error::file("read", &path))?;
-    let answer = Answer::read(BufReader::new(log), &tool.patterns).map_err(Error::file("read", &path))?;
+    let answer =
+        Answer::read(BufReader::new(log), &tool.patterns).map_err(Error::file("read", &path))?;
     let (status, reason) = result::judge(task.expected.as_ref(), &answer, &outcome, limits);
     let mut checked = None;
     if let (Some(check), Status::Correct | Status::Wrong | Status::Unjudged) = (check, status) {
@@ -236,13 +246,15 @@ fn run_one(plan: &Plan, job: &Job, folder: &Path, stop: &(dyn Fn() -> bool + Syn
         let mut command = Command::new(&tool.program);
         command.current_dir(&work).args(tool.filled(&check.arguments, task, &circumstances));
         let (mut log, start) = new_log(&path, &command)?;
-        let second = limits::run(&mut command, &log, limits, &plan.cgroups, stop)
-            .map_err(|e| Error::Tool { tool: tool.program.display().to_string(), message: e.to_string() })?;
+        let second = limits::run(&mut command, &log, limits, &plan.cgroups, stop).map_err(|e| {
+            Error::Tool { tool: tool.program.display().to_string(), message: e.to_string() }
+        })?;
         if second.end == End::Interrupted {
             return Ok(None);
         }
         log.seek(SeekFrom::Start(start)).map_err(Error::file("read", &path))?;
-        let said = Answer::read(BufReader::new(log), &tool.patterns).map_err(Error::file("read", &path))?;
+        let said = Answer::read(BufReader::new(log), &tool.patterns)
+            .map_err(Error::file("read", &path))?;
         checked = Some(validation::judge(&answer, &said, &second, seconds(second.cpu)));
     }
     // What the tool left there is of no interest, nor is it that some of it cannot be removed.
@@ -315,7 +327,8 @@ pub fn ask_name(tool: &mut Tool) -> Result<(), Error> {
 pub fn refusal(configuration: &Configuration) -> Result<Option<String>, Error> {
     let scratch = Scratch::new()?;
     let (program, property) = (scratch.0.join("nothing.c"), scratch.0.join("unreach-call.prp"));
-    fs::write(&program, "int main(void) { return 0; }\n").map_err(Error::file("write", &program))?;
+    fs::write(&program, "int main(void) { return 0; }\n")
+        .map_err(Error::file("write", &program))?;
     let text = "CHECK( init(main()), LTL(G ! call(reach_error())) )\n";
     fs::write(&property, text).map_err(Error::file("write", &property))?;
     let task = Task {
@@ -341,7 +354,8 @@ pub fn refusal(configuration: &Configuration) -> Result<Option<String>, Error> {
         Err(message) => Ok(Some(message)),
         Ok((answer, End::Exited(code))) if code != 0 && answer.verdict.is_none() => {
             // What follows a semicolon is advice.
-            let message = answer.explanation().map(|text| text.split(';').next().unwrap_or(text).to_string());
+            let message =
+                answer.explanation().map(|text| text.split(';').next().unwrap_or(text).to_string());
             Ok(Some(message.unwrap_or_else(|| format!("exit code {code}"))))
         }
         Ok(_) => Ok(None),
@@ -356,7 +370,8 @@ fn try_out(command: &mut Command, patterns: &Patterns) -> Result<(Answer, End), 
     let (mut log, start) = new_log(&path, command).map_err(|e| e.to_string())?;
     let ten_seconds = Duration::from_secs(10);
     let limits = Limits { cpu: ten_seconds, wall: ten_seconds, memory: u64::MAX };
-    let outcome = limits::run(command, &log, &limits, &Cgroups::none(), &|| false).map_err(|e| e.to_string())?;
+    let outcome = limits::run(command, &log, &limits, &Cgroups::none(), &|| false)
+        .map_err(|e| e.to_string())?;
     log.seek(SeekFrom::Start(start)).map_err(|e| e.to_string())?;
     let answer = Answer::read(BufReader::new(log), patterns).map_err(|e| e.to_string())?;
     Ok((answer, outcome.end))
@@ -375,7 +390,8 @@ pub fn remaining(jobs: Vec<Job>, records: &[Record], path: &Path) -> Result<Vec<
                 && record.memlimit_bytes == configuration.limits.memory
         });
         if !same {
-            let message = "was made with other limits or options; give the same, or another --output";
+            let message =
+                "was made with other limits or options; give the same, or another --output";
             return Err(Error::Usage(format!("{} {message}", path.display())));
         }
     }

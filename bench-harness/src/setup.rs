@@ -13,7 +13,9 @@ use crate::{
 
 /// Writes the file.
 pub(crate) fn write(results: &Path, jobs: &[Job], plan: &Plan) -> Result<(), Error> {
-    if !results.parent().is_none_or(|folder| folder.as_os_str().is_empty() || folder.is_dir()) || is_device(results) {
+    if !results.parent().is_none_or(|folder| folder.as_os_str().is_empty() || folder.is_dir())
+        || is_device(results)
+    {
         return Ok(());
     }
     let path = results.with_extension("setup.json");

@@ -73,7 +73,12 @@ pub(crate) fn submit(args: &SubmitArgs) -> Result<(), Error> {
         return Err(Error::Usage("no run is left".into()));
     }
     let parts = usize::from(args.parts).min(jobs.len());
-    let needs = Needs::of(jobs, parts, usize::from(run.common.jobs), work.cores.or(run.common.cores.map(usize::from)));
+    let needs = Needs::of(
+        jobs,
+        parts,
+        usize::from(run.common.jobs),
+        work.cores.or(run.common.cores.map(usize::from)),
+    );
     let system = |source| Error::System { action: "finding the present folder", source };
     let script = script(args, parts, &needs, &env::current_dir().map_err(system)?)?;
     let path = args.folder.join("job.sh");
@@ -88,14 +93,19 @@ pub(crate) fn submit(args: &SubmitArgs) -> Result<(), Error> {
         let output = Command::new("sbatch").arg(&path).output();
         let bad = |message: String| Error::Tool { tool: "sbatch".into(), message };
         let output = output.map_err(|e| bad(e.to_string()))?;
-        let (said, complaint) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+        let (said, complaint) =
+            (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
         if !output.status.success() && said.trim().is_empty() {
             return Err(bad(complaint.trim().to_string()));
         }
         note(said.trim());
         // It was submitted, so this is about how it ended, for which --sbatch=--wait waits.
         if !output.status.success() {
-            return Err(Error::Usage(format!("some part failed ({}); see {}", output.status, args.folder.display())));
+            return Err(Error::Usage(format!(
+                "some part failed ({}); see {}",
+                output.status,
+                args.folder.display()
+            )));
         }
     }
     let folder = args.folder.display();
@@ -117,7 +127,9 @@ impl Needs {
     fn of(jobs: &[Job], parts: usize, workers: usize, cores: Option<usize>) -> Needs {
         let limits = || jobs.iter().map(|job| job.configuration.limits);
         // The longest part: every part-th run. Some minutes are for a machine that is slow to begin.
-        let wall = (0..parts).map(|part| limits().skip(part).step_by(parts).map(|l| l.wall).sum::<Duration>()).max();
+        let wall = (0..parts)
+            .map(|part| limits().skip(part).step_by(parts).map(|l| l.wall).sum::<Duration>())
+            .max();
         let memory = limits().map(|l| l.memory).max().unwrap_or(0).saturating_mul(workers as u64);
         Needs {
             time: wall.unwrap_or_default() / workers as u32 + Duration::from_secs(300),
@@ -132,11 +144,13 @@ impl Needs {
 fn script(args: &SubmitArgs, parts: usize, needs: &Needs, here: &Path) -> Result<String, Error> {
     let folder = here.join(&args.folder);
     fs::create_dir_all(&folder).map_err(Error::file("create", &folder))?;
-    let program = env::current_exe().map_err(|source| Error::System { action: "finding this program", source })?;
+    let program = env::current_exe()
+        .map_err(|source| Error::System { action: "finding this program", source })?;
     let minutes = needs.time.as_secs().div_ceil(60);
     let megabytes = needs.memory.div_ceil(1_000_000);
     let further: String = args.further.iter().map(|option| format!("#SBATCH {option}\n")).collect();
-    let arguments: String = args.arguments.iter().map(|argument| format!(" {}", quoted(argument))).collect();
+    let arguments: String =
+        args.arguments.iter().map(|argument| format!(" {}", quoted(argument))).collect();
     // Options of `run` must stand before those of the tool.
     let (folder, here) = (quoted(&folder.to_string_lossy()), quoted(&here.to_string_lossy()));
     let cores = needs.cores;
@@ -154,7 +168,11 @@ fn script(args: &SubmitArgs, parts: usize, needs: &Needs, here: &Path) -> Result
 /// As one word for a shell.
 fn quoted(text: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=,:@%+".contains(c);
-    if !text.is_empty() && text.chars().all(plain) { text.into() } else { format!("'{}'", text.replace('\'', "'\\''")) }
+    if !text.is_empty() && text.chars().all(plain) {
+        text.into()
+    } else {
+        format!("'{}'", text.replace('\'', "'\\''"))
+    }
 }
 
 #[cfg(test)]
@@ -163,6 +181,9 @@ mod tests {
 
     #[test]
     fn words_for_a_shell() {
-        assert_eq!(["a/b-c=1", "", "a b", "it's"].map(quoted), ["a/b-c=1", "''", "'a b'", "'it'\\''s'"]);
+        assert_eq!(
+            ["a/b-c=1", "", "a b", "it's"].map(quoted),
+            ["a/b-c=1", "''", "'a b'", "'it'\\''s'"]
+        );
     }
 }

@@ -83,7 +83,10 @@ impl Counts {
 
     /// Neither correct nor wrong, and not for want of time or memory.
     pub fn other(&self) -> usize {
-        [Status::Unjudged, Status::Unknown, Status::Error, Status::Crash].map(|status| self.of(status)).iter().sum()
+        [Status::Unjudged, Status::Unknown, Status::Error, Status::Crash]
+            .map(|status| self.of(status))
+            .iter()
+            .sum()
     }
 
     /// How many have this status.
@@ -146,7 +149,8 @@ fn totals(text: &mut String, records: &[Record], total: &Counts) {
     let solved = total.of(Status::Correct);
     let share = if total.tasks == 0 { 0.0 } else { 100.0 * solved as f64 / total.tasks as f64 };
     line(text, format!("solved {solved} of {} ({share:.1} %), score {}", total.tasks, total.score));
-    let mut cpu: Vec<f64> = records.iter().filter(|r| r.status == Status::Correct).map(|r| r.cpu_s).collect();
+    let mut cpu: Vec<f64> =
+        records.iter().filter(|r| r.status == Status::Correct).map(|r| r.cpu_s).collect();
     let median = median(&mut cpu).map_or("-".into(), show_seconds);
     let memory = records.iter().map(|record| record.memory_bytes).max().unwrap_or(0);
     line(
@@ -162,7 +166,8 @@ fn totals(text: &mut String, records: &[Record], total: &Counts) {
 
 /// How much of the evidence was accepted, and what was not, with the reasons.
 fn evidence(text: &mut String, records: &[Record]) {
-    let checked: Vec<_> = records.iter().filter_map(|record| Some((record, record.validation.as_ref()?))).collect();
+    let checked: Vec<_> =
+        records.iter().filter_map(|record| Some((record, record.validation.as_ref()?))).collect();
     if checked.is_empty() {
         return;
     }
@@ -171,10 +176,16 @@ fn evidence(text: &mut String, records: &[Record]) {
         let good = of().filter(|(_, checked)| checked.outcome == Judgement::Confirmed).count();
         format!("{good} of {}", of().count())
     };
-    let exceptions: Vec<_> = checked.iter().filter(|(_, found)| found.outcome != Judgement::Confirmed).collect();
+    let exceptions: Vec<_> =
+        checked.iter().filter(|(_, found)| found.outcome != Judgement::Confirmed).collect();
     let share = 100.0 * exceptions.len() as f64 / checked.len() as f64;
     let (proofs, alarms) = (confirmed(true), confirmed(false));
-    line(text, format!("evidence confirmed for {proofs} proofs and {alarms} alarms; {share:.1} % are exceptions"));
+    line(
+        text,
+        format!(
+            "evidence confirmed for {proofs} proofs and {alarms} alarms; {share:.1} % are exceptions"
+        ),
+    );
     for (record, found) in exceptions {
         let reason = found.reason.as_deref().unwrap_or("no reason given");
         line(text, format!("  {} {}: {reason}", record.task, found.outcome.name()));
@@ -184,15 +195,17 @@ fn evidence(text: &mut String, records: &[Record]) {
 /// Tool, options and limits, as far as all records agree.
 fn circumstances(records: &[Record]) -> String {
     let Some(first) = records.first() else { return "no results".into() };
-    let same =
-        |f: fn(&Record) -> String| if records.iter().all(|r| f(r) == f(first)) { f(first) } else { "various".into() };
+    let same = |f: fn(&Record) -> String| {
+        if records.iter().all(|r| f(r) == f(first)) { f(first) } else { "various".into() }
+    };
     let mut text = format!("{} tasks, {}", records.len(), same(|r| r.tool.clone()));
     let options = same(|r| r.options.join(" "));
     if !options.is_empty() {
         let _ = write!(text, " {options}");
     }
     let time = same(|r| format!("{} s", r.timelimit_s));
-    let _ = write!(text, ", at most {time} CPU time and {}", same(|r| show_bytes(r.memlimit_bytes)));
+    let _ =
+        write!(text, ", at most {time} CPU time and {}", same(|r| show_bytes(r.memlimit_bytes)));
     text
 }
 
@@ -247,7 +260,8 @@ impl Reason {
         match names[..] {
             [(name, _)] => general.replacen(NAME, name, 1),
             _ => {
-                let shown: Vec<_> = names.iter().take(3).map(|(name, count)| format!("{name} {count}")).collect();
+                let shown: Vec<_> =
+                    names.iter().take(3).map(|(name, count)| format!("{name} {count}")).collect();
                 let rest = if names.len() > 3 { ", ..." } else { "" };
                 format!("{general} ({}{rest})", shown.join(", "))
             }
@@ -262,10 +276,12 @@ const NAME: &str = "'_'";
 /// reason in different programs is counted together.
 fn generalise(reason: &str) -> (String, String) {
     let is_place = |word: &str| {
-        word.split_once(':')
-            .is_some_and(|(file, rest)| file.contains('.') && rest.starts_with(|c: char| c.is_ascii_digit()))
+        word.split_once(':').is_some_and(|(file, rest)| {
+            file.contains('.') && rest.starts_with(|c: char| c.is_ascii_digit())
+        })
     };
-    let words: Vec<_> = reason.split(' ').map(|word| if is_place(word) { "FILE:LINE" } else { word }).collect();
+    let words: Vec<_> =
+        reason.split(' ').map(|word| if is_place(word) { "FILE:LINE" } else { word }).collect();
     let text = words.join(" ");
     let quoted = text.split_once('\'').and_then(|(before, rest)| {
         let (name, after) = rest.split_once('\'')?;
@@ -282,18 +298,26 @@ fn table(text: &mut String, records: &[Record], total: &Counts) {
     if categories.len() < 2 {
         return;
     }
-    let present: Vec<Status> =
-        Status::ALL.into_iter().filter(|s| total.of(*s) > 0 && *s != Status::Correct || *s == Status::Wrong).collect();
-    let width = categories.keys().map(|name| name.chars().count()).max().unwrap_or(0).max("category".len());
-    let mut header = format!("\n{:width$} {:>6} {:>7} {:>6} {:>6}", "category", "tasks", "correct", "proofs", "alarms");
+    let present: Vec<Status> = Status::ALL
+        .into_iter()
+        .filter(|s| total.of(*s) > 0 && *s != Status::Correct || *s == Status::Wrong)
+        .collect();
+    let width =
+        categories.keys().map(|name| name.chars().count()).max().unwrap_or(0).max("category".len());
+    let mut header = format!(
+        "\n{:width$} {:>6} {:>7} {:>6} {:>6}",
+        "category", "tasks", "correct", "proofs", "alarms"
+    );
     for status in &present {
         let _ = write!(header, " {:>8}", status.name());
     }
     line(text, format!("{header} {:>9}", "CPU s"));
     for (name, counts) in categories.into_iter().chain([("total", total.clone())]) {
         let correct = counts.of(Status::Correct);
-        let mut row =
-            format!("{name:width$} {:>6} {correct:>7} {:>6} {:>6}", counts.tasks, counts.proofs, counts.alarms);
+        let mut row = format!(
+            "{name:width$} {:>6} {correct:>7} {:>6} {:>6}",
+            counts.tasks, counts.proofs, counts.alarms
+        );
         for status in &present {
             let _ = write!(row, " {:>8}", counts.of(*status));
         }
@@ -314,10 +338,16 @@ mod tests {
 
     #[test]
     fn reasons_are_generalised() {
-        let check = |reason, general: &str, name: &str| assert_eq!(generalise(reason), (general.into(), name.into()));
+        let check = |reason, general: &str, name: &str| {
+            assert_eq!(generalise(reason), (general.into(), name.into()))
+        };
         check("pointer at a/b.c:12:3 in f", "pointer at FILE:LINE in f", "");
         check("recursion of f: gave up", "recursion of f: gave up", "");
-        check("a.c:1:2 not supported: array 'x', 'y'", "FILE:LINE not supported: array '_', 'y'", "'x'");
+        check(
+            "a.c:1:2 not supported: array 'x', 'y'",
+            "FILE:LINE not supported: array '_', 'y'",
+            "'x'",
+        );
         check("it's unknown", "it's unknown", "");
     }
 }

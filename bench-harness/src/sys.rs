@@ -8,7 +8,8 @@ use std::{fs, io, mem, time::Duration};
 use rustix::{
     io::Errno,
     process::{
-        Pid, Resource, Rlimit, Signal, WaitId, WaitIdOptions, kill_process, kill_process_group, prlimit, waitid,
+        Pid, Resource, Rlimit, Signal, WaitId, WaitIdOptions, kill_process, kill_process_group,
+        prlimit, waitid,
     },
     thread::{CpuSet, sched_getaffinity, sched_setaffinity},
 };
@@ -58,7 +59,11 @@ impl Leader {
     /// Processes that it starts later inherit both.
     pub(crate) fn set_limits(self, cpu: Duration) -> io::Result<()> {
         for (resource, limit) in [(Resource::Cpu, cpu.as_secs() + 1), (Resource::Core, 0)] {
-            match prlimit(Some(self.0), resource, Rlimit { current: Some(limit), maximum: Some(limit) }) {
+            match prlimit(
+                Some(self.0),
+                resource,
+                Rlimit { current: Some(limit), maximum: Some(limit) },
+            ) {
                 // It has ended already.
                 Err(Errno::SRCH) => return Ok(()),
                 other => other?,
@@ -84,7 +89,8 @@ impl Leader {
                 return Err(error);
             }
         }
-        let duration = |time: libc::timeval| Duration::new(time.tv_sec as u64, time.tv_usec as u32 * 1000);
+        let duration =
+            |time: libc::timeval| Duration::new(time.tv_sec as u64, time.tv_usec as u32 * 1000);
         Ok(Reaped {
             exit_code: libc::WIFEXITED(status).then(|| libc::WEXITSTATUS(status)),
             signal: libc::WIFSIGNALED(status).then(|| libc::WTERMSIG(status)),
@@ -141,7 +147,11 @@ mod tests {
 
     #[test]
     fn hardware_threads_of_a_core_are_not_given_to_two_runs() {
-        let cpus = || [(0, "0,2"), (1, "1,3"), (2, "0,2"), (3, "1,3")].map(|(cpu, s)| (cpu, s.to_string())).to_vec();
+        let cpus = || {
+            [(0, "0,2"), (1, "1,3"), (2, "0,2"), (3, "1,3")]
+                .map(|(cpu, s)| (cpu, s.to_string()))
+                .to_vec()
+        };
         assert_eq!(arrange(cpus(), 2), [0, 1]);
         assert_eq!(arrange(cpus(), 4), [0, 2, 1, 3]);
     }

@@ -42,13 +42,20 @@ pub enum Rows {
 pub fn table(matrix: &Matrix, style: Style, rows: Rows, metric: &Metric) -> Grid {
     let mut grid = Grid { header: vec!["task".into()], ..Grid::default() };
     grid.header.extend(matrix.columns.iter().map(|column| column.label.clone()));
-    let several_properties = matrix.rows.windows(2).any(|pair| pair[0].property != pair[1].property);
+    let several_properties =
+        matrix.rows.windows(2).any(|pair| pair[0].property != pair[1].property);
     for (row, cells) in matrix.rows.iter().zip(&matrix.cells) {
         if rows == Rows::None || rows == Rows::Different && !Matrix::differs(cells) {
             continue;
         }
-        let name = if several_properties { format!("{} ({})", row.task, row.property) } else { row.task.clone() };
-        let texts = cells.iter().map(|cell| cell.as_ref().map_or("-".into(), |record| show(record, style, metric)));
+        let name = if several_properties {
+            format!("{} ({})", row.task, row.property)
+        } else {
+            row.task.clone()
+        };
+        let texts = cells
+            .iter()
+            .map(|cell| cell.as_ref().map_or("-".into(), |record| show(record, style, metric)));
         grid.rows.push([name].into_iter().chain(texts).collect());
     }
     grid.footer = summary(matrix);
@@ -93,7 +100,8 @@ pub fn summary(matrix: &Matrix) -> Vec<Vec<String>> {
     let row = |name: &str, show: &dyn Fn(&Counts) -> String| -> Vec<String> {
         [name.to_string()].into_iter().chain(all.iter().map(show)).collect()
     };
-    let number = |name: &str, get: fn(&Counts) -> usize| row(name, &|counts| get(counts).to_string());
+    let number =
+        |name: &str, get: fn(&Counts) -> usize| row(name, &|counts| get(counts).to_string());
     let time = |name: &str, get: fn(&Counts) -> (f64, usize)| {
         row(name, &|counts| {
             let (seconds, runs) = get(counts);
@@ -129,7 +137,9 @@ pub fn summary(matrix: &Matrix) -> Vec<Vec<String>> {
         rows.push(["solved by only this one".to_string()].into_iter().chain(numbers).collect());
     }
     for label in common_statistics(matrix) {
-        let average = |column| average(matrix.records(column), &label).map_or("-".into(), |v| significant(v, 2));
+        let average = |column| {
+            average(matrix.records(column), &label).map_or("-".into(), |v| significant(v, 2))
+        };
         let name = format!("average {label}");
         rows.push([name].into_iter().chain((0..matrix.columns.len()).map(average)).collect());
     }
@@ -157,7 +167,8 @@ pub fn common_statistics(matrix: &Matrix) -> Vec<String> {
 /// The average of a statistic over the correct results that have it.
 pub fn average<'a>(records: impl Iterator<Item = &'a Record>, label: &str) -> Option<f64> {
     let correct = records.filter(|record| record.status == Status::Correct);
-    let values: Vec<f64> = correct.filter_map(|record| record.statistics.get(label).copied()).collect();
+    let values: Vec<f64> =
+        correct.filter_map(|record| record.statistics.get(label).copied()).collect();
     (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
 }
 
@@ -165,13 +176,22 @@ pub fn average<'a>(records: impl Iterator<Item = &'a Record>, label: &str) -> Op
 /// statistics.
 pub fn raw(matrix: &Matrix) -> Grid {
     let labels = common_statistics(matrix);
-    let mut grid = Grid { header: ["task", "property", "expected"].map(String::from).to_vec(), ..Grid::default() };
+    let mut grid = Grid {
+        header: ["task", "property", "expected"].map(String::from).to_vec(),
+        ..Grid::default()
+    };
     for Column { label, .. } in &matrix.columns {
         let fixed = ["status", "verdict", "cpu_s", "wall_s", "memory_bytes"];
-        grid.header.extend(fixed.into_iter().chain(labels.iter().map(String::as_str)).map(|n| format!("{label}: {n}")));
+        grid.header.extend(
+            fixed
+                .into_iter()
+                .chain(labels.iter().map(String::as_str))
+                .map(|n| format!("{label}: {n}")),
+        );
     }
     for (row, cells) in matrix.rows.iter().zip(&matrix.cells) {
-        let mut line = vec![row.task.clone(), row.property.clone(), row.expected.clone().unwrap_or_default()];
+        let mut line =
+            vec![row.task.clone(), row.property.clone(), row.expected.clone().unwrap_or_default()];
         for cell in cells {
             let Some(record) = cell else {
                 line.extend(std::iter::repeat_n(String::new(), 5 + labels.len()));
@@ -180,7 +200,11 @@ pub fn raw(matrix: &Matrix) -> Grid {
             let verdict = record.verdict.map_or("", Verdict::name).to_string();
             line.extend([record.status.name().to_string(), verdict, record.cpu_s.to_string()]);
             line.extend([record.wall_s.to_string(), record.memory_bytes.to_string()]);
-            line.extend(labels.iter().map(|l| record.statistics.get(l).map_or(String::new(), f64::to_string)));
+            line.extend(
+                labels
+                    .iter()
+                    .map(|l| record.statistics.get(l).map_or(String::new(), f64::to_string)),
+            );
         }
         grid.rows.push(line);
     }
@@ -201,21 +225,30 @@ pub fn scores(matrix: &Matrix) -> Grid {
     for (name, rows) in &categories {
         let mut line = vec![name.to_string(), rows.len().to_string()];
         for (column, weighted) in weighted.iter_mut().enumerate() {
-            let score = count(rows.iter().filter_map(|&row| matrix.cells[row][column].as_ref())).score;
+            let score =
+                count(rows.iter().filter_map(|&row| matrix.cells[row][column].as_ref())).score;
             *weighted += score as f64 / rows.len() as f64;
             line.push(score.to_string());
         }
         grid.rows.push(line);
     }
     let tasks = matrix.rows.len();
-    let greatest: i64 = matrix.rows.iter().map(|row| 1 + i64::from(row.expected.as_deref() == Some("true"))).sum();
-    let line =
-        |name: &str, values: Vec<String>| [name.to_string(), tasks.to_string()].into_iter().chain(values).collect();
+    let greatest: i64 =
+        matrix.rows.iter().map(|row| 1 + i64::from(row.expected.as_deref() == Some("true"))).sum();
+    let line = |name: &str, values: Vec<String>| {
+        [name.to_string(), tasks.to_string()].into_iter().chain(values).collect()
+    };
     let columns = 0..matrix.columns.len();
-    grid.footer.push(line("total", columns.map(|column| matrix.counts(column).score.to_string()).collect()));
+    grid.footer.push(line(
+        "total",
+        columns.map(|column| matrix.counts(column).score.to_string()).collect(),
+    ));
     if categories.len() > 1 {
         let factor = tasks as f64 / categories.len() as f64;
-        grid.footer.push(line("weighted", weighted.iter().map(|w| format!("{:.0}", w * factor)).collect()));
+        grid.footer.push(line(
+            "weighted",
+            weighted.iter().map(|w| format!("{:.0}", w * factor)).collect(),
+        ));
     }
     grid.footer.push(line("greatest possible", vec![greatest.to_string(); matrix.columns.len()]));
     grid

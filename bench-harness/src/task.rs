@@ -126,7 +126,11 @@ pub fn load(files: &[PathBuf], property: &str) -> Result<Tasks, Error> {
         };
         // Results are told apart by the name, so it must not be ambiguous.
         if let Some(other) = names.insert(task.name.clone(), path.clone()) {
-            let message = format!("has the same name '{}' as {}; run them separately", task.name, other.display());
+            let message = format!(
+                "has the same name '{}' as {}; run them separately",
+                task.name,
+                other.display()
+            );
             return Err(Error::Task { path, message });
         }
         loaded.tasks.push(task);
@@ -144,8 +148,11 @@ fn read_set(path: &Path) -> Result<Vec<PathBuf>, Error> {
         if line.is_empty() {
             continue;
         }
-        let found =
-            expand(folder, line).map_err(|message| Error::Set { path: path.into(), line: index + 1, message })?;
+        let found = expand(folder, line).map_err(|message| Error::Set {
+            path: path.into(),
+            line: index + 1,
+            message,
+        })?;
         files.extend(found);
     }
     Ok(files)
@@ -192,7 +199,10 @@ fn read_definition(path: &Path, property: &str) -> Result<Option<Task>, Error> {
     if definition.options.language.as_ref().is_some_and(|language| language != "C") {
         return Err(bad("the language is not C".into()));
     }
-    let entry = definition.properties.into_iter().find(|entry| stem(Path::new(&entry.property_file)) == property);
+    let entry = definition
+        .properties
+        .into_iter()
+        .find(|entry| stem(Path::new(&entry.property_file)) == property);
     let Some(entry) = entry else { return Ok(None) };
     let folder = path.parent().unwrap_or(Path::new("/"));
     let patterns = match definition.input_files {
@@ -206,7 +216,8 @@ fn read_definition(path: &Path, property: &str) -> Result<Option<Task>, Error> {
     let property_file = folder.join(&entry.property_file);
     let property_file = property_file.canonicalize().map_err(Error::file("read", property_file))?;
     let category = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    let expected = entry.expected_verdict.map(|holds| Expected { holds, subproperty: entry.subproperty });
+    let expected =
+        entry.expected_verdict.map(|holds| Expected { holds, subproperty: entry.subproperty });
     Ok(Some(Task {
         name: format!("{category}/{}", stem(path)),
         category,
@@ -227,7 +238,11 @@ fn expand(folder: &Path, pattern: &str) -> Result<Vec<PathBuf>, String> {
     let path = folder.join(pattern);
     let is_pattern = |name: &str| name.contains(['*', '?']);
     if !is_pattern(pattern) {
-        return if path.is_file() { Ok(vec![path]) } else { Err(format!("no such file: {}", path.display())) };
+        return if path.is_file() {
+            Ok(vec![path])
+        } else {
+            Err(format!("no such file: {}", path.display()))
+        };
     }
     let mut found = vec![folder.to_path_buf()];
     for component in Path::new(pattern).components() {
@@ -245,11 +260,15 @@ fn expand(folder: &Path, pattern: &str) -> Result<Vec<PathBuf>, String> {
                     entries
                         .flatten()
                         .map(|entry| entry.file_name())
-                        .filter(|entry| matches(name.as_bytes(), entry.to_string_lossy().as_bytes()))
+                        .filter(|entry| {
+                            matches(name.as_bytes(), entry.to_string_lossy().as_bytes())
+                        })
                         .map(|entry| parent.join(entry)),
                 ),
                 // Among many, some may be files.
-                Err(e) if found.len() == 1 => return Err(format!("cannot read {}: {e}", parent.display())),
+                Err(e) if found.len() == 1 => {
+                    return Err(format!("cannot read {}: {e}", parent.display()));
+                }
                 Err(_) => {}
             }
         }
@@ -264,7 +283,8 @@ fn matches(pattern: &[u8], name: &[u8]) -> bool {
     match (pattern.split_first(), name.split_first()) {
         (None, None) => true,
         (Some((b'*', rest)), _) => {
-            matches(rest, name) || name.split_first().is_some_and(|(_, tail)| matches(pattern, tail))
+            matches(rest, name)
+                || name.split_first().is_some_and(|(_, tail)| matches(pattern, tail))
         }
         (Some((b'?', rest)), Some((_, tail))) => matches(rest, tail),
         (Some((a, rest)), Some((b, tail))) => a == b && matches(rest, tail),
@@ -278,7 +298,9 @@ mod tests {
 
     #[test]
     fn patterns() {
-        for (pattern, name) in [("*.c", "a.c"), ("a*b*", "aXbY"), ("?.c", "x.c"), ("*", ""), ("a**b", "ab")] {
+        for (pattern, name) in
+            [("*.c", "a.c"), ("a*b*", "aXbY"), ("?.c", "x.c"), ("*", ""), ("a**b", "ab")]
+        {
             assert!(matches(pattern.as_bytes(), name.as_bytes()), "{pattern} {name}");
         }
         for (pattern, name) in [("*.c", "a.h"), ("?.c", ".c"), ("a", "ab"), ("ab", "a")] {
@@ -288,7 +310,8 @@ mod tests {
 
     #[test]
     fn expected_text() {
-        let text = |holds, sub: Option<&str>| Expected { holds, subproperty: sub.map(Into::into) }.text();
+        let text =
+            |holds, sub: Option<&str>| Expected { holds, subproperty: sub.map(Into::into) }.text();
         assert_eq!(text(true, None), "true");
         assert_eq!(text(false, Some("valid-free")), "false(valid-free)");
     }

@@ -111,7 +111,8 @@ impl Description {
     /// `cpa-verify`, and tools that have the same interface.
     pub fn cpa_verify() -> Description {
         let words = |text: &str| text.split(' ').map(String::from).collect::<Vec<_>>();
-        let common = "--spec {property_file} {data_model} --timelimit {timelimit} --memlimit {memlimit}";
+        let common =
+            "--spec {property_file} {data_model} --timelimit {timelimit} --memlimit {memlimit}";
         let model = |model: DataModel| vec![model.option().to_string()];
         Description {
             command: words(&format!("cpa-verify {common} {{options}} {{inputs}}")),
@@ -133,7 +134,11 @@ impl Description {
 impl Tool {
     /// Looks for the program, which `program` may replace, and checks the description. `statistics` are labels of numbers
     /// that are printed as `LABEL: NUMBER`. The name is the program's until somebody asks it.
-    pub fn find(description: &Description, program: Option<&Path>, statistics: &[String]) -> Result<Tool, Error> {
+    pub fn find(
+        description: &Description,
+        program: Option<&Path>,
+        statistics: &[String],
+    ) -> Result<Tool, Error> {
         let first = description.command.first();
         let first = first.ok_or_else(|| Error::Usage("the command of a tool is empty".into()))?;
         let named = Path::new(first);
@@ -141,7 +146,8 @@ impl Tool {
         let beside_us = program.is_none() && named == Path::new("cpa-verify");
         let program = find_program(program.unwrap_or(named), beside_us)?;
         let expression = |text: &str| {
-            Regex::new(text).map_err(|e| Error::Usage(format!("'{text}' is not a regular expression: {e}")))
+            Regex::new(text)
+                .map_err(|e| Error::Usage(format!("'{text}' is not a regular expression: {e}")))
         };
         let mut patterns = Patterns { labels: statistics.to_vec(), ..Patterns::default() };
         for VerdictPattern { pattern, verdict } in &description.verdict {
@@ -175,10 +181,17 @@ impl Tool {
         for argument in template {
             match argument.as_str() {
                 "{options}" => all(with.options),
-                "{data_model}" => all(task.data_model.and_then(|m| self.data_model.get(m.name())).unwrap_or(&none)),
-                "{property_options}" => all(self.property_options.get(&task.property).unwrap_or(&none)),
+                "{data_model}" => all(task
+                    .data_model
+                    .and_then(|m| self.data_model.get(m.name()))
+                    .unwrap_or(&none)),
+                "{property_options}" => {
+                    all(self.property_options.get(&task.property).unwrap_or(&none))
+                }
                 "{inputs}" => arguments_of(&task.inputs, &mut all),
-                "{property_file}" => arguments_of(std::slice::from_ref(&task.property_file), &mut all),
+                "{property_file}" => {
+                    arguments_of(std::slice::from_ref(&task.property_file), &mut all)
+                }
                 _ => all(&[fill(argument, task, with)]),
             }
         }
@@ -208,13 +221,17 @@ fn fill(argument: &str, task: &Task, with: &Circumstances) -> String {
 
 /// The program as a path that does not depend on the working directory; a name alone is looked for in `PATH`.
 fn find_program(name: &Path, beside_us: bool) -> Result<PathBuf, Error> {
-    let bad = |message: &str| Error::Tool { tool: name.display().to_string(), message: message.into() };
+    let bad =
+        |message: &str| Error::Tool { tool: name.display().to_string(), message: message.into() };
     if name.components().count() > 1 {
         // Symbolic links stay: some programs behave according to the name they are called by.
         let tool = std::path::absolute(name).map_err(|e| bad(&e.to_string()))?;
         return if tool.is_file() { Ok(tool) } else { Err(bad("no such file")) };
     }
-    let beside = env::current_exe().ok().and_then(|exe| exe.parent().map(Path::to_path_buf)).filter(|_| beside_us);
+    let beside = env::current_exe()
+        .ok()
+        .and_then(|exe| exe.parent().map(Path::to_path_buf))
+        .filter(|_| beside_us);
     let path = env::var_os("PATH").unwrap_or_default();
     let folders = beside.into_iter().chain(env::split_paths(&path));
     let found = folders.map(|folder| folder.join(OsStr::new(name))).find(|file| file.is_file());
@@ -244,15 +261,25 @@ mod tests {
             data_model: Some(DataModel::Lp64),
         };
         let options = ["-k".to_string(), "{inputs}".to_string()];
-        let with = Circumstances { options: &options, time: "1min", seconds: 60, memory: "1GB", bytes: 1, cores: 1 };
+        let with = Circumstances {
+            options: &options,
+            time: "1min",
+            seconds: 60,
+            memory: "1GB",
+            bytes: 1,
+            cores: 1,
+        };
         let arguments = tool.arguments(&task, &with);
-        let expected = ["--limit=60", "--error", "reach_error", "-k", "{inputs}", "/a/b.c", "/a/c.c", "--end"];
+        let expected =
+            ["--limit=60", "--error", "reach_error", "-k", "{inputs}", "/a/b.c", "/a/c.c", "--end"];
         assert_eq!(arguments, expected.map(OsString::from));
     }
 
     #[test]
     fn mistakes() {
-        let find = |text: &str| Tool::find(&toml::from_str(text).unwrap(), None, &[]).unwrap_err().to_string();
+        let find = |text: &str| {
+            Tool::find(&toml::from_str(text).unwrap(), None, &[]).unwrap_err().to_string()
+        };
         assert_eq!(find("command = []"), "the command of a tool is empty");
         assert!(find("command = ['no-such-verifier']").contains("no such program in PATH"));
         let pattern = "command = ['sh']\nverdict = [{ pattern = '(', verdict = 'true' }]";

@@ -30,16 +30,26 @@ pub fn parse_bytes(text: &str) -> Result<u64, String> {
         "KiB" => 1 << 10,
         "MiB" => 1 << 20,
         "GiB" => 1 << 30,
-        _ => return Err(format!("unknown unit of memory '{unit}'; use B, kB, MB, GB, KiB, MiB or GiB")),
+        _ => {
+            return Err(format!(
+                "unknown unit of memory '{unit}'; use B, kB, MB, GB, KiB, MiB or GiB"
+            ));
+        }
     };
     let bytes = number * factor as f64;
-    if bytes >= 1.0 && bytes < u64::MAX as f64 { Ok(bytes as u64) } else { Err("must be at least one byte".into()) }
+    if bytes >= 1.0 && bytes < u64::MAX as f64 {
+        Ok(bytes as u64)
+    } else {
+        Err("must be at least one byte".into())
+    }
 }
 
 fn split(text: &str) -> Result<(f64, &str), String> {
     let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
     let (number, unit) = text.split_at(end);
-    let number = number.parse().map_err(|_| "expected a number and a unit, such as 20s or 4GB".to_string())?;
+    let number = number
+        .parse()
+        .map_err(|_| "expected a number and a unit, such as 20s or 4GB".to_string())?;
     Ok((number, unit.trim()))
 }
 
@@ -125,13 +135,22 @@ mod tests {
             ["0", "0.0457", "1.00", "10.0", "45.7", "1230"]
         );
         assert_eq!(significant(-0.5, 2), "-0.50");
-        assert_eq!([0.17, 3.256, 1780.0, 0.0].map(thesis_seconds), [".170", "3.26", "1780", ".001"]);
+        assert_eq!(
+            [0.17, 3.256, 1780.0, 0.0].map(thesis_seconds),
+            [".170", "3.26", "1780", ".001"]
+        );
     }
 
     #[test]
     fn shown() {
-        assert_eq!([0.046, 1.234, 45.67, 1234.5].map(show_seconds), ["0.05", "1.23", "45.7", "1234"]);
-        assert_eq!([12, 200, 7500].map(|s| show_rough(Duration::from_secs(s))), ["12 s", "3 min", "2 h 5 min"]);
+        assert_eq!(
+            [0.046, 1.234, 45.67, 1234.5].map(show_seconds),
+            ["0.05", "1.23", "45.7", "1234"]
+        );
+        assert_eq!(
+            [12, 200, 7500].map(|s| show_rough(Duration::from_secs(s))),
+            ["12 s", "3 min", "2 h 5 min"]
+        );
         assert_eq!([17, 4_000_000_000, 1_500_000].map(show_bytes), ["17 B", "4 GB", "1.5 MB"]);
     }
 }

@@ -57,7 +57,9 @@ pub fn judge(first: &Answer, second: &Answer, outcome: &Outcome, cpu_s: f64) -> 
     } else {
         match outcome.end {
             End::Time => (Judgement::Unknown, Some("witness: the check ran out of time".into())),
-            End::Memory => (Judgement::Unknown, Some("witness: the check ran out of memory".into())),
+            End::Memory => {
+                (Judgement::Unknown, Some("witness: the check ran out of memory".into()))
+            }
             _ => (Judgement::Unknown, Some(format!("witness: {why}"))),
         }
     };

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use cfa::{Options, Program, Source};
 use cpa_core::algorithm::never;
 use cpa_core::{
-    CallstackCpa, Composite, Counting, Cx, Exploration, LocationCpa, LoopBoundCpa, Remerge, ReversePostOrder, Unrolled,
-    Waitlist, run,
+    CallstackCpa, Composite, Counting, Cx, Exploration, LocationCpa, LoopBoundCpa, Remerge,
+    ReversePostOrder, Unrolled, Waitlist, run,
 };
 use criterion::{BenchmarkId, Criterion};
 
@@ -24,12 +24,16 @@ fn program(text: String) -> Arc<Program> {
 fn functions(count: usize) -> String {
     let mut text = String::from("int input(void);\n");
     for at in 0..count {
-        writeln!(text, "int f{at}(int x) {{ if (x > {at}) x--; else x++; if (x % 3) x += {at}; return x; }}")
-            .expect("strings take everything");
+        writeln!(
+            text,
+            "int f{at}(int x) {{ if (x > {at}) x--; else x++; if (x % 3) x += {at}; return x; }}"
+        )
+        .expect("strings take everything");
     }
     text.push_str("int main(void) { int x = input();\n");
     for at in 0..count {
-        writeln!(text, "  x = f{at}(x); if (x == {at}) x = f{at}(x + 1);").expect("strings take everything");
+        writeln!(text, "  x = f{at}(x); if (x == {at}) x = f{at}(x + 1);")
+            .expect("strings take everything");
     }
     text + "  return x; }\n"
 }
@@ -49,7 +53,8 @@ fn explore(program: &Arc<Program>, bound: Option<u32>) -> Exploration {
         None => Box::new(ReversePostOrder::callstack_first()),
     };
     let mut exploration = Exploration::new(waitlist, Remerge::Prune);
-    run(&mut Cx::unlimited(), &mut composite, &mut exploration, &mut never, None).expect("there is no limit");
+    run(&mut Cx::unlimited(), &mut composite, &mut exploration, &mut never, None)
+        .expect("there is no limit");
     exploration
 }
 

@@ -95,7 +95,11 @@ fn report(cx: &mut Cx, program: &Program, exploration: &mut Exploration, id: Arg
 
 /// Takes the next waiting node that no other one covers, for algorithms that expand nodes in a way of their own. All its
 /// steps are to be explored or made to wait again.
-pub fn next(cx: &mut Cx, cpa: &mut Composite, exploration: &mut Exploration) -> Result<Option<ArgId>, Stop> {
+pub fn next(
+    cx: &mut Cx,
+    cpa: &mut Composite,
+    exploration: &mut Exploration,
+) -> Result<Option<ArgId>, Stop> {
     loop {
         cx.check()?;
         let Some(id) = exploration.pop() else { return Ok(None) };
@@ -199,10 +203,14 @@ fn try_cover(
         exploration.found_no_cover(id);
     }
     if let Some(fcover) = fcover {
-        let candidates: Vec<ArgId> = exploration.covering_candidates(key).filter(|&other| other < id).collect();
+        let candidates: Vec<ArgId> =
+            exploration.covering_candidates(key).filter(|&other| other < id).collect();
         if let Some(forced) = fcover.cover(cx, exploration.arg(), id, &candidates)? {
             if !candidates.contains(&forced.by) {
-                return Err(Stop::Internal(format!("{id} was covered by force by {}, no candidate", forced.by)));
+                return Err(Stop::Internal(format!(
+                    "{id} was covered by force by {}, no candidate",
+                    forced.by
+                )));
             }
             exploration.strengthen(cpa, &forced.strengthened);
             exploration.cover(id, forced.by);
@@ -221,7 +229,10 @@ fn expand(
     abort: &mut dyn FnMut(&Arg, ArgId) -> bool,
     id: ArgId,
 ) -> Result<Option<ArgId>, Stop> {
-    if exploration.arg().root() == Some(id) && exploration.arg().target(id).is_some() && abort(exploration.arg(), id) {
+    if exploration.arg().root() == Some(id)
+        && exploration.arg().target(id).is_some()
+        && abort(exploration.arg(), id)
+    {
         exploration.requeue(id);
         return Ok(Some(id));
     }
@@ -277,12 +288,14 @@ impl Explorer<'_> {
         let known: Vec<ArgId> = self.children_of_step();
         for (index, successor) in successors.into_iter().enumerate() {
             self.exploration.statistics.successors += 1;
-            let adjusted = self.cpa.adjust(self.cx, successor, precision, location, Some(self.step))?;
+            let adjusted =
+                self.cpa.adjust(self.cx, successor, precision, location, Some(self.step))?;
             let Some((successor, precision)) = adjusted else { continue };
             if self.is_known(&known, &successor)?.is_some() {
                 continue;
             }
-            if let Added::New(changed) | Added::Merged(changed) = self.handle(successor, precision, location)?
+            if let Added::New(changed) | Added::Merged(changed) =
+                self.handle(successor, precision, location)?
                 && (self.abort)(self.exploration.arg(), changed)
             {
                 return Ok(Explored::Until { target: changed, complete: index + 1 == count });
@@ -308,7 +321,12 @@ impl Explorer<'_> {
     }
 
     /// Merges, covers or adds a successor.
-    fn handle(&mut self, state: State, precision: Precision, location: NodeId) -> Result<Added, Stop> {
+    fn handle(
+        &mut self,
+        state: State,
+        precision: Precision,
+        location: NodeId,
+    ) -> Result<Added, Stop> {
         let key = self.cpa.partition(&state);
         let parent = (self.id, self.step);
         if let Some((other, merged)) = self.find_merge(key, &state, &precision)? {

@@ -90,7 +90,12 @@ pub(crate) struct Node {
 
 impl Node {
     /// A node without edges of which nothing is to be done.
-    pub(crate) fn new(cpa: &Composite, state: State, precision: Precision, location: NodeId) -> Self {
+    pub(crate) fn new(
+        cpa: &Composite,
+        state: State,
+        precision: Precision,
+        location: NodeId,
+    ) -> Self {
         Self {
             key: cpa.partition(&state),
             fingerprint: None,
@@ -161,7 +166,11 @@ impl Arg {
 
     /// All nodes that are part of the graph, the oldest first.
     pub fn ids(&self) -> impl DoubleEndedIterator<Item = ArgId> + '_ {
-        self.slots.iter().enumerate().filter(|(_, slot)| slot.is_some()).map(|(index, _)| ArgId::new(index))
+        self.slots
+            .iter()
+            .enumerate()
+            .filter(|(_, slot)| slot.is_some())
+            .map(|(index, _)| ArgId::new(index))
     }
 
     /// The state of a node.
@@ -217,7 +226,11 @@ impl Arg {
                         match done.get(&parent) {
                             None => stack.push(parent),
                             Some(true) => {}
-                            Some(false) => return Err(Stop::GaveUp(format!("the paths to {end} contain a cycle"))),
+                            Some(false) => {
+                                return Err(Stop::GaveUp(format!(
+                                    "the paths to {end} contain a cycle"
+                                )));
+                            }
                         }
                     }
                 }
@@ -247,11 +260,15 @@ impl Arg {
     }
 
     pub(crate) fn node(&self, id: ArgId) -> &Node {
-        self.slots[id.index()].as_ref().expect("whoever keeps an ArgId across a removal asks is_alive first")
+        self.slots[id.index()]
+            .as_ref()
+            .expect("whoever keeps an ArgId across a removal asks is_alive first")
     }
 
     pub(crate) fn node_mut(&mut self, id: ArgId) -> &mut Node {
-        self.slots[id.index()].as_mut().expect("whoever keeps an ArgId across a removal asks is_alive first")
+        self.slots[id.index()]
+            .as_mut()
+            .expect("whoever keeps an ArgId across a removal asks is_alive first")
     }
 
     pub(crate) fn insert(&mut self, node: Node) -> ArgId {
@@ -283,7 +300,8 @@ impl Arg {
     pub fn replace(&mut self, cpa: &Composite, id: ArgId, state: State, precision: Precision) {
         let (target, coverable) = (cpa.target(&state), cpa.coverable(&state));
         let node = self.node_mut(id);
-        (node.state, node.precision, node.target, node.coverable) = (state, precision, target, coverable);
+        (node.state, node.precision, node.target, node.coverable) =
+            (state, precision, target, coverable);
     }
 
     /// Adds an edge between attached nodes.
@@ -332,7 +350,11 @@ impl Arg {
         self.closure(&[id], |node| &node.parents)
     }
 
-    fn closure(&self, from: &[ArgId], next: impl Fn(&Node) -> &Vec<(ArgId, Step)>) -> BTreeSet<ArgId> {
+    fn closure(
+        &self,
+        from: &[ArgId],
+        next: impl Fn(&Node) -> &Vec<(ArgId, Step)>,
+    ) -> BTreeSet<ArgId> {
         let mut seen: BTreeSet<ArgId> = from.iter().copied().collect();
         let mut stack: Vec<ArgId> = seen.iter().copied().collect();
         while let Some(id) = stack.pop() {
@@ -361,7 +383,12 @@ impl Arg {
                 }
                 let node = self.node(id);
                 let neighbours = if index == 0 { &node.children } else { &node.parents };
-                stack.extend(neighbours.iter().map(|&(neighbour, _)| neighbour).filter(|&other| seen.insert(other)));
+                stack.extend(
+                    neighbours
+                        .iter()
+                        .map(|&(neighbour, _)| neighbour)
+                        .filter(|&other| seen.insert(other)),
+                );
             }
         }
     }
@@ -418,7 +445,8 @@ impl Arg {
 
     /// The graph in the language of Graphviz: children solid, coverings dashed, targets double-framed.
     pub fn dot(&self) -> String {
-        let quote = |text: &str| text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
+        let quote =
+            |text: &str| text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
         let mut text = String::from("digraph arg {\n  node [shape=box];\n");
         for id in self.ids() {
             let node = self.node(id);
@@ -439,7 +467,11 @@ impl Arg {
     /// Checks the invariants of the graph itself; says which one is broken.
     pub fn verify(&self) -> Result<(), String> {
         let Some(root) = self.root else {
-            return if self.is_empty() { Ok(()) } else { Err("there are nodes but no root".into()) };
+            return if self.is_empty() {
+                Ok(())
+            } else {
+                Err("there are nodes but no root".into())
+            };
         };
         if !self.is_alive(root) {
             return Err(format!("the root {root} was removed"));

@@ -43,7 +43,11 @@ impl<'a> Siblings<'a> {
         after: &'a [Box<dyn ErasedCpa>],
         states: &'a [DynState],
     ) -> Self {
-        assert_eq!(states.len(), before.len() + 1 + after.len(), "the composite hands over all its states");
+        assert_eq!(
+            states.len(),
+            before.len() + 1 + after.len(),
+            "the composite hands over all its states"
+        );
         Self { before, after, states }
     }
 
@@ -71,7 +75,9 @@ impl<'a> Siblings<'a> {
             Answer::Truth(false) => Some((0, 0)),
             Answer::Unknown | Answer::Truth(true) => None,
         });
-        ranges.reduce(|(low, high), (other_low, other_high)| (low.max(other_low), high.min(other_high)))
+        ranges.reduce(|(low, high), (other_low, other_high)| {
+            (low.max(other_low), high.min(other_high))
+        })
     }
 
     /// Whether an expression is non-zero, if some sibling knows.

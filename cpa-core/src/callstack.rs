@@ -72,7 +72,10 @@ impl Callstack {
 
 impl PartialEq for Callstack {
     fn eq(&self, other: &Self) -> bool {
-        if self.depth() != other.depth() || self.hash() != other.hash() || self.recursion != other.recursion {
+        if self.depth() != other.depth()
+            || self.hash() != other.hash()
+            || self.recursion != other.recursion
+        {
             return false;
         }
         // The hash nearly always decides; two stacks share their lower part, so the loop is short.
@@ -128,7 +131,9 @@ impl CallstackCpa {
 
     /// The state below the given calls, the outermost first.
     pub fn below(&self, calls: &[EdgeId]) -> Callstack {
-        calls.iter().fold(Callstack { top: None, recursion: None }, |stack, &call| self.enter(&stack, call))
+        calls
+            .iter()
+            .fold(Callstack { top: None, recursion: None }, |stack, &call| self.enter(&stack, call))
     }
 
     fn enter(&self, stack: &Callstack, call: EdgeId) -> Callstack {
@@ -137,7 +142,9 @@ impl CallstackCpa {
         };
         let name = &self.program.funcs[callee.index()].name;
         let mut entered = stack.push(call, callee, name);
-        if callee == self.program.main || (!self.recursion && stack.frames().any(|frame| frame.func == callee)) {
+        if callee == self.program.main
+            || (!self.recursion && stack.frames().any(|frame| frame.func == callee))
+        {
             entered.recursion = Some((call, format!("recursion of '{name}'").into()));
         }
         entered
@@ -213,13 +220,23 @@ impl CallstackReducer {
 impl Reducer for CallstackReducer {
     type Cpa = CallstackCpa;
 
-    fn reduce(&mut self, _cx: &mut Cx, _block: BlockId, entry: &Callstack) -> Result<Callstack, Stop> {
+    fn reduce(
+        &mut self,
+        _cx: &mut Cx,
+        _block: BlockId,
+        entry: &Callstack,
+    ) -> Result<Callstack, Stop> {
         Ok(Callstack { top: None, recursion: entry.recursion.clone() })
     }
 
     fn reduce_precision(&mut self, _block: BlockId, _precision: &()) {}
 
-    fn expand(&mut self, _cx: &mut Cx, site: &Site<'_, Callstack>, exit: &Callstack) -> Result<Callstack, Stop> {
+    fn expand(
+        &mut self,
+        _cx: &mut Cx,
+        site: &Site<'_, Callstack>,
+        exit: &Callstack,
+    ) -> Result<Callstack, Stop> {
         if exit.top.is_some() {
             return Err(Stop::Internal(format!("{} ends inside a called function", site.block)));
         }
@@ -233,9 +250,10 @@ impl Reducer for CallstackReducer {
             (Step::Enter(call), Op::Call { callee, .. }) => {
                 at.before.push(call, *callee, &self.program.func(*callee).name)
             }
-            (Step::Leave(_), _) => {
-                Callstack { top: at.before.top.as_ref().and_then(|frame| frame.below.clone()), recursion: None }
-            }
+            (Step::Leave(_), _) => Callstack {
+                top: at.before.top.as_ref().and_then(|frame| frame.below.clone()),
+                recursion: None,
+            },
             _ => at.before.clone(),
         };
         Callstack { recursion: inner.recursion.clone(), ..stack }

@@ -16,7 +16,9 @@ use rustc_hash::FxHasher;
 use crate::ask::Siblings;
 use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Strengthened, Target};
 use crate::cx::{Cx, Stop};
-use crate::erased::{ComponentPrecision, ComponentState, DynPrecision, DynState, ErasedCpa, Handle, Typed};
+use crate::erased::{
+    ComponentPrecision, ComponentState, DynPrecision, DynState, ErasedCpa, Handle, Typed,
+};
 use crate::step::Step;
 use cfa::Program;
 
@@ -205,7 +207,8 @@ impl Composite {
     fn strengthen(&mut self, cx: &mut Cx, states: &mut [DynState], at: &At) -> Result<bool, Stop> {
         for index in 0..self.components.len() {
             let (before, rest) = self.components.split_at_mut(index);
-            let (cpa, after) = rest.split_first_mut().expect("index is below the number of components");
+            let (cpa, after) =
+                rest.split_first_mut().expect("index is below the number of components");
             let siblings = Siblings::new(before, after, states);
             match cpa.strengthen(cx, &states[index], &siblings, at)? {
                 Strengthened::Unchanged => {}
@@ -232,7 +235,8 @@ impl Composite {
                 Adjusted::Unchanged => {}
                 Adjusted::Bottom => return Ok(None),
                 Adjusted::Keep(new_state, new_precision) => {
-                    let (states, precisions) = changed.get_or_insert_with(|| (state.0.to_vec(), precision.0.to_vec()));
+                    let (states, precisions) =
+                        changed.get_or_insert_with(|| (state.0.to_vec(), precision.0.to_vec()));
                     states[index] = new_state;
                     precisions[index] = new_precision;
                 }
@@ -241,8 +245,14 @@ impl Composite {
         Ok(Some(match changed {
             None => (state, precision.clone()),
             Some((states, precisions)) => {
-                let shared = precisions.iter().zip(precision.0.iter()).all(|(new, old)| Rc::ptr_eq(new, old));
-                (State(states.into()), if shared { precision.clone() } else { Precision(precisions.into()) })
+                let shared = precisions
+                    .iter()
+                    .zip(precision.0.iter())
+                    .all(|(new, old)| Rc::ptr_eq(new, old));
+                (
+                    State(states.into()),
+                    if shared { precision.clone() } else { Precision(precisions.into()) },
+                )
             }
         }))
     }
@@ -277,7 +287,9 @@ impl Composite {
             match cpa.merge(cx, &new.0[index], &reached.0[index], &precision.0[index])? {
                 Merge::Separate => separate.push(index),
                 Merge::Contained => contained = true,
-                Merge::Changed(state) => changed.get_or_insert_with(|| reached.0.to_vec())[index] = state,
+                Merge::Changed(state) => {
+                    changed.get_or_insert_with(|| reached.0.to_vec())[index] = state
+                }
             }
         }
         if changed.is_none() && !contained {
@@ -299,7 +311,11 @@ impl Composite {
 
     /// The combination of the fingerprints of the components that have some.
     pub fn fingerprint(&self, state: &State) -> Option<Fingerprint> {
-        let parts = self.components.iter().zip(state.0.iter()).filter_map(|(cpa, state)| cpa.fingerprint(state));
+        let parts = self
+            .components
+            .iter()
+            .zip(state.0.iter())
+            .filter_map(|(cpa, state)| cpa.fingerprint(state));
         parts.reduce(|all, part| Fingerprint {
             shape: combine(all.shape, part.shape),
             content: combine(all.content, part.content),
@@ -309,7 +325,9 @@ impl Composite {
     /// The content of those states of the shape of `example` that may be greater or equal to `state`.
     pub fn project(&self, state: &State, example: &State) -> Option<u64> {
         let mut content = None;
-        for ((cpa, state), example) in self.components.iter().zip(state.0.iter()).zip(example.0.iter()) {
+        for ((cpa, state), example) in
+            self.components.iter().zip(state.0.iter()).zip(example.0.iter())
+        {
             if cpa.fingerprint(example).is_some() {
                 let part = cpa.project(state, example)?;
                 content = Some(content.map_or(part, |all| combine(all, part)));
@@ -335,7 +353,11 @@ impl Composite {
     }
 
     /// The precision `old` refined by the given parts, and whether that differs from `old`.
-    pub fn refine_precision(&self, parts: &[ComponentPrecision], old: &Precision) -> (Precision, bool) {
+    pub fn refine_precision(
+        &self,
+        parts: &[ComponentPrecision],
+        old: &Precision,
+    ) -> (Precision, bool) {
         let mut joined = old.0.to_vec();
         let mut changed = false;
         for part in parts {
@@ -350,7 +372,8 @@ impl Composite {
 
     /// Whether a state takes part in covering: all components agree, and it is no target.
     pub fn coverable(&self, state: &State) -> bool {
-        self.target(state).is_none() && self.components.iter().zip(state.0.iter()).all(|(cpa, s)| cpa.coverable(s))
+        self.target(state).is_none()
+            && self.components.iter().zip(state.0.iter()).all(|(cpa, s)| cpa.coverable(s))
     }
 
     /// The combination of the partition keys of all components.

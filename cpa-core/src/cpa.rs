@@ -127,7 +127,12 @@ pub trait Cpa {
     ) -> Result<Vec<Self::State>, Stop>;
 
     /// Whether the first state stands for no more than the second one. `false` may also mean "don't know".
-    fn leq(&mut self, cx: &mut Cx, lesser: &Self::State, greater: &Self::State) -> Result<bool, Stop>;
+    fn leq(
+        &mut self,
+        cx: &mut Cx,
+        lesser: &Self::State,
+        greater: &Self::State,
+    ) -> Result<bool, Stop>;
 
     /// The steps this component offers from a state; the composite takes the union over all components. Only components
     /// that know the control flow offer any.

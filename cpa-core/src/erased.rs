@@ -33,7 +33,13 @@ pub(crate) trait ErasedCpa {
     fn name(&self) -> &'static str;
     fn initial(&mut self, cx: &mut Cx) -> Result<(DynState, DynPrecision), Stop>;
     fn steps(&self, state: &DynState) -> Vec<Step>;
-    fn transfer(&mut self, cx: &mut Cx, s: &DynState, step: Step, p: &DynPrecision) -> Result<Vec<DynState>, Stop>;
+    fn transfer(
+        &mut self,
+        cx: &mut Cx,
+        s: &DynState,
+        step: Step,
+        p: &DynPrecision,
+    ) -> Result<Vec<DynState>, Stop>;
     fn leq(&mut self, cx: &mut Cx, lesser: &DynState, greater: &DynState) -> Result<bool, Stop>;
     fn merge(
         &mut self,
@@ -76,12 +82,14 @@ pub(crate) struct Typed<C>(pub(crate) C);
 
 pub(crate) fn typed_state<C: Cpa>(state: &DynState) -> &C::State {
     let any: &dyn Any = &**state;
-    any.downcast_ref().expect("a composite hands each component the states that this component made")
+    any.downcast_ref()
+        .expect("a composite hands each component the states that this component made")
 }
 
 pub(crate) fn typed_precision<C: Cpa>(precision: &DynPrecision) -> &C::Precision {
     let any: &dyn Any = &**precision;
-    any.downcast_ref().expect("a composite hands each component the precisions that this component made")
+    any.downcast_ref()
+        .expect("a composite hands each component the precisions that this component made")
 }
 
 impl<C: Cpa + 'static> ErasedCpa for Typed<C> {
@@ -98,7 +106,13 @@ impl<C: Cpa + 'static> ErasedCpa for Typed<C> {
         self.0.steps(typed_state::<C>(state))
     }
 
-    fn transfer(&mut self, cx: &mut Cx, s: &DynState, step: Step, p: &DynPrecision) -> Result<Vec<DynState>, Stop> {
+    fn transfer(
+        &mut self,
+        cx: &mut Cx,
+        s: &DynState,
+        step: Step,
+        p: &DynPrecision,
+    ) -> Result<Vec<DynState>, Stop> {
         let successors = self.0.transfer(cx, typed_state::<C>(s), step, typed_precision::<C>(p))?;
         Ok(successors.into_iter().map(|state| Rc::new(state) as DynState).collect())
     }
@@ -117,7 +131,12 @@ impl<C: Cpa + 'static> ErasedCpa for Typed<C> {
         reached: &DynState,
         p: &DynPrecision,
     ) -> Result<Merge<DynState>, Stop> {
-        let merged = self.0.merge(cx, typed_state::<C>(new), typed_state::<C>(reached), typed_precision::<C>(p))?;
+        let merged = self.0.merge(
+            cx,
+            typed_state::<C>(new),
+            typed_state::<C>(reached),
+            typed_precision::<C>(p),
+        )?;
         Ok(match merged {
             Merge::Separate => Merge::Separate,
             Merge::Contained => Merge::Contained,

@@ -151,16 +151,29 @@ impl Exploration {
 
     /// Explores again from a node that was not left because of a precision that has changed. Its state may change such that
     /// it stands for the same but is in another partition.
-    pub fn reopen(&mut self, cpa: &Composite, id: ArgId, state: &ComponentState, precision: &ComponentPrecision) {
+    pub fn reopen(
+        &mut self,
+        cpa: &Composite,
+        id: ArgId,
+        state: &ComponentState,
+        precision: &ComponentPrecision,
+    ) {
         let reopened = self.arg.state(id).with(state);
-        let (refined, _) = cpa.refine_precision(std::slice::from_ref(precision), self.arg.precision(id));
+        let (refined, _) =
+            cpa.refine_precision(std::slice::from_ref(precision), self.arg.precision(id));
         self.arg.node_mut(id).precision = refined;
         self.replace_state(cpa, id, reopened);
         self.requeue(id);
     }
 
     /// Starts from a given state instead of the program's entry, for nested analyses. The exploration must be new.
-    pub fn start_at(&mut self, cpa: &Composite, state: State, precision: Precision, location: NodeId) -> ArgId {
+    pub fn start_at(
+        &mut self,
+        cpa: &Composite,
+        state: State,
+        precision: Precision,
+        location: NodeId,
+    ) -> ArgId {
         assert!(self.arg.root().is_none(), "an exploration is started once");
         self.initial = Some((state.clone(), precision.clone(), location));
         let root = self.add(cpa, state, precision, location, None);
@@ -315,7 +328,13 @@ impl Exploration {
     }
 
     /// A new state that `node` already stands for arrived from `from`.
-    pub(crate) fn absorb(&mut self, cpa: &Composite, node: ArgId, precision: &Precision, from: (ArgId, Step)) {
+    pub(crate) fn absorb(
+        &mut self,
+        cpa: &Composite,
+        node: ArgId,
+        precision: &Precision,
+        from: (ArgId, Step),
+    ) {
         self.arg.connect(from.0, from.1, node);
         // What was already expanded with the old precision is left alone: precisions need not grow, so requeueing here could
         // go on forever.
@@ -325,7 +344,8 @@ impl Exploration {
     }
 
     fn replace_state(&mut self, cpa: &Composite, id: ArgId, state: State) {
-        let (key, rank, fingerprint) = (cpa.partition(&state), cpa.rank(&state), cpa.fingerprint(&state));
+        let (key, rank, fingerprint) =
+            (cpa.partition(&state), cpa.rank(&state), cpa.fingerprint(&state));
         let (target, coverable) = (cpa.target(&state), cpa.coverable(&state));
         let node = self.arg.node_mut(id);
         let old_key = std::mem::replace(&mut node.key, key);
@@ -338,7 +358,10 @@ impl Exploration {
     }
 
     /// The nodes whose states may cover a node or a new state with the given key, the most recent first.
-    pub(crate) fn covering_candidates(&self, key: PartitionKey) -> impl Iterator<Item = ArgId> + '_ {
+    pub(crate) fn covering_candidates(
+        &self,
+        key: PartitionKey,
+    ) -> impl Iterator<Item = ArgId> + '_ {
         self.reached.partition(key).filter(|&id| self.arg.node(id).coverable)
     }
 
@@ -432,7 +455,12 @@ impl Exploration {
 
     /// Removes a set of nodes that contains all children of its members (but for a node that prunes what is below it).
     /// Every remaining parent waits again for the steps that led to removed nodes; `touch` is called for it before.
-    fn remove(&mut self, set: BTreeSet<ArgId>, covered: Covered, mut touch: impl FnMut(&mut Arg, ArgId)) {
+    fn remove(
+        &mut self,
+        set: BTreeSet<ArgId>,
+        covered: Covered,
+        mut touch: impl FnMut(&mut Arg, ArgId),
+    ) {
         let mut set = set;
         if covered == Covered::Remove {
             // Covered nodes have no children and cover nothing, so one round is enough.
@@ -490,7 +518,12 @@ impl Exploration {
 
     /// Removes everything below a node, which waits again with its precision refined by the given parts. Says whether the
     /// precision changed.
-    pub fn cut_below(&mut self, cpa: &Composite, id: ArgId, precisions: &[ComponentPrecision]) -> bool {
+    pub fn cut_below(
+        &mut self,
+        cpa: &Composite,
+        id: ArgId,
+        precisions: &[ComponentPrecision],
+    ) -> bool {
         let children: Vec<ArgId> = self.arg.children(id).iter().map(|&(child, _)| child).collect();
         let mut removed = self.arg.reachable(&children);
         if removed.contains(&id) {
@@ -531,7 +564,10 @@ impl Exploration {
 
     /// Starts again from the initial state. Its precision takes up the given parts, on top of what the root already has.
     pub fn restart(&mut self, cpa: &Composite, precisions: &[ComponentPrecision]) -> bool {
-        let (Some(root), Some((state, _, location))) = (self.arg.root(), self.initial.clone()) else { return false };
+        let (Some(root), Some((state, _, location))) = (self.arg.root(), self.initial.clone())
+        else {
+            return false;
+        };
         let (precision, changed) = cpa.refine_precision(precisions, self.arg.precision(root));
         let everything: BTreeSet<ArgId> = self.arg.ids().collect();
         self.remove(everything, Covered::Remove, |_, _| {});
@@ -570,7 +606,9 @@ impl Exploration {
             }
             let set = self.arg.reachable(&[id]);
             if self.arg.root().is_some_and(|root| set.contains(&root)) {
-                return Err(Stop::Internal(format!("a refinement removes {id}, and with it the initial state")));
+                return Err(Stop::Internal(format!(
+                    "a refinement removes {id}, and with it the initial state"
+                )));
             }
             self.remove(set, Covered::Requeue, |_, _| {});
         }
@@ -602,7 +640,10 @@ impl Exploration {
             waiting += usize::from(node.queued);
         }
         if uncovered != self.reached.len() {
-            return Err(format!("{uncovered} nodes are not covered, but {} are reached", self.reached.len()));
+            return Err(format!(
+                "{uncovered} nodes are not covered, but {} are reached",
+                self.reached.len()
+            ));
         }
         if waiting != self.waiting {
             return Err(format!("{waiting} nodes wait, but {} are counted", self.waiting));

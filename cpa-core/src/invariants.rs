@@ -46,7 +46,9 @@ impl Invariants {
         let mut about = Self { exprs: self.exprs.clone(), cases: BTreeMap::new() };
         for (&node, cases) in &self.cases {
             for case in cases {
-                let is_about = |conjunct: &ExprId| self.exprs.vars(*conjunct).into_iter().all(|var| vars(node, var));
+                let is_about = |conjunct: &ExprId| {
+                    self.exprs.vars(*conjunct).into_iter().all(|var| vars(node, var))
+                };
                 about.add_case(node, case.iter().copied().filter(is_about).collect());
             }
         }
@@ -55,7 +57,10 @@ impl Invariants {
 
     /// The locations about which something is said.
     pub fn locations(&self) -> impl Iterator<Item = NodeId> + '_ {
-        self.cases.iter().filter(|(_, cases)| cases.iter().all(|case| !case.is_empty())).map(|(node, _)| *node)
+        self.cases
+            .iter()
+            .filter(|(_, cases)| cases.iter().all(|case| !case.is_empty()))
+            .map(|(node, _)| *node)
     }
 
     /// The cases at a location, as conjunctions.

@@ -30,7 +30,9 @@ pub use crate::arg::{Arg, ArgId, ArgPath};
 pub use crate::ask::{Answer, Ask, Siblings};
 pub use crate::callstack::{Callstack, CallstackCpa};
 pub use crate::composite::{Composite, Precision, State};
-pub use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Strengthened, Target};
+pub use crate::cpa::{
+    Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Strengthened, Target,
+};
 pub use crate::cx::{Budget, CancelToken, Cx, Progress, Stop, Unlimited};
 pub use crate::erased::{ComponentPrecision, ComponentState, Handle};
 pub use crate::exploration::{Applied, Exploration, Remerge, Statistics};
@@ -39,7 +41,9 @@ pub use crate::location::{LocationCpa, LocationState};
 pub use crate::loopbound::{Counting, LoopBoundCpa, LoopCounters};
 pub use crate::reached::Reached;
 pub use crate::reducer::{Reducer, Reducers, Site, Unfolding};
-pub use crate::refine::{Counterexample, Cut, Forced, ForcedCovering, Refinement, Refiner, Rest, Strengthening};
+pub use crate::refine::{
+    Counterexample, Cut, Forced, ForcedCovering, Refinement, Refiner, Rest, Strengthening,
+};
 pub use crate::rounds::rounds;
 pub use crate::step::Step;
 pub use crate::verdict::{Assurance, Outcome, Reason, Verdict};

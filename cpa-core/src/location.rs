@@ -90,21 +90,27 @@ impl Cpa for LocationCpa {
     }
 
     fn steps(&self, state: &LocationState) -> Vec<Step> {
-        if state.unsupported.is_some() || self.relevant.as_ref().is_some_and(|relevant| !relevant.contains(&state.node))
+        if state.unsupported.is_some()
+            || self.relevant.as_ref().is_some_and(|relevant| !relevant.contains(&state.node))
         {
             return Vec::new();
         }
         let leaving = self.program.nodes[state.node.index()].leaving.iter();
         let forward = leaving.map(|&edge| match &self.program.edges[edge.index()].op {
             Op::Call { .. } => Step::Enter(edge),
-            Op::Skip | Op::Assume { .. } | Op::Assign { .. } | Op::Havoc { .. } | Op::Unsupported { .. } => {
-                Step::Edge(edge)
-            }
-            Op::Load { .. } | Op::Store { .. } | Op::Alloc { .. } | Op::Free { .. } | Op::Zero { .. } => {
-                Step::Edge(edge)
-            }
+            Op::Skip
+            | Op::Assume { .. }
+            | Op::Assign { .. }
+            | Op::Havoc { .. }
+            | Op::Unsupported { .. } => Step::Edge(edge),
+            Op::Load { .. }
+            | Op::Store { .. }
+            | Op::Alloc { .. }
+            | Op::Free { .. }
+            | Op::Zero { .. } => Step::Edge(edge),
         });
-        let back = self.callers.get(&state.node).into_iter().flatten().map(|&call| Step::Leave(call));
+        let back =
+            self.callers.get(&state.node).into_iter().flatten().map(|&call| Step::Leave(call));
         forward.chain(back).collect()
     }
 
@@ -119,13 +125,20 @@ impl Cpa for LocationCpa {
             return Ok(Vec::new());
         }
         let unsupported = match (step, &self.program.edges[step.edge().index()].op) {
-            (Step::Edge(edge), Op::Unsupported { construct }) => Some((edge, Arc::clone(construct))),
+            (Step::Edge(edge), Op::Unsupported { construct }) => {
+                Some((edge, Arc::clone(construct)))
+            }
             _ => None,
         };
         Ok(vec![LocationState { node: step.destination(&self.program), unsupported }])
     }
 
-    fn leq(&mut self, _cx: &mut Cx, lesser: &LocationState, greater: &LocationState) -> Result<bool, Stop> {
+    fn leq(
+        &mut self,
+        _cx: &mut Cx,
+        lesser: &LocationState,
+        greater: &LocationState,
+    ) -> Result<bool, Stop> {
         Ok(lesser == greater)
     }
 
@@ -134,12 +147,16 @@ impl Cpa for LocationCpa {
     }
 
     fn partition(&self, state: &LocationState) -> Option<PartitionKey> {
-        Some(PartitionKey((state.node.index() as u64) << 1 | u64::from(state.unsupported.is_some())))
+        Some(PartitionKey(
+            (state.node.index() as u64) << 1 | u64::from(state.unsupported.is_some()),
+        ))
     }
 
     fn target(&self, state: &LocationState) -> Option<Target> {
         match &state.unsupported {
-            Some((edge, construct)) => Some(Target::Unsupported { edge: *edge, construct: Arc::clone(construct) }),
+            Some((edge, construct)) => {
+                Some(Target::Unsupported { edge: *edge, construct: Arc::clone(construct) })
+            }
             None => self.targets.contains(&state.node).then_some(Target::Violation(state.node)),
         }
     }
@@ -156,7 +173,12 @@ pub(crate) struct LocationReducer;
 impl Reducer for LocationReducer {
     type Cpa = LocationCpa;
 
-    fn reduce(&mut self, _cx: &mut Cx, _block: BlockId, entry: &LocationState) -> Result<LocationState, Stop> {
+    fn reduce(
+        &mut self,
+        _cx: &mut Cx,
+        _block: BlockId,
+        entry: &LocationState,
+    ) -> Result<LocationState, Stop> {
         Ok(entry.clone())
     }
 
@@ -173,7 +195,11 @@ impl Reducer for LocationReducer {
 
     fn expand_precision(&mut self, _outer: &(), _inner: &()) {}
 
-    fn unfold(&mut self, _at: &Unfolding<'_, LocationState>, inner: &LocationState) -> LocationState {
+    fn unfold(
+        &mut self,
+        _at: &Unfolding<'_, LocationState>,
+        inner: &LocationState,
+    ) -> LocationState {
         inner.clone()
     }
 }

@@ -73,7 +73,8 @@ impl LoopCounters {
     pub fn at_bound(&self, k: u32, counting: Counting) -> bool {
         match counting {
             Counting::Iterations => {
-                self.frame.loops.iter().any(|&(_, count)| count >= k) || (self.entering && self.frame.activation >= k)
+                self.frame.loops.iter().any(|&(_, count)| count >= k)
+                    || (self.entering && self.frame.activation >= k)
             }
             Counting::Visits => self.visits >= k,
         }
@@ -120,7 +121,8 @@ impl fmt::Debug for LoopCounters {
 impl fmt::Display for LoopCounters {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let loops = self.frames().flat_map(|frame| frame.loops.iter().rev());
-        let mut counters: Vec<String> = loops.map(|(head, count)| format!("{head}:{count}")).collect();
+        let mut counters: Vec<String> =
+            loops.map(|(head, count)| format!("{head}:{count}")).collect();
         counters.reverse();
         f.write_str(&counters.join(" "))
     }
@@ -145,7 +147,9 @@ impl LoopBoundCpa {
         let loops = Loops::find(&program);
         let mut around = vec![Vec::new(); program.nodes.len()];
         let mut ordered: Vec<_> = loops.loops.iter().collect();
-        ordered.sort_by_key(|l| (std::cmp::Reverse(l.body.len()), program.nodes[l.head.index()].rpo, l.head));
+        ordered.sort_by_key(|l| {
+            (std::cmp::Reverse(l.body.len()), program.nodes[l.head.index()].rpo, l.head)
+        });
         for l in ordered {
             l.body.iter().for_each(|node| around[node.index()].push(l.head));
         }
@@ -168,14 +172,20 @@ impl LoopBoundCpa {
     pub fn start(&self, calls: &[EdgeId], node: NodeId) -> LoopCounters {
         // The number of visits comes before everything else in a position.
         let base = usize::from(self.counting == Counting::Visits);
-        let frame = Frame { func: self.program.main, activation: 0, base, loops: Vec::new(), below: None };
+        let frame =
+            Frame { func: self.program.main, activation: 0, base, loops: Vec::new(), below: None };
         let position = Rc::from(vec![0; base]);
-        let mut state = LoopCounters { frame: Rc::new(frame), entering: false, visits: 0, round: 0, position };
+        let mut state =
+            LoopCounters { frame: Rc::new(frame), entering: false, visits: 0, round: 0, position };
         for &call in calls {
             state = self.moved(&state, self.program.edges[call.index()].src, false);
             state = self.entered(&state, call);
         }
-        LoopCounters { visits: 0, entering: false, ..self.moved(&state, node, self.loops.is_head(node)) }
+        LoopCounters {
+            visits: 0,
+            entering: false,
+            ..self.moved(&state, node, self.loops.is_head(node))
+        }
     }
 
     fn entered(&self, state: &LoopCounters, call: EdgeId) -> LoopCounters {
@@ -265,7 +275,12 @@ impl Cpa for LoopBoundCpa {
         Ok(vec![self.moved(&from, node, self.loops.is_head(node))])
     }
 
-    fn leq(&mut self, _cx: &mut Cx, lesser: &LoopCounters, greater: &LoopCounters) -> Result<bool, Stop> {
+    fn leq(
+        &mut self,
+        _cx: &mut Cx,
+        lesser: &LoopCounters,
+        greater: &LoopCounters,
+    ) -> Result<bool, Stop> {
         Ok(lesser == greater)
     }
 

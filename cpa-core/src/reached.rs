@@ -40,7 +40,11 @@ impl Partition {
         if let Some(Fingerprint { shape, content }) = fingerprint {
             let known = self.shapes.iter().position(|known| known.shape == shape);
             let index = known.unwrap_or_else(|| {
-                self.shapes.push(Shape { shape, example: state.clone(), contents: FxHashMap::default() });
+                self.shapes.push(Shape {
+                    shape,
+                    example: state.clone(),
+                    contents: FxHashMap::default(),
+                });
                 self.shapes.len() - 1
             });
             let nodes = self.shapes[index].contents.entry(content).or_default();
@@ -73,19 +77,28 @@ impl Partition {
 impl Reached {
     /// The nodes of a partition, the most recent first: it is the most likely one to merge with or to cover.
     pub fn partition(&self, key: PartitionKey) -> impl Iterator<Item = ArgId> + '_ {
-        self.partitions.get(&key).into_iter().flat_map(|partition| partition.nodes.iter().rev().copied())
+        self.partitions
+            .get(&key)
+            .into_iter()
+            .flat_map(|partition| partition.nodes.iter().rev().copied())
     }
 
     /// The nodes of a partition whose states may be greater or equal to the given one, the most recent first.
-    pub(crate) fn greater<'a>(&'a self, cpa: &Composite, key: PartitionKey, state: &State) -> Greater<'a> {
+    pub(crate) fn greater<'a>(
+        &'a self,
+        cpa: &Composite,
+        key: PartitionKey,
+        state: &State,
+    ) -> Greater<'a> {
         match self.partitions.get(&key) {
             None => Greater::Few(Vec::new()),
             Some(partition) if partition.shapes.is_empty() => Greater::All(partition.nodes.iter()),
             Some(partition) => {
                 let mut few = Vec::new();
                 for shape in &partition.shapes {
-                    if let Some(nodes) =
-                        cpa.project(state, &shape.example).and_then(|content| shape.contents.get(&content))
+                    if let Some(nodes) = cpa
+                        .project(state, &shape.example)
+                        .and_then(|content| shape.contents.get(&content))
                     {
                         few.extend_from_slice(nodes);
                     }
@@ -110,13 +123,24 @@ impl Reached {
         self.partitions.get(&key).is_some_and(|partition| partition.nodes.contains(&id))
     }
 
-    pub(crate) fn insert(&mut self, key: PartitionKey, id: ArgId, fingerprint: Option<Fingerprint>, state: &State) {
+    pub(crate) fn insert(
+        &mut self,
+        key: PartitionKey,
+        id: ArgId,
+        fingerprint: Option<Fingerprint>,
+        state: &State,
+    ) {
         if self.partitions.entry(key).or_default().insert(id, fingerprint, state) {
             self.len += 1;
         }
     }
 
-    pub(crate) fn remove(&mut self, key: PartitionKey, id: ArgId, fingerprint: Option<Fingerprint>) {
+    pub(crate) fn remove(
+        &mut self,
+        key: PartitionKey,
+        id: ArgId,
+        fingerprint: Option<Fingerprint>,
+    ) {
         let Some(partition) = self.partitions.get_mut(&key) else { return };
         if partition.remove(id, fingerprint) {
             self.len -= 1;

@@ -54,10 +54,19 @@ pub trait Reducer {
     type Cpa: Cpa + 'static;
 
     /// What a block sees of the state at its entry. It must stand for all that the state stands for.
-    fn reduce(&mut self, cx: &mut Cx, block: BlockId, entry: &StateOf<Self>) -> Result<StateOf<Self>, Stop>;
+    fn reduce(
+        &mut self,
+        cx: &mut Cx,
+        block: BlockId,
+        entry: &StateOf<Self>,
+    ) -> Result<StateOf<Self>, Stop>;
 
     /// What a block uses of a precision. Depends on nothing but the arguments.
-    fn reduce_precision(&mut self, block: BlockId, precision: &PrecisionOf<Self>) -> PrecisionOf<Self>;
+    fn reduce_precision(
+        &mut self,
+        block: BlockId,
+        precision: &PrecisionOf<Self>,
+    ) -> PrecisionOf<Self>;
 
     /// The state at the end of a block that was entered at `site`, where the block itself computed `exit`. The caller
     /// goes on with [`Cpa::transfer`] over the return if the block is a function, and with [`Cpa::adjust`].
@@ -69,15 +78,25 @@ pub trait Reducer {
     ) -> Result<StateOf<Self>, Stop>;
 
     /// The precision behind a block: what was known before it and what was learned inside.
-    fn expand_precision(&mut self, outer: &PrecisionOf<Self>, inner: &PrecisionOf<Self>) -> PrecisionOf<Self>;
+    fn expand_precision(
+        &mut self,
+        outer: &PrecisionOf<Self>,
+        inner: &PrecisionOf<Self>,
+    ) -> PrecisionOf<Self>;
 
     /// Repairs the state behind a recursive call: the variables of the caller's activation are what they were before.
-    fn rebuild(&mut self, _call: EdgeId, _caller: &StateOf<Self>, returned: &StateOf<Self>) -> StateOf<Self> {
+    fn rebuild(
+        &mut self,
+        _call: EdgeId,
+        _caller: &StateOf<Self>,
+        returned: &StateOf<Self>,
+    ) -> StateOf<Self> {
         returned.clone()
     }
 
     /// A state of a block as part of a path through the whole program, for refiners.
-    fn unfold(&mut self, at: &Unfolding<'_, StateOf<Self>>, inner: &StateOf<Self>) -> StateOf<Self>;
+    fn unfold(&mut self, at: &Unfolding<'_, StateOf<Self>>, inner: &StateOf<Self>)
+    -> StateOf<Self>;
 
     /// A hash of a reduced state, to find it among others; equal states have equal hashes.
     fn hash(&self, _state: &StateOf<Self>) -> u64 {
@@ -94,7 +113,12 @@ pub type PrecisionOf<R> = <<R as Reducer>::Cpa as Cpa>::Precision;
 trait Erased {
     fn reduce(&mut self, cx: &mut Cx, block: BlockId, entry: &DynState) -> Result<DynState, Stop>;
     fn reduce_precision(&mut self, block: BlockId, precision: &DynPrecision) -> DynPrecision;
-    fn expand(&mut self, cx: &mut Cx, site: &Site<'_, DynState>, exit: &DynState) -> Result<DynState, Stop>;
+    fn expand(
+        &mut self,
+        cx: &mut Cx,
+        site: &Site<'_, DynState>,
+        exit: &DynState,
+    ) -> Result<DynState, Stop>;
     fn expand_precision(&mut self, outer: &DynPrecision, inner: &DynPrecision) -> DynPrecision;
     fn rebuild(&mut self, call: EdgeId, caller: &DynState, returned: &DynState) -> DynState;
     fn unfold(&mut self, at: &Unfolding<'_, DynState>, inner: &DynState) -> DynState;
@@ -113,7 +137,12 @@ impl<R: Reducer> Erased for Typed<R> {
         Rc::new(self.0.reduce_precision(block, typed_precision::<R::Cpa>(precision)))
     }
 
-    fn expand(&mut self, cx: &mut Cx, site: &Site<'_, DynState>, exit: &DynState) -> Result<DynState, Stop> {
+    fn expand(
+        &mut self,
+        cx: &mut Cx,
+        site: &Site<'_, DynState>,
+        exit: &DynState,
+    ) -> Result<DynState, Stop> {
         let site = Site {
             block: site.block,
             call: site.call,
@@ -124,11 +153,20 @@ impl<R: Reducer> Erased for Typed<R> {
     }
 
     fn expand_precision(&mut self, outer: &DynPrecision, inner: &DynPrecision) -> DynPrecision {
-        Rc::new(self.0.expand_precision(typed_precision::<R::Cpa>(outer), typed_precision::<R::Cpa>(inner)))
+        Rc::new(
+            self.0.expand_precision(
+                typed_precision::<R::Cpa>(outer),
+                typed_precision::<R::Cpa>(inner),
+            ),
+        )
     }
 
     fn rebuild(&mut self, call: EdgeId, caller: &DynState, returned: &DynState) -> DynState {
-        Rc::new(self.0.rebuild(call, typed_state::<R::Cpa>(caller), typed_state::<R::Cpa>(returned)))
+        Rc::new(self.0.rebuild(
+            call,
+            typed_state::<R::Cpa>(caller),
+            typed_state::<R::Cpa>(returned),
+        ))
     }
 
     fn unfold(&mut self, at: &Unfolding<'_, DynState>, inner: &DynState) -> DynState {
@@ -180,24 +218,34 @@ impl Reducers {
     }
 
     fn parts(&mut self) -> impl Iterator<Item = &mut Box<dyn Erased>> {
-        self.parts.iter_mut().map(|part| part.as_mut().expect("complete() was asked when the analysis was made"))
+        self.parts
+            .iter_mut()
+            .map(|part| part.as_mut().expect("complete() was asked when the analysis was made"))
     }
 
     /// What a block sees of the state at its entry.
     pub fn reduce(&mut self, cx: &mut Cx, block: BlockId, entry: &State) -> Result<State, Stop> {
-        let parts = self.parts().zip(entry.parts()).map(|(part, entry)| part.reduce(cx, block, entry));
+        let parts =
+            self.parts().zip(entry.parts()).map(|(part, entry)| part.reduce(cx, block, entry));
         Ok(State::from_parts(parts.collect::<Result<_, _>>()?))
     }
 
     /// What a block uses of a precision.
     pub fn reduce_precision(&mut self, block: BlockId, precision: &Precision) -> Precision {
-        let parts =
-            self.parts().zip(precision.parts()).map(|(part, precision)| part.reduce_precision(block, precision));
+        let parts = self
+            .parts()
+            .zip(precision.parts())
+            .map(|(part, precision)| part.reduce_precision(block, precision));
         Precision::from_parts(parts.collect())
     }
 
     /// The state at the end of a block.
-    pub fn expand(&mut self, cx: &mut Cx, site: &Site<'_, State>, exit: &State) -> Result<State, Stop> {
+    pub fn expand(
+        &mut self,
+        cx: &mut Cx,
+        site: &Site<'_, State>,
+        exit: &State,
+    ) -> Result<State, Stop> {
         let mut parts = Vec::with_capacity(exit.parts().len());
         for (index, part) in self.parts().enumerate() {
             let site = Site {
@@ -214,13 +262,17 @@ impl Reducers {
     /// The precision behind a block.
     pub fn expand_precision(&mut self, outer: &Precision, inner: &Precision) -> Precision {
         let parts = self.parts().zip(outer.parts().iter().zip(inner.parts()));
-        Precision::from_parts(parts.map(|(part, (outer, inner))| part.expand_precision(outer, inner)).collect())
+        Precision::from_parts(
+            parts.map(|(part, (outer, inner))| part.expand_precision(outer, inner)).collect(),
+        )
     }
 
     /// The state behind a recursive call.
     pub fn rebuild(&mut self, call: EdgeId, caller: &State, returned: &State) -> State {
         let parts = self.parts().zip(caller.parts().iter().zip(returned.parts()));
-        State::from_parts(parts.map(|(part, (caller, returned))| part.rebuild(call, caller, returned)).collect())
+        State::from_parts(
+            parts.map(|(part, (caller, returned))| part.rebuild(call, caller, returned)).collect(),
+        )
     }
 
     /// A state of a block as part of a path through the whole program.

@@ -111,5 +111,11 @@ pub struct Forced {
 pub trait ForcedCovering {
     /// Tries to cover `node`. The candidates are in the same partition, older, not covered, and not below `node`; the most
     /// recent comes first. Whoever answers `Some` guarantees that afterwards the node is less or equal to the covering one.
-    fn cover(&mut self, cx: &mut Cx, arg: &Arg, node: ArgId, candidates: &[ArgId]) -> Result<Option<Forced>, Stop>;
+    fn cover(
+        &mut self,
+        cx: &mut Cx,
+        arg: &Arg,
+        node: ArgId,
+        candidates: &[ArgId],
+    ) -> Result<Option<Forced>, Stop>;
 }

@@ -31,7 +31,8 @@ fn rounds_of_path(program: &Program, path: &[NodeId]) -> Vec<(NodeId, u64)> {
         let func = program.node(node).func;
         // The path has left the loops of this function that are not around the location.
         inside.retain(|&(head, _)| {
-            program.node(head).func != func || program.loops.around(node).any(|around| around.head == head)
+            program.node(head).func != func
+                || program.loops.around(node).any(|around| around.head == head)
         });
         if program.loops.is_head(node) {
             match inside.iter_mut().find(|(head, _)| *head == node) {
@@ -74,7 +75,8 @@ mod tests {
             };
             path.push(node);
         }
-        let line = |head: NodeId| program.location(program.edge(program.node(head).leaving[0]).span).line;
+        let line =
+            |head: NodeId| program.location(program.edge(program.node(head).leaving[0]).span).line;
         let rounds = rounds_of_path(&program, &path);
         rounds.iter().map(|&(head, rounds)| format!("line {}: {rounds}\n", line(head))).collect()
     }

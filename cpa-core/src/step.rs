@@ -61,9 +61,9 @@ impl Step {
 
 fn callee_body(program: &Program, edge: EdgeId) -> cfa::ir::Body {
     match &program.edges[edge.index()].op {
-        Op::Call { callee, .. } => {
-            program.funcs[callee.index()].body.expect("the CFA verifier guarantees that a called function has a body")
-        }
+        Op::Call { callee, .. } => program.funcs[callee.index()]
+            .body
+            .expect("the CFA verifier guarantees that a called function has a body"),
         other => panic!("Enter and Leave are only made for call edges, but {edge} is {other:?}"),
     }
 }

@@ -32,11 +32,19 @@ impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Reason::Stopped(stop) => write!(f, "{stop}"),
-            Reason::Unsupported { construct, place } => write!(f, "{place}: not supported: {construct}"),
+            Reason::Unsupported { construct, place } => {
+                write!(f, "{place}: not supported: {construct}")
+            }
             Reason::Imprecise(detail) => write!(f, "the abstraction is too imprecise: {detail}"),
-            Reason::Unconfirmed(detail) => write!(f, "the counterexample could not be confirmed: {detail}"),
-            Reason::NotSound(detail) => write!(f, "a proof was found, but not all states were explored: {detail}"),
-            Reason::NotPrecise(detail) => write!(f, "a counterexample was found, but it may be spurious: {detail}"),
+            Reason::Unconfirmed(detail) => {
+                write!(f, "the counterexample could not be confirmed: {detail}")
+            }
+            Reason::NotSound(detail) => {
+                write!(f, "a proof was found, but not all states were explored: {detail}")
+            }
+            Reason::NotPrecise(detail) => {
+                write!(f, "a counterexample was found, but it may be spurious: {detail}")
+            }
         }
     }
 }
@@ -110,7 +118,9 @@ impl Outcome {
     /// Clamps the verdict: a proof that is not sound and a counterexample that is not precise become `Unknown`.
     pub fn conclude(verdict: Verdict, assurance: Assurance, mut assumptions: Vec<String>) -> Self {
         let verdict = match verdict {
-            Verdict::True if !assurance.sound() => Verdict::Unknown(Reason::NotSound(assurance.not_sound.join("; "))),
+            Verdict::True if !assurance.sound() => {
+                Verdict::Unknown(Reason::NotSound(assurance.not_sound.join("; ")))
+            }
             Verdict::False(_) if !assurance.precise() => {
                 Verdict::Unknown(Reason::NotPrecise(assurance.not_precise.join("; ")))
             }
@@ -174,7 +184,11 @@ mod tests {
         low.lower_sound("x");
         assert!(!Assurance::full().and(&low).sound());
         assert!(!low.clone().and(&Assurance::full()).sound());
-        let outcome = Outcome::conclude(Verdict::True, Assurance::full(), vec!["b".into(), "a".into(), "b".into()]);
+        let outcome = Outcome::conclude(
+            Verdict::True,
+            Assurance::full(),
+            vec!["b".into(), "a".into(), "b".into()],
+        );
         assert_eq!(outcome.assumptions(), ["a", "b"]);
     }
 }

@@ -128,7 +128,9 @@ mod tests {
 
     /// Nodes a0 to a4 with (depth, rpo) in the order they come out.
     fn order(mut waitlist: impl Waitlist) -> Vec<usize> {
-        for (index, (depth, rpo)) in [(0, 5), (1, 7), (0, 2), (1, 9), (0, 2)].into_iter().enumerate() {
+        for (index, (depth, rpo)) in
+            [(0, 5), (1, 7), (0, 2), (1, 9), (0, 2)].into_iter().enumerate()
+        {
             waitlist.push(ArgId::new(index), Rank { depth, rpo, inside: rpo > 6, position: None });
         }
         std::iter::from_fn(|| waitlist.pop()).map(ArgId::index).collect()

@@ -12,7 +12,8 @@ struct Random(u64);
 
 impl Random {
     fn below(&mut self, limit: u64) -> u64 {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.0 =
+            self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) % limit
     }
     fn signed(&mut self, dims: usize) -> Signed {
@@ -44,7 +45,11 @@ fn main() {
         let (one, two) = (octagon(dims, 1), octagon(dims, 2));
         let id = |name: &str| BenchmarkId::new(name, dims);
         group.bench_function(id("closure"), |bench| {
-            bench.iter_batched(|| one.widen(&two, &[]), |mut open| open.close(), BatchSize::SmallInput);
+            bench.iter_batched(
+                || one.widen(&two, &[]),
+                |mut open| open.close(),
+                BatchSize::SmallInput,
+            );
         });
         group.bench_function(id("full closure"), |bench| {
             bench.iter_batched(|| one.clone(), |mut open| open.close(), BatchSize::SmallInput);
@@ -61,10 +66,13 @@ fn main() {
                 BatchSize::SmallInput,
             );
         });
-        group.bench_function(id("join"), |bench| bench.iter(|| black_box(&one).join(black_box(&two))));
+        group.bench_function(id("join"), |bench| {
+            bench.iter(|| black_box(&one).join(black_box(&two)))
+        });
         let join = one.join(&two);
-        group
-            .bench_function(id("widening"), |bench| bench.iter(|| black_box(&one).widen(black_box(&join), &[10, 100])));
+        group.bench_function(id("widening"), |bench| {
+            bench.iter(|| black_box(&one).widen(black_box(&join), &[10, 100]))
+        });
     }
     group.finish();
     criterion.final_summary();

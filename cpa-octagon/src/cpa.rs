@@ -77,13 +77,18 @@ impl Cpa for OctagonCpa {
         step: Step,
         precision: &Tracked,
     ) -> Result<Vec<OctagonState>, Stop> {
-        let merging =
-            !self.options.only_at_loop_heads || self.heads.contains(&step.destination(self.transfer.program()));
+        let merging = !self.options.only_at_loop_heads
+            || self.heads.contains(&step.destination(self.transfer.program()));
         let next = self.transfer.post(state, step, precision);
         Ok(next.into_iter().map(|state| state.merging_here(merging)).collect())
     }
 
-    fn leq(&mut self, _cx: &mut Cx, lesser: &OctagonState, greater: &OctagonState) -> Result<bool, Stop> {
+    fn leq(
+        &mut self,
+        _cx: &mut Cx,
+        lesser: &OctagonState,
+        greater: &OctagonState,
+    ) -> Result<bool, Stop> {
         Ok(lesser.leq(greater, self.transfer.program()))
     }
 

@@ -59,11 +59,19 @@ fn greatest(ty: FloatTy) -> f64 {
 
 /// The bits of a number of the format; of one between two numbers one of these, so that no number lies in between.
 fn bits(ty: FloatTy, value: f64) -> i128 {
-    if ty == FloatTy::F32 { i128::from((value as f32).to_bits()) } else { i128::from(value.to_bits()) }
+    if ty == FloatTy::F32 {
+        i128::from((value as f32).to_bits())
+    } else {
+        i128::from(value.to_bits())
+    }
 }
 
 fn number(ty: FloatTy, bits: i128) -> f64 {
-    if ty == FloatTy::F32 { f64::from(f32::from_bits(bits as u32)) } else { f64::from_bits(bits as u64) }
+    if ty == FloatTy::F32 {
+        f64::from(f32::from_bits(bits as u32))
+    } else {
+        f64::from_bits(bits as u64)
+    }
 }
 
 /// The greatest number of the format below what [`bits`] makes of this one.
@@ -101,14 +109,21 @@ impl Value {
             return Self::any(ty);
         }
         let most = greatest(ty);
-        let finite =
-            (low <= most && high >= -most).then(|| Finite { low: low.max(-most), high: high.min(most), exact: None });
+        let finite = (low <= most && high >= -most).then(|| Finite {
+            low: low.max(-most),
+            high: high.min(most),
+            exact: None,
+        });
         Self { nan: false, above: high == f64::INFINITY, below: low == f64::NEG_INFINITY, finite }
     }
 
     fn constant(ty: FloatTy, bits: i128) -> Self {
         let value = number(ty, bits);
-        if value.is_nan() { Self::special(Special::NotANumber) } else { Self::between(ty, value, value) }
+        if value.is_nan() {
+            Self::special(Special::NotANumber)
+        } else {
+            Self::between(ty, value, value)
+        }
     }
 
     /// The finite numbers, if there are no other values.
@@ -127,7 +142,8 @@ impl Value {
     }
 
     fn negate(self) -> Self {
-        let finite = self.finite.map(|f| Finite { low: -f.high, high: -f.low, exact: f.exact.map(negated) });
+        let finite =
+            self.finite.map(|f| Finite { low: -f.high, high: -f.low, exact: f.exact.map(negated) });
         Self { nan: self.nan, above: self.below, below: self.above, finite }
     }
 
@@ -148,7 +164,12 @@ impl Value {
             }
             (a, b) => a.or(b),
         };
-        Self { nan: self.nan || other.nan, above: self.above || other.above, below: self.below || other.below, finite }
+        Self {
+            nan: self.nan || other.nan,
+            above: self.above || other.above,
+            below: self.below || other.below,
+            finite,
+        }
     }
 
     /// Ranges of values that are numbers.
@@ -197,7 +218,8 @@ impl Floats {
     pub(crate) fn forget(&mut self, gone: &dyn Fn(VarId) -> bool) {
         self.special.retain(|&var, _| !gone(var));
         if self.vars.iter().any(|&var| gone(var)) {
-            let dims: Vec<usize> = (0..self.vars.len()).filter(|&dim| !gone(self.vars[dim])).collect();
+            let dims: Vec<usize> =
+                (0..self.vars.len()).filter(|&dim| !gone(self.vars[dim])).collect();
             self.octagon = self.octagon.project(&dims);
             self.vars.retain(|&var| !gone(var));
         }
@@ -251,7 +273,8 @@ impl Floats {
         if let Some((other, negative)) = source
             && let Some(other) = self.dim(other)
         {
-            let (same, opposite) = (Signed { dim: other, negative }, Signed { dim: other, negative: !negative });
+            let (same, opposite) =
+                (Signed { dim: other, negative }, Signed { dim: other, negative: !negative });
             self.octagon.constrain_entry(Signed::plus(dim), opposite, 0.0);
             self.octagon.constrain_entry(Signed::minus(dim), same, 0.0);
         }
@@ -330,7 +353,14 @@ impl Floats {
     }
 
     /// Adds that a comparison has the given truth; what is known of the operands is finite.
-    pub(crate) fn assume(&mut self, op: CmpOp, ty: FloatTy, left: &Finite, right: &Finite, truth: bool) {
+    pub(crate) fn assume(
+        &mut self,
+        op: CmpOp,
+        ty: FloatTy,
+        left: &Finite,
+        right: &Finite,
+        truth: bool,
+    ) {
         match (op, truth) {
             (CmpOp::Lt, true) => self.order(ty, left, right, true),
             (CmpOp::Le, true) => self.order(ty, left, right, false),
@@ -348,7 +378,8 @@ impl Floats {
     fn common(&self, other: &Floats) -> (Floats, Floats) {
         let (mut one, mut two) = (self.clone(), other.clone());
         let differs = |var: VarId| {
-            self.special.get(&var) != other.special.get(&var) || self.dim(var).is_some() != other.dim(var).is_some()
+            self.special.get(&var) != other.special.get(&var)
+                || self.dim(var).is_some() != other.dim(var).is_some()
         };
         one.forget(&differs);
         two.forget(&differs);
@@ -359,7 +390,8 @@ impl Floats {
         if self.is_empty() {
             return true;
         }
-        let special = greater.special.iter().all(|(var, special)| self.special.get(var) == Some(special));
+        let special =
+            greater.special.iter().all(|(var, special)| self.special.get(var) == Some(special));
         if !special || !greater.vars.iter().all(|&var| self.dim(var).is_some()) {
             return false;
         }
@@ -384,7 +416,11 @@ impl Floats {
     }
 
     /// Whether a run in which variables have the given values, as bits, may be here; none is any value.
-    pub(crate) fn contains(&self, program: &Program, value: &dyn Fn(VarId) -> Option<i128>) -> bool {
+    pub(crate) fn contains(
+        &self,
+        program: &Program,
+        value: &dyn Fn(VarId) -> Option<i128>,
+    ) -> bool {
         let known = |var: VarId| Some(number(program.var(var).float?, value(var)?));
         let special = self.special.iter().all(|(&var, special)| match (known(var), special) {
             (None, _) => true,
@@ -392,9 +428,12 @@ impl Floats {
             (Some(value), Special::Above) => value == f64::INFINITY,
             (Some(value), Special::Below) => value == f64::NEG_INFINITY,
         });
-        let dims: Vec<usize> = (0..self.vars.len()).filter(|&dim| known(self.vars[dim]).is_some()).collect();
+        let dims: Vec<usize> =
+            (0..self.vars.len()).filter(|&dim| known(self.vars[dim]).is_some()).collect();
         let point: Vec<f64> = self.vars.iter().filter_map(|&var| known(var)).collect();
-        special && point.iter().all(|value| value.is_finite()) && self.octagon.project(&dims).contains(&point)
+        special
+            && point.iter().all(|value| value.is_finite())
+            && self.octagon.project(&dims).contains(&point)
     }
 
     /// Names and bounds, for people.
@@ -403,7 +442,9 @@ impl Floats {
             Some(finite) => format!("{var}:{:?}..{:?}", finite.low, finite.high),
             None => var.to_string(),
         });
-        finite.chain(self.special.iter().map(|(var, special)| format!("{var}:{special:?}"))).collect()
+        finite
+            .chain(self.special.iter().map(|(var, special)| format!("{var}:{special:?}")))
+            .collect()
     }
 }
 
@@ -415,15 +456,20 @@ impl View<'_> {
         let sign = 1i128 << (ty.bits().bits - 1);
         match exprs.get(id).kind {
             ExprKind::Const(bits) => Value::constant(ty, bits),
-            ExprKind::Var(var) if self.program.var(var).float == Some(ty) => self.state.floats.value(var, ty),
+            ExprKind::Var(var) if self.program.var(var).float == Some(ty) => {
+                self.state.floats.value(var, ty)
+            }
             ExprKind::Binary(BinOp::BitXor, arg, mask) if exprs.as_const(mask) == Some(sign) => {
                 self.float(arg, ty).negate()
             }
-            ExprKind::Binary(BinOp::BitAnd, arg, mask) if exprs.as_const(mask) == Some(sign - 1) => {
+            ExprKind::Binary(BinOp::BitAnd, arg, mask)
+                if exprs.as_const(mask) == Some(sign - 1) =>
+            {
                 self.float(arg, ty).magnitude()
             }
             ExprKind::Float(op, of, left, right) if of == ty => {
-                let operands = (self.float(left, ty).only_finite(), self.float(right, ty).only_finite());
+                let operands =
+                    (self.float(left, ty).only_finite(), self.float(right, ty).only_finite());
                 let (Some(l), Some(r)) = operands else { return Value::any(ty) };
                 if op == cfa::FloatOp::Div && r.low <= 0.0 && r.high >= 0.0 {
                     return Value::any(ty);
@@ -431,16 +477,23 @@ impl View<'_> {
                 let corner = |l, r| number(ty, floats::binary(op, ty, bits(ty, l), bits(ty, r)));
                 around(
                     ty,
-                    &[corner(l.low, r.low), corner(l.low, r.high), corner(l.high, r.low), corner(l.high, r.high)],
+                    &[
+                        corner(l.low, r.low),
+                        corner(l.low, r.high),
+                        corner(l.high, r.low),
+                        corner(l.high, r.high),
+                    ],
                 )
             }
-            ExprKind::FloatFn(function, of, arg) if of == ty => match self.float(arg, ty).only_finite() {
-                Some(arg) if function != FloatFn::Sqrt || arg.low >= 0.0 => {
-                    let end = |end| number(ty, floats::function(function, ty, bits(ty, end)));
-                    around(ty, &[end(arg.low), end(arg.high)])
+            ExprKind::FloatFn(function, of, arg) if of == ty => {
+                match self.float(arg, ty).only_finite() {
+                    Some(arg) if function != FloatFn::Sqrt || arg.low >= 0.0 => {
+                        let end = |end| number(ty, floats::function(function, ty, bits(ty, end)));
+                        around(ty, &[end(arg.low), end(arg.high)])
+                    }
+                    _ => Value::any(ty),
                 }
-                _ => Value::any(ty),
-            },
+            }
             ExprKind::FloatFromInt(to, arg) if to == ty => {
                 let (low, high) = self.range(&self.linear(arg));
                 around(ty, &[low, high].map(|end| number(ty, floats::from_int(ty, end))))
@@ -449,8 +502,11 @@ impl View<'_> {
                 let value = self.float(arg, from);
                 match (from, value.finite) {
                     (FloatTy::F64, Some(f)) => {
-                        let mut single =
-                            around(ty, &[f.low, f.high].map(|end| number(ty, floats::convert(from, bits(from, end)))));
+                        let mut single = around(
+                            ty,
+                            &[f.low, f.high]
+                                .map(|end| number(ty, floats::convert(from, bits(from, end)))),
+                        );
                         single.nan |= value.nan;
                         single.above |= value.above;
                         single.below |= value.below;
@@ -470,7 +526,13 @@ impl View<'_> {
     }
 
     /// What a comparison gives, if that is known.
-    pub(crate) fn float_truth(&self, op: CmpOp, ty: FloatTy, left: ExprId, right: ExprId) -> Option<bool> {
+    pub(crate) fn float_truth(
+        &self,
+        op: CmpOp,
+        ty: FloatTy,
+        left: ExprId,
+        right: ExprId,
+    ) -> Option<bool> {
         self.state.floats.decide(op, &self.float(left, ty), &self.float(right, ty))
     }
 }

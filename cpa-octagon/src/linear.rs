@@ -53,7 +53,8 @@ impl Linear {
         if factor == 0 {
             return Self::interval(0, 0);
         }
-        let terms = self.terms.iter().map(|&(dim, coefficient)| (dim, coefficient * factor)).collect();
+        let terms =
+            self.terms.iter().map(|&(dim, coefficient)| (dim, coefficient * factor)).collect();
         let (a, b) = (self.low * factor, self.high * factor);
         Linear { terms, low: a.min(b), high: a.max(b) }
     }
@@ -166,31 +167,40 @@ impl View<'_> {
             }
             ExprKind::Binary(op, left, right) => self.binary(op, ty, left, right),
             ExprKind::Cast(arg) => self.fit(self.linear(arg), ty),
-            ExprKind::Cmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) | ExprKind::FloatCmp(..) => {
-                match self.truth(id) {
-                    Some(truth) => Linear::interval(i128::from(truth), i128::from(truth)),
-                    None => Linear::interval(0, 1),
-                }
-            }
+            ExprKind::Cmp(..)
+            | ExprKind::Not(_)
+            | ExprKind::And(..)
+            | ExprKind::Or(..)
+            | ExprKind::FloatCmp(..) => match self.truth(id) {
+                Some(truth) => Linear::interval(i128::from(truth), i128::from(truth)),
+                None => Linear::interval(0, 1),
+            },
             ExprKind::Ite(cond, yes, no) => match self.truth(cond) {
                 Some(true) => self.linear(yes),
                 Some(false) => self.linear(no),
                 None => {
                     let (yes, no) = (self.linear(yes), self.linear(no));
                     let (one, two) = (self.range(&yes), self.range(&no));
-                    if yes == no { yes } else { Linear::interval(one.0.min(two.0), one.1.max(two.1)) }
+                    if yes == no {
+                        yes
+                    } else {
+                        Linear::interval(one.0.min(two.0), one.1.max(two.1))
+                    }
                 }
             },
             ExprKind::FloatToInt(from, arg) => match self.float(arg, from).only_finite() {
                 // The casts saturate; without the type's limits the conversion has any value.
-                Some(f) if f.low.trunc() as i128 >= ty.min() && f.high.trunc() as i128 <= ty.max() => {
+                Some(f)
+                    if f.low.trunc() as i128 >= ty.min() && f.high.trunc() as i128 <= ty.max() =>
+                {
                     Linear::interval(f.low.trunc() as i128, f.high.trunc() as i128)
                 }
                 _ => Linear::full(ty),
             },
-            ExprKind::Float(..) | ExprKind::FloatFn(..) | ExprKind::FloatFromInt(..) | ExprKind::FloatToFloat(..) => {
-                Linear::full(ty)
-            }
+            ExprKind::Float(..)
+            | ExprKind::FloatFn(..)
+            | ExprKind::FloatFromInt(..)
+            | ExprKind::FloatToFloat(..) => Linear::full(ty),
         }
     }
 
@@ -199,7 +209,8 @@ impl View<'_> {
         let (l, r) = (self.range(&left), self.range(&right));
         let corners = |f: &dyn Fn(i128, i128) -> i128| {
             let values = [f(l.0, r.0), f(l.0, r.1), f(l.1, r.0), f(l.1, r.1)];
-            let (low, high) = values.iter().fold((i128::MAX, i128::MIN), |(a, b), &v| (a.min(v), b.max(v)));
+            let (low, high) =
+                values.iter().fold((i128::MAX, i128::MIN), |(a, b), &v| (a.min(v), b.max(v)));
             Linear::interval(low, high)
         };
         match op {
@@ -230,7 +241,9 @@ impl View<'_> {
             BinOp::BitAnd if l.0 >= 0 && r.0 >= 0 => Linear::interval(0, l.1.min(r.1)),
             BinOp::BitAnd if l.0 >= 0 => Linear::interval(0, l.1),
             BinOp::BitAnd if r.0 >= 0 => Linear::interval(0, r.1),
-            BinOp::Shr | BinOp::Div | BinOp::Rem | BinOp::BitAnd | BinOp::BitOr | BinOp::BitXor => Linear::full(ty),
+            BinOp::Shr | BinOp::Div | BinOp::Rem | BinOp::BitAnd | BinOp::BitOr | BinOp::BitXor => {
+                Linear::full(ty)
+            }
         }
     }
 }

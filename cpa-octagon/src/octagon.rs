@@ -96,8 +96,12 @@ impl<E: Entry> Octagon<E> {
         let pairs = one[..width].iter().zip(&two[..width]);
         match (to_one == E::INF, to_two == E::INF) {
             (true, true) => {}
-            (false, true) => entries.iter_mut().zip(pairs).for_each(|(e, (a, _))| *e = e.lesser(to_one.plus(*a))),
-            (true, false) => entries.iter_mut().zip(pairs).for_each(|(e, (_, b))| *e = e.lesser(to_two.plus(*b))),
+            (false, true) => {
+                entries.iter_mut().zip(pairs).for_each(|(e, (a, _))| *e = e.lesser(to_one.plus(*a)))
+            }
+            (true, false) => {
+                entries.iter_mut().zip(pairs).for_each(|(e, (_, b))| *e = e.lesser(to_two.plus(*b)))
+            }
             (false, false) => entries
                 .iter_mut()
                 .zip(pairs)
@@ -148,7 +152,10 @@ impl<E: Entry> Octagon<E> {
             }
             let width = (i | 1) + 1;
             let entries = &mut self.entries[row(i)..row(i) + width];
-            entries.iter_mut().zip(&halves).for_each(|(entry, right)| *entry = entry.lesser(left.plus(*right)));
+            entries
+                .iter_mut()
+                .zip(&halves)
+                .for_each(|(entry, right)| *entry = entry.lesser(left.plus(*right)));
         }
     }
 
@@ -256,9 +263,11 @@ impl<E: Entry> Octagon<E> {
                     continue;
                 }
                 // Bounds of single dimensions are stored twice as large.
-                let stored = |threshold: E| if i ^ 1 == j { threshold.plus(threshold) } else { threshold };
+                let stored =
+                    |threshold: E| if i ^ 1 == j { threshold.plus(threshold) } else { threshold };
                 let next = thresholds.partition_point(|&threshold| stored(threshold) < new);
-                result.entries[row(i) + j] = thresholds.get(next).map_or(E::INF, |&threshold| stored(threshold));
+                result.entries[row(i) + j] =
+                    thresholds.get(next).map_or(E::INF, |&threshold| stored(threshold));
             }
         }
         for i in 0..2 * self.dims {
@@ -272,8 +281,11 @@ impl<E: Entry> Octagon<E> {
         if self.empty || other.empty {
             return other.clone();
         }
-        let entries =
-            self.entries.iter().zip(&other.entries).map(|(old, new)| if *old == E::INF { *new } else { *old });
+        let entries = self
+            .entries
+            .iter()
+            .zip(&other.entries)
+            .map(|(old, new)| if *old == E::INF { *new } else { *old });
         let mut result = Self { entries: entries.collect(), ..self.clone() };
         result.close();
         result
@@ -344,7 +356,10 @@ impl Octagon<i64> {
     /// The least and greatest value of a dimension. O(1).
     pub fn bounds(&self, dim: usize) -> (Option<i64>, Option<i64>) {
         let (plus, minus) = (Signed::plus(dim), Signed::minus(dim));
-        (self.upper(minus, minus).map(|bound| -(bound / 2)), self.upper(plus, plus).map(|bound| bound / 2))
+        (
+            self.upper(minus, minus).map(|bound| -(bound / 2)),
+            self.upper(plus, plus).map(|bound| bound / 2),
+        )
     }
 
     /// `x := x + c` for some c between the bounds. O(n).
@@ -417,8 +432,10 @@ mod tests {
     type Constraint = (Signed, Signed, i64);
 
     fn constraint() -> impl Strategy<Value = Constraint> {
-        let signed = || (0..DIMS, any::<bool>()).prop_map(|(dim, negative)| Signed { dim, negative });
-        (signed(), signed(), -7i64..10).prop_filter("0 <= c says nothing", |(a, b, _)| a.dim != b.dim || a == b)
+        let signed =
+            || (0..DIMS, any::<bool>()).prop_map(|(dim, negative)| Signed { dim, negative });
+        (signed(), signed(), -7i64..10)
+            .prop_filter("0 <= c says nothing", |(a, b, _)| a.dim != b.dim || a == b)
     }
 
     fn holds((a, b, bound): &Constraint, point: &[i64]) -> bool {
@@ -440,7 +457,9 @@ mod tests {
         if points.is_empty() {
             return;
         }
-        let value = |i: usize, point: &[i64; DIMS]| if i.is_multiple_of(2) { point[i / 2] } else { -point[i / 2] };
+        let value = |i: usize, point: &[i64; DIMS]| {
+            if i.is_multiple_of(2) { point[i / 2] } else { -point[i / 2] }
+        };
         for i in 0..2 * DIMS {
             for j in 0..2 * DIMS {
                 let best = points.iter().map(|point| value(j, point) - value(i, point)).max();

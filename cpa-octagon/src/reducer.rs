@@ -28,7 +28,12 @@ impl OctagonReducer {
 impl Reducer for OctagonReducer {
     type Cpa = OctagonCpa;
 
-    fn reduce(&mut self, _cx: &mut Cx, block: BlockId, entry: &OctagonState) -> Result<OctagonState, Stop> {
+    fn reduce(
+        &mut self,
+        _cx: &mut Cx,
+        block: BlockId,
+        entry: &OctagonState,
+    ) -> Result<OctagonState, Stop> {
         let (block, program) = (self.blocks.get(block), self.transfer.program());
         let mut reduced = entry.clone();
         reduced.forget(&|var| !block.sees(program, var));
@@ -37,7 +42,9 @@ impl Reducer for OctagonReducer {
 
     fn reduce_precision(&mut self, block: BlockId, precision: &Tracked) -> Tracked {
         let block = self.blocks.get(block);
-        precision.as_ref().map(|tracked| Rc::new(tracked.intersection(&block.vars).copied().collect()))
+        precision
+            .as_ref()
+            .map(|tracked| Rc::new(tracked.intersection(&block.vars).copied().collect()))
     }
 
     fn expand(
@@ -50,7 +57,9 @@ impl Reducer for OctagonReducer {
         let other = |var: VarId| match program.var(var).scope {
             // The parameters are not what they were, and without recursion nothing else is known of local variables.
             Scope::Local(func) if site.call.is_some() && func == block.func => true,
-            Scope::Local(_) | Scope::Global => block.writes.contains(&var) && block.decides(program, var),
+            Scope::Local(_) | Scope::Global => {
+                block.writes.contains(&var) && block.decides(program, var)
+            }
         };
         let mut before = site.entry.clone();
         before.forget(&other);
@@ -66,18 +75,26 @@ impl Reducer for OctagonReducer {
         }
     }
 
-    fn rebuild(&mut self, call: EdgeId, caller: &OctagonState, returned: &OctagonState) -> OctagonState {
+    fn rebuild(
+        &mut self,
+        call: EdgeId,
+        caller: &OctagonState,
+        returned: &OctagonState,
+    ) -> OctagonState {
         let program = self.transfer.program();
         let edge = program.edge(call);
         let Op::Call { result, .. } = edge.op else { return returned.clone() };
         let func = program.node(edge.src).func;
         let own = |var: VarId| program.var(var).scope == Scope::Local(func) && Some(var) != result;
-        let written = self.blocks.of_call(program, call).map(|block| &self.blocks.get(block).writes);
+        let written =
+            self.blocks.of_call(program, call).map(|block| &self.blocks.get(block).writes);
         let dead = self.transfer.dead_behind(call);
         let mut kept = caller.clone();
         kept.forget(&|var| {
             let global = program.var(var).scope == Scope::Global;
-            let same = global && Some(var) != result && written.is_some_and(|written| !written.contains(&var));
+            let same = global
+                && Some(var) != result
+                && written.is_some_and(|written| !written.contains(&var));
             dead.contains(&var) || !(own(var) || same)
         });
         let mut rest = returned.clone();

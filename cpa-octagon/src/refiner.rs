@@ -32,9 +32,16 @@ impl OctagonRefiner {
     }
 
     /// The precision of the target with more variables.
-    pub fn track(handle: Handle<OctagonCpa>, arg: &Arg, target: ArgId, vars: BTreeSet<VarId>) -> ComponentPrecision {
+    pub fn track(
+        handle: Handle<OctagonCpa>,
+        arg: &Arg,
+        target: ArgId,
+        vars: BTreeSet<VarId>,
+    ) -> ComponentPrecision {
         let tracked: &Tracked = arg.precision(target).get(handle);
-        handle.precision(tracked.as_ref().map(|tracked| Rc::new(tracked.union(&vars).copied().collect())))
+        handle.precision(
+            tracked.as_ref().map(|tracked| Rc::new(tracked.union(&vars).copied().collect())),
+        )
     }
 
     /// The step that is not possible when these variables are tracked.
@@ -44,7 +51,8 @@ impl OctagonRefiner {
             if index.is_multiple_of(64) {
                 cx.check()?;
             }
-            states = states.iter().flat_map(|state| self.transfer.post(state, step, tracked)).collect();
+            states =
+                states.iter().flat_map(|state| self.transfer.post(state, step, tracked)).collect();
             if states.is_empty() {
                 return Ok(Some(index));
             }
@@ -114,14 +122,20 @@ impl Refiner for OctagonRefiner {
             }
         };
         let vars = self.relevant(&path.steps[..=end]);
-        let Some(known) = arg.precision(target).get(self.handle) else { return Ok(Refinement::NotMine) };
+        let Some(known) = arg.precision(target).get(self.handle) else {
+            return Ok(Refinement::NotMine);
+        };
         if vars.is_subset(known) {
             return Ok(Refinement::NotMine);
         }
         let program = self.transfer.program();
         let mentions = |step: &Step| {
             let op = &program.edge(step.edge()).op;
-            program.read_by(op).into_iter().chain(op.written()).any(|var| vars.contains(&var) && !known.contains(&var))
+            program
+                .read_by(op)
+                .into_iter()
+                .chain(op.written())
+                .any(|var| vars.contains(&var) && !known.contains(&var))
         };
         // Before the first step with a new variable nothing changes.
         let first = path.steps[..=end].iter().position(mentions).unwrap_or(0);

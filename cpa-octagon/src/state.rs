@@ -81,7 +81,8 @@ impl OctagonState {
     /// Whether a run in which variables have the given values may be here; none is any value.
     pub fn contains(&self, program: &Program, value: &dyn Fn(VarId) -> Option<i128>) -> bool {
         let known = |var: VarId| value(var).and_then(|value| i64::try_from(value).ok());
-        let dims: Vec<usize> = (0..self.vars.len()).filter(|&dim| known(self.vars[dim]).is_some()).collect();
+        let dims: Vec<usize> =
+            (0..self.vars.len()).filter(|&dim| known(self.vars[dim]).is_some()).collect();
         let point: Vec<i64> = self.vars.iter().filter_map(|&var| known(var)).collect();
         self.octagon.project(&dims).contains(&point) && self.floats.contains(program, value)
     }
@@ -122,11 +123,18 @@ impl OctagonState {
                 if low_a == high_a || low_b == high_b {
                     continue;
                 }
-                for (plus_a, plus_b) in [(true, true), (true, false), (false, true), (false, false)] {
+                for (plus_a, plus_b) in [(true, true), (true, false), (false, true), (false, false)]
+                {
                     let factor = |plus| if plus { 1 } else { -1 };
-                    let sum = Linear { terms: vec![(b, factor(plus_b)), (a, factor(plus_a))], low: 0, high: 0 };
+                    let sum = Linear {
+                        terms: vec![(b, factor(plus_b)), (a, factor(plus_a))],
+                        low: 0,
+                        high: 0,
+                    };
                     let (_, bound) = self.octagon.range(&sum, &|dim| bounds[dim]);
-                    let ends = |plus, low: i128, high: i128| if plus { (low, high) } else { (-high, -low) };
+                    let ends = |plus, low: i128, high: i128| {
+                        if plus { (low, high) } else { (-high, -low) }
+                    };
                     let (one, two) = (ends(plus_a, low_a, high_a), ends(plus_b, low_b, high_b));
                     if bound >= one.1 + two.1 || !fits(one.0 + two.0) || !fits(one.1 + two.1) {
                         continue;
@@ -140,7 +148,11 @@ impl OctagonState {
                         (true, true) | (false, false) => {
                             let sum = exprs.binary(BinOp::Add, x, y);
                             let limit = exprs.constant(LONG, if plus_a { bound } else { -bound });
-                            if plus_a { exprs.cmp(CmpOp::Le, sum, limit) } else { exprs.cmp(CmpOp::Le, limit, sum) }
+                            if plus_a {
+                                exprs.cmp(CmpOp::Le, sum, limit)
+                            } else {
+                                exprs.cmp(CmpOp::Le, limit, sum)
+                            }
                         }
                         (true, false) | (false, true) => {
                             let (x, y) = if plus_a { (x, y) } else { (y, x) };
@@ -164,7 +176,10 @@ impl OctagonState {
             (ty.min(), ty.max())
         };
         let form = |terms: &[(usize, bool)]| Linear {
-            terms: terms.iter().map(|&(dim, negative)| (dim, if negative { -1 } else { 1 })).collect(),
+            terms: terms
+                .iter()
+                .map(|&(dim, negative)| (dim, if negative { -1 } else { 1 }))
+                .collect(),
             low: 0,
             high: 0,
         };
@@ -231,7 +246,8 @@ impl OctagonState {
             Rc::make_mut(&mut self.floats).forget(gone);
         }
         if self.vars.iter().any(|&var| gone(var)) {
-            let dims: Vec<usize> = (0..self.vars.len()).filter(|&dim| !gone(self.vars[dim])).collect();
+            let dims: Vec<usize> =
+                (0..self.vars.len()).filter(|&dim| !gone(self.vars[dim])).collect();
             self.octagon = Rc::new(self.octagon.project(&dims));
             self.widened = self.widened.as_ref().map(|widened| Rc::new(widened.project(&dims)));
             self.vars = dims.iter().map(|&dim| self.vars[dim]).collect();
@@ -285,11 +301,21 @@ impl OctagonState {
             return if self.octagon.is_empty() { other.clone() } else { self.clone() };
         }
         let floats = Rc::new(self.floats.join(&other.floats));
-        OctagonState { octagon: Rc::new(one.octagon.join(&two.octagon)), widened: None, floats, ..one }
+        OctagonState {
+            octagon: Rc::new(one.octagon.join(&two.octagon)),
+            widened: None,
+            floats,
+            ..one
+        }
     }
 
     /// A state around both; going on like this ends.
-    pub(crate) fn widen(&self, new: &OctagonState, thresholds: &Thresholds, program: &Program) -> OctagonState {
+    pub(crate) fn widen(
+        &self,
+        new: &OctagonState,
+        thresholds: &Thresholds,
+        program: &Program,
+    ) -> OctagonState {
         let (one, two) = self.common(new);
         let left = one.widened.as_ref().unwrap_or(&one.octagon);
         let widened = left.widen(&one.octagon.join(&two.octagon), &thresholds.integers);

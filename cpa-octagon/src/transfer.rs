@@ -76,29 +76,36 @@ impl Transfer {
         while let Some(id) = open.pop() {
             match exprs.get(id).kind {
                 ExprKind::Cmp(_, left, right) => {
-                    constants.extend([left, right].into_iter().filter_map(|side| exprs.as_const(side)));
+                    constants
+                        .extend([left, right].into_iter().filter_map(|side| exprs.as_const(side)));
                 }
                 ExprKind::FloatCmp(_, ty, left, right) if floats.len() < 6 * MOST => {
                     for side in [left, right] {
                         if let Some(value) = view.float(side, ty).only_finite()
                             && value.low == value.high
                         {
-                            floats.extend(beside(ty, value.low).into_iter().flat_map(|value| [value, -value]));
+                            floats.extend(
+                                beside(ty, value.low).into_iter().flat_map(|value| [value, -value]),
+                            );
                         }
                     }
                 }
-                ExprKind::And(left, right) | ExprKind::Or(left, right) => open.extend([left, right]),
+                ExprKind::And(left, right) | ExprKind::Or(left, right) => {
+                    open.extend([left, right])
+                }
                 ExprKind::Not(arg) | ExprKind::Cast(arg) => open.push(arg),
                 _ => {}
             }
         }
         // Small ones bound more loops than large ones.
-        let mut constants: Vec<i128> = constants.into_iter().filter(|value| value.abs() < 1 << 40).collect();
+        let mut constants: Vec<i128> =
+            constants.into_iter().filter(|value| value.abs() < 1 << 40).collect();
         constants.sort_unstable_by_key(|value| value.abs());
         constants.truncate(MOST);
         // Lower bounds have the other sign.
         let beside = constants.iter().flat_map(|value| [value - 1, *value, value + 1]);
-        let mut thresholds: Vec<i64> = beside.flat_map(|value| [value as i64, -value as i64]).collect();
+        let mut thresholds: Vec<i64> =
+            beside.flat_map(|value| [value as i64, -value as i64]).collect();
         thresholds.sort_unstable();
         thresholds.dedup();
         floats.retain(|value| value.is_finite());
@@ -125,7 +132,8 @@ impl Transfer {
     /// The states after a step, which stand for all that is possible together; none if the step is not possible. There are
     /// several where a floating-point variable takes any value: they are finite, infinite, or not a number.
     pub fn post(&self, state: &OctagonState, step: Step, tracked: &Tracked) -> Vec<OctagonState> {
-        if let (Step::Edge(id), Op::Havoc { var, origin }) = (step, &self.program.edge(step.edge()).op)
+        if let (Step::Edge(id), Op::Havoc { var, origin }) =
+            (step, &self.program.edge(step.edge()).op)
             && !matches!(origin, HavocOrigin::Uninitialised)
             && self.floats
             && tracks(tracked, *var)
@@ -149,22 +157,37 @@ impl Transfer {
         self.post_one(state, step, tracked).into_iter().collect()
     }
 
-    fn post_one(&self, state: &OctagonState, step: Step, tracked: &Tracked) -> Option<OctagonState> {
+    fn post_one(
+        &self,
+        state: &OctagonState,
+        step: Step,
+        tracked: &Tracked,
+    ) -> Option<OctagonState> {
         let mut next = state.clone();
         match (step, &self.program.edge(step.edge()).op) {
-            (Step::Edge(_), Op::Assume { cond, truth }) => next = self.test(&next, *cond, *truth, tracked),
-            (Step::Edge(_), Op::Assign { var, value }) => self.set(&mut next, *var, *value, tracked),
-            (Step::Edge(_), Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. }) => {
+            (Step::Edge(_), Op::Assume { cond, truth }) => {
+                next = self.test(&next, *cond, *truth, tracked)
+            }
+            (Step::Edge(_), Op::Assign { var, value }) => {
+                self.set(&mut next, *var, *value, tracked)
+            }
+            (
+                Step::Edge(_),
+                Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. },
+            ) => {
                 next.forget(&|other| other == *var);
             }
             (Step::Enter(_), Op::Call { callee, args, .. }) => {
                 let local = |var: VarId| self.program.var(var).scope == Scope::Local(*callee);
                 if args.iter().any(|&arg| self.program.exprs.vars(arg).into_iter().any(local)) {
                     // The callee calls itself: its parameters and the variables in the arguments have the same names.
-                    let passed: Vec<(i128, i128)> = args.iter().map(|&arg| self.interval(&next, arg)).collect();
+                    let passed: Vec<(i128, i128)> =
+                        args.iter().map(|&arg| self.interval(&next, arg)).collect();
                     next.forget(&local);
                     next.forget(&|var| self.program.func(*callee).params.contains(&var));
-                    for (&param, (low, high)) in self.program.func(*callee).params.iter().zip(passed) {
+                    for (&param, (low, high)) in
+                        self.program.func(*callee).params.iter().zip(passed)
+                    {
                         self.assign(&mut next, param, &Linear::interval(low, high), tracked);
                     }
                     return (!next.octagon.is_empty()).then_some(next);
@@ -195,7 +218,9 @@ impl Transfer {
                     self.assign(&mut next, *result, &form, tracked);
                 }
                 // In a recursive function the result is a variable of the same name space.
-                next.forget(&|var| self.program.var(var).scope == Scope::Local(*callee) && Some(var) != *result);
+                next.forget(&|var| {
+                    self.program.var(var).scope == Scope::Local(*callee) && Some(var) != *result
+                });
             }
             (Step::Edge(_) | Step::Enter(_) | Step::Leave(_), _) => {}
         }
@@ -263,7 +288,13 @@ impl Transfer {
     }
 
     /// The part of a state where an expression is non-zero (`truth`) or zero.
-    fn test(&self, state: &OctagonState, id: ExprId, truth: bool, tracked: &Tracked) -> OctagonState {
+    fn test(
+        &self,
+        state: &OctagonState,
+        id: ExprId,
+        truth: bool,
+        tracked: &Tracked,
+    ) -> OctagonState {
         let exprs = &self.program.exprs;
         if state.octagon.is_empty() {
             return state.clone();
@@ -294,7 +325,8 @@ impl Transfer {
                 let mut next = state.clone();
                 if state.floats.decide(op, &left, &right) == Some(!truth) {
                     next.change().make_empty();
-                } else if let (Some(left), Some(right)) = (left.only_finite(), right.only_finite()) {
+                } else if let (Some(left), Some(right)) = (left.only_finite(), right.only_finite())
+                {
                     let floats = Rc::make_mut(&mut next.floats);
                     floats.assume(op, ty, &left, &right, truth);
                     if floats.is_empty() {
@@ -303,13 +335,21 @@ impl Transfer {
                 }
                 next
             }
-            ExprKind::Cast(arg) if exprs.ty(arg).bits <= exprs.ty(id).bits => self.test(state, arg, truth, tracked),
+            ExprKind::Cast(arg) if exprs.ty(arg).bits <= exprs.ty(id).bits => {
+                self.test(state, arg, truth, tracked)
+            }
             _ => self.compare(state, if truth { CmpOp::Ne } else { CmpOp::Eq }, &[id], tracked),
         }
     }
 
     /// The part of a state where the first operand compares to the second one, or to 0.
-    fn compare(&self, state: &OctagonState, op: CmpOp, operands: &[ExprId], tracked: &Tracked) -> OctagonState {
+    fn compare(
+        &self,
+        state: &OctagonState,
+        op: CmpOp,
+        operands: &[ExprId],
+        tracked: &Tracked,
+    ) -> OctagonState {
         let mut next = state.clone();
         for &operand in operands {
             self.related(&mut next, operand, tracked);

@@ -14,9 +14,12 @@ use smt::{BvBin, BvCmp, PathFormula, Sort, Stmt};
 const WIDTH: u32 = 32;
 
 fn manager(computation: Computation) -> Manager {
-    let source = cfa::Source { name: "empty.c".into(), text: "int main(void) { return 0; }".into() };
-    let program = Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("the program is correct"));
-    let mut manager = Manager::new(&program, Encoding::Bitvector, Library::default()).expect("bit-vectors are exact");
+    let source =
+        cfa::Source { name: "empty.c".into(), text: "int main(void) { return 0; }".into() };
+    let program =
+        Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("the program is correct"));
+    let mut manager = Manager::new(&program, Encoding::Bitvector, Library::default())
+        .expect("bit-vectors are exact");
     manager.configure(Settings { computation, cache: false, ..Settings::default() });
     manager
 }
@@ -26,8 +29,11 @@ fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let mut group = criterion.benchmark_group("abstraction");
     group.sample_size(20);
-    let ways =
-        [("Cartesian", Computation::Cartesian), ("Boolean", Computation::Boolean), ("combined", Computation::Combined)];
+    let ways = [
+        ("Cartesian", Computation::Cartesian),
+        ("Boolean", Computation::Boolean),
+        ("combined", Computation::Combined),
+    ];
     for (name, computation) in ways {
         for locks in [2u32, 6] {
             let mut manager = manager(computation);
@@ -43,17 +49,25 @@ fn main() {
                 let less = terms.bv_cmp(BvCmp::Ult, bound, masked);
                 let not_less = terms.not(less);
                 let (one, zero) = (terms.bv(WIDTH, 1), terms.bv(WIDTH, 0));
-                let yes = path.post(terms, &Stmt::Assume(less)).post(terms, &Stmt::Assign(lock, one));
-                let no = path.post(terms, &Stmt::Assume(not_less)).post(terms, &Stmt::Assign(lock, zero));
+                let yes =
+                    path.post(terms, &Stmt::Assume(less)).post(terms, &Stmt::Assign(lock, one));
+                let no = path
+                    .post(terms, &Stmt::Assume(not_less))
+                    .post(terms, &Stmt::Assign(lock, zero));
                 path = yes.merge(terms, &no, true);
                 let lock = terms.var(lock, 0);
                 atoms.push(terms.eq(lock, zero));
             }
-            let predicates: Vec<_> = atoms.into_iter().map(|atom| manager.predicates.intern(atom)).collect();
+            let predicates: Vec<_> =
+                atoms.into_iter().map(|atom| manager.predicates.intern(atom)).collect();
             let top = manager.top();
             group.bench_function(BenchmarkId::new(name, locks), |bench| {
                 let mut cx = Cx::unlimited();
-                bench.iter(|| black_box(manager.abstraction(&mut cx, top, &path, &predicates).expect("no limit")));
+                bench.iter(|| {
+                    black_box(
+                        manager.abstraction(&mut cx, top, &path, &predicates).expect("no limit"),
+                    )
+                });
             });
         }
     }

@@ -23,12 +23,19 @@ pub(crate) struct Block {
 impl Block {
     /// A block that only assumes something.
     pub(crate) fn assume(condition: TermId) -> BlockDag {
-        BlockDag { nodes: 2, edges: vec![DagEdge { from: 0, to: 1, stmt: Stmt::Assume(condition) }] }
+        BlockDag {
+            nodes: 2,
+            edges: vec![DagEdge { from: 0, to: 1, stmt: Stmt::Assume(condition) }],
+        }
     }
 }
 
 /// The abstraction state where the block of a node began; the one before for an abstraction state. None for the root.
-pub(crate) fn start_of_block(arg: &Arg, handle: Handle<PredicateCpa>, node: ArgId) -> Option<ArgId> {
+pub(crate) fn start_of_block(
+    arg: &Arg,
+    handle: Handle<PredicateCpa>,
+    node: ArgId,
+) -> Option<ArgId> {
     let mut node = node;
     loop {
         node = arg.parents(node).first()?.0;
@@ -40,7 +47,8 @@ pub(crate) fn start_of_block(arg: &Arg, handle: Handle<PredicateCpa>, node: ArgI
 
 /// The abstraction states from the root to a node, and the node itself.
 pub(crate) fn abstraction_path(arg: &Arg, handle: Handle<PredicateCpa>, node: ArgId) -> Vec<ArgId> {
-    let mut path: Vec<ArgId> = std::iter::successors(Some(node), |&node| start_of_block(arg, handle, node)).collect();
+    let mut path: Vec<ArgId> =
+        std::iter::successors(Some(node), |&node| start_of_block(arg, handle, node)).collect();
     path.reverse();
     path
 }
@@ -63,10 +71,17 @@ pub(crate) fn inside_block(arg: &Arg, handle: Handle<PredicateCpa>, start: ArgId
 }
 
 /// The nodes between two abstraction states, each behind its parents; the first and last are these two.
-fn block_nodes(arg: &Arg, handle: Handle<PredicateCpa>, start: ArgId, end: ArgId) -> Result<Vec<ArgId>, Stop> {
+fn block_nodes(
+    arg: &Arg,
+    handle: Handle<PredicateCpa>,
+    start: ArgId,
+    end: ArgId,
+) -> Result<Vec<ArgId>, Stop> {
     arg.between(start, end, |node| {
         if node != end && arg.state(node).get(handle).is_abstraction() {
-            return Err(Stop::Internal(format!("the block from {start} to {end} also begins at {node}")));
+            return Err(Stop::Internal(format!(
+                "the block from {start} to {end} also begins at {node}"
+            )));
         }
         Ok(arg.parents(node))
     })
@@ -88,11 +103,17 @@ pub(crate) fn block(
         if node != start {
             for &(parent, step) in arg.parents(node) {
                 let Some(&from) = numbers.get(&parent) else { continue };
-                let activation = arg.state(parent).get(handle).calls().activation(manager.encoder.program(), step);
+                let activation = arg
+                    .state(parent)
+                    .get(handle)
+                    .calls()
+                    .activation(manager.encoder.program(), step);
                 let mut statements = manager
                     .encoder
                     .statements_of_activation(&mut manager.terms, step, activation)
-                    .map_err(|inexact| Stop::Internal(format!("the program was checked before: {inexact}")))?;
+                    .map_err(|inexact| {
+                        Stop::Internal(format!("the program was checked before: {inexact}"))
+                    })?;
                 let last = statements.pop().unwrap_or(Stmt::Skip);
                 let mut from = from;
                 let mut first = Some(step);

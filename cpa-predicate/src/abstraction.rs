@@ -97,8 +97,9 @@ impl Query {
     /// Adds what a model of the block's path condition says about the slots if the abstraction at the start holds in it,
     /// and if it says something new.
     fn evaluate(&mut self, terms: &Terms, model: &Model) -> bool {
-        let mut value =
-            |symbol, index| model.get(&(symbol, index)).cloned().unwrap_or_else(|| terms.default_value(symbol));
+        let mut value = |symbol, index| {
+            model.get(&(symbol, index)).cloned().unwrap_or_else(|| terms.default_value(symbol))
+        };
         let holds = |value: &Value| matches!(value, Value::Bool(true));
         if !self.start.run(terms, &mut value).is_some_and(|values| values.iter().all(holds)) {
             return false;
@@ -121,7 +122,12 @@ fn numbers_of_slots(values: &[(u32, TermId)], literals: &[Literal], slots: usize
 
 impl Manager {
     /// Whether the block can be passed from a state of `formula`; a query without answer counts as "it can".
-    pub fn feasible(&mut self, cx: &mut Cx, formula: Formula, path: &PathFormula) -> Result<bool, Stop> {
+    pub fn feasible(
+        &mut self,
+        cx: &mut Cx,
+        formula: Formula,
+        path: &PathFormula,
+    ) -> Result<bool, Stop> {
         let start = self.formula_term(formula);
         let block = self.terms.and(start, path.pc);
         if let Term::False = self.terms.get(block) {
@@ -144,7 +150,12 @@ impl Manager {
     }
 
     /// Keeps whether a block can be passed, and answers it.
-    pub(crate) fn remember(&mut self, cx: &Cx, block: TermId, result: Option<bool>) -> Result<bool, Stop> {
+    pub(crate) fn remember(
+        &mut self,
+        cx: &Cx,
+        block: TermId,
+        result: Option<bool>,
+    ) -> Result<bool, Stop> {
         match result {
             Some(answer) => {
                 self.feasible.insert(block, answer);
@@ -234,7 +245,9 @@ impl Manager {
         let start = cx.elapsed();
         let known = match self.settings.computation {
             Computation::Boolean => vec![Known::Varies; numbers.len()],
-            Computation::Cartesian | Computation::Combined => self.constant_slots(cx, pc, &mut query, &numbers)?,
+            Computation::Cartesian | Computation::Combined => {
+                self.constant_slots(cx, pc, &mut query, &numbers)?
+            }
         };
         Times::add(&mut self.stats.times.cartesian, cx, start);
         let mut result = self.regions.constant(true);
@@ -432,8 +445,11 @@ impl Manager {
                 for &(number, literal) in open {
                     let Literal::Slot { slot, negated } = literal else { continue };
                     let positive = self.regions.var(number).map_err(stop)?;
-                    let literal =
-                        if values[slot] != negated { positive } else { self.regions.not(positive).map_err(stop)? };
+                    let literal = if values[slot] != negated {
+                        positive
+                    } else {
+                        self.regions.not(positive).map_err(stop)?
+                    };
                     cube = self.regions.and(cube, literal).map_err(stop)?;
                 }
                 result = self.regions.or(result, cube).map_err(stop)?;

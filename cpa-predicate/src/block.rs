@@ -51,7 +51,8 @@ impl BlockOptions {
     /// Only at targets and at borders: the locations of a summarised automaton.
     pub const BORDERS: BlockOptions = BlockOptions { at_targets: true, ..Self::NEVER };
     /// blk^l: large blocks from loop head to loop head, calls are inlined.
-    pub const LOOPS: BlockOptions = BlockOptions { at_loops: true, at_targets: true, unrolled: false, ..Self::NEVER };
+    pub const LOOPS: BlockOptions =
+        BlockOptions { at_loops: true, at_targets: true, unrolled: false, ..Self::NEVER };
     /// abs^LBE or blk^lf: loop heads, calls and returns.
     pub const LBE: BlockOptions = BlockOptions { at_functions: true, ..Self::LOOPS };
     /// abs^SBE: every edge.
@@ -103,7 +104,9 @@ impl BlockOperator {
             return Some(BlockEnd::Target);
         }
         let long = options.threshold > 0 && length >= options.threshold;
-        if (options.at_loops || (long && options.loops_from_threshold)) && self.program.loops.is_head(node) {
+        if (options.at_loops || (long && options.loops_from_threshold))
+            && self.program.loops.is_head(node)
+        {
             return Some(BlockEnd::LoopHead);
         }
         if (options.at_functions || (long && options.functions_from_threshold))
@@ -123,7 +126,8 @@ impl BlockOperator {
     /// Whether a block may contain several iterations of a loop, which then have to be told apart.
     pub fn unrolls(&self) -> bool {
         let options = &self.options;
-        let single = options.threshold == 1 && (options.from_threshold || options.loops_from_threshold);
+        let single =
+            options.threshold == 1 && (options.from_threshold || options.loops_from_threshold);
         !(options.at_loops || single || options.unrolled)
     }
 }

@@ -56,13 +56,18 @@ impl Branches {
     fn set(&mut self, terms: &Terms, path: TermId) {
         let conditions = terms.conjuncts(path);
         let wanted: FxHashSet<TermId> = conditions.iter().copied().collect();
-        let common = self.scopes.iter().take_while(|scope| scope.iter().all(|term| wanted.contains(term))).count();
+        let common = self
+            .scopes
+            .iter()
+            .take_while(|scope| scope.iter().all(|term| wanted.contains(term)))
+            .count();
         for _ in common..self.scopes.len() {
             self.solver.pop();
         }
         self.scopes.truncate(common);
         let known: FxHashSet<TermId> = self.scopes.iter().flatten().copied().collect();
-        let more: Vec<TermId> = conditions.into_iter().filter(|term| !known.contains(term)).collect();
+        let more: Vec<TermId> =
+            conditions.into_iter().filter(|term| !known.contains(term)).collect();
         self.solver.push();
         for &condition in &more {
             self.solver.assert(terms, condition);
@@ -75,7 +80,9 @@ impl Branches {
         let answer = match self.solver.check(terms, &[], &limits(cx)) {
             CheckResult::Sat(model) => {
                 let instances = terms.symbols(path).into_iter();
-                let values = instances.filter_map(|(sym, index)| Some(((sym, index), model.value(terms, sym, index)?)));
+                let values = instances.filter_map(|(sym, index)| {
+                    Some(((sym, index), model.value(terms, sym, index)?))
+                });
                 let model = values.collect();
                 self.models.push_front(model);
                 self.models.truncate(MODELS);
@@ -95,7 +102,12 @@ impl Branches {
 
 impl Manager {
     /// As [`Manager::feasible`], for paths that are explored one by one.
-    pub(crate) fn branch_feasible(&mut self, cx: &mut Cx, formula: Formula, path: &PathFormula) -> Result<bool, Stop> {
+    pub(crate) fn branch_feasible(
+        &mut self,
+        cx: &mut Cx,
+        formula: Formula,
+        path: &PathFormula,
+    ) -> Result<bool, Stop> {
         let start = self.formula_term(formula);
         let block = self.terms.and(start, path.pc);
         if let Some(&known) = self.feasible.get(&block) {

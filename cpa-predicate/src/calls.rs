@@ -34,9 +34,10 @@ impl Calls {
     /// For a step that enters or leaves a function, the number of its other activations below.
     pub(crate) fn activation(&self, program: &Program, step: Step) -> u32 {
         match (step, &program.edge(step.edge()).op) {
-            (Step::Enter(_), Op::Call { callee, .. }) => {
-                self.frames().find(|frame| frame.func == *callee).map_or(0, |frame| frame.activation + 1)
-            }
+            (Step::Enter(_), Op::Call { callee, .. }) => self
+                .frames()
+                .find(|frame| frame.func == *callee)
+                .map_or(0, |frame| frame.activation + 1),
             (Step::Leave(_), _) => self.0.as_ref().map_or(0, |frame| frame.activation),
             _ => 0,
         }
@@ -49,7 +50,9 @@ impl Calls {
                 let activation = self.activation(program, step);
                 Calls(Some(Rc::new(Frame { func: *callee, activation, below: self.clone() })))
             }
-            (Step::Leave(_), _) => self.0.as_ref().map_or_else(Calls::default, |frame| frame.below.clone()),
+            (Step::Leave(_), _) => {
+                self.0.as_ref().map_or_else(Calls::default, |frame| frame.below.clone())
+            }
             _ => self.clone(),
         }
     }

@@ -47,7 +47,8 @@ impl PartialEq for Visits {
     fn eq(&self, other: &Self) -> bool {
         let mut pairs = self.0.iter().zip(other.0.iter());
         Rc::ptr_eq(&self.0, &other.0)
-            || (self.0.len() == other.0.len() && pairs.all(|(mine, theirs)| Rc::ptr_eq(mine, theirs)))
+            || (self.0.len() == other.0.len()
+                && pairs.all(|(mine, theirs)| Rc::ptr_eq(mine, theirs)))
     }
 }
 
@@ -89,14 +90,24 @@ pub(crate) struct Changes {
 
 impl Changes {
     pub(crate) fn new(program: &Program) -> Self {
-        let bodies: BTreeMap<NodeId, FxHashSet<NodeId>> =
-            program.loops.loops.iter().map(|l| (l.head, l.body.iter().copied().collect())).collect();
+        let bodies: BTreeMap<NodeId, FxHashSet<NodeId>> = program
+            .loops
+            .loops
+            .iter()
+            .map(|l| (l.head, l.body.iter().copied().collect()))
+            .collect();
         let current = Current::at(program, bodies.keys().copied());
         Self { bodies, current }
     }
 
     /// The heads after a step from a state with the given heads and path formula.
-    pub(crate) fn after(&self, heads: &Heads, path: &Rc<PathFormula>, program: &Program, step: Step) -> Heads {
+    pub(crate) fn after(
+        &self,
+        heads: &Heads,
+        path: &Rc<PathFormula>,
+        program: &Program,
+        step: Step,
+    ) -> Heads {
         let (from, to) = (step.source(program), step.destination(program));
         let here = program.node(to).func;
         let enters = matches!(step, Step::Enter(_));
@@ -106,7 +117,9 @@ impl Changes {
             Step::Leave(_) => false,
         });
         // The loops of a function that is entered are those of another activation.
-        let ends = |head: NodeId| program.node(head).func == here && (enters || !self.bodies[&head].contains(&to));
+        let ends = |head: NodeId| {
+            program.node(head).func == here && (enters || !self.bodies[&head].contains(&to))
+        };
         if !begins && !heads.0.iter().any(|known| known.keys().any(|&head| ends(head))) {
             return heads.clone();
         }
@@ -183,7 +196,9 @@ impl Changes {
         let Some(var) = encoder.variable(symbol) else { return encoder.is_state(symbol) };
         match encoder.program().var(var).scope {
             Scope::Global => true,
-            Scope::Local(func) => func == encoder.program().node(head).func && self.current.contains(head, var),
+            Scope::Local(func) => {
+                func == encoder.program().node(head).func && self.current.contains(head, var)
+            }
         }
     }
 }
@@ -221,6 +236,7 @@ fn places(terms: &mut Terms, old: TermId, new: TermId) -> Option<Vec<(TermId, Te
     if origins.len() > 1 {
         return None;
     }
-    let pairs = indices.into_iter().map(|index| (terms.select(old, index), terms.select(new, index)));
+    let pairs =
+        indices.into_iter().map(|index| (terms.select(old, index), terms.select(new, index)));
     Some(pairs.filter(|(old, new)| old != new).collect())
 }

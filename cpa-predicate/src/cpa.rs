@@ -90,11 +90,29 @@ impl PredicateState {
     }
 
     /// The abstraction state at the entry of a part of the program that is analysed by itself.
-    pub(crate) fn reduced(&self, formula: Formula, block: u64, tracked: Rc<[PredId]>, calls: Calls) -> Self {
+    pub(crate) fn reduced(
+        &self,
+        formula: Formula,
+        block: u64,
+        tracked: Rc<[PredId]>,
+        calls: Calls,
+    ) -> Self {
         let path = Rc::new(PathFormula::empty());
         let entry = Rc::clone(&path);
         let (laps, heads) = (Laps::default(), Heads::default());
-        Self { formula, block, entry, path, length: 0, checked: 0, abstraction: true, laps, tracked, calls, heads }
+        Self {
+            formula,
+            block,
+            entry,
+            path,
+            length: 0,
+            checked: 0,
+            abstraction: true,
+            laps,
+            tracked,
+            calls,
+            heads,
+        }
     }
 
     /// A state in the same block, further along.
@@ -184,7 +202,11 @@ impl PredicateCpa {
     }
 
     /// The CPA with the given block operator and other settings.
-    pub fn with_options(manager: Rc<RefCell<Manager>>, operator: BlockOperator, options: PredicateOptions) -> Self {
+    pub fn with_options(
+        manager: Rc<RefCell<Manager>>,
+        operator: BlockOperator,
+        options: PredicateOptions,
+    ) -> Self {
         let unrolls = options.merge && operator.unrolls();
         let laps = unrolls.then(|| LapCounter::new(manager.borrow().encoder.program()));
         let changes = options.changes.then(|| Changes::new(manager.borrow().encoder.program()));
@@ -226,7 +248,10 @@ impl PredicateCpa {
     fn check_is_due(&self, state: &PredicateState, step: Step) -> bool {
         self.options.sat_check > 0
             && state.length - state.checked >= self.options.sat_check
-            && matches!(self.manager.borrow().encoder.program().edge(step.edge()).op, Op::Assume { .. })
+            && matches!(
+                self.manager.borrow().encoder.program().edge(step.edge()).op,
+                Op::Assume { .. }
+            )
     }
 }
 
@@ -258,7 +283,9 @@ impl Cpa for PredicateCpa {
         let mut heads = Heads::default();
         if let Some(changes) = &self.changes {
             heads = changes.after(&state.heads, &state.path, manager.encoder.program(), step);
-            if let Some(changed) = changes.condition(&mut manager.terms, &manager.encoder, &heads, &path, step) {
+            if let Some(changed) =
+                changes.condition(&mut manager.terms, &manager.encoder, &heads, &path, step)
+            {
                 path.pc = manager.terms.and(path.pc, changed);
             }
         }
@@ -272,10 +299,23 @@ impl Cpa for PredicateCpa {
             None => Laps::default(),
         };
         let path = Rc::new(path);
-        Ok(vec![PredicateState { path, length, abstraction: false, calls, laps, heads, ..state.clone() }])
+        Ok(vec![PredicateState {
+            path,
+            length,
+            abstraction: false,
+            calls,
+            laps,
+            heads,
+            ..state.clone()
+        }])
     }
 
-    fn leq(&mut self, cx: &mut Cx, left: &PredicateState, right: &PredicateState) -> Result<bool, Stop> {
+    fn leq(
+        &mut self,
+        cx: &mut Cx,
+        left: &PredicateState,
+        right: &PredicateState,
+    ) -> Result<bool, Stop> {
         if left.abstraction && right.abstraction {
             return self.manager.borrow_mut().implies(cx, left.formula, right.formula);
         }
@@ -289,7 +329,11 @@ impl Cpa for PredicateCpa {
         reached: &PredicateState,
         _precision: &Precision,
     ) -> Result<Merge<PredicateState>, Stop> {
-        if !self.options.merge || new.abstraction || reached.abstraction || new.block != reached.block {
+        if !self.options.merge
+            || new.abstraction
+            || reached.abstraction
+            || new.block != reached.block
+        {
             return Ok(Merge::Separate);
         }
         if new.laps != reached.laps {
@@ -334,7 +378,10 @@ impl Cpa for PredicateCpa {
             if !self.manager.borrow_mut().branch_feasible(cx, state.formula, &state.path)? {
                 return Ok(Adjusted::Bottom);
             }
-            return Ok(Adjusted::Keep(PredicateState { checked: state.length, ..state.clone() }, precision.clone()));
+            return Ok(Adjusted::Keep(
+                PredicateState { checked: state.length, ..state.clone() },
+                precision.clone(),
+            ));
         };
         let start = cx.elapsed();
         let (formula, tracked) = {
@@ -355,7 +402,10 @@ impl Cpa for PredicateCpa {
         };
         Times::add(&mut self.manager.borrow_mut().stats.times.abstraction, cx, start);
         Ok(match formula {
-            Some(formula) => Adjusted::Keep(self.abstraction_state(formula, Some(state), tracked), precision.clone()),
+            Some(formula) => Adjusted::Keep(
+                self.abstraction_state(formula, Some(state), tracked),
+                precision.clone(),
+            ),
             None => Adjusted::Bottom,
         })
     }

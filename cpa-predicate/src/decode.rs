@@ -82,11 +82,13 @@ impl<'a> Decoder<'a> {
         match (terms.get(formula), positive) {
             (Term::Not(inner), _) => self.weakened(*inner, !positive),
             (Term::And(parts), true) | (Term::Or(parts), false) => {
-                let parts: Vec<ExprId> = parts.iter().filter_map(|&part| self.weakened(part, positive)).collect();
+                let parts: Vec<ExprId> =
+                    parts.iter().filter_map(|&part| self.weakened(part, positive)).collect();
                 parts.into_iter().reduce(|all, part| self.exprs.and(all, part))
             }
             (Term::Or(parts), true) | (Term::And(parts), false) => {
-                let parts: Option<Vec<ExprId>> = parts.iter().map(|&part| self.weakened(part, positive)).collect();
+                let parts: Option<Vec<ExprId>> =
+                    parts.iter().map(|&part| self.weakened(part, positive)).collect();
                 parts?.into_iter().reduce(|any, part| self.exprs.or(any, part))
             }
             (Term::Ite(cond, yes, no), _) => {
@@ -131,11 +133,13 @@ impl<'a> Decoder<'a> {
                 Some(self.exprs.not(inner))
             }
             Term::And(parts) => {
-                let parts: Option<Vec<ExprId>> = parts.iter().map(|&part| self.truth(part)).collect();
+                let parts: Option<Vec<ExprId>> =
+                    parts.iter().map(|&part| self.truth(part)).collect();
                 parts?.into_iter().reduce(|all, part| self.exprs.and(all, part))
             }
             Term::Or(parts) => {
-                let parts: Option<Vec<ExprId>> = parts.iter().map(|&part| self.truth(part)).collect();
+                let parts: Option<Vec<ExprId>> =
+                    parts.iter().map(|&part| self.truth(part)).collect();
                 parts?.into_iter().reduce(|any, part| self.exprs.or(any, part))
             }
             Term::Ite(cond, yes, no) => {
@@ -322,9 +326,15 @@ impl<'a> Decoder<'a> {
     fn number(&mut self, term: TermId) -> Option<Number> {
         let terms = self.terms;
         self.parts += 1;
-        let fitting = |number: Number| (number.low >= LONG.min() && number.high <= LONG.max()).then_some(number);
+        let fitting = |number: Number| {
+            (number.low >= LONG.min() && number.high <= LONG.max()).then_some(number)
+        };
         match terms.get(term) {
-            Term::Int(value) => fitting(Number { expr: self.exprs.constant(LONG, *value), low: *value, high: *value }),
+            Term::Int(value) => fitting(Number {
+                expr: self.exprs.constant(LONG, *value),
+                low: *value,
+                high: *value,
+            }),
             Term::Var { sym, index: 0 } => {
                 let var = self.encoder.variable(*sym)?;
                 let ty = self.program().var(var).ty;
@@ -391,7 +401,8 @@ mod tests {
             "u / 7 >= 2u && (x ^ -1) != 0",
             "l <= 5000000000LL && (c < 3) == (s < 4)",
         ];
-        let tests: Vec<String> = conditions.iter().map(|cond| format!("if ({cond}) x = {cond};")).collect();
+        let tests: Vec<String> =
+            conditions.iter().map(|cond| format!("if ({cond}) x = {cond};")).collect();
         let text = format!(
             "int x, y; unsigned u; short s; char c; long long l; int main(void) {{ int r; {} }}",
             tests.join("\n").replace("x =", "r =")
@@ -431,7 +442,10 @@ mod tests {
                     }
                 }
             }
-            assert!(translated >= if encoding == Encoding::Bitvector { 6 } else { 1 }, "{translated} for {encoding:?}");
+            assert!(
+                translated >= if encoding == Encoding::Bitvector { 6 } else { 1 },
+                "{translated} for {encoding:?}"
+            );
         }
     }
 }

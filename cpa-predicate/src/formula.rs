@@ -52,9 +52,12 @@ impl Implications {
     fn refuted(&mut self, terms: &Terms, f: TermId, g: TermId) -> bool {
         let mut evaluator = Evaluator::new(terms, &[f, g]);
         let at = self.samples.iter().position(|sample| {
-            let mut value =
-                |symbol, index| sample.get(&(symbol, index)).cloned().unwrap_or_else(|| terms.default_value(symbol));
-            evaluator.run(terms, &mut value).is_some_and(|v| v == [Value::Bool(true), Value::Bool(false)])
+            let mut value = |symbol, index| {
+                sample.get(&(symbol, index)).cloned().unwrap_or_else(|| terms.default_value(symbol))
+            };
+            evaluator
+                .run(terms, &mut value)
+                .is_some_and(|v| v == [Value::Bool(true), Value::Bool(false)])
         });
         if let Some(at) = at
             && let Some(sample) = self.samples.remove(at)
@@ -100,7 +103,12 @@ impl Manager {
 
     /// The formula with a term over the program variables as a further conjunct; false if they contradict each other, as far
     /// as that is seen.
-    pub fn conjoin(&mut self, cx: &mut Cx, formula: Formula, term: TermId) -> Result<Formula, Stop> {
+    pub fn conjoin(
+        &mut self,
+        cx: &mut Cx,
+        formula: Formula,
+        term: TermId,
+    ) -> Result<Formula, Stop> {
         match formula {
             Formula::Region(region) => {
                 let other = self.region_of(term)?;
@@ -139,7 +147,8 @@ impl Manager {
         }
         let conjuncts = self.terms.conjuncts(f);
         let holds = self.terms.conjuncts(g).iter().all(|c| conjuncts.contains(c))
-            || (!self.implications.refuted(&self.terms, f, g) && self.implied_by_solver(cx, f, g)?);
+            || (!self.implications.refuted(&self.terms, f, g)
+                && self.implied_by_solver(cx, f, g)?);
         self.implications.known.insert((f, g), holds);
         Ok(holds)
     }
@@ -249,10 +258,13 @@ mod tests {
     use crate::region::Library;
 
     fn manager(representation: Representation) -> Manager {
-        let source = cfa::Source { name: "empty.c".into(), text: "int main(void) { return 0; }".into() };
-        let program = Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("the program is correct"));
-        let mut manager =
-            Manager::new(&program, Encoding::Bitvector, Library::default()).expect("bit-vectors are exact");
+        let source =
+            cfa::Source { name: "empty.c".into(), text: "int main(void) { return 0; }".into() };
+        let program = Arc::new(
+            cfa::load(&[source], &cfa::Options::default()).expect("the program is correct"),
+        );
+        let mut manager = Manager::new(&program, Encoding::Bitvector, Library::default())
+            .expect("bit-vectors are exact");
         manager.configure(Settings { representation, ..Settings::default() });
         manager
     }
@@ -270,7 +282,8 @@ mod tests {
     #[test]
     fn terms_are_compared_by_their_meaning_and_regions_by_their_predicates() {
         let mut cx = Cx::unlimited();
-        for (representation, meaning) in [(Representation::Smt, true), (Representation::Bdd, false)] {
+        for (representation, meaning) in [(Representation::Smt, true), (Representation::Bdd, false)]
+        {
             let mut manager = manager(representation);
             let [equal, small, large] = formulas(&mut manager);
             let top = manager.top();
@@ -303,7 +316,10 @@ mod tests {
         let prime = manager.terms.bv(62, (1 << 61) - 1);
         // A prime is no product of smaller numbers, but that is not seen within a millisecond.
         let same = manager.terms.ne(product, prime);
-        assert_eq!(manager.implies(&mut cx, Formula::Term(Terms::tru()), Formula::Term(same)), Ok(false));
+        assert_eq!(
+            manager.implies(&mut cx, Formula::Term(Terms::tru()), Formula::Term(same)),
+            Ok(false)
+        );
         assert_eq!(manager.stats.unanswered, 1);
     }
 }

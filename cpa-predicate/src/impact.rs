@@ -79,7 +79,8 @@ impl Ends {
     /// Whether a term over the variables is false in one of the states.
     fn refute(&self, terms: &Terms, wanted: TermId) -> bool {
         let is_false = |state: &FxHashMap<SymId, Value>| {
-            let mut value = |sym, _| state.get(&sym).cloned().unwrap_or_else(|| terms.default_value(sym));
+            let mut value =
+                |sym, _| state.get(&sym).cloned().unwrap_or_else(|| terms.default_value(sym));
             terms.symbols(wanted).iter().all(|(sym, _)| state.contains_key(sym))
                 && terms.eval(wanted, &mut value) == Value::Bool(false)
         };
@@ -160,7 +161,8 @@ pub(crate) fn late_start(
     let last = path.len() - 1;
     let mut blocks = 1;
     while blocks < last {
-        if holds(cx, manager, (arg, handle), &path[last - blocks..], wanted, &mut Ends::default())? {
+        if holds(cx, manager, (arg, handle), &path[last - blocks..], wanted, &mut Ends::default())?
+        {
             return Ok(Some(last - blocks));
         }
         blocks += blocks.div_ceil(2);
@@ -184,7 +186,11 @@ pub struct ImpactCovering {
 
 impl ImpactCovering {
     /// Forced covering for the Predicate CPA that `handle` names; the portfolio interpolates.
-    pub fn new(manager: Rc<RefCell<Manager>>, handle: Handle<PredicateCpa>, portfolio: Rc<RefCell<Portfolio>>) -> Self {
+    pub fn new(
+        manager: Rc<RefCell<Manager>>,
+        handle: Handle<PredicateCpa>,
+        portfolio: Rc<RefCell<Portfolio>>,
+    ) -> Self {
         Self { manager, handle, portfolio }
     }
 
@@ -210,16 +216,24 @@ impl ImpactCovering {
             let negated = manager.terms.not(wanted);
             blocks.push(Block::assume(negated));
             for &node in path {
-                let place = u32::try_from(arg.location(node).index()).expect("fewer than 2^32 locations");
+                let place =
+                    u32::try_from(arg.location(node).index()).expect("fewer than 2^32 locations");
                 let holds = manager.formula_term(arg.state(node).get(self.handle).formula());
                 cuts.push(CutHint { place, known: Vec::new(), relevant: None, holds });
             }
             let query = PathQuery { blocks };
             let limits = limits(cx).at_most(ATTEMPT);
-            let result = self.portfolio.borrow_mut().solve(&mut manager.terms, &query, &Hints { cuts }, &limits);
+            let result = self.portfolio.borrow_mut().solve(
+                &mut manager.terms,
+                &query,
+                &Hints { cuts },
+                &limits,
+            );
             cx.check()?;
             let PathResult::Infeasible(sequence) = result else { return Ok(None) };
-            for (&between, &interpolant) in path.iter().zip(&sequence.interpolants).skip(1).take(path.len() - 2) {
+            for (&between, &interpolant) in
+                path.iter().zip(&sequence.interpolants).skip(1).take(path.len() - 2)
+            {
                 if strengthener.strengthen(cx, manager, between, interpolant)? {
                     // The state is not reachable at all; refinement will find that out.
                     return Ok(None);
@@ -232,7 +246,13 @@ impl ImpactCovering {
 }
 
 impl ForcedCovering for ImpactCovering {
-    fn cover(&mut self, cx: &mut Cx, arg: &Arg, node: ArgId, candidates: &[ArgId]) -> Result<Option<Forced>, Stop> {
+    fn cover(
+        &mut self,
+        cx: &mut Cx,
+        arg: &Arg,
+        node: ArgId,
+        candidates: &[ArgId],
+    ) -> Result<Option<Forced>, Stop> {
         let start = cx.elapsed();
         let manager = &mut *self.manager.borrow_mut();
         let answer = self.search(cx, manager, arg, node, candidates);
@@ -276,7 +296,9 @@ impl ImpactCovering {
             let wanted = manager.formula_term(state.formula());
             let to_candidate = abstraction_path(arg, self.handle, candidate);
             let common = to_node.iter().zip(&to_candidate).take_while(|(a, b)| a == b).count();
-            if let Some(ancestor) = common.checked_sub(1).filter(|ancestor| ancestor + 1 < to_node.len()) {
+            if let Some(ancestor) =
+                common.checked_sub(1).filter(|ancestor| ancestor + 1 < to_node.len())
+            {
                 symbols.extend(manager.terms.symbols(wanted).into_iter().map(|(sym, _)| sym));
                 choices.push((ancestor, candidate, wanted));
             }
@@ -300,7 +322,9 @@ impl ImpactCovering {
                     continue;
                 }
                 let first = late_start(cx, manager, (arg, self.handle), path, wanted)?.unwrap_or(0);
-                if let Some(strengthened) = self.strengthened(cx, manager, arg, &path[first..], wanted)? {
+                if let Some(strengthened) =
+                    self.strengthened(cx, manager, arg, &path[first..], wanted)?
+                {
                     manager.stats.forced += 1;
                     return Ok(Some(Forced { by: candidate, strengthened }));
                 }

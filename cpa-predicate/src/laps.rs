@@ -27,7 +27,12 @@ pub(crate) struct LapCounter {
 
 impl LapCounter {
     pub(crate) fn new(program: &Program) -> Self {
-        let bodies = program.loops.loops.iter().map(|l| (l.head, l.body.iter().copied().collect())).collect();
+        let bodies = program
+            .loops
+            .loops
+            .iter()
+            .map(|l| (l.head, l.body.iter().copied().collect()))
+            .collect();
         Self { bodies }
     }
 

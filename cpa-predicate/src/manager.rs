@@ -99,7 +99,11 @@ pub struct Manager {
 
 impl Manager {
     /// A manager for `program`; fails when the encoding cannot represent the program exactly.
-    pub fn new(program: &Arc<Program>, encoding: Encoding, library: Library) -> Result<Self, Inexact> {
+    pub fn new(
+        program: &Arc<Program>,
+        encoding: Encoding,
+        library: Library,
+    ) -> Result<Self, Inexact> {
         let mut terms = Terms::new();
         let mut encoder = Encoder::new(Arc::clone(program), encoding);
         encoder.check_program(&mut terms)?;
@@ -180,17 +184,23 @@ impl Manager {
 
     /// The time in the solvers behind the abstractions.
     pub fn solver_time(&self) -> Duration {
-        let branches = self.branches.as_ref().map_or(Duration::ZERO, |branches| branches.stats().time);
+        let branches =
+            self.branches.as_ref().map_or(Duration::ZERO, |branches| branches.stats().time);
         self.solver.stats().time + branches
     }
 
     /// The formula of the paths of `path` followed by a step. A step that enters or leaves a function has the number of
     /// other activations of that function below.
-    pub fn follow(&mut self, path: &PathFormula, step: Step, activation: u32) -> Result<PathFormula, Stop> {
-        let statements = self
-            .encoder
-            .statements_of_activation(&mut self.terms, step, activation)
-            .map_err(|inexact| Stop::Internal(format!("the program was checked before: {inexact}")))?;
+    pub fn follow(
+        &mut self,
+        path: &PathFormula,
+        step: Step,
+        activation: u32,
+    ) -> Result<PathFormula, Stop> {
+        let statements =
+            self.encoder.statements_of_activation(&mut self.terms, step, activation).map_err(
+                |inexact| Stop::Internal(format!("the program was checked before: {inexact}")),
+            )?;
         let mut path = path.clone();
         for statement in &statements {
             path.apply(&mut self.terms, statement);
@@ -210,7 +220,10 @@ impl Manager {
             let term = match self.regions.node(top) {
                 RegionNode::Constant(value) => Some(self.terms.bool(value)),
                 RegionNode::Decision { var, high, low } => {
-                    match (self.region_terms.get(&high).copied(), self.region_terms.get(&low).copied()) {
+                    match (
+                        self.region_terms.get(&high).copied(),
+                        self.region_terms.get(&low).copied(),
+                    ) {
                         (Some(high), Some(low)) => {
                             let atom = self.predicates.atom_of_number(var);
                             Some(self.terms.ite(atom, high, low))
@@ -235,7 +248,11 @@ impl Manager {
 /// the budget is no limit for the query, because it may count CPU time and the solver counts wall time; but what is left of a
 /// share of the budget is, because nobody watches that.
 pub fn limits(cx: &Cx) -> Limits {
-    Limits { timeout: None, left: cx.left_of_share().map(TimeLeft::new), interrupt: Some(cx.cancel_token().flag()) }
+    Limits {
+        timeout: None,
+        left: cx.left_of_share().map(TimeLeft::new),
+        interrupt: Some(cx.cancel_token().flag()),
+    }
 }
 
 pub(crate) fn stop(error: OutOfNodes) -> Stop {

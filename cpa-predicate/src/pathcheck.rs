@@ -62,7 +62,9 @@ impl Refiner for PathCheck {
             CheckResult::Sat(model) => model,
             CheckResult::Unsat(_) => {
                 // The same path is found again unless somebody else becomes more precise; the loop notices that.
-                return Ok(Refinement::Spurious { cuts: vec![Cut { pivot: target, precisions: Vec::new() }] });
+                return Ok(Refinement::Spurious {
+                    cuts: vec![Cut { pivot: target, precisions: Vec::new() }],
+                });
             }
             CheckResult::Unknown(reason) => return Err(Stop::GaveUp(reason)),
         };
@@ -73,7 +75,9 @@ impl Refiner for PathCheck {
         let inputs: Vec<(usize, i128)> = inputs
             .into_iter()
             .zip(&values[1..])
-            .map(|((index, var), value)| (index, manager.encoder.integer(value.clone(), self.program.var(var).ty)))
+            .map(|((index, var), value)| {
+                (index, manager.encoder.integer(value.clone(), self.program.var(var).ty))
+            })
             .collect();
         let initial = |terms: &Terms, symbol| model.value(terms, symbol, 0);
         let run = manager.encoder.counterexample(&mut manager.terms, path.steps, &inputs, &initial);

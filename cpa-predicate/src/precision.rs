@@ -96,7 +96,10 @@ impl Precision {
     /// The predicates of this and another precision that are to be tracked at `location`, which is in `func`; ascending.
     pub fn tracked(&self, other: &Self, func: FuncId, location: NodeId) -> Rc<[PredId]> {
         let scopes = [Scope::Global, Scope::Function(func), Scope::Location(location)];
-        let sets = scopes.iter().flat_map(|scope| [self.scopes.get(scope), other.scopes.get(scope)]).flatten();
+        let sets = scopes
+            .iter()
+            .flat_map(|scope| [self.scopes.get(scope), other.scopes.get(scope)])
+            .flatten();
         let mut all: Vec<PredId> = sets.flat_map(|set| set.iter().copied()).collect();
         all.sort_unstable();
         all.dedup();
@@ -115,10 +118,15 @@ impl Precision {
     }
 
     /// What is left of this precision in some scopes and of some predicates.
-    pub fn restrict(&self, scope: impl Fn(Scope) -> bool, predicate: impl Fn(Scope, PredId) -> bool) -> Self {
+    pub fn restrict(
+        &self,
+        scope: impl Fn(Scope) -> bool,
+        predicate: impl Fn(Scope, PredId) -> bool,
+    ) -> Self {
         let mut scopes = BTreeMap::new();
         for (&at, set) in self.scopes.iter().filter(|(at, _)| scope(**at)) {
-            let kept: BTreeSet<PredId> = set.iter().copied().filter(|&p| predicate(at, p)).collect();
+            let kept: BTreeSet<PredId> =
+                set.iter().copied().filter(|&p| predicate(at, p)).collect();
             if kept.len() == set.len() {
                 scopes.insert(at, Rc::clone(set));
             } else if !kept.is_empty() {
@@ -133,7 +141,10 @@ impl Precision {
         if Rc::ptr_eq(&self.scopes, &other.scopes) || other.scopes.is_empty() {
             return self.clone();
         }
-        other.scopes.iter().fold(self.clone(), |result, (&scope, set)| result.with(scope, set.iter().copied()))
+        other
+            .scopes
+            .iter()
+            .fold(self.clone(), |result, (&scope, set)| result.with(scope, set.iter().copied()))
     }
 
     /// The scopes with predicates, and their predicates.

@@ -78,7 +78,11 @@ impl BlockPredicates {
         for id in blocks.ids() {
             let block = blocks.get(id);
             let mut all = Memory::default();
-            let own = block.own.iter().flat_map(|&node| &program.node(node).leaving).map(|edge| &edges[edge.index()]);
+            let own = block
+                .own
+                .iter()
+                .flat_map(|&node| &program.node(node).leaving)
+                .map(|edge| &edges[edge.index()]);
             let called = block.functions.iter().map(|func: &FuncId| &functions[func.index()]);
             for part in own.chain(called) {
                 all.touched.extend(&part.touched);
@@ -136,7 +140,9 @@ impl BlockPredicates {
         let block = self.blocks.get(id);
         let symbols = manager.terms.symbols(manager.predicates.atom(predicate));
         symbols.into_iter().any(|(symbol, _)| match manager.encoder.variable(symbol) {
-            Some(var) => block.writes.contains(&var) || block.decides(manager.encoder.program(), var),
+            Some(var) => {
+                block.writes.contains(&var) || block.decides(manager.encoder.program(), var)
+            }
             None => self.memory[id.index()].written.contains(&symbol),
         })
     }
@@ -144,23 +150,34 @@ impl BlockPredicates {
     /// What takes any value behind a block before its formula is assumed, ascending.
     fn written(&self, manager: &mut Manager, id: BlockId) -> BTreeSet<SymId> {
         let vars = self.blocks.get(id).writes.iter();
-        let mut symbols: BTreeSet<SymId> = vars.map(|&var| manager.encoder.symbol(&mut manager.terms, var)).collect();
+        let mut symbols: BTreeSet<SymId> =
+            vars.map(|&var| manager.encoder.symbol(&mut manager.terms, var)).collect();
         symbols.extend(&self.memory[id.index()].written);
         symbols
     }
 
     /// The predicates to track behind a call in addition to those of the precision: those that are wanted at the end of the
     /// called block, said about the result. Otherwise each call would need a refinement to learn what the one before did.
-    pub(crate) fn returned(&self, manager: &mut Manager, precision: &Precision, step: Step) -> Vec<PredId> {
+    pub(crate) fn returned(
+        &self,
+        manager: &mut Manager,
+        precision: &Precision,
+        step: Step,
+    ) -> Vec<PredId> {
         let program = std::sync::Arc::clone(manager.encoder.program());
-        let (Step::Leave(call), Op::Call { callee, result, .. }) = (step, &program.edge(step.edge()).op) else {
+        let (Step::Leave(call), Op::Call { callee, result, .. }) =
+            (step, &program.edge(step.edge()).op)
+        else {
             return Vec::new();
         };
-        let (Some(block), Some(body)) = (self.blocks.of_call(&program, call), program.func(*callee).body) else {
+        let (Some(block), Some(body)) =
+            (self.blocks.of_call(&program, call), program.func(*callee).body)
+        else {
             return Vec::new();
         };
         let wanted = precision.tracked(&Precision::default(), *callee, body.exit);
-        let ret = program.func(*callee).ret.map(|ret| manager.encoder.symbol(&mut manager.terms, ret));
+        let ret =
+            program.func(*callee).ret.map(|ret| manager.encoder.symbol(&mut manager.terms, ret));
         let result = result.map(|result| manager.encoder.symbol(&mut manager.terms, result));
         let mut found = Vec::new();
         for &predicate in wanted.iter() {
@@ -194,7 +211,12 @@ impl BlockPredicates {
 
     /// The predicates to track at a location in addition to those of the precision: those that are wanted in the blocks that
     /// begin there and that they do not see.
-    pub(crate) fn lifted(&self, manager: &Manager, precision: &Precision, node: NodeId) -> Vec<PredId> {
+    pub(crate) fn lifted(
+        &self,
+        manager: &Manager,
+        precision: &Precision,
+        node: NodeId,
+    ) -> Vec<PredId> {
         let program = manager.encoder.program();
         let Some(id) = self.begins(program, node) else { return Vec::new() };
         let block = self.blocks.get(id);
@@ -230,8 +252,9 @@ fn memory_of(manager: &mut Manager, step: Step, memory: &mut Memory) -> Result<(
             Stmt::Assign(symbol, value) => (Some(value), Some(symbol)),
             Stmt::Havoc(symbol) => (None, Some(symbol)),
         };
-        let read: Vec<SymId> =
-            term.map(|term| manager.terms.symbols(term).into_iter().map(|(s, _)| s).collect()).unwrap_or_default();
+        let read: Vec<SymId> = term
+            .map(|term| manager.terms.symbols(term).into_iter().map(|(s, _)| s).collect())
+            .unwrap_or_default();
         let special = |symbol: &SymId| manager.encoder.variable(*symbol).is_none();
         memory.touched.extend(read.into_iter().chain(written).filter(special));
         memory.written.extend(written.filter(special));
@@ -256,9 +279,9 @@ impl PredicateReducer {
     fn region(state: &PredicateState) -> Result<RegionId, Stop> {
         match state.formula() {
             Formula::Region(region) if state.is_abstraction() => Ok(region),
-            Formula::Region(_) | Formula::Term(_) => {
-                Err(Stop::Internal("a block begins or ends at a state that is no abstraction".to_owned()))
-            }
+            Formula::Region(_) | Formula::Term(_) => Err(Stop::Internal(
+                "a block begins or ends at a state that is no abstraction".to_owned(),
+            )),
         }
     }
 }
@@ -266,17 +289,28 @@ impl PredicateReducer {
 impl Reducer for PredicateReducer {
     type Cpa = PredicateCpa;
 
-    fn reduce(&mut self, _cx: &mut Cx, block: BlockId, entry: &PredicateState) -> Result<PredicateState, Stop> {
+    fn reduce(
+        &mut self,
+        _cx: &mut Cx,
+        block: BlockId,
+        entry: &PredicateState,
+    ) -> Result<PredicateState, Stop> {
         let region = Self::region(entry)?;
         let manager = &mut *self.manager.borrow_mut();
         let predicates = Rc::clone(&self.predicates);
-        let tracked: Rc<[PredId]> =
-            entry.tracked().iter().copied().filter(|&p| predicates.sees(manager, block, p)).collect();
+        let tracked: Rc<[PredId]> = entry
+            .tracked()
+            .iter()
+            .copied()
+            .filter(|&p| predicates.sees(manager, block, p))
+            .collect();
         let region = manager.project(region, &|manager, p| predicates.sees(manager, block, p))?;
         self.next -= 1;
         let block = self.predicates.blocks.get(block);
         // Whoever is active already may be called again inside.
-        let calls = Calls::of(block.cycle.iter().copied().filter(|&func| func != block.func).chain([block.func]));
+        let calls = Calls::of(
+            block.cycle.iter().copied().filter(|&func| func != block.func).chain([block.func]),
+        );
         Ok(entry.reduced(Formula::Region(region), self.next, tracked, calls))
     }
 
@@ -332,9 +366,14 @@ impl Reducer for PredicateReducer {
         outer.union(inner)
     }
 
-    fn unfold(&mut self, at: &Unfolding<'_, PredicateState>, inner: &PredicateState) -> PredicateState {
+    fn unfold(
+        &mut self,
+        at: &Unfolding<'_, PredicateState>,
+        inner: &PredicateState,
+    ) -> PredicateState {
         let manager = self.manager.borrow();
-        let same = at.entry.tracked().iter().filter(|&&p| !self.predicates.changes(&manager, at.block, p));
+        let same =
+            at.entry.tracked().iter().filter(|&&p| !self.predicates.changes(&manager, at.block, p));
         let mut tracked: Vec<PredId> = inner.tracked().iter().chain(same).copied().collect();
         tracked.sort_unstable();
         tracked.dedup();
@@ -342,7 +381,12 @@ impl Reducer for PredicateReducer {
         inner.unfolded(tracked.into(), calls)
     }
 
-    fn rebuild(&mut self, _call: EdgeId, _caller: &PredicateState, returned: &PredicateState) -> PredicateState {
+    fn rebuild(
+        &mut self,
+        _call: EdgeId,
+        _caller: &PredicateState,
+        returned: &PredicateState,
+    ) -> PredicateState {
         // Leaving the call did it: the caller's variables were kept in symbols of their own.
         returned.clone()
     }
@@ -357,7 +401,11 @@ impl Reducer for PredicateReducer {
 
 impl Manager {
     /// The strongest region over some of the predicates that contains a region.
-    fn project(&mut self, region: RegionId, keep: &dyn Fn(&Manager, PredId) -> bool) -> Result<RegionId, Stop> {
+    fn project(
+        &mut self,
+        region: RegionId,
+        keep: &dyn Fn(&Manager, PredId) -> bool,
+    ) -> Result<RegionId, Stop> {
         let mut done: FxHashMap<RegionId, RegionId> = FxHashMap::default();
         let mut stack = vec![region];
         while let Some(&top) = stack.last() {

@@ -55,7 +55,13 @@ pub struct RefinerOptions {
 
 impl Default for RefinerOptions {
     fn default() -> Self {
-        Self { strategy: Strategy::Predicate, sharing: Sharing::Path, suffix: false, split_atoms: true, max_atoms: 32 }
+        Self {
+            strategy: Strategy::Predicate,
+            sharing: Sharing::Path,
+            suffix: false,
+            split_atoms: true,
+            max_atoms: 32,
+        }
     }
 }
 
@@ -113,9 +119,16 @@ impl PredicateRefiner {
         Hints { cuts }
     }
 
-    fn solve(&self, cx: &mut Cx, manager: &mut Manager, query: &PathQuery, hints: &Hints) -> Result<PathResult, Stop> {
+    fn solve(
+        &self,
+        cx: &mut Cx,
+        manager: &mut Manager,
+        query: &PathQuery,
+        hints: &Hints,
+    ) -> Result<PathResult, Stop> {
         let start = cx.elapsed();
-        let result = self.portfolio.borrow_mut().solve(&mut manager.terms, query, hints, &limits(cx));
+        let result =
+            self.portfolio.borrow_mut().solve(&mut manager.terms, query, hints, &limits(cx));
         Times::add(&mut manager.stats.times.interpolation, cx, start);
         cx.check()?;
         Ok(result)
@@ -149,7 +162,12 @@ impl PredicateRefiner {
         })
     }
 
-    fn counterexample(&self, manager: &mut Manager, blocks: &[Block], witness: &Witness) -> Counterexample {
+    fn counterexample(
+        &self,
+        manager: &mut Manager,
+        blocks: &[Block],
+        witness: &Witness,
+    ) -> Counterexample {
         let (mut steps, mut inputs) = (Vec::new(), Vec::new());
         for part in &witness.steps {
             if let Some(step) = blocks[part.block].steps[part.edge] {
@@ -162,8 +180,9 @@ impl PredicateRefiner {
                 inputs.push((steps.len() - 1, manager.encoder.integer(value.clone(), ty)));
             }
         }
-        let initial =
-            |_: &Terms, symbol| witness.initial.iter().find(|(s, _)| *s == symbol).map(|(_, value)| value.clone());
+        let initial = |_: &Terms, symbol| {
+            witness.initial.iter().find(|(s, _)| *s == symbol).map(|(_, value)| value.clone())
+        };
         manager.encoder.counterexample(&mut manager.terms, steps, &inputs, &initial)
     }
 
@@ -188,7 +207,13 @@ impl PredicateRefiner {
 
     /// Tracks the atoms of the interpolants from the pivot on. Where all of them are tracked already, because a Cartesian
     /// abstraction loses what only a disjunction of them says, the interpolants as a whole become predicates.
-    fn new_predicates(&self, manager: &mut Manager, arg: &Arg, cuts: &[ArgId], interpolants: &[TermId]) -> Refinement {
+    fn new_predicates(
+        &self,
+        manager: &mut Manager,
+        arg: &Arg,
+        cuts: &[ArgId],
+        interpolants: &[TermId],
+    ) -> Refinement {
         let mut tracked = self.track(manager, arg, cuts, interpolants, self.options.split_atoms);
         if tracked.first_new.is_none() {
             tracked = self.track(manager, arg, cuts, interpolants, false);
@@ -202,9 +227,20 @@ impl PredicateRefiner {
     }
 
     /// Tracks the predicates of the interpolants.
-    fn track(&self, manager: &mut Manager, arg: &Arg, cuts: &[ArgId], interpolants: &[TermId], split: bool) -> Tracked {
-        let mut precision = cuts.last().map(|&node| arg.precision(node).get(self.handle).clone()).unwrap_or_default();
-        let found: Vec<Vec<PredId>> = interpolants.iter().map(|&term| self.predicates(manager, term, split)).collect();
+    fn track(
+        &self,
+        manager: &mut Manager,
+        arg: &Arg,
+        cuts: &[ArgId],
+        interpolants: &[TermId],
+        split: bool,
+    ) -> Tracked {
+        let mut precision = cuts
+            .last()
+            .map(|&node| arg.precision(node).get(self.handle).clone())
+            .unwrap_or_default();
+        let found: Vec<Vec<PredId>> =
+            interpolants.iter().map(|&term| self.predicates(manager, term, split)).collect();
         for (&node, predicates) in cuts.iter().zip(&found) {
             precision = precision.with(self.scope(arg.location(node)), predicates.iter().copied());
         }
@@ -216,14 +252,21 @@ impl PredicateRefiner {
                 Sharing::Path => predicates.iter().any(|p| !known.contains(p)),
                 Sharing::Location | Sharing::Function | Sharing::Global => {
                     let location = arg.location(node);
-                    let wanted = precision.tracked(&manager.shared, self.program.node(location).func, location);
+                    let wanted = precision.tracked(
+                        &manager.shared,
+                        self.program.node(location).func,
+                        location,
+                    );
                     wanted.iter().any(|p| !known.contains(p))
                 }
             }
         };
         let with_predicates = || cuts.iter().copied().zip(&found);
-        let first = with_predicates().find(|(_, predicates)| !predicates.is_empty()).map(|(node, _)| node);
-        let first_new = with_predicates().find(|(node, predicates)| is_new(*node, predicates)).map(|(node, _)| node);
+        let first =
+            with_predicates().find(|(_, predicates)| !predicates.is_empty()).map(|(node, _)| node);
+        let first_new = with_predicates()
+            .find(|(node, predicates)| is_new(*node, predicates))
+            .map(|(node, _)| node);
         Tracked { precision, first, first_new }
     }
 
@@ -233,7 +276,8 @@ impl PredicateRefiner {
             return;
         }
         for (&node, predicates) in cuts.iter().zip(found) {
-            manager.shared = manager.shared.with(self.scope(arg.location(node)), predicates.iter().copied());
+            manager.shared =
+                manager.shared.with(self.scope(arg.location(node)), predicates.iter().copied());
         }
     }
 
@@ -251,7 +295,8 @@ impl PredicateRefiner {
         }
         if self.options.strategy == Strategy::Both {
             let split = self.options.split_atoms;
-            let found: Vec<_> = interpolants.iter().map(|&term| self.predicates(manager, term, split)).collect();
+            let found: Vec<_> =
+                interpolants.iter().map(|&term| self.predicates(manager, term, split)).collect();
             self.share(manager, arg, cuts, &found);
         }
         let mut strengthener = Strengthener::new(arg, self.handle);
@@ -300,7 +345,9 @@ impl Refiner for PredicateRefiner {
         let query = PathQuery { blocks: blocks.iter().map(|block| block.dag.clone()).collect() };
         let result = self.solve(cx, manager, &query, &hints)?;
         match result {
-            PathResult::Feasible(witness) => Ok(Refinement::Feasible(self.counterexample(manager, &blocks, &witness))),
+            PathResult::Feasible(witness) => {
+                Ok(Refinement::Feasible(self.counterexample(manager, &blocks, &witness)))
+            }
             PathResult::Infeasible(sequence) => {
                 if cuts.is_empty() {
                     // One block from the root to the target: the query at its end was not answered then, but is now.

@@ -18,19 +18,23 @@ type Conjunction = Vec<(ExprId, bool)>;
 impl Eval<'_> {
     /// The cases in which a condition has a truth value, if there are not too many of them.
     pub(crate) fn cases(&mut self, cond: ExprId, truth: bool) -> Vec<Conjunction> {
-        let cases = (self.sizes[cond.index()] <= SMALL).then(|| self.alternatives(cond, truth)).flatten();
+        let cases =
+            (self.sizes[cond.index()] <= SMALL).then(|| self.alternatives(cond, truth)).flatten();
         cases.filter(|cases| cases.len() <= CASES).unwrap_or_else(|| vec![vec![(cond, truth)]])
     }
 
     fn alternatives(&mut self, cond: ExprId, truth: bool) -> Option<Vec<Conjunction>> {
         let both = |lefts: Vec<Conjunction>, rights: &[Conjunction]| {
-            let pairs = lefts.iter().flat_map(|left| rights.iter().map(|right| [&left[..], right].concat()));
+            let pairs = lefts
+                .iter()
+                .flat_map(|left| rights.iter().map(|right| [&left[..], right].concat()));
             (lefts.len() * rights.len() <= CASES).then(|| pairs.collect::<Vec<_>>())
         };
         match self.program.exprs.get(cond).kind {
             ExprKind::Not(arg) => self.alternatives(arg, !truth),
             ExprKind::And(left, right) | ExprKind::Or(left, right) => {
-                let needs_both = truth == matches!(self.program.exprs.get(cond).kind, ExprKind::And(..));
+                let needs_both =
+                    truth == matches!(self.program.exprs.get(cond).kind, ExprKind::And(..));
                 match (self.truth(left), self.truth(right)) {
                     (Some(known), _) if (known == truth) != needs_both => {
                         Some(if needs_both { Vec::new() } else { vec![Vec::new()] })
@@ -60,8 +64,12 @@ impl Eval<'_> {
     pub(crate) fn assume(&mut self, cond: ExprId, truth: bool) -> bool {
         match self.program.exprs.get(cond).kind {
             ExprKind::Not(arg) => self.assume(arg, !truth),
-            ExprKind::And(left, right) if truth => self.assume(left, true) && self.assume(right, true),
-            ExprKind::Or(left, right) if !truth => self.assume(left, false) && self.assume(right, false),
+            ExprKind::And(left, right) if truth => {
+                self.assume(left, true) && self.assume(right, true)
+            }
+            ExprKind::Or(left, right) if !truth => {
+                self.assume(left, false) && self.assume(right, false)
+            }
             ExprKind::And(left, right) | ExprKind::Or(left, right) => {
                 // One of the two has the truth value.
                 match (self.truth(left), self.truth(right)) {
@@ -77,7 +85,11 @@ impl Eval<'_> {
             }
             _ => {
                 let value = self.eval(cond);
-                self.holds(if truth { CmpOp::Ne } else { CmpOp::Eq }, &value, &Computed::Value(Value::Int(0)))
+                self.holds(
+                    if truth { CmpOp::Ne } else { CmpOp::Eq },
+                    &value,
+                    &Computed::Value(Value::Int(0)),
+                )
             }
         }
     }
@@ -88,7 +100,8 @@ impl Eval<'_> {
             return known;
         }
         if op == CmpOp::Eq
-            && let (Computed::Value(Value::Unknown(left)), Computed::Value(Value::Unknown(right))) = (left, right)
+            && let (Computed::Value(Value::Unknown(left)), Computed::Value(Value::Unknown(right))) =
+                (left, right)
         {
             return match self.graph.range(*left).meet(self.graph.range(*right)) {
                 Some(range) => {
@@ -100,7 +113,8 @@ impl Eval<'_> {
             };
         }
         if op == CmpOp::Ne
-            && let (Computed::Value(Value::Unknown(left)), Computed::Value(Value::Unknown(right))) = (left, right)
+            && let (Computed::Value(Value::Unknown(left)), Computed::Value(Value::Unknown(right))) =
+                (left, right)
         {
             self.graph.learn_unequal(*left, *right);
             return true;

@@ -15,8 +15,9 @@ impl Graph {
     pub(crate) fn covers(&self, lesser: &Graph) -> bool {
         let mut mapping = Mapping::new(self, lesser);
         let fixed = self.objects.keys().filter(|id| matches!(id, ObjectId::Fixed(_)));
-        self.vars.iter().all(|(var, &value)| lesser.vars.get(var).is_some_and(|&other| mapping.value(value, other)))
-            && fixed.into_iter().all(|&id| mapping.object(id, id))
+        self.vars.iter().all(|(var, &value)| {
+            lesser.vars.get(var).is_some_and(|&other| mapping.value(value, other))
+        }) && fixed.into_iter().all(|&id| mapping.object(id, id))
             && mapping.contents()
             && mapping.order()
     }
@@ -55,7 +56,9 @@ impl<'a> Mapping<'a> {
                     return known == lesser;
                 }
                 self.symbols.insert(symbol, lesser);
-                self.lesser.numbers(lesser).is_some_and(|numbers| self.greater.range(symbol).includes(&numbers))
+                self.lesser
+                    .numbers(lesser)
+                    .is_some_and(|numbers| self.greater.range(symbol).includes(&numbers))
             }
             (Value::Int(_) | Value::Pointer(_), _) => false,
         }
@@ -63,7 +66,8 @@ impl<'a> Mapping<'a> {
 
     fn pointer(&mut self, greater: Pointer, lesser: Pointer) -> bool {
         // Of a single node, the first is the last one; of a crowd, it is any one.
-        let any_end = self.lesser.object(lesser.object).kind == Kind::Single || self.is_crowd(greater.object);
+        let any_end =
+            self.lesser.object(lesser.object).kind == Kind::Single || self.is_crowd(greater.object);
         greater.offset == lesser.offset
             && (greater.end == lesser.end || any_end)
             && self.object(greater.object, lesser.object)
@@ -78,7 +82,8 @@ impl<'a> Mapping<'a> {
             return known == greater;
         }
         let is_other = !self.is_crowd(greater) && self.objects.contains_key(&greater);
-        if is_other || matches!(greater, ObjectId::Fixed(_)) != matches!(lesser, ObjectId::Fixed(_)) {
+        if is_other || matches!(greater, ObjectId::Fixed(_)) != matches!(lesser, ObjectId::Fixed(_))
+        {
             return false;
         }
         self.taken.insert(lesser, greater);
@@ -90,12 +95,18 @@ impl<'a> Mapping<'a> {
     /// The contents of all objects that were mapped, and of those that they point to.
     fn contents(&mut self) -> bool {
         while let Some((greater, lesser)) = self.open.pop() {
-            let (Some(one), Some(other)) = (self.greater.objects.get(&greater), self.lesser.objects.get(&lesser))
+            let (Some(one), Some(other)) =
+                (self.greater.objects.get(&greater), self.lesser.objects.get(&lesser))
             else {
                 return false;
             };
-            let is_same = self.kinds(one, other) && self.owners(one, other) && one.size == other.size;
-            if !is_same || !self.cells(one, other) || !self.rows(one, other) || !self.choices(one, lesser) {
+            let is_same =
+                self.kinds(one, other) && self.owners(one, other) && one.size == other.size;
+            if !is_same
+                || !self.cells(one, other)
+                || !self.rows(one, other)
+                || !self.choices(one, lesser)
+            {
                 return false;
             }
         }
@@ -104,9 +115,11 @@ impl<'a> Mapping<'a> {
 
     /// What is known of how numbers compare holds of those that they are mapped to.
     fn order(&self) -> bool {
-        self.greater.order.iter().all(|((left, right), by)| match (self.symbols.get(left), self.symbols.get(right)) {
-            (Some(&left), Some(&right)) => self.lesser.at_most(left, *by, right),
-            (_, _) => false,
+        self.greater.order.iter().all(|((left, right), by)| {
+            match (self.symbols.get(left), self.symbols.get(right)) {
+                (Some(&left), Some(&right)) => self.lesser.at_most(left, *by, right),
+                (_, _) => false,
+            }
         }) && self.greater.unequal.iter().all(|(left, right)| {
             let numbers = self.symbols.get(left).zip(self.symbols.get(right));
             numbers.is_some_and(|(&left, &right)| self.lesser.differ(left, right))
@@ -124,7 +137,9 @@ impl<'a> Mapping<'a> {
 
     /// What each node has of its own stands for what each node has, or a single one.
     fn owners(&self, greater: &Object, lesser: &Object) -> bool {
-        let Some(owner) = greater.owner else { return lesser.owner.is_none() || greater.kind == Kind::Crowd };
+        let Some(owner) = greater.owner else {
+            return lesser.owner.is_none() || greater.kind == Kind::Crowd;
+        };
         self.objects.get(&owner).is_some_and(|owner| match lesser.owner {
             Some(other) => other == *owner,
             None => {
@@ -160,11 +175,13 @@ impl<'a> Mapping<'a> {
     }
 
     fn includes(&mut self, greater: &Choice, lesser: &Choice) -> bool {
-        let numbers = |range: &Range| greater.numbers.as_ref().is_some_and(|numbers| numbers.includes(range));
+        let numbers =
+            |range: &Range| greater.numbers.as_ref().is_some_and(|numbers| numbers.includes(range));
         lesser.numbers.as_ref().is_none_or(numbers)
             && lesser.pointers.iter().all(|&pointer| {
                 // An object mostly keeps its name, and a crowd has room for all that were made where its nodes were.
-                let site = |graph: &Graph, id| graph.objects.get(&id).and_then(|object| object.site);
+                let site =
+                    |graph: &Graph, id| graph.objects.get(&id).and_then(|object| object.site);
                 let mut all: Vec<Pointer> = greater.pointers.iter().copied().collect();
                 all.sort_by_key(|to| {
                     let alike = site(self.greater, to.object) == site(self.lesser, pointer.object);
@@ -175,14 +192,12 @@ impl<'a> Mapping<'a> {
     }
 
     fn cells(&mut self, greater: &Object, lesser: &Object) -> bool {
-        greater
-            .cells
-            .iter()
-            .all(|(&offset, cell)| lesser.load(offset, cell.bytes).is_some_and(|other| self.cell(*cell, other)))
-            && greater.zeros.iter().all(|&(from, to)| {
-                let zero = Cell { bytes: to - from, value: Value::Int(0), each: false };
-                lesser.load(from, to - from) == Some(zero)
-            })
+        greater.cells.iter().all(|(&offset, cell)| {
+            lesser.load(offset, cell.bytes).is_some_and(|other| self.cell(*cell, other))
+        }) && greater.zeros.iter().all(|&(from, to)| {
+            let zero = Cell { bytes: to - from, value: Value::Int(0), each: false };
+            lesser.load(from, to - from) == Some(zero)
+        })
     }
 
     fn cell(&mut self, greater: Cell, lesser: Cell) -> bool {
@@ -191,6 +206,8 @@ impl<'a> Mapping<'a> {
         }
         let Value::Unknown(symbol) = greater.value else { return false };
         self.symbols.insert(symbol, lesser.value);
-        self.lesser.numbers(lesser.value).is_some_and(|numbers| self.greater.range(symbol).includes(&numbers))
+        self.lesser
+            .numbers(lesser.value)
+            .is_some_and(|numbers| self.greater.range(symbol).includes(&numbers))
     }
 }

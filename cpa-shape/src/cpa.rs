@@ -16,10 +16,38 @@ use crate::range::{Range, types};
 
 /// How much is told apart at a loop head as long as it has had less than this number of states.
 const LEVELS: [(usize, Level); 4] = [
-    (100, Level { fold: Limits { apart: 5, objects: 12, kinds: 6, order: true }, numbers: 8, apart: usize::MAX }),
-    (300, Level { fold: Limits { apart: 4, objects: 8, kinds: 4, order: true }, numbers: 4, apart: 12 }),
-    (1000, Level { fold: Limits { apart: 4, objects: 5, kinds: 4, order: true }, numbers: 2, apart: 8 }),
-    (usize::MAX, Level { fold: Limits { apart: 2, objects: 3, kinds: 3, order: false }, numbers: 1, apart: 6 }),
+    (
+        100,
+        Level {
+            fold: Limits { apart: 5, objects: 12, kinds: 6, order: true },
+            numbers: 8,
+            apart: usize::MAX,
+        },
+    ),
+    (
+        300,
+        Level {
+            fold: Limits { apart: 4, objects: 8, kinds: 4, order: true },
+            numbers: 4,
+            apart: 12,
+        },
+    ),
+    (
+        1000,
+        Level {
+            fold: Limits { apart: 4, objects: 5, kinds: 4, order: true },
+            numbers: 2,
+            apart: 8,
+        },
+    ),
+    (
+        usize::MAX,
+        Level {
+            fold: Limits { apart: 2, objects: 3, kinds: 3, order: false },
+            numbers: 1,
+            apart: 6,
+        },
+    ),
 ];
 /// A graph with more objects than this after folding is not followed.
 const OBJECTS: usize = 60;
@@ -101,11 +129,24 @@ impl ShapeCpa {
         let heads = program.loops.heads.iter().copied().collect();
         let machine = Machine::new(program, options);
         let (thresholds, distances) = (machine.thresholds(), machine.distances());
-        Self { machine, heads, thresholds, distances, met: BTreeMap::new(), states: BTreeMap::new() }
+        Self {
+            machine,
+            heads,
+            thresholds,
+            distances,
+            met: BTreeMap::new(),
+            states: BTreeMap::new(),
+        }
     }
 
     /// A number at the head of a loop, or a range around it, within the first of the types that it fits, if there have been many.
-    fn widened(&mut self, head: NodeId, site: Site, range: &Range, types: &[IntTy]) -> Option<Range> {
+    fn widened(
+        &mut self,
+        head: NodeId,
+        site: Site,
+        range: &Range,
+        types: &[IntTy],
+    ) -> Option<Range> {
         let numbers = self.level(head).numbers;
         if let Some(value) = range.value() {
             let met = self.met.entry((head, site)).or_default();
@@ -124,7 +165,8 @@ impl ShapeCpa {
     /// How much is told apart at a loop head: the less, the more states it has had.
     fn level(&self, head: NodeId) -> Level {
         let states = self.states.get(&head).copied().unwrap_or(0);
-        let level = LEVELS.iter().skip(self.machine.options.coarse).find(|(most, _)| states < *most);
+        let level =
+            LEVELS.iter().skip(self.machine.options.coarse).find(|(most, _)| states < *most);
         level.unwrap_or(&LEVELS[LEVELS.len() - 1]).1
     }
 
@@ -133,7 +175,8 @@ impl ShapeCpa {
         let program = Arc::clone(&self.machine.program);
         for (var, value) in graph.vars.clone() {
             let types = [program.var(var).ty];
-            if let Some(widened) = self.widened_value(graph, (head, Site::Var(var)), value, &types) {
+            if let Some(widened) = self.widened_value(graph, (head, Site::Var(var)), value, &types)
+            {
                 graph.vars.insert(var, widened);
             }
         }
@@ -146,7 +189,9 @@ impl ShapeCpa {
                 let rows = rows.map(|letter| {
                     let mut letter = letter.clone();
                     for (&offset, (bytes, range)) in &mut letter {
-                        if let Some(widened) = self.widened(head, site(offset), range, &types(*bytes)) {
+                        if let Some(widened) =
+                            self.widened(head, site(offset), range, &types(*bytes))
+                        {
                             *range = widened;
                         }
                     }
@@ -156,9 +201,13 @@ impl ShapeCpa {
             }
             let object = Rc::clone(&graph.objects[&id]);
             let of_rows = object.rows.as_ref().map(|rows| rows.offsets()).unwrap_or_default();
-            for (&offset, cell) in object.cells.iter().filter(|(offset, _)| !of_rows.contains_key(offset)) {
+            for (&offset, cell) in
+                object.cells.iter().filter(|(offset, _)| !of_rows.contains_key(offset))
+            {
                 let types = types(cell.bytes);
-                if let Some(widened) = self.widened_value(graph, (head, site(offset)), cell.value, &types) {
+                if let Some(widened) =
+                    self.widened_value(graph, (head, site(offset)), cell.value, &types)
+                {
                     let is_each = object.is_segment() || object.owner.is_some();
                     let new = graph.object_mut(id).cells.get_mut(&offset);
                     if let Some(new) = new {
@@ -169,7 +218,9 @@ impl ShapeCpa {
             }
             for (&offset, choice) in &object.choices {
                 let Some(numbers) = &choice.numbers else { continue };
-                if let Some(widened) = self.widened(head, site(offset), numbers, &types(choice.bytes)) {
+                if let Some(widened) =
+                    self.widened(head, site(offset), numbers, &types(choice.bytes))
+                {
                     let new = graph.object_mut(id).choices.get_mut(&offset);
                     if let Some(new) = new {
                         new.numbers = Some(widened);
@@ -214,12 +265,23 @@ impl Cpa for ShapeCpa {
         Ok((ShapeState::new(Graph::default(), false), ()))
     }
 
-    fn transfer(&mut self, _cx: &mut Cx, state: &ShapeState, step: Step, (): &()) -> Result<Vec<ShapeState>, Stop> {
+    fn transfer(
+        &mut self,
+        _cx: &mut Cx,
+        state: &ShapeState,
+        step: Step,
+        (): &(),
+    ) -> Result<Vec<ShapeState>, Stop> {
         let graphs = self.machine.post(&state.graph, step)?;
         Ok(graphs.into_iter().map(|graph| ShapeState::new(graph, false)).collect())
     }
 
-    fn leq(&mut self, _cx: &mut Cx, lesser: &ShapeState, greater: &ShapeState) -> Result<bool, Stop> {
+    fn leq(
+        &mut self,
+        _cx: &mut Cx,
+        lesser: &ShapeState,
+        greater: &ShapeState,
+    ) -> Result<bool, Stop> {
         Ok(greater.graph.covers(&lesser.graph))
     }
 
@@ -231,9 +293,16 @@ impl Cpa for ShapeCpa {
         state.meeting
     }
 
-    fn adjust(&mut self, _cx: &mut Cx, state: &ShapeState, (): &(), at: &At) -> Result<Adjusted<ShapeState, ()>, Stop> {
+    fn adjust(
+        &mut self,
+        _cx: &mut Cx,
+        state: &ShapeState,
+        (): &(),
+        at: &At,
+    ) -> Result<Adjusted<ShapeState, ()>, Stop> {
         // States on the way between two such places are many and soon behind.
-        if self.machine.program.node(at.node).entering.len() == 1 && !self.heads.contains(&at.node) {
+        if self.machine.program.node(at.node).entering.len() == 1 && !self.heads.contains(&at.node)
+        {
             return Ok(Adjusted::Unchanged);
         }
         let mut graph = (*state.graph).clone();

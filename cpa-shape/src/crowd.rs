@@ -39,8 +39,9 @@ impl Choice {
     /// Each pointer, or what takes its place.
     pub(crate) fn change(&mut self, mut change: impl FnMut(Value) -> Value) {
         let pointers = self.pointers.iter().map(|&pointer| change(Value::Pointer(pointer)));
-        self.pointers =
-            pointers.filter_map(|value| if let Value::Pointer(to) = value { Some(to) } else { None }).collect();
+        self.pointers = pointers
+            .filter_map(|value| if let Value::Pointer(to) = value { Some(to) } else { None })
+            .collect();
     }
 }
 
@@ -66,7 +67,9 @@ impl Graph {
         let mut choice = self.choice_of_end(id, offset, bytes)?;
         if let Kind::Segment(link) = self.object(id).kind {
             // All but the last node hold a link to another one, and all but the first one a link back.
-            let inner = |(at, to): (u64, i64), end| (at == offset).then_some(Pointer { object: id, end, offset: to });
+            let inner = |(at, to): (u64, i64), end| {
+                (at == offset).then_some(Pointer { object: id, end, offset: to })
+            };
             choice.pointers.extend(inner(link.next, End::First));
             choice.pointers.extend(link.prev.and_then(|prev| inner(prev, End::Last)));
         }
@@ -93,7 +96,8 @@ impl Graph {
     pub(crate) fn gather(&mut self, most: usize) {
         let named: BTreeSet<ObjectId> = self.vars.values().filter_map(target).collect();
         // What belongs to each node of a segment stays with it.
-        let owners: BTreeSet<ObjectId> = self.objects.values().filter_map(|object| object.owner).collect();
+        let owners: BTreeSet<ObjectId> =
+            self.objects.values().filter_map(|object| object.owner).collect();
         let stays = |id: &ObjectId| owners.contains(id) || self.object(*id).owner.is_some();
         let mut groups: BTreeMap<(u64, Option<EdgeId>), Vec<ObjectId>> = BTreeMap::new();
         let mut count = 0;
@@ -124,8 +128,9 @@ impl Graph {
         let mut crowd = Object { kind: Kind::Crowd, ..Object::new(size, site) };
         for (offset, bytes) in widths {
             let of_first = self.choice(*first, offset, bytes);
-            let choice =
-                others.iter().try_fold(of_first, |all, id| Some(Some(all?.or(self.choice(*id, offset, bytes)?))));
+            let choice = others.iter().try_fold(of_first, |all, id| {
+                Some(Some(all?.or(self.choice(*id, offset, bytes)?)))
+            });
             // Cells of different widths may overlap; then nothing is known of the later ones.
             if let Some(choice) = choice.flatten()
                 && crowd.is_free(offset, bytes)
@@ -155,7 +160,9 @@ impl Graph {
         for object in self.objects.values_mut() {
             let points = |pointer: &Pointer| pointer.object == crowd;
             let in_cells = object.cells.values().any(|cell| target(&cell.value) == Some(crowd));
-            if !in_cells && !object.choices.values().any(|choice| choice.pointers.iter().any(points)) {
+            if !in_cells
+                && !object.choices.values().any(|choice| choice.pointers.iter().any(points))
+            {
                 continue;
             }
             let object = Rc::make_mut(object);
@@ -191,7 +198,9 @@ impl Graph {
     /// The graphs for what a single object may hold in bytes where it has a choice, in which it is known.
     pub(crate) fn decided(self, id: ObjectId, offset: u64, bytes: u64) -> Vec<Graph> {
         let there = self.objects.get(&id).and_then(|object| object.choices.get(&offset));
-        let Some(choice) = there.filter(|choice| choice.bytes == bytes).cloned() else { return vec![self] };
+        let Some(choice) = there.filter(|choice| choice.bytes == bytes).cloned() else {
+            return vec![self];
+        };
         let pointers = choice.pointers.iter().map(|&pointer| Ok(Value::Pointer(pointer)));
         let values: Vec<Result<Value, Range>> = pointers.chain(choice.numbers.map(Err)).collect();
         let decide = |value: Result<Value, Range>| {

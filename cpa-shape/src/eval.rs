@@ -34,7 +34,9 @@ impl Computed {
     /// An unknown number, or what is near one.
     pub(crate) fn near(&self) -> Option<Near> {
         match self {
-            Computed::Value(Value::Unknown(symbol)) => Some(Near { symbol: *symbol, low: 0, high: 0 }),
+            Computed::Value(Value::Unknown(symbol)) => {
+                Some(Near { symbol: *symbol, low: 0, high: 0 })
+            }
             Computed::Near(near) => Some(*near),
             Computed::Value(_) | Computed::Among(_) => None,
         }
@@ -120,7 +122,9 @@ impl Eval<'_> {
                 self.cast(arg, ty)
             }
             ExprKind::Unary(op, arg) => match self.compute(arg) {
-                Computed::Value(Value::Int(arg)) => Computed::Value(Value::Int(unary_value(op, ty, arg))),
+                Computed::Value(Value::Int(arg)) => {
+                    Computed::Value(Value::Int(unary_value(op, ty, arg)))
+                }
                 _ => Computed::Among(Range::of(ty)),
             },
             ExprKind::Binary(op, left, right) => {
@@ -131,7 +135,9 @@ impl Eval<'_> {
                 let (left, right) = (self.compute(left), self.compute(right));
                 self.compare(op, &left, &right).map_or_else(truth_value, Computed::from)
             }
-            ExprKind::Not(arg) => self.truth(arg).map_or_else(truth_value, |truth| Computed::from(!truth)),
+            ExprKind::Not(arg) => {
+                self.truth(arg).map_or_else(truth_value, |truth| Computed::from(!truth))
+            }
             ExprKind::And(left, right) => match (self.truth(left), self.truth(right)) {
                 (Some(false), _) | (_, Some(false)) => Computed::from(false),
                 (Some(true), Some(true)) => Computed::from(true),
@@ -155,18 +161,22 @@ impl Eval<'_> {
                     Computed::Among(if hull.fits(ty) { hull } else { Range::of(ty) })
                 }
             },
-            ExprKind::Float(op, float, left, right) => match (self.compute(left), self.compute(right)) {
-                (Computed::Value(Value::Int(left)), Computed::Value(Value::Int(right))) => {
-                    Computed::Value(Value::Int(floats::binary(op, float, left, right)))
+            ExprKind::Float(op, float, left, right) => {
+                match (self.compute(left), self.compute(right)) {
+                    (Computed::Value(Value::Int(left)), Computed::Value(Value::Int(right))) => {
+                        Computed::Value(Value::Int(floats::binary(op, float, left, right)))
+                    }
+                    _ => Computed::Among(Range::of(ty)),
                 }
-                _ => Computed::Among(Range::of(ty)),
-            },
-            ExprKind::FloatCmp(op, float, left, right) => match (self.compute(left), self.compute(right)) {
-                (Computed::Value(Value::Int(left)), Computed::Value(Value::Int(right))) => {
-                    Computed::from(floats::compare(op, float, left, right))
+            }
+            ExprKind::FloatCmp(op, float, left, right) => {
+                match (self.compute(left), self.compute(right)) {
+                    (Computed::Value(Value::Int(left)), Computed::Value(Value::Int(right))) => {
+                        Computed::from(floats::compare(op, float, left, right))
+                    }
+                    _ => truth_value(),
                 }
-                _ => truth_value(),
-            },
+            }
             ExprKind::FloatFn(..)
             | ExprKind::FloatFromInt(..)
             | ExprKind::FloatToInt(..)
@@ -179,13 +189,19 @@ impl Eval<'_> {
             Computed::Value(Value::Int(value)) => Computed::Value(Value::Int(ty.wrap(value))),
             // An address stays one in integers of its width; the sign matters to comparisons only, which do not order addresses
             // of different objects, and to conversions to wider types, which no address survives.
-            Computed::Value(Value::Pointer(_)) if ty.bits == self.program.machine.size_type().bits => arg,
+            Computed::Value(Value::Pointer(_))
+                if ty.bits == self.program.machine.size_type().bits =>
+            {
+                arg
+            }
             Computed::Value(Value::Unknown(_)) | Computed::Among(_) | Computed::Near(_)
                 if self.range(&arg).fits(ty) =>
             {
                 arg
             }
-            Computed::Value(_) | Computed::Among(_) | Computed::Near(_) => Computed::Among(Range::of(ty)),
+            Computed::Value(_) | Computed::Among(_) | Computed::Near(_) => {
+                Computed::Among(Range::of(ty))
+            }
         }
     }
 
@@ -197,28 +213,42 @@ impl Eval<'_> {
                     Err(_) => Computed::Among(Range::of(ty)),
                 }
             }
-            (BinOp::Add, Computed::Value(Value::Pointer(pointer)), Computed::Value(Value::Int(by)))
-            | (BinOp::Add, Computed::Value(Value::Int(by)), Computed::Value(Value::Pointer(pointer))) => {
-                self.moved(*pointer, *by, ty)
-            }
-            (BinOp::Sub, Computed::Value(Value::Pointer(pointer)), Computed::Value(Value::Int(by))) => {
-                self.moved(*pointer, -*by, ty)
-            }
-            (BinOp::Sub, Computed::Value(Value::Pointer(one)), Computed::Value(Value::Pointer(other)))
-                if one.object == other.object && one.end == other.end =>
-            {
-                Computed::Value(Value::Int(ty.wrap(i128::from(one.offset) - i128::from(other.offset))))
-            }
+            (
+                BinOp::Add,
+                Computed::Value(Value::Pointer(pointer)),
+                Computed::Value(Value::Int(by)),
+            )
+            | (
+                BinOp::Add,
+                Computed::Value(Value::Int(by)),
+                Computed::Value(Value::Pointer(pointer)),
+            ) => self.moved(*pointer, *by, ty),
+            (
+                BinOp::Sub,
+                Computed::Value(Value::Pointer(pointer)),
+                Computed::Value(Value::Int(by)),
+            ) => self.moved(*pointer, -*by, ty),
+            (
+                BinOp::Sub,
+                Computed::Value(Value::Pointer(one)),
+                Computed::Value(Value::Pointer(other)),
+            ) if one.object == other.object && one.end == other.end => Computed::Value(Value::Int(
+                ty.wrap(i128::from(one.offset) - i128::from(other.offset)),
+            )),
             _ if is_pointer(left) || is_pointer(right) => Computed::Among(Range::of(ty)),
             _ => {
-                let ranges = [left, right].map(|side| self.range(side)).map(|range| (range.low(), range.high()));
+                let ranges = [left, right]
+                    .map(|side| self.range(side))
+                    .map(|range| (range.low(), range.high()));
                 let mut bounds = binary_bounds(op, ty, ranges[0], ranges[1]);
                 if op == BinOp::Sub
                     && let Some(least) = self.least_difference(right, left)
                 {
                     bounds = bounds.map(|(low, high)| (low.max(least), high));
                 }
-                let range = bounds.and_then(|(low, high)| Range::between(low, high)).filter(|range| range.fits(ty));
+                let range = bounds
+                    .and_then(|(low, high)| Range::between(low, high))
+                    .filter(|range| range.fits(ty));
                 let Some(range) = range else { return Computed::Among(Range::of(ty)) };
                 // What is known of a difference may be more.
                 let near = near(op, [left, right], ranges).filter(|near| self.range(near) == range);
@@ -271,7 +301,8 @@ impl Eval<'_> {
                 }
             }
         }
-        let [least, opposite] = [(left, right), (right, left)].map(|(less, more)| self.least_difference(less, more));
+        let [least, opposite] =
+            [(left, right), (right, left)].map(|(less, more)| self.least_difference(less, more));
         let known = |least: Option<i128>, by: i128| least.is_some_and(|least| least >= by);
         let decided_by_order = match op {
             CmpOp::Lt if known(least, 1) => Some(true),
@@ -303,13 +334,16 @@ impl Eval<'_> {
                 }
                 (self.is_inside(left) && self.is_inside(right)).then_some(false)
             }
-            (Value::Pointer(pointer), Value::Int(value)) | (Value::Int(value), Value::Pointer(pointer)) => {
+            (Value::Pointer(pointer), Value::Int(value))
+            | (Value::Int(value), Value::Pointer(pointer)) => {
                 let elsewhere = value == 0 || fixed_at(self.program, value, 1).is_some();
                 (self.is_inside(pointer) && elsewhere).then_some(false)
             }
             (Value::Unknown(left), Value::Unknown(right)) if left == right => Some(true),
             (Value::Unknown(_), Value::Pointer(_)) | (Value::Pointer(_), Value::Unknown(_)) => None,
-            (Value::Unknown(_), _) | (_, Value::Unknown(_)) => self.graph.differ(left, right).then_some(false),
+            (Value::Unknown(_), _) | (_, Value::Unknown(_)) => {
+                self.graph.differ(left, right).then_some(false)
+            }
         }
     }
 
@@ -322,7 +356,8 @@ impl Eval<'_> {
 
     /// Whether a pointer is the address of a byte of its object, which is not 0 and no byte of another object.
     fn is_inside(&self, pointer: Pointer) -> bool {
-        u64::try_from(pointer.offset).is_ok_and(|offset| offset < self.graph.object(pointer.object).size)
+        u64::try_from(pointer.offset)
+            .is_ok_and(|offset| offset < self.graph.object(pointer.object).size)
     }
 }
 
@@ -335,7 +370,11 @@ fn near(op: BinOp, sides: [&Computed; 2], ranges: [(i128, i128); 2]) -> Option<C
     let [left, right] = sides.map(Computed::near);
     let width = |at: usize| ranges[at].1 - ranges[at].0;
     let moved = |near: Near, low: i128, high: i128| {
-        Some(Computed::Near(Near { symbol: near.symbol, low: near.low + low, high: near.high + high }))
+        Some(Computed::Near(Near {
+            symbol: near.symbol,
+            low: near.low + low,
+            high: near.high + high,
+        }))
     };
     match (op, left, right) {
         (BinOp::Add, left, Some(right)) if left.is_none() || width(0) < width(1) => {
@@ -382,7 +421,12 @@ pub(crate) fn fixed_at(program: &Program, addr: i128, bytes: u64) -> Option<(u32
 }
 
 /// An access: the object and the offset; none if it is to no object that lives, which no other access depends on.
-pub(crate) fn place(program: &Program, graph: &Graph, addr: Value, bytes: u64) -> Result<Option<Place>, &'static str> {
+pub(crate) fn place(
+    program: &Program,
+    graph: &Graph,
+    addr: Value,
+    bytes: u64,
+) -> Result<Option<Place>, &'static str> {
     match addr {
         Value::Int(addr) => match fixed_at(program, addr, bytes) {
             Some((number, offset)) => Ok(Some(Place { object: ObjectId::Fixed(number), offset })),

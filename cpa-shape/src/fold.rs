@@ -74,7 +74,8 @@ impl Graph {
     }
 
     fn fold_one(&mut self, differ: Differ, limits: Limits) -> bool {
-        let Some(Folded { ids: [first, second], segment, rows, parts }) = Folding::new(self, differ, limits).find()
+        let Some(Folded { ids: [first, second], segment, rows, parts }) =
+            Folding::new(self, differ, limits).find()
         else {
             return false;
         };
@@ -131,14 +132,20 @@ impl<'a> Folding<'a> {
                 Value::Pointer(pointer) => Some((offset, pointer)),
                 Value::Int(_) | Value::Unknown(_) => None,
             });
-            let of_choices =
-                object.choices.iter().flat_map(|(&offset, choice)| choice.pointers.iter().map(move |&to| (offset, to)));
+            let of_choices = object
+                .choices
+                .iter()
+                .flat_map(|(&offset, choice)| choice.pointers.iter().map(move |&to| (offset, to)));
             for (offset, Pointer { object, end, .. }) in of_cells.chain(of_choices) {
                 references.entry(object).or_default().push(Reference { from: (id, offset), end });
             }
         }
-        let sought =
-            |value: &Value| graph.unequal.iter().any(|&(one, other)| [one, other].map(Value::Unknown).contains(value));
+        let sought = |value: &Value| {
+            graph
+                .unequal
+                .iter()
+                .any(|&(one, other)| [one, other].map(Value::Unknown).contains(value))
+        };
         let keys: BTreeSet<Value> = graph.vars.values().copied().filter(sought).collect();
         let named = graph.vars.values().filter_map(target).collect();
         Self { graph, differ, limits, named, references, keys: keys.into_iter().collect() }
@@ -150,24 +157,29 @@ impl<'a> Folding<'a> {
 
     fn foldable(&self, id: ObjectId) -> bool {
         let object = self.object(id);
-        let folds = matches!(object.kind, Kind::Single | Kind::Segment(_)) && object.owner.is_none();
+        let folds =
+            matches!(object.kind, Kind::Single | Kind::Segment(_)) && object.owner.is_none();
         matches!(id, ObjectId::Made(_)) && !self.named.contains(&id) && folds
     }
 
     fn find(&self) -> Option<Folded> {
         let firsts = self.graph.objects.iter().filter(|(id, _)| self.foldable(**id));
-        firsts.flat_map(|(&first, object)| object.cells.iter().map(move |cell| (first, cell))).find_map(
-            |(first, (&offset, cell))| {
-                let Value::Pointer(Pointer { object: second, end: End::First, offset: to }) = cell.value else {
+        firsts
+            .flat_map(|(&first, object)| object.cells.iter().map(move |cell| (first, cell)))
+            .find_map(|(first, (&offset, cell))| {
+                let Value::Pointer(Pointer { object: second, end: End::First, offset: to }) =
+                    cell.value
+                else {
                     return None;
                 };
                 let alone = self.foldable(second) && second != first;
                 let link = alone.then(|| self.link(first, second, (offset, to))).flatten()?;
                 let alike = self.object(second).site == self.object(first).site;
                 let is_list = alike || self.differ.places && self.is_longer(first, second, link);
-                (is_list && self.is_private(first, second, link)).then(|| self.merged([first, second], link)).flatten()
-            },
-        )
+                (is_list && self.is_private(first, second, link))
+                    .then(|| self.merged([first, second], link))
+                    .flatten()
+            })
     }
 
     /// How two neighbours are linked, if a link leads from the first at `next` to the second one.
@@ -193,7 +205,8 @@ impl<'a> Folding<'a> {
         };
         // A list that is linked both ways is the same in both directions.
         let is_forward = link.prev.is_none_or(|(offset, _)| link.next.0 < offset);
-        let is_linked = is_forward && link.next == next && (link.prev.is_none() || back(link.prev).is_some());
+        let is_linked =
+            is_forward && link.next == next && (link.prev.is_none() || back(link.prev).is_some());
         let of_link = |id| match self.object(id).kind {
             Kind::Segment(other) => other == link,
             Kind::Single => true,
@@ -207,8 +220,10 @@ impl<'a> Folding<'a> {
     fn is_longer(&self, first: ObjectId, second: ObjectId, link: Link) -> bool {
         let is_segment = |id| matches!(self.object(id).kind, Kind::Segment(_));
         let is_node = |id| matches!(id, ObjectId::Made(_));
-        let before = |reference: &Reference| is_node(reference.from.0) && reference.from.1 == link.next.0;
-        let behind = self.object(second).cells.get(&link.next.0).and_then(|cell| target(&cell.value));
+        let before =
+            |reference: &Reference| is_node(reference.from.0) && reference.from.1 == link.next.0;
+        let behind =
+            self.object(second).cells.get(&link.next.0).and_then(|cell| target(&cell.value));
         is_segment(first)
             || is_segment(second)
             || behind.is_some_and(is_node)
@@ -224,19 +239,27 @@ impl<'a> Folding<'a> {
         // Apart from the links between them, neither may hold a pointer to one of the two but in its outer links, where the
         // list is a circle.
         let outer = |from: (ObjectId, u64)| {
-            from == (second, link.next.0) || link.prev.is_some_and(|(offset, _)| from == (first, offset))
+            from == (second, link.next.0)
+                || link.prev.is_some_and(|(offset, _)| from == (first, offset))
         };
         let inner = |from: (ObjectId, u64)| from.0 == first || from.0 == second;
-        let proper = |reference: &Reference| of_link(reference.from) || outer(reference.from) || !inner(reference.from);
+        let proper = |reference: &Reference| {
+            of_link(reference.from) || outer(reference.from) || !inner(reference.from)
+        };
         // A node may point to itself.
         let own = |id: ObjectId, reference: &Reference| {
-            let alone = reference.from.0 == id && !self.object(id).is_segment() && !outer(reference.from);
+            let alone =
+                reference.from.0 == id && !self.object(id).is_segment() && !outer(reference.from);
             reference.end == End::Own || alone
         };
-        let is_begin = |reference: &Reference| reference.end == End::First || Some(reference.from) == prev;
-        let is_end = |reference: &Reference| reference.end == self.graph.last(second) || reference.from == next;
+        let is_begin =
+            |reference: &Reference| reference.end == End::First || Some(reference.from) == prev;
+        let is_end = |reference: &Reference| {
+            reference.end == self.graph.last(second) || reference.from == next
+        };
         to(first).all(|reference| own(first, reference) || proper(reference) && is_begin(reference))
-            && to(second).all(|reference| own(second, reference) || proper(reference) && is_end(reference))
+            && to(second)
+                .all(|reference| own(second, reference) || proper(reference) && is_end(reference))
     }
 
     /// Whether a search for a number that a variable holds has passed one of two numbers, or ended there.
@@ -258,8 +281,12 @@ impl<'a> Folding<'a> {
         let site = one.site.filter(|_| one.site == other.site);
         let mut segment = Object { kind: Kind::Segment(link), ..Object::new(one.size, site) };
         let mut parts = Union::new(self, numbers, ids);
-        let choices: BTreeMap<u64, u64> =
-            one.choices.iter().chain(&other.choices).map(|(&offset, choice)| (offset, choice.bytes)).collect();
+        let choices: BTreeMap<u64, u64> = one
+            .choices
+            .iter()
+            .chain(&other.choices)
+            .map(|(&offset, choice)| (offset, choice.bytes))
+            .collect();
         for (&offset, &bytes) in &choices {
             match ids.map(|id| self.graph.choice(id, offset, bytes)) {
                 // Links must be known.
@@ -318,7 +345,9 @@ impl<'a> Folding<'a> {
                             segment.cells.insert(offset, Cell { bytes, value, each: false });
                         }
                         None => {
-                            let [Some(one), Some(other)] = ids.map(|id| self.graph.choice(id, offset, bytes)) else {
+                            let [Some(one), Some(other)] =
+                                ids.map(|id| self.graph.choice(id, offset, bytes))
+                            else {
                                 return None;
                             };
                             segment.choices.insert(offset, parts.choice(ids, [one, other], false)?);
@@ -328,7 +357,8 @@ impl<'a> Folding<'a> {
                 // Nothing is known about these bytes of one of them.
                 (one, other) => {
                     differ = true;
-                    searched |= self.searched(one.map(|cell| cell.value), other.map(|cell| cell.value));
+                    searched |=
+                        self.searched(one.map(|cell| cell.value), other.map(|cell| cell.value));
                 }
             }
         }

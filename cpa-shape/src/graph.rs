@@ -124,7 +124,11 @@ impl Object {
         let from = offset.saturating_sub(15);
         let cells = self.cells.range(from..end).map(|(&start, cell)| (start, cell.bytes));
         let choices = self.choices.range(from..end).map(|(&start, choice)| (start, choice.bytes));
-        cells.chain(choices).filter(|&(start, bytes)| start + bytes > offset).map(|(start, _)| start).collect()
+        cells
+            .chain(choices)
+            .filter(|&(start, bytes)| start + bytes > offset)
+            .map(|(start, _)| start)
+            .collect()
     }
 
     /// Nothing is known about bytes any more.
@@ -134,7 +138,8 @@ impl Object {
             self.cells.remove(&start);
             self.choices.remove(&start);
         }
-        let parts = self.zeros.iter().flat_map(|&(from, to)| [(from, to.min(offset)), (from.max(end), to)]);
+        let parts =
+            self.zeros.iter().flat_map(|&(from, to)| [(from, to.min(offset)), (from.max(end), to)]);
         self.zeros = parts.filter(|(from, to)| from < to).collect();
     }
 
@@ -190,10 +195,9 @@ impl Object {
 
     /// The ranges of bytes that are zero here and in another object.
     pub(crate) fn common_zeros(&self, other: &Object) -> Vec<(u64, u64)> {
-        let both = self
-            .zeros
-            .iter()
-            .flat_map(|&(from, to)| other.zeros.iter().map(move |&(start, end)| (from.max(start), to.min(end))));
+        let both = self.zeros.iter().flat_map(|&(from, to)| {
+            other.zeros.iter().map(move |&(start, end)| (from.max(start), to.min(end)))
+        });
         both.filter(|(from, to)| from < to).collect()
     }
 
@@ -275,10 +279,18 @@ impl Graph {
     }
 
     /// A value takes the place of another one in some objects.
-    pub(crate) fn replace_in(&mut self, ids: Vec<ObjectId>, mut change: impl FnMut(Value) -> Value) {
+    pub(crate) fn replace_in(
+        &mut self,
+        ids: Vec<ObjectId>,
+        mut change: impl FnMut(Value) -> Value,
+    ) {
         for id in ids {
             let Some(object) = self.objects.get_mut(&id) else { continue };
-            let pointers = object.choices.values().flat_map(|choice| &choice.pointers).map(|to| Value::Pointer(*to));
+            let pointers = object
+                .choices
+                .values()
+                .flat_map(|choice| &choice.pointers)
+                .map(|to| Value::Pointer(*to));
             let mut values = object.cells.values().map(|cell| cell.value).chain(pointers);
             if values.any(|value| change(value) != value) {
                 let object = Rc::make_mut(object);
@@ -318,12 +330,19 @@ impl Graph {
         while let Some(id) = open.pop() {
             if reached.insert(id) {
                 open.extend(self.object(id).cells.values().filter_map(|cell| target(&cell.value)));
-                open.extend(self.object(id).choices.values().flat_map(|choice| &choice.pointers).map(|to| to.object));
+                open.extend(
+                    self.object(id)
+                        .choices
+                        .values()
+                        .flat_map(|choice| &choice.pointers)
+                        .map(|to| to.object),
+                );
             }
         }
         self.objects.retain(|id, _| reached.contains(id));
         let mut uses: BTreeMap<Symbol, u32> = BTreeMap::new();
-        let cells = self.objects.values().flat_map(|object| object.cells.values().map(|cell| cell.value));
+        let cells =
+            self.objects.values().flat_map(|object| object.cells.values().map(|cell| cell.value));
         for value in self.vars.values().copied().chain(cells) {
             if let Value::Unknown(symbol) = value {
                 *uses.entry(symbol).or_default() += 1;
@@ -410,10 +429,14 @@ impl fmt::Display for Graph {
                 write!(f, "{rows}")?;
             }
         }
-        self.symbols.iter().try_for_each(|(Symbol(number), range)| write!(f, "; ?{number} in {range}"))?;
-        self.order
+        self.symbols
             .iter()
-            .try_for_each(|((Symbol(left), Symbol(right)), by)| write!(f, "; ?{left} + {by} <= ?{right}"))?;
-        self.unequal.iter().try_for_each(|(Symbol(left), Symbol(right))| write!(f, "; ?{left} != ?{right}"))
+            .try_for_each(|(Symbol(number), range)| write!(f, "; ?{number} in {range}"))?;
+        self.order.iter().try_for_each(|((Symbol(left), Symbol(right)), by)| {
+            write!(f, "; ?{left} + {by} <= ?{right}")
+        })?;
+        self.unequal
+            .iter()
+            .try_for_each(|(Symbol(left), Symbol(right))| write!(f, "; ?{left} != ?{right}"))
     }
 }

@@ -105,7 +105,9 @@ impl Machine {
     fn condition(&self, value: ExprId) -> Option<ExprId> {
         match self.program.exprs.get(value).kind {
             ExprKind::Cast(arg) => self.condition(arg),
-            ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) | ExprKind::Cmp(..) => Some(value),
+            ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) | ExprKind::Cmp(..) => {
+                Some(value)
+            }
             _ => None,
         }
     }
@@ -116,7 +118,9 @@ impl Machine {
         for case in self.eval(&mut graph).cases(cond, truth) {
             let mut graph = graph.clone();
             let mut eval = self.eval(&mut graph);
-            if case.into_iter().all(|(cond, truth)| eval.assume(cond, truth)) && !graphs.contains(&graph) {
+            if case.into_iter().all(|(cond, truth)| eval.assume(cond, truth))
+                && !graphs.contains(&graph)
+            {
                 graphs.push(graph);
             }
         }
@@ -212,7 +216,9 @@ impl Machine {
                 };
                 let size = u64::try_from(size).unwrap_or(u64::MAX);
                 let object = graph.make(Object::new(size, Some(edge)));
-                graph.vars.insert(*var, Value::Pointer(Pointer { object, end: End::First, offset: 0 }));
+                graph
+                    .vars
+                    .insert(*var, Value::Pointer(Pointer { object, end: End::First, offset: 0 }));
             }
             Op::Load { var, addr, .. } => {
                 let bytes = u64::from(self.program.var(*var).ty.bits / 8);
@@ -221,15 +227,19 @@ impl Machine {
                     graph.vars.insert(*var, value);
                     return Ok(vec![graph]);
                 };
-                let loaded = graph.decided(place.object, place.offset, bytes).into_iter().flat_map(|mut graph| {
-                    let value = self.load(&mut graph, place, *var, bytes);
-                    graph.exposed(value)
-                });
+                let loaded = graph.decided(place.object, place.offset, bytes).into_iter().flat_map(
+                    |mut graph| {
+                        let value = self.load(&mut graph, place, *var, bytes);
+                        graph.exposed(value)
+                    },
+                );
                 return Ok(loaded
                     .map(|(mut graph, value)| {
                         if let Value::Pointer(_) = value {
                             // The node of a crowd is the one that was meant here.
-                            graph.object_mut(place.object).store(place.offset, Cell { bytes, value, each: false });
+                            graph
+                                .object_mut(place.object)
+                                .store(place.offset, Cell { bytes, value, each: false });
                         }
                         graph.vars.insert(*var, value);
                         graph
@@ -241,7 +251,9 @@ impl Machine {
                 if let Some(place) = self.place(&mut graph, edge, *addr, bytes)? {
                     let value = self.eval(&mut graph).value(*value);
                     self.known(&mut graph, place.object);
-                    graph.object_mut(place.object).store(place.offset, Cell { bytes, value, each: false });
+                    graph
+                        .object_mut(place.object)
+                        .store(place.offset, Cell { bytes, value, each: false });
                 }
             }
             Op::Zero { addr, size, .. } => {
@@ -262,7 +274,13 @@ impl Machine {
     }
 
     /// Where an access goes, which must be known; none if it is to no object that lives.
-    fn place(&self, graph: &mut Graph, edge: EdgeId, addr: ExprId, bytes: u64) -> Result<Option<Place>, Stop> {
+    fn place(
+        &self,
+        graph: &mut Graph,
+        edge: EdgeId,
+        addr: ExprId,
+        bytes: u64,
+    ) -> Result<Option<Place>, Stop> {
         let addr = self.eval(graph).value(addr);
         place(&self.program, graph, addr, bytes).map_err(|why| self.gave_up(edge, why))
     }
@@ -294,7 +312,9 @@ impl Machine {
                 let value = graph.unknown(Range::of(ty));
                 if is_free {
                     // The next access sees the same number.
-                    graph.object_mut(place.object).store(place.offset, Cell { bytes, value, each: false });
+                    graph
+                        .object_mut(place.object)
+                        .store(place.offset, Cell { bytes, value, each: false });
                 }
                 value
             }
@@ -304,7 +324,9 @@ impl Machine {
     fn free(&self, graph: &mut Graph, edge: EdgeId, addr: ExprId) -> Result<(), Stop> {
         match self.eval(graph).value(addr) {
             Value::Int(0) => Ok(()),
-            Value::Pointer(Pointer { object, offset: 0, .. }) if graph.object(object).kind == Kind::Single => {
+            Value::Pointer(Pointer { object, offset: 0, .. })
+                if graph.object(object).kind == Kind::Single =>
+            {
                 // Nodes of a crowd may be dead, so beside one it does not matter which objects are.
                 if graph.objects.values().all(|object| object.kind != Kind::Crowd) {
                     let object = graph.object_mut(object);
@@ -312,8 +334,12 @@ impl Machine {
                 }
                 Ok(())
             }
-            Value::Int(_) | Value::Pointer(_) => Err(self.gave_up(edge, "what is freed may not be an object")),
-            Value::Unknown(_) => Err(self.gave_up(edge, "the address of what is freed is not known")),
+            Value::Int(_) | Value::Pointer(_) => {
+                Err(self.gave_up(edge, "what is freed may not be an object"))
+            }
+            Value::Unknown(_) => {
+                Err(self.gave_up(edge, "the address of what is freed is not known"))
+            }
         }
     }
 
@@ -356,7 +382,8 @@ impl Machine {
     pub(crate) fn distances(&self) -> Vec<i128> {
         let exprs = &self.program.exprs;
         let mut constants = BTreeSet::new();
-        let mut open: Vec<ExprId> = exprs.ids().filter(|id| matches!(exprs.get(*id).kind, ExprKind::Cmp(..))).collect();
+        let mut open: Vec<ExprId> =
+            exprs.ids().filter(|id| matches!(exprs.get(*id).kind, ExprKind::Cmp(..))).collect();
         let mut seen: BTreeSet<ExprId> = open.iter().copied().collect();
         while let Some(id) = open.pop() {
             constants.extend(exprs.as_const(id));
@@ -365,7 +392,9 @@ impl Machine {
         let mut distances = BTreeSet::from([0, 1]);
         if constants.len() <= THRESHOLDS {
             let large = constants.into_iter().filter(|constant: &i128| constant.unsigned_abs() > 1);
-            distances.extend(large.flat_map(|constant| [constant, constant + 1, -constant, 1 - constant]));
+            distances.extend(
+                large.flat_map(|constant| [constant, constant + 1, -constant, 1 - constant]),
+            );
         }
         distances.into_iter().collect()
     }

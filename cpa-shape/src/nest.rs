@@ -23,7 +23,12 @@ impl Graph {
         let mut found = vec![owner];
         let mut at = 0;
         while let Some(&owner) = found.get(at) {
-            found.extend(self.objects.iter().filter(|(_, object)| object.owner == Some(owner)).map(|(&id, _)| id));
+            found.extend(
+                self.objects
+                    .iter()
+                    .filter(|(_, object)| object.owner == Some(owner))
+                    .map(|(&id, _)| id),
+            );
             at += 1;
         }
         found.split_off(1)
@@ -84,13 +89,21 @@ struct Part {
 }
 
 impl<'a> Union<'a> {
-    pub(crate) fn new(folding: &'a Folding<'a>, numbers: Numbers, neighbours: [ObjectId; 2]) -> Self {
+    pub(crate) fn new(
+        folding: &'a Folding<'a>,
+        numbers: Numbers,
+        neighbours: [ObjectId; 2],
+    ) -> Self {
         let (pairs, parts) = Default::default();
         Self { folding, numbers, pairs, taken: neighbours.into(), neighbours, parts }
     }
 
     /// The pointer that stands for two in cells of two owners, if they lead to what belongs to these and has the same form.
-    pub(crate) fn pointer(&mut self, owners: [ObjectId; 2], pointers: [Pointer; 2]) -> Option<Pointer> {
+    pub(crate) fn pointer(
+        &mut self,
+        owners: [ObjectId; 2],
+        pointers: [Pointer; 2],
+    ) -> Option<Pointer> {
         let before = (self.pairs.clone(), self.taken.clone(), self.parts.len());
         let united = self.united(owners, pointers);
         if united.is_none() {
@@ -141,7 +154,12 @@ impl<'a> Union<'a> {
 
     /// The choice that stands for two, in which what belongs to the owners is united if it has the same form. What does not belong to
     /// them is part of it only if `others` may be.
-    pub(crate) fn choice(&mut self, owners: [ObjectId; 2], choices: [Choice; 2], others: bool) -> Option<Choice> {
+    pub(crate) fn choice(
+        &mut self,
+        owners: [ObjectId; 2],
+        choices: [Choice; 2],
+        others: bool,
+    ) -> Option<Choice> {
         let [one, other] = choices;
         let is_same = one.numbers == other.numbers && one.pointers.len() == other.pointers.len();
         if one.bytes != other.bytes || (self.numbers == Numbers::Alike && !is_same) {
@@ -153,7 +171,8 @@ impl<'a> Union<'a> {
         for pointer in other.pointers {
             let united = (0..left.len()).find_map(|at| {
                 let both = [left[at], pointer];
-                let united = if both[0] == both[1] { Some(pointer) } else { self.pointer(owners, both) };
+                let united =
+                    if both[0] == both[1] { Some(pointer) } else { self.pointer(owners, both) };
                 Some((at, united?))
             });
             match united {
@@ -172,7 +191,13 @@ impl<'a> Union<'a> {
     }
 
     /// A pointer that only one of the owners has. What belongs to that owner belongs to the segment then.
-    fn alone(&mut self, owners: [ObjectId; 2], side: usize, pointer: Pointer, others: bool) -> Option<Pointer> {
+    fn alone(
+        &mut self,
+        owners: [ObjectId; 2],
+        side: usize,
+        pointer: Pointer,
+        others: bool,
+    ) -> Option<Pointer> {
         let id = pointer.object;
         let object = self.folding.graph.object(id);
         if self.is_own(side, pointer) {
@@ -203,7 +228,13 @@ impl<'a> Union<'a> {
     fn belongs(&self, id: ObjectId, owner: ObjectId) -> bool {
         let graph = self.folding.graph;
         let object = graph.object(id);
-        let alone = self.folding.references.get(&id).into_iter().flatten().all(|r| r.from.0 == owner || r.from.0 == id);
+        let alone = self
+            .folding
+            .references
+            .get(&id)
+            .into_iter()
+            .flatten()
+            .all(|r| r.from.0 == owner || r.from.0 == id);
         id != owner
             && alone
             && matches!(id, ObjectId::Made(_))
@@ -238,7 +269,8 @@ impl<'a> Union<'a> {
         one.fill_zeros(&other);
         other.fill_zeros(&one);
         let kind = link.map_or(Kind::Single, Kind::Segment);
-        let mut object = Object { kind, owner: Some(owner), rows, ..Object::new(one.size, one.site) };
+        let mut object =
+            Object { kind, owner: Some(owner), rows, ..Object::new(one.size, one.site) };
         let mut own = Vec::new();
         let offsets: BTreeSet<u64> = one.cells.keys().chain(other.cells.keys()).copied().collect();
         for offset in offsets {
@@ -248,7 +280,10 @@ impl<'a> Union<'a> {
                 (Some(one), Some(other)) if one == other && !one.each => {
                     object.cells.insert(offset, one);
                 }
-                (Some(Cell { value: Value::Pointer(one), .. }), Some(Cell { value: Value::Pointer(other), .. })) => {
+                (
+                    Some(Cell { value: Value::Pointer(one), .. }),
+                    Some(Cell { value: Value::Pointer(other), .. }),
+                ) => {
                     let value = Value::Pointer(self.pointer(ids, [one, other])?);
                     object.cells.insert(offset, Cell { bytes, value, each: false });
                 }
@@ -288,7 +323,8 @@ impl Parts {
         for Part { id, mut object, own } in self.parts {
             for (offset, bytes, range) in own {
                 let value = graph.unknown(range);
-                object.store(offset, Cell { bytes, value, each: matches!(value, Value::Unknown(_)) });
+                object
+                    .store(offset, Cell { bytes, value, each: matches!(value, Value::Unknown(_)) });
             }
             *graph.object_mut(id) = object;
         }

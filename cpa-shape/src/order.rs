@@ -24,7 +24,9 @@ impl Graph {
             (_, _) => None,
         };
         let known = match (left, right) {
-            (Value::Unknown(left), Value::Unknown(right)) => self.order.get(&(left, right)).copied(),
+            (Value::Unknown(left), Value::Unknown(right)) => {
+                self.order.get(&(left, right)).copied()
+            }
             (_, _) => None,
         };
         known.max(of_ranges)
@@ -49,9 +51,11 @@ impl Graph {
         if left == right || known.is_some_and(|known| *known >= by) || self.order.len() >= PAIRS {
             return;
         }
-        let below = self.order.iter().filter(|(pair, _)| pair.1 == left).map(|(pair, by)| (pair.0, *by));
+        let below =
+            self.order.iter().filter(|(pair, _)| pair.1 == left).map(|(pair, by)| (pair.0, *by));
         let below: Vec<(Symbol, i128)> = below.chain([(left, 0)]).collect();
-        let above = self.order.iter().filter(|(pair, _)| pair.0 == right).map(|(pair, by)| (pair.1, *by));
+        let above =
+            self.order.iter().filter(|(pair, _)| pair.0 == right).map(|(pair, by)| (pair.1, *by));
         let above: Vec<(Symbol, i128)> = above.chain([(right, 0)]).collect();
         for &(left, less) in &below {
             for &(right, more) in &above {
@@ -70,7 +74,9 @@ impl Graph {
             (_, _) => false,
         };
         let known = match (left, right) {
-            (Value::Unknown(left), Value::Unknown(right)) => self.unequal.contains(&sorted(left, right)),
+            (Value::Unknown(left), Value::Unknown(right)) => {
+                self.unequal.contains(&sorted(left, right))
+            }
             (_, _) => false,
         };
         known || self.at_most(left, 1, right) || self.at_most(right, 1, left) || apart()
@@ -84,8 +90,9 @@ impl Graph {
     }
 
     fn replace_in_unequal(&mut self, symbol: Symbol, value: Value) {
-        let (of_symbol, rest): (BTreeSet<_>, BTreeSet<_>) =
-            std::mem::take(&mut self.unequal).into_iter().partition(|pair| pair.0 == symbol || pair.1 == symbol);
+        let (of_symbol, rest): (BTreeSet<_>, BTreeSet<_>) = std::mem::take(&mut self.unequal)
+            .into_iter()
+            .partition(|pair| pair.0 == symbol || pair.1 == symbol);
         self.unequal = rest;
         for (left, right) in of_symbol {
             let other = if left == symbol { right } else { left };
@@ -94,7 +101,9 @@ impl Graph {
                 Value::Int(number) => {
                     let range = self.symbols.get(&other).and_then(|range| range.without(number));
                     // As where it is bounded by what it is compared with.
-                    if let Some(range) = range.map(|range| range.filled()).filter(|range| range.value().is_none()) {
+                    if let Some(range) =
+                        range.map(|range| range.filled()).filter(|range| range.value().is_none())
+                    {
                         self.symbols.insert(other, Rc::new(range));
                     }
                 }
@@ -109,8 +118,9 @@ impl Graph {
             return;
         }
         self.replace_in_unequal(symbol, value);
-        let (of_symbol, rest) =
-            std::mem::take(&mut self.order).into_iter().partition(|(pair, _)| pair.0 == symbol || pair.1 == symbol);
+        let (of_symbol, rest) = std::mem::take(&mut self.order)
+            .into_iter()
+            .partition(|(pair, _)| pair.0 == symbol || pair.1 == symbol);
         self.order = rest;
         let of_symbol: BTreeMap<(Symbol, Symbol), i128> = of_symbol;
         for ((left, right), by) in of_symbol {
@@ -128,7 +138,8 @@ impl Graph {
                     let known = self.symbols.get(&other).cloned();
                     // That one number or none is left is for others to find out: no other symbol may go here.
                     if let (Some(known), Some(bound)) = (known, bound)
-                        && let Some(range) = known.meet(&bound).filter(|range| range.value().is_none())
+                        && let Some(range) =
+                            known.meet(&bound).filter(|range| range.value().is_none())
                     {
                         self.symbols.insert(other, Rc::new(range));
                     }
@@ -140,7 +151,10 @@ impl Graph {
 
     /// Whether something is known of how a number compares with others.
     pub(crate) fn is_compared(&self, symbol: Symbol) -> bool {
-        self.order.keys().chain(&self.unequal).any(|&(left, right)| left == symbol || right == symbol)
+        self.order
+            .keys()
+            .chain(&self.unequal)
+            .any(|&(left, right)| left == symbol || right == symbol)
     }
 
     /// The numbers of which that is so.
@@ -154,7 +168,9 @@ impl Graph {
             .order
             .iter()
             .filter(|((left, right), _)| copies.contains_key(left) || copies.contains_key(right))
-            .map(|((left, right), by)| ((*copies.get(left).unwrap_or(left), *copies.get(right).unwrap_or(right)), *by))
+            .map(|((left, right), by)| {
+                ((*copies.get(left).unwrap_or(left), *copies.get(right).unwrap_or(right)), *by)
+            })
             .collect();
         if self.order.len() + copied.len() <= PAIRS {
             self.order.extend(copied);
@@ -180,7 +196,9 @@ impl Graph {
                 && symbols[right].low() - symbols[left].high() < *by
         });
         self.unequal.retain(|(left, right)| {
-            apart && (stored.contains(left) || stored.contains(right)) && symbols[left].meet(&symbols[right]).is_some()
+            apart
+                && (stored.contains(left) || stored.contains(right))
+                && symbols[left].meet(&symbols[right]).is_some()
         });
     }
 
@@ -189,7 +207,8 @@ impl Graph {
         let Kind::Segment(link) = self.object(segment).kind else { return };
         let links: BTreeSet<u64> = link.offsets().collect();
         let related = self.compared();
-        let is_related = |value: Value| symbol(value).is_some_and(|symbol| related.contains(&symbol));
+        let is_related =
+            |value: Value| symbol(value).is_some_and(|symbol| related.contains(&symbol));
         let offsets: BTreeMap<u64, u64> = parts
             .iter()
             .flat_map(|part| &part.cells)
@@ -289,7 +308,12 @@ impl Graph {
     }
 
     /// The number that each node of a segment has of its own at an offset; none if all have the same.
-    fn of_each_node(&mut self, segment: ObjectId, at: u64, (bytes, values): (u64, [Value; 2])) -> Option<Symbol> {
+    fn of_each_node(
+        &mut self,
+        segment: ObjectId,
+        at: u64,
+        (bytes, values): (u64, [Value; 2]),
+    ) -> Option<Symbol> {
         match self.object(segment).load(at, bytes) {
             Some(cell) => cell.each.then(|| symbol(cell.value)).flatten(),
             None if self.object(segment).is_free(at, bytes) => {
@@ -363,7 +387,9 @@ mod tests {
     #[test]
     fn pairs_that_meet_give_a_third_one() {
         let (mut graph, [a, b]) = two();
-        let Value::Unknown(c) = graph.unknown(Range::between(0, 20).expect("a range")) else { panic!("one number") };
+        let Value::Unknown(c) = graph.unknown(Range::between(0, 20).expect("a range")) else {
+            panic!("one number")
+        };
         graph.learn_at_most(b, 2, c);
         graph.learn_at_most(a, -1, b);
         assert_eq!(graph.distance(Value::Unknown(a), Value::Unknown(c)), Some(1));

@@ -56,12 +56,17 @@ impl Range {
 
     /// Whether all values of the other range are values of this one.
     pub(crate) fn includes(&self, other: &Range) -> bool {
-        self.low <= other.low && other.high <= self.high && self.holes.iter().all(|&hole| !other.contains(hole))
+        self.low <= other.low
+            && other.high <= self.high
+            && self.holes.iter().all(|&hole| !other.contains(hole))
     }
 
     /// Whether the values of both together are those of the hull.
     pub(crate) fn is_continued_by(&self, next: &Range) -> bool {
-        self.holes.is_empty() && next.holes.is_empty() && self.low <= next.low && next.low <= self.high + 1
+        self.holes.is_empty()
+            && next.holes.is_empty()
+            && self.low <= next.low
+            && next.low <= self.high + 1
     }
 
     /// Whether these are all numbers that so many bytes may hold.
@@ -101,7 +106,8 @@ impl Range {
     /// The least range around both.
     pub(crate) fn hull(&self, other: &Range) -> Self {
         let holes = self.holes.iter().chain(&other.holes).copied();
-        let mut holes: Vec<i128> = holes.filter(|&hole| !self.contains(hole) && !other.contains(hole)).collect();
+        let mut holes: Vec<i128> =
+            holes.filter(|&hole| !self.contains(hole) && !other.contains(hole)).collect();
         holes.sort_unstable();
         holes.dedup();
         Self { low: self.low.min(other.low), high: self.high.max(other.high), holes }

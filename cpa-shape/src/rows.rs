@@ -34,7 +34,8 @@ impl Rows {
     /// The words with other letters: sorted, and those that are the same are one.
     fn with_letters(&self, letters: &[Letter]) -> Self {
         let sorted: BTreeSet<&Letter> = letters.iter().collect();
-        let places: BTreeMap<&Letter, usize> = sorted.iter().enumerate().map(|(at, &letter)| (letter, at)).collect();
+        let places: BTreeMap<&Letter, usize> =
+            sorted.iter().enumerate().map(|(at, &letter)| (letter, at)).collect();
         let place = |at: &usize| places[&letters[*at]];
         Self {
             letters: sorted.into_iter().cloned().collect(),
@@ -70,7 +71,8 @@ impl Rows {
     /// All words over the letters.
     pub(crate) fn in_any_order(&self) -> Self {
         let all: BTreeSet<usize> = (0..self.letters.len()).collect();
-        let pairs = all.iter().flat_map(|&one| all.iter().map(move |&other| (one, other))).collect();
+        let pairs =
+            all.iter().flat_map(|&one| all.iter().map(move |&other| (one, other))).collect();
         Self { letters: self.letters.clone(), first: all.clone(), last: all, pairs }
     }
 
@@ -112,7 +114,9 @@ impl Rows {
         let mut ranges = Vec::new();
         for letter in &self.letters {
             let mut entries = letter.iter();
-            let (Some((offset, (bytes, range))), None) = (entries.next(), entries.next()) else { return false };
+            let (Some((offset, (bytes, range))), None) = (entries.next(), entries.next()) else {
+                return false;
+            };
             ranges.push((offset, bytes, range));
         }
         ranges.windows(2).all(|pair| {
@@ -144,9 +148,13 @@ impl Rows {
         let mut rest = self.clone();
         match end {
             End::First | End::Own => {
-                rest.first = self.pairs.iter().filter(|pair| pair.0 == letter).map(|pair| pair.1).collect()
+                rest.first =
+                    self.pairs.iter().filter(|pair| pair.0 == letter).map(|pair| pair.1).collect()
             }
-            End::Last => rest.last = self.pairs.iter().filter(|pair| pair.1 == letter).map(|pair| pair.0).collect(),
+            End::Last => {
+                rest.last =
+                    self.pairs.iter().filter(|pair| pair.1 == letter).map(|pair| pair.0).collect()
+            }
         }
         rest.trimmed()
     }
@@ -187,7 +195,9 @@ impl Rows {
     pub(crate) fn include(&self, lesser: &Rows) -> bool {
         let includes = |greater: &Letter, letter: &Letter| {
             greater.iter().all(|(offset, (bytes, range))| {
-                letter.get(offset).is_some_and(|(width, other)| width == bytes && range.includes(other))
+                letter
+                    .get(offset)
+                    .is_some_and(|(width, other)| width == bytes && range.includes(other))
             })
         };
         // The same letter, if it is there, or else the one that says most: a letter that says nothing includes all.
@@ -197,13 +207,19 @@ impl Rows {
         };
         let place = |letter: &Letter| {
             let same = self.letters.binary_search(letter).ok();
-            let including = || (0..self.letters.len()).filter(|&at| includes(&self.letters[at], letter));
+            let including =
+                || (0..self.letters.len()).filter(|&at| includes(&self.letters[at], letter));
             same.or_else(|| including().min_by_key(|&at| says_less(&self.letters[at])))
         };
-        let Some(places) = lesser.letters.iter().map(place).collect::<Option<Vec<usize>>>() else { return false };
+        let Some(places) = lesser.letters.iter().map(place).collect::<Option<Vec<usize>>>() else {
+            return false;
+        };
         lesser.first.iter().all(|&at| self.first.contains(&places[at]))
             && lesser.last.iter().all(|&at| self.last.contains(&places[at]))
-            && lesser.pairs.iter().all(|&(one, other)| self.pairs.contains(&(places[one], places[other])))
+            && lesser
+                .pairs
+                .iter()
+                .all(|&(one, other)| self.pairs.contains(&(places[one], places[other])))
     }
 }
 
@@ -221,8 +237,13 @@ impl Graph {
     /// The words that the nodes of an object may be, as letters with what it holds at all offsets but the given ones.
     pub(crate) fn rows(&self, object: &Object, but: &BTreeSet<u64>) -> Rows {
         let of_cells = |each: bool| -> Letter {
-            let cells = object.cells.iter().filter(|(offset, cell)| !but.contains(offset) && (each || !cell.each));
-            let ranges = cells.filter_map(|(&offset, cell)| Some((offset, (cell.bytes, self.numbers(cell.value)?))));
+            let cells = object
+                .cells
+                .iter()
+                .filter(|(offset, cell)| !but.contains(offset) && (each || !cell.each));
+            let ranges = cells.filter_map(|(&offset, cell)| {
+                Some((offset, (cell.bytes, self.numbers(cell.value)?)))
+            });
             ranges.filter(|(_, (bytes, range))| !range.is_any(*bytes)).collect()
         };
         match &object.rows {
@@ -252,7 +273,11 @@ impl Graph {
         let cells: Vec<(u64, Cell)> = common
             .into_iter()
             .map(|(offset, (bytes, range))| {
-                let old = self.object(segment).cells.get(&offset).filter(|old| old.each && old.bytes == bytes);
+                let old = self
+                    .object(segment)
+                    .cells
+                    .get(&offset)
+                    .filter(|old| old.each && old.bytes == bytes);
                 let value = self.with_range(old.map(|old| old.value), range);
                 (offset, Cell { bytes, value, each: matches!(value, Value::Unknown(_)) })
             })
@@ -262,8 +287,13 @@ impl Graph {
             cell.each && compared
         };
         // Of what some letters say nothing about it may be known how it compares.
-        let kept: BTreeSet<u64> =
-            self.object(segment).cells.iter().filter(|(_, cell)| is_known(cell)).map(|(&offset, _)| offset).collect();
+        let kept: BTreeSet<u64> = self
+            .object(segment)
+            .cells
+            .iter()
+            .filter(|(_, cell)| is_known(cell))
+            .map(|(&offset, _)| offset)
+            .collect();
         let object = self.object_mut(segment);
         for offset in rows.offsets().keys().filter(|offset| !kept.contains(offset)) {
             object.cells.remove(offset);
@@ -275,7 +305,8 @@ impl Graph {
     /// A single object holds what a letter says.
     pub(crate) fn hold(&mut self, id: ObjectId, letter: &Letter) {
         for (&offset, (bytes, range)) in letter {
-            let old = self.object(id).cells.get(&offset).filter(|old| !old.each && old.bytes == *bytes);
+            let old =
+                self.object(id).cells.get(&offset).filter(|old| !old.each && old.bytes == *bytes);
             let value = self.with_range(old.map(|old| old.value), range.clone());
             self.object_mut(id).store(offset, Cell { bytes: *bytes, value, each: false });
         }

@@ -12,10 +12,12 @@ use std::sync::Arc;
 use cfa::{NodeId, Options, Program, Property, Source};
 use cpa_core::algorithm::at_target;
 use cpa_core::{
-    CallstackCpa, Composite, Cx, Exploration, Handle, LocationCpa, Refinement, Refiner, Remerge, ReversePostOrder,
-    Status, run,
+    CallstackCpa, Composite, Cx, Exploration, Handle, LocationCpa, Refinement, Refiner, Remerge,
+    ReversePostOrder, Status, run,
 };
-use cpa_value::{Machine, MergeKind, Precision, Preference, Sharing, ValueCpa, ValueRefiner, ValueTracker};
+use cpa_value::{
+    Machine, MergeKind, Precision, Preference, Sharing, ValueCpa, ValueRefiner, ValueTracker,
+};
 use criterion::{BenchmarkId, Criterion};
 
 /// The variables with indices below `counters` count to different numbers, one of them in each round; others do not change.
@@ -26,17 +28,23 @@ fn counters(counters: usize, others: usize) -> String {
     }
     text.push_str("  while (1) { int i = input();\n");
     for at in 0..counters {
-        writeln!(text, "    if (i == {at}) x{at} = (x{at} + 1) % 7;").expect("strings take everything");
+        writeln!(text, "    if (i == {at}) x{at} = (x{at} + 1) % 7;")
+            .expect("strings take everything");
     }
     text + "    if (x0 > 7) reach_error(); }\n}\n"
 }
 
 /// Two ways many times one after the other, most of them about what does not matter for the error.
 fn path(branches: usize) -> String {
-    let mut text = String::from("void reach_error(void);\nint main(void) {\n  int guard = 1, n = 0, k = 3;\n");
+    let mut text =
+        String::from("void reach_error(void);\nint main(void) {\n  int guard = 1, n = 0, k = 3;\n");
     for at in 0..branches {
-        writeln!(text, "  n = n + k; if (n != {}) return 0; int a{at} = n * {at}; k = k;", 3 * (at + 1))
-            .expect("strings take everything");
+        writeln!(
+            text,
+            "  n = n + k; if (n != {}) return 0; int a{at} = n * {at}; k = k;",
+            3 * (at + 1)
+        )
+        .expect("strings take everything");
     }
     text + "  if (guard == 0) reach_error(); return 0;\n}\n"
 }
@@ -49,13 +57,19 @@ struct Analysis {
 }
 
 impl Analysis {
-    fn new(program: &Arc<Program>, targets: &BTreeSet<NodeId>, merge: MergeKind, initial: Precision) -> Self {
+    fn new(
+        program: &Arc<Program>,
+        targets: &BTreeSet<NodeId>,
+        merge: MergeKind,
+        initial: Precision,
+    ) -> Self {
         let machine = Rc::new(Machine::new(Arc::clone(program)));
         let mut composite = Composite::new(Arc::clone(program));
         composite.add(LocationCpa::new(Arc::clone(program), targets.clone()).towards_targets());
         composite.add(CallstackCpa::new(Arc::clone(program)));
         let value = composite.add(ValueCpa::new(Rc::clone(&machine), merge, initial));
-        let exploration = Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Keep);
+        let exploration =
+            Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Keep);
         Self { composite, exploration, value, machine }
     }
 
@@ -92,15 +106,24 @@ fn main() {
     }
     for branches in [20, 200] {
         let (program, targets) = load(path(branches));
-        let mut analysis = Analysis::new(&program, &targets, MergeKind::Separate, Precision::Everywhere(Rc::default()));
-        let Status::Target(target) = analysis.run() else { panic!("without values the error is reached") };
+        let mut analysis = Analysis::new(
+            &program,
+            &targets,
+            MergeKind::Separate,
+            Precision::Everywhere(Rc::default()),
+        );
+        let Status::Target(target) = analysis.run() else {
+            panic!("without values the error is reached")
+        };
         let arg = analysis.exploration.arg();
         group.bench_function(BenchmarkId::new("refinement", branches), |bench| {
             bench.iter(|| {
                 let machine = Rc::clone(&analysis.machine);
-                let tracker = ValueTracker::new(analysis.value, Rc::clone(&machine), Sharing::Everywhere);
+                let tracker =
+                    ValueTracker::new(analysis.value, Rc::clone(&machine), Sharing::Everywhere);
                 let mut refiner = ValueRefiner::new(machine, Box::new(tracker), Preference::Best);
-                let answer = refiner.refine(&mut Cx::unlimited(), arg, target).expect("there is no limit");
+                let answer =
+                    refiner.refine(&mut Cx::unlimited(), arg, target).expect("there is no limit");
                 assert!(matches!(answer, Refinement::Spurious { .. }));
                 answer
             });

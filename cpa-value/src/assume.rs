@@ -22,7 +22,8 @@ pub(crate) struct Assume<'a> {
 impl Assume<'_> {
     fn eval(&self, id: ExprId) -> Option<i128> {
         let machine = self.machine;
-        Eval::new(&machine.program.exprs, &machine.sizes, id, |var, ty| self.state.var(var, ty)).eval(id)
+        Eval::new(&machine.program.exprs, &machine.sizes, id, |var, ty| self.state.var(var, ty))
+            .eval(id)
     }
 
     /// The expression is non-zero (`truth`) or zero.
@@ -38,20 +39,30 @@ impl Assume<'_> {
             ExprKind::And(left, right) if truth => self.both(left, right, true),
             ExprKind::Or(left, right) if !truth => self.both(left, right, false),
             // One side must decide if the other one does not.
-            ExprKind::And(left, right) | ExprKind::Or(left, right) => match (self.eval(left), self.eval(right)) {
-                (Some(_), None) => self.holds(right, truth),
-                (None, Some(_)) => self.holds(left, truth),
-                (Some(_), Some(_)) | (None, None) => Ok(()),
-            },
+            ExprKind::And(left, right) | ExprKind::Or(left, right) => {
+                match (self.eval(left), self.eval(right)) {
+                    (Some(_), None) => self.holds(right, truth),
+                    (None, Some(_)) => self.holds(left, truth),
+                    (Some(_), Some(_)) | (None, None) => Ok(()),
+                }
+            }
             ExprKind::Cmp(op, left, right) => self.compared(op, left, right, truth),
-            ExprKind::FloatCmp(CmpOp::Eq, ty, left, right) if truth => match (self.eval(left), self.eval(right)) {
-                // Zero has two bit patterns, all other numbers have one.
-                (Some(value), None) if !floats::compare(CmpOp::Eq, ty, value, 0) => self.equals(right, value),
-                (None, Some(value)) if !floats::compare(CmpOp::Eq, ty, value, 0) => self.equals(left, value),
-                (Some(_), None) | (None, Some(_)) | (Some(_), Some(_)) | (None, None) => Ok(()),
-            },
+            ExprKind::FloatCmp(CmpOp::Eq, ty, left, right) if truth => {
+                match (self.eval(left), self.eval(right)) {
+                    // Zero has two bit patterns, all other numbers have one.
+                    (Some(value), None) if !floats::compare(CmpOp::Eq, ty, value, 0) => {
+                        self.equals(right, value)
+                    }
+                    (None, Some(value)) if !floats::compare(CmpOp::Eq, ty, value, 0) => {
+                        self.equals(left, value)
+                    }
+                    (Some(_), None) | (None, Some(_)) | (Some(_), Some(_)) | (None, None) => Ok(()),
+                }
+            }
             ExprKind::FloatCmp(..) => Ok(()),
-            ExprKind::Cast(arg) if exprs.ty(arg).bits <= exprs.ty(id).bits || exprs.is_truth(arg) => {
+            ExprKind::Cast(arg)
+                if exprs.ty(arg).bits <= exprs.ty(id).bits || exprs.is_truth(arg) =>
+            {
                 self.holds(arg, truth)
             }
             _ if !truth => self.equals(id, 0),
@@ -67,7 +78,13 @@ impl Assume<'_> {
         if self.eval(left).is_none() { self.holds(left, truth) } else { Ok(()) }
     }
 
-    fn compared(&mut self, op: CmpOp, left: ExprId, right: ExprId, truth: bool) -> Result<(), Contradiction> {
+    fn compared(
+        &mut self,
+        op: CmpOp,
+        left: ExprId,
+        right: ExprId,
+        truth: bool,
+    ) -> Result<(), Contradiction> {
         // Brings the comparison to one that holds.
         let (op, left, right) = op.holding(left, right, truth);
         let ty = self.machine.program.exprs.ty(left);
@@ -76,7 +93,9 @@ impl Assume<'_> {
             (CmpOp::Eq, Some(value), None) => self.equals(right, value),
             // An inequality leaves one value at the end of the range.
             (CmpOp::Ne, None, Some(value)) if self.is_truth(left) => self.other_truth(left, value),
-            (CmpOp::Ne, Some(value), None) if self.is_truth(right) => self.other_truth(right, value),
+            (CmpOp::Ne, Some(value), None) if self.is_truth(right) => {
+                self.other_truth(right, value)
+            }
             (CmpOp::Lt, None, Some(value)) if value == ty.min() + 1 => self.equals(left, ty.min()),
             (CmpOp::Lt, Some(value), None) if value == ty.max() - 1 => self.equals(right, ty.max()),
             (CmpOp::Le, None, Some(value)) if value == ty.min() => self.equals(left, value),
@@ -128,16 +147,22 @@ impl Assume<'_> {
                 }
                 // The conversion is injective, so there is one value, if any, that it takes to this one.
                 let argument = inner.wrap(value);
-                if ty.wrap(argument) == value { self.equals(arg, argument) } else { Err(Contradiction) }
-            }
-            ExprKind::Binary(op, left, right) => self.binary_equals(op, ty, left, right, value),
-            ExprKind::Cmp(..) | ExprKind::FloatCmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) => {
-                match value {
-                    0 => self.holds(id, false),
-                    1 => self.holds(id, true),
-                    _ => Err(Contradiction),
+                if ty.wrap(argument) == value {
+                    self.equals(arg, argument)
+                } else {
+                    Err(Contradiction)
                 }
             }
+            ExprKind::Binary(op, left, right) => self.binary_equals(op, ty, left, right, value),
+            ExprKind::Cmp(..)
+            | ExprKind::FloatCmp(..)
+            | ExprKind::Not(_)
+            | ExprKind::And(..)
+            | ExprKind::Or(..) => match value {
+                0 => self.holds(id, false),
+                1 => self.holds(id, true),
+                _ => Err(Contradiction),
+            },
             ExprKind::Ite(cond, yes, no) => {
                 let differs = |known: Option<i128>| known.is_some_and(|known| known != value);
                 let (yes_differs, no_differs) = (differs(self.eval(yes)), differs(self.eval(no)));
@@ -189,7 +214,16 @@ impl Assume<'_> {
             (BinOp::Sub, true) => known - value,
             (BinOp::BitXor, _) => value ^ known,
             (BinOp::Mul, _) if known & 1 == 1 => value.wrapping_mul(odd_inverse(known)),
-            (BinOp::Mul | BinOp::Div | BinOp::Rem | BinOp::Shl | BinOp::Shr | BinOp::BitAnd | BinOp::BitOr, _) => {
+            (
+                BinOp::Mul
+                | BinOp::Div
+                | BinOp::Rem
+                | BinOp::Shl
+                | BinOp::Shr
+                | BinOp::BitAnd
+                | BinOp::BitOr,
+                _,
+            ) => {
                 return Ok(());
             }
         };

@@ -60,7 +60,12 @@ impl Cpa for ValueCpa {
         Ok(self.machine.post(state, step, tracked).into_iter().collect())
     }
 
-    fn leq(&mut self, _cx: &mut Cx, lesser: &ValueState, greater: &ValueState) -> Result<bool, Stop> {
+    fn leq(
+        &mut self,
+        _cx: &mut Cx,
+        lesser: &ValueState,
+        greater: &ValueState,
+    ) -> Result<bool, Stop> {
         Ok(lesser.leq(greater))
     }
 
@@ -87,7 +92,8 @@ impl Cpa for ValueCpa {
     }
 
     fn fingerprint(&self, state: &ValueState) -> Option<Fingerprint> {
-        (self.merge == MergeKind::Separate).then(|| Fingerprint { shape: state.shape(), content: state.content() })
+        (self.merge == MergeKind::Separate)
+            .then(|| Fingerprint { shape: state.shape(), content: state.content() })
     }
 
     fn project(&self, state: &ValueState, example: &ValueState) -> Option<u64> {
@@ -111,7 +117,11 @@ impl Cpa for ValueCpa {
         }
         let mut restricted = state.clone();
         restricted.restrict(&self.machine.places.borrow(), precision.at(at.node));
-        Ok(if restricted == *state { Adjusted::Unchanged } else { Adjusted::Keep(restricted, precision.clone()) })
+        Ok(if restricted == *state {
+            Adjusted::Unchanged
+        } else {
+            Adjusted::Keep(restricted, precision.clone())
+        })
     }
 
     fn ask(&self, state: &ValueState, question: Ask) -> Answer {

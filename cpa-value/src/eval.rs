@@ -88,7 +88,9 @@ impl<'a, F: Fn(VarId, IntTy) -> Option<i128>> Eval<'a, F> {
                 }
                 (Some(_), None) | (None, Some(_)) | (None, None) => None,
             },
-            ExprKind::FloatFn(function, ty, arg) => Some(floats::function(function, ty, self.eval(arg)?)),
+            ExprKind::FloatFn(function, ty, arg) => {
+                Some(floats::function(function, ty, self.eval(arg)?))
+            }
             ExprKind::FloatCmp(op, ty, left, right) => match (self.eval(left), self.eval(right)) {
                 (Some(left), Some(right)) => Some(i128::from(floats::compare(op, ty, left, right))),
                 (Some(known), None) | (None, Some(known)) if is_nan(ty, known) => Some(0),
@@ -170,9 +172,11 @@ impl<'a, F: Fn(VarId, IntTy) -> Option<i128>> Eval<'a, F> {
                 let inner = self.known_bounds(arg);
                 inside(inner)
             }
-            ExprKind::Cmp(..) | ExprKind::FloatCmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) => {
-                (0, 1)
-            }
+            ExprKind::Cmp(..)
+            | ExprKind::FloatCmp(..)
+            | ExprKind::Not(_)
+            | ExprKind::And(..)
+            | ExprKind::Or(..) => (0, 1),
             ExprKind::Ite(_, yes, no) => {
                 let (yes, no) = (self.known_bounds(yes), self.known_bounds(no));
                 (yes.0.min(no.0), yes.1.max(no.1))
@@ -193,7 +197,10 @@ impl<'a, F: Fn(VarId, IntTy) -> Option<i128>> Eval<'a, F> {
                     return full;
                 }
                 let most = right.1 - 1;
-                (if left.0 >= 0 { 0 } else { (-most).max(left.0) }, if left.1 <= 0 { 0 } else { most.min(left.1) })
+                (
+                    if left.0 >= 0 { 0 } else { (-most).max(left.0) },
+                    if left.1 <= 0 { 0 } else { most.min(left.1) },
+                )
             }
             ExprKind::Binary(BinOp::Shr, left, right) => {
                 let (left, right) = (self.known_bounds(left), self.known_bounds(right));

@@ -20,7 +20,11 @@ const EFFORT: usize = 2_000_000;
 const INPUTS: usize = 3;
 
 /// A run of the program along the path, if one is found. `states` are the states of the path with everything tracked.
-pub(crate) fn search(machine: &Machine, steps: &[Step], states: &[ValueState]) -> Option<Counterexample> {
+pub(crate) fn search(
+    machine: &Machine,
+    steps: &[Step],
+    states: &[ValueState],
+) -> Option<Counterexample> {
     let mut search = Search {
         machine,
         steps,
@@ -68,7 +72,13 @@ fn guess(machine: &Machine, steps: &[Step], states: &[ValueState]) -> Vec<(usize
 }
 
 /// The value that a variable, or a copy of it, is said to have behind a position.
-fn look_ahead(program: &Program, steps: &[Step], states: &[ValueState], from: usize, var: VarId) -> Option<i128> {
+fn look_ahead(
+    program: &Program,
+    steps: &[Step],
+    states: &[ValueState],
+    from: usize,
+    var: VarId,
+) -> Option<i128> {
     const HORIZON: usize = 2000;
     let mut copies = vec![var];
     for (&step, state) in steps[from..].iter().zip(&states[from..]).take(HORIZON) {
@@ -77,11 +87,16 @@ fn look_ahead(program: &Program, steps: &[Step], states: &[ValueState], from: us
                 return Some(value);
             }
         }
-        let is_copy = |expr: ExprId| program.exprs.converted_var(expr).is_some_and(|var| copies.contains(&var));
+        let is_copy = |expr: ExprId| {
+            program.exprs.converted_var(expr).is_some_and(|var| copies.contains(&var))
+        };
         let mut written: Vec<(VarId, bool)> = Vec::new();
         match (step, &program.edge(step.edge()).op) {
             (Step::Edge(_), Op::Assign { var, value }) => written.push((*var, is_copy(*value))),
-            (Step::Edge(_), Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. }) => {
+            (
+                Step::Edge(_),
+                Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. },
+            ) => {
                 written.push((*var, false));
             }
             (Step::Enter(_), Op::Call { callee, args, .. }) => {
@@ -121,7 +136,10 @@ struct Search<'a> {
 
 impl Search<'_> {
     fn input(&self, step: usize) -> Option<i128> {
-        self.inputs.binary_search_by_key(&step, |&(index, _)| index).ok().map(|position| self.inputs[position].1)
+        self.inputs
+            .binary_search_by_key(&step, |&(index, _)| index)
+            .ok()
+            .map(|position| self.inputs[position].1)
     }
 
     /// Executes the path from a position, keeping what was executed before it.
@@ -145,16 +163,20 @@ impl Search<'_> {
                     None => return Failed::Unknown,
                 }
             }
-            let Some(mut next) = self.machine.post(state, step, Tracked::All) else { return Failed::At(index) };
+            let Some(mut next) = self.machine.post(state, step, Tracked::All) else {
+                return Failed::At(index);
+            };
             match op {
                 Op::Havoc { var, .. } => {
                     let Some(value) = self.input(index) else { return Failed::Unknown };
                     next.set_var(*var, value, program.var(*var).ty);
                 }
                 Op::Alloc { size, region, .. } => {
-                    let size = self.machine.eval(state, *size).and_then(|size| u64::try_from(size).ok());
+                    let size =
+                        self.machine.eval(state, *size).and_then(|size| u64::try_from(size).ok());
                     let heap = self.machine.heap();
-                    let (Some(size), Some(addr), true) = (size, state.get(heap), next.knows(heap)) else {
+                    let (Some(size), Some(addr), true) = (size, state.get(heap), next.knows(heap))
+                    else {
                         return Failed::Unknown;
                     };
                     self.machine.fill(&mut next, *region, addr, addr + size);
@@ -178,7 +200,9 @@ impl Search<'_> {
             let old = self.input(input)?;
             let ends = [0, 1, ty.max(), ty.min(), -1, 2];
             let mut tried = vec![old];
-            for value in candidates.iter().flat_map(|&value| [value, value + 1, value - 1]).chain(ends) {
+            for value in
+                candidates.iter().flat_map(|&value| [value, value + 1, value - 1]).chain(ends)
+            {
                 let value = ty.wrap(value);
                 if tried.contains(&value) {
                     continue;
@@ -207,7 +231,8 @@ impl Search<'_> {
     /// The last inputs that the value of an expression depends on.
     fn inputs_of(&self, at: usize, expr: ExprId) -> Vec<(usize, VarId)> {
         let program = self.machine.program();
-        let mut needs = Needs { machine: self.machine, slots: Default::default(), hidden: Vec::new() };
+        let mut needs =
+            Needs { machine: self.machine, slots: Default::default(), hidden: Vec::new() };
         needs.read(&self.states[at], expr);
         let mut found = Vec::new();
         for index in (0..at).rev() {

@@ -24,5 +24,7 @@ pub use crate::machine::Machine;
 pub use crate::place::{Cell, Place, Slot};
 pub use crate::precision::{Precision, SlotSet, Tracked};
 pub use crate::reducer::ValueReducer;
-pub use crate::refiner::{Preference, RefinerStatistics, Sharing, Tracker, ValueRefiner, ValueTracker};
+pub use crate::refiner::{
+    Preference, RefinerStatistics, Sharing, Tracker, ValueRefiner, ValueTracker,
+};
 pub use crate::state::ValueState;

@@ -152,10 +152,13 @@ impl Machine {
                 Step::Enter(call) => {
                     activations.push((call, state.clone()));
                     let params = &self.program.func(callee).params;
-                    let fresh = self.locals[callee.index()].iter().filter(|var| !params.contains(var));
+                    let fresh =
+                        self.locals[callee.index()].iter().filter(|var| !params.contains(var));
                     fresh.for_each(|&var| next.forget(var_slot(var)));
                 }
-                Step::Leave(call) if activations.last().is_some_and(|(entered, _)| *entered == call) => {
+                Step::Leave(call)
+                    if activations.last().is_some_and(|(entered, _)| *entered == call) =>
+                {
                     let caller = activations.pop().map(|(_, state)| state).unwrap_or_default();
                     self.restore(call, &caller, &mut next);
                 }
@@ -201,9 +204,17 @@ impl Machine {
     }
 
     /// A variable gets a value, or an unknown one.
-    pub(crate) fn set(&self, state: &mut ValueState, var: VarId, value: Option<i128>, tracked: Tracked<'_>) {
+    pub(crate) fn set(
+        &self,
+        state: &mut ValueState,
+        var: VarId,
+        value: Option<i128>,
+        tracked: Tracked<'_>,
+    ) {
         match value {
-            Some(value) if tracked.contains(var_slot(var)) => state.set_var(var, value, self.ty(var)),
+            Some(value) if tracked.contains(var_slot(var)) => {
+                state.set_var(var, value, self.ty(var))
+            }
             Some(_) | None => state.forget(var_slot(var)),
         }
     }
@@ -229,7 +240,13 @@ impl Machine {
     }
 
     /// The cell of an access, if its address is known.
-    pub(crate) fn cell(&self, state: &ValueState, addr: ExprId, ty: IntTy, region: RegionId) -> Option<Cell> {
+    pub(crate) fn cell(
+        &self,
+        state: &ValueState,
+        addr: ExprId,
+        ty: IntTy,
+        region: RegionId,
+    ) -> Option<Cell> {
         let addr = self.eval(state, addr)? as u64;
         let bytes = u64::from(ty.bits / 8);
         // An access that wraps around in the address space is as good as one to an unknown address.
@@ -237,15 +254,22 @@ impl Machine {
     }
 
     /// The cell that a variable was loaded from, if its address is known or can be loaded again.
-    pub(crate) fn origin(&self, state: &ValueState, origins: &[Origin], origin: Origin) -> Option<Cell> {
+    pub(crate) fn origin(
+        &self,
+        state: &ValueState,
+        origins: &[Origin],
+        origin: Origin,
+    ) -> Option<Cell> {
         let value = |var, ty: IntTy| {
             let again = || {
-                let cell = self.origin(state, origins, *origins.iter().find(|origin| origin.var == var)?)?;
+                let cell =
+                    self.origin(state, origins, *origins.iter().find(|origin| origin.var == var)?)?;
                 Some(ty.wrap(i128::from(state.load(&mut self.places.borrow_mut(), cell)?)))
             };
             state.var(var, ty).or_else(again)
         };
-        let addr = Eval::new(&self.program.exprs, &self.sizes, origin.addr, value).eval(origin.addr)? as u64;
+        let addr = Eval::new(&self.program.exprs, &self.sizes, origin.addr, value)
+            .eval(origin.addr)? as u64;
         let bytes = u64::from(self.ty(origin.var).bits / 8);
         addr.checked_add(bytes).map(|_| Cell { region: origin.region, addr, bytes })
     }
@@ -261,7 +285,9 @@ impl Machine {
         let origins = self.origins.of(edge);
         for &origin in origins.iter().filter(|origin| learned.contains(&origin.var)) {
             let ty = self.ty(origin.var);
-            let (Some(cell), Some(value)) = (self.origin(state, origins, origin), next.var(origin.var, ty)) else {
+            let (Some(cell), Some(value)) =
+                (self.origin(state, origins, origin), next.var(origin.var, ty))
+            else {
                 continue;
             };
             let places = &mut self.places.borrow_mut();
@@ -273,7 +299,13 @@ impl Machine {
     }
 
     /// The range of a zeroed object, if it is known.
-    fn range(&self, state: &ValueState, addr: ExprId, size: ExprId, region: RegionId) -> Option<(RegionId, u64, u64)> {
+    fn range(
+        &self,
+        state: &ValueState,
+        addr: ExprId,
+        size: ExprId,
+        region: RegionId,
+    ) -> Option<(RegionId, u64, u64)> {
         let start = self.eval(state, addr)? as u64;
         let end = start.checked_add(self.eval(state, size)? as u64)?;
         Some((region, start, end))
@@ -310,7 +342,10 @@ impl Machine {
                 let here = state.get(self.heap());
                 self.set(next, *var, here.map(i128::from), tracked);
                 let tracked = tracked.contains(self.heap());
-                next.put(self.heap(), here.filter(|_| tracked).and_then(|here| self.object_end(state, here, *size)));
+                next.put(
+                    self.heap(),
+                    here.filter(|_| tracked).and_then(|here| self.object_end(state, here, *size)),
+                );
             }
             Op::Load { var, addr, region } => {
                 let ty = self.ty(*var);

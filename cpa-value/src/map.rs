@@ -59,7 +59,13 @@ fn digit(key: u32, level: u32) -> u32 {
 
 fn inserted<T: Clone>(items: &[T], index: usize, item: T) -> Rc<[T]> {
     let (before, after) = items.split_at(index);
-    before.iter().cloned().chain(std::iter::once(item)).chain(after.iter().cloned()).collect::<Vec<T>>().into()
+    before
+        .iter()
+        .cloned()
+        .chain(std::iter::once(item))
+        .chain(after.iter().cloned())
+        .collect::<Vec<T>>()
+        .into()
 }
 
 fn replaced<T: Clone>(items: &[T], index: usize, item: T) -> Rc<[T]> {
@@ -120,11 +126,13 @@ impl Node {
         let digit = digit(key, level);
         match self {
             Node::Leaf(present, values) => {
-                let index = position(*present, digit).expect("only keys that are present are removed");
+                let index =
+                    position(*present, digit).expect("only keys that are present are removed");
                 Node::Leaf(present & !(1 << digit), removed(values, index))
             }
             Node::Inner(present, children) => {
-                let index = position(*present, digit).expect("only keys that are present are removed");
+                let index =
+                    position(*present, digit).expect("only keys that are present are removed");
                 let child = children[index].remove(key, level - 1);
                 if child.is_empty() {
                     Node::Inner(present & !(1 << digit), removed(children, index))
@@ -143,24 +151,28 @@ impl Node {
         match (self, other) {
             (Node::Leaf(p, values), Node::Leaf(q, others)) => {
                 p & !q == 0
-                    && digits(*p)
-                        .zip(values.iter())
-                        .all(|(digit, value)| position(*q, digit).is_ok_and(|index| others[index] == *value))
+                    && digits(*p).zip(values.iter()).all(|(digit, value)| {
+                        position(*q, digit).is_ok_and(|index| others[index] == *value)
+                    })
             }
             (Node::Inner(p, children), Node::Inner(q, others)) => {
                 p & !q == 0
-                    && digits(*p)
-                        .zip(children.iter())
-                        .all(|(digit, child)| position(*q, digit).is_ok_and(|index| child.subset(&others[index])))
+                    && digits(*p).zip(children.iter()).all(|(digit, child)| {
+                        position(*q, digit).is_ok_and(|index| child.subset(&others[index]))
+                    })
             }
-            (Node::Leaf(..), Node::Inner(..)) | (Node::Inner(..), Node::Leaf(..)) => self.is_empty(),
+            (Node::Leaf(..), Node::Inner(..)) | (Node::Inner(..), Node::Leaf(..)) => {
+                self.is_empty()
+            }
         }
     }
 
     fn visit(&self, prefix: u32, visitor: &mut dyn FnMut(u32, u64)) {
         match self {
             Node::Leaf(present, values) => {
-                digits(*present).zip(values.iter()).for_each(|(digit, &value)| visitor(prefix << BITS | digit, value));
+                digits(*present)
+                    .zip(values.iter())
+                    .for_each(|(digit, &value)| visitor(prefix << BITS | digit, value));
             }
             Node::Inner(present, children) => digits(*present)
                 .zip(children.iter())
@@ -194,8 +206,12 @@ impl Map {
         let mut node = &self.root;
         for level in (0..self.levels).rev() {
             match node {
-                Node::Leaf(present, values) => return position(*present, digit(key, level)).ok().map(|i| values[i]),
-                Node::Inner(present, children) => node = &children[position(*present, digit(key, level)).ok()?],
+                Node::Leaf(present, values) => {
+                    return position(*present, digit(key, level)).ok().map(|i| values[i]);
+                }
+                Node::Inner(present, children) => {
+                    node = &children[position(*present, digit(key, level)).ok()?]
+                }
             }
         }
         None
@@ -213,7 +229,11 @@ impl Map {
         }
         while !self.reaches(key) {
             let root = std::mem::replace(&mut self.root, Node::Leaf(0, Rc::new([])));
-            self.root = if root.is_empty() { Node::Inner(0, Rc::new([])) } else { Node::Inner(1, Rc::new([root])) };
+            self.root = if root.is_empty() {
+                Node::Inner(0, Rc::new([]))
+            } else {
+                Node::Inner(1, Rc::new([root]))
+            };
             self.levels += 1;
         }
         self.entries = self.entries.wrapping_add(entry_hash(key, value));

@@ -59,14 +59,19 @@ fn before(program: &Program, edge: EdgeId) -> Vec<Origin> {
             Op::Skip | Op::Assume { .. } => {}
             Op::Assign { var, value } => {
                 let source = match program.exprs.get(value).kind {
-                    ExprKind::Var(source) if program.var(source).ty == program.var(var).ty => Some(source),
+                    ExprKind::Var(source) if program.var(source).ty == program.var(var).ty => {
+                        Some(source)
+                    }
                     _ => None,
                 };
                 if !written.contains(&var) {
                     copies.push((var, var));
                 }
                 match source {
-                    Some(source) => copies.iter_mut().filter(|(_, now)| *now == var).for_each(|(_, now)| *now = source),
+                    Some(source) => copies
+                        .iter_mut()
+                        .filter(|(_, now)| *now == var)
+                        .for_each(|(_, now)| *now = source),
                     None => copies.retain(|(_, now)| *now != var),
                 }
                 written.insert(var);

@@ -111,7 +111,12 @@ fn add_zeros(machine: &Machine, slots: &mut SlotSet) {
 }
 
 /// Whether the steps are impossible when only these places are tracked.
-fn contradicts(cx: &Cx, machine: &Machine, steps: impl Iterator<Item = Step>, slots: &SlotSet) -> Result<bool, Stop> {
+fn contradicts(
+    cx: &Cx,
+    machine: &Machine,
+    steps: impl Iterator<Item = Step>,
+    slots: &SlotSet,
+) -> Result<bool, Stop> {
     let mut state = machine.initial();
     let mut activations = Vec::new();
     for (index, step) in steps.enumerate() {
@@ -246,8 +251,11 @@ impl Needs<'_> {
             }
             (Step::Enter(call), Some(callee)) => {
                 let params = &program.func(callee).params;
-                let passed: Vec<Slot> =
-                    params.iter().map(|&p| var_slot(p)).filter(|s| self.slots.contains(s)).collect();
+                let passed: Vec<Slot> = params
+                    .iter()
+                    .map(|&p| var_slot(p))
+                    .filter(|s| self.slots.contains(s))
+                    .collect();
                 self.take_locals(callee);
                 self.slots.extend(passed);
                 self.over(state, step);
@@ -284,11 +292,16 @@ impl Needs<'_> {
                 // What was not known before, the assumption said.
                 let places = self.machine.places.borrow();
                 let is_var = |slot: &Slot| matches!(places.place(*slot), Place::Var(_));
-                let new: Vec<Slot> =
-                    self.slots.iter().copied().filter(|slot| is_var(slot) && !state.knows(*slot)).collect();
+                let new: Vec<Slot> = self
+                    .slots
+                    .iter()
+                    .copied()
+                    .filter(|slot| is_var(slot) && !state.knows(*slot))
+                    .collect();
                 drop(places);
                 let mut relevant = self.told(state, step.edge(), *cond);
-                let said: BTreeSet<Slot> = program.exprs.vars(*cond).into_iter().map(var_slot).collect();
+                let said: BTreeSet<Slot> =
+                    program.exprs.vars(*cond).into_iter().map(var_slot).collect();
                 for slot in new.iter().filter(|slot| said.contains(slot)) {
                     self.slots.remove(slot);
                     relevant = true;
@@ -324,7 +337,9 @@ impl Needs<'_> {
                     self.read(state, *addr);
                     let ty = program.var(*var).ty;
                     if let Some(cell) = self.machine.cell(state, *addr, ty, *region) {
-                        self.slots.extend(state.load_sources(&mut self.machine.places.borrow_mut(), cell));
+                        self.slots.extend(
+                            state.load_sources(&mut self.machine.places.borrow_mut(), cell),
+                        );
                     }
                 }
                 relevant
@@ -348,7 +363,10 @@ impl Needs<'_> {
                 }
                 !touched.is_empty()
             }
-            (Step::Edge(_), Op::Skip | Op::Free { .. } | Op::Unsupported { .. } | Op::Call { .. })
+            (
+                Step::Edge(_),
+                Op::Skip | Op::Free { .. } | Op::Unsupported { .. } | Op::Call { .. },
+            )
             | (Step::Leave(_), Op::Call { result: None, .. })
             | (Step::Enter(_) | Step::Leave(_), _) => false,
         }
@@ -375,7 +393,8 @@ impl Needs<'_> {
     fn read_again(&mut self, state: &ValueState, origins: &[Origin], addr: ExprId) {
         self.read(state, addr);
         for var in self.machine.program.exprs.vars(addr) {
-            let again = origins.iter().find(|origin| origin.var == var && !state.knows(var_slot(var)));
+            let again =
+                origins.iter().find(|origin| origin.var == var && !state.knows(var_slot(var)));
             let Some(&origin) = again else { continue };
             if let Some(cell) = self.machine.origin(state, origins, origin) {
                 self.slots.extend(state.load_sources(&mut self.machine.places.borrow_mut(), cell));
@@ -399,7 +418,9 @@ impl Needs<'_> {
                 // A byte that was left over when its cell was partly overwritten.
                 self.slots.remove(&slot);
                 let places = self.machine.places.borrow();
-                self.slots.extend(places.overlapping(slot).iter().copied().filter(|&other| state.knows(other)));
+                self.slots.extend(
+                    places.overlapping(slot).iter().copied().filter(|&other| state.knows(other)),
+                );
             }
         }
     }

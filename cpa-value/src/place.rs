@@ -122,7 +122,9 @@ impl Places {
             return slot;
         }
         let overlapping = self.within(cell.region, cell.addr, cell.end());
-        let slot = Slot(self.heap().0 + 1 + u32::try_from(self.cells.len()).expect("fewer than 2^32 cells"));
+        let slot = Slot(
+            self.heap().0 + 1 + u32::try_from(self.cells.len()).expect("fewer than 2^32 cells"),
+        );
         for &other in &overlapping {
             let index = self.index(other);
             self.cells[index].overlapping.push(slot);

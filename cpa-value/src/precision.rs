@@ -54,13 +54,18 @@ impl SlotSet {
 
     /// Whether all slots are in the other set too.
     pub fn is_subset(&self, other: &SlotSet) -> bool {
-        self.0.iter().enumerate().all(|(index, word)| word & !other.0.get(index).copied().unwrap_or(0) == 0)
+        self.0
+            .iter()
+            .enumerate()
+            .all(|(index, word)| word & !other.0.get(index).copied().unwrap_or(0) == 0)
     }
 
     /// The slots, ascending.
     pub fn iter(&self) -> impl Iterator<Item = Slot> + '_ {
         self.0.iter().enumerate().flat_map(|(index, &word)| {
-            (0..64).filter(move |bit| word >> bit & 1 == 1).map(move |bit| Slot(index as u32 * 64 + bit))
+            (0..64)
+                .filter(move |bit| word >> bit & 1 == 1)
+                .map(move |bit| Slot(index as u32 * 64 + bit))
         })
     }
 
@@ -150,9 +155,8 @@ impl Precision {
                 Precision::Located(Rc::new(map))
             }
             // An analysis uses one kind only.
-            (Precision::Everywhere(_), Precision::Located(_)) | (Precision::Located(_), Precision::Everywhere(_)) => {
-                Precision::Full
-            }
+            (Precision::Everywhere(_), Precision::Located(_))
+            | (Precision::Located(_), Precision::Everywhere(_)) => Precision::Full,
         }
     }
 }

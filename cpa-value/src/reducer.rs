@@ -46,7 +46,12 @@ impl ValueReducer {
 impl Reducer for ValueReducer {
     type Cpa = ValueCpa;
 
-    fn reduce(&mut self, _cx: &mut Cx, block: BlockId, entry: &ValueState) -> Result<ValueState, Stop> {
+    fn reduce(
+        &mut self,
+        _cx: &mut Cx,
+        block: BlockId,
+        entry: &ValueState,
+    ) -> Result<ValueState, Stop> {
         let block = self.blocks.get(block);
         let program = self.machine.program();
         let mut reduced = entry.clone();
@@ -68,20 +73,30 @@ impl Reducer for ValueReducer {
                     let func = program.node(node).func;
                     block.own.contains(&node)
                         || block.exits.contains(&node)
-                        || (block.functions.contains(&func) && (func != block.func || block.recursive))
+                        || (block.functions.contains(&func)
+                            && (func != block.func || block.recursive))
                 };
-                let kept = map.iter().filter(|(node, _)| inside(**node)).map(|(&node, set)| (node, filter(set)));
+                let kept = map
+                    .iter()
+                    .filter(|(node, _)| inside(**node))
+                    .map(|(&node, set)| (node, filter(set)));
                 Precision::Located(Rc::new(kept.filter(|(_, set)| !set.is_empty()).collect()))
             }
         }
     }
 
-    fn expand(&mut self, _cx: &mut Cx, site: &Site<'_, ValueState>, exit: &ValueState) -> Result<ValueState, Stop> {
+    fn expand(
+        &mut self,
+        _cx: &mut Cx,
+        site: &Site<'_, ValueState>,
+        exit: &ValueState,
+    ) -> Result<ValueState, Stop> {
         let block = self.blocks.get(site.block);
         let inside = |region: RegionId| block.regions.contains(&region);
         let mut expanded = exit.clone();
         expanded.retain(&|slot| self.decides(block, slot), &inside);
-        expanded.take_over(site.entry, &|slot| !self.decides(block, slot), &|region| !inside(region));
+        expanded
+            .take_over(site.entry, &|slot| !self.decides(block, slot), &|region| !inside(region));
         Ok(expanded)
     }
 

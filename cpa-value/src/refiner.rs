@@ -60,8 +60,13 @@ pub trait Tracker {
     fn lacks(&self, arg: &Arg, node: ArgId, slot: Slot) -> bool;
     /// The precisions that make the analysis track what is needed: `slots` are all places, `needed` those whose values
     /// matter at the locations of the path.
-    fn track(&self, arg: &Arg, target: ArgId, slots: &SlotSet, needed: &[(NodeId, SlotSet)])
-    -> Vec<ComponentPrecision>;
+    fn track(
+        &self,
+        arg: &Arg,
+        target: ArgId,
+        slots: &SlotSet,
+        needed: &[(NodeId, SlotSet)],
+    ) -> Vec<ComponentPrecision>;
 }
 
 /// Tracks in the explicit-value analysis.
@@ -186,7 +191,9 @@ impl Refiner for ValueRefiner {
             refutation.needed[*position].iter().any(|&slot| self.tracker.lacks(arg, node, slot))
         };
         // At the root nothing is known.
-        let Some(pivot) = (1..refutation.needed.len()).find(lacking) else { return Ok(Refinement::NotMine) };
+        let Some(pivot) = (1..refutation.needed.len()).find(lacking) else {
+            return Ok(Refinement::NotMine);
+        };
         self.count(|statistics| {
             statistics.refuted += 1;
             statistics.places += refutation.slots.len() as u64;
@@ -195,7 +202,8 @@ impl Refiner for ValueRefiner {
             let slots: SlotSet = slots.iter().copied().collect();
             (arg.location(node), slots)
         });
-        let needed: Vec<(NodeId, SlotSet)> = located.filter(|(_, slots)| !slots.is_empty()).collect();
+        let needed: Vec<(NodeId, SlotSet)> =
+            located.filter(|(_, slots)| !slots.is_empty()).collect();
         let precisions = self.tracker.track(arg, target, &refutation.slots, &needed);
         Ok(Refinement::Spurious { cuts: vec![Cut { pivot: path.nodes[pivot], precisions }] })
     }
@@ -217,6 +225,8 @@ fn counters(machine: &Machine) -> FxHashSet<Slot> {
 
 impl std::fmt::Debug for ValueRefiner {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("ValueRefiner").field("statistics", &self.statistics.get()).finish_non_exhaustive()
+        f.debug_struct("ValueRefiner")
+            .field("statistics", &self.statistics.get())
+            .finish_non_exhaustive()
     }
 }

@@ -35,7 +35,8 @@ impl Default for ValueState {
 
 impl PartialEq for ValueState {
     fn eq(&self, other: &Self) -> bool {
-        self.map == other.map && (Rc::ptr_eq(&self.zeros, &other.zeros) || self.zeros == other.zeros)
+        self.map == other.map
+            && (Rc::ptr_eq(&self.zeros, &other.zeros) || self.zeros == other.zeros)
     }
 }
 impl Eq for ValueState {}
@@ -44,7 +45,9 @@ impl fmt::Display for ValueState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut entries = Vec::new();
         self.map.visit(&mut |slot, value| entries.push(format!("{:?}={value:#x}", Slot(slot))));
-        entries.extend(self.zeros.iter().map(|zeros| format!("{:#x}..{:#x}=0", zeros.start, zeros.end)));
+        entries.extend(
+            self.zeros.iter().map(|zeros| format!("{:#x}..{:#x}=0", zeros.start, zeros.end)),
+        );
         f.write_str(&entries.join(" "))
     }
 }
@@ -127,7 +130,8 @@ impl ValueState {
             let candidates = self.zeros.iter().filter(|zeros| zeros.region == part.region);
             candidates.clone().any(|zeros| zeros.start <= part.start && part.end <= zeros.end)
         };
-        greater.map.subset(&self.map) && (Rc::ptr_eq(&self.zeros, &greater.zeros) || greater.zeros.iter().all(inside))
+        greater.map.subset(&self.map)
+            && (Rc::ptr_eq(&self.zeros, &greater.zeros) || greater.zeros.iter().all(inside))
     }
 
     pub(crate) fn shape(&self) -> u64 {
@@ -178,7 +182,9 @@ impl ValueState {
     }
 
     fn is_zero(&self, region: RegionId, addr: u64) -> bool {
-        self.zeros.iter().any(|zeros| zeros.region == region && zeros.start <= addr && addr < zeros.end)
+        self.zeros
+            .iter()
+            .any(|zeros| zeros.region == region && zeros.start <= addr && addr < zeros.end)
     }
 
     /// The slots that the value of a cell was composed of; the one of the zeros too if they were needed.
@@ -196,7 +202,13 @@ impl ValueState {
     }
 
     /// The bytes of a cell get a new value, or an unknown one.
-    pub(crate) fn store(&mut self, places: &mut Places, cell: Cell, value: Option<u64>, tracked: Tracked<'_>) {
+    pub(crate) fn store(
+        &mut self,
+        places: &mut Places,
+        cell: Cell,
+        value: Option<u64>,
+        tracked: Tracked<'_>,
+    ) {
         let slot = places.cell(cell);
         let overlapping: Vec<Slot> =
             places.overlapping(slot).iter().copied().filter(|&other| self.knows(other)).collect();
@@ -221,7 +233,12 @@ impl ValueState {
     }
 
     /// Bytes become zero.
-    pub(crate) fn zero(&mut self, places: &mut Places, range: (RegionId, u64, u64), tracked: Tracked<'_>) {
+    pub(crate) fn zero(
+        &mut self,
+        places: &mut Places,
+        range: (RegionId, u64, u64),
+        tracked: Tracked<'_>,
+    ) {
         self.forget_bytes(places, range, tracked);
         let (region, start, end) = range;
         if start < end && tracked.contains(places.zeros(region)) {
@@ -235,11 +252,17 @@ impl ValueState {
     /// All of a region gets unknown values.
     pub(crate) fn forget_region(&mut self, places: &Places, region: RegionId) {
         // Mostly a state knows few of all places, or most of them.
-        let slots = if self.map.len() * 4 < places.count() { self.slots() } else { places.of_region(region) };
-        let inside = |slot: &Slot| matches!(places.place(*slot), Place::Cell(cell) if cell.region == region);
+        let slots = if self.map.len() * 4 < places.count() {
+            self.slots()
+        } else {
+            places.of_region(region)
+        };
+        let inside =
+            |slot: &Slot| matches!(places.place(*slot), Place::Cell(cell) if cell.region == region);
         slots.into_iter().filter(inside).for_each(|slot| self.forget(slot));
         if self.has_zeros(region) {
-            self.zeros = self.zeros.iter().filter(|zeros| zeros.region != region).copied().collect();
+            self.zeros =
+                self.zeros.iter().filter(|zeros| zeros.region != region).copied().collect();
         }
     }
 
@@ -251,13 +274,18 @@ impl ValueState {
             }
         }
         if self.zeros.iter().any(|zeros| !tracked.contains(places.zeros(zeros.region))) {
-            let kept = self.zeros.iter().filter(|zeros| tracked.contains(places.zeros(zeros.region)));
+            let kept =
+                self.zeros.iter().filter(|zeros| tracked.contains(places.zeros(zeros.region)));
             self.zeros = kept.copied().collect();
         }
     }
 
     /// Keeps the values of some slots and the zeros of some regions.
-    pub(crate) fn retain(&mut self, slots: &dyn Fn(Slot) -> bool, regions: &dyn Fn(RegionId) -> bool) {
+    pub(crate) fn retain(
+        &mut self,
+        slots: &dyn Fn(Slot) -> bool,
+        regions: &dyn Fn(RegionId) -> bool,
+    ) {
         for slot in self.slots().into_iter().filter(|&slot| !slots(slot)) {
             self.forget(slot);
         }
@@ -280,8 +308,12 @@ impl ValueState {
             }
         });
         let known = |region| self.zeros.iter().any(|zeros| zeros.region == region);
-        let more: Vec<Zeros> =
-            other.zeros.iter().filter(|zeros| regions(zeros.region) && !known(zeros.region)).copied().collect();
+        let more: Vec<Zeros> = other
+            .zeros
+            .iter()
+            .filter(|zeros| regions(zeros.region) && !known(zeros.region))
+            .copied()
+            .collect();
         if !more.is_empty() {
             let mut zeros: Vec<Zeros> = self.zeros.iter().copied().chain(more).collect();
             zeros.sort_unstable();
@@ -290,12 +322,20 @@ impl ValueState {
     }
 
     /// Removes cells of which some bytes change; the other bytes stay known, one by one.
-    fn split(&mut self, places: &mut Places, cells: &[Slot], start: u64, end: u64, tracked: Tracked<'_>) {
+    fn split(
+        &mut self,
+        places: &mut Places,
+        cells: &[Slot],
+        start: u64,
+        end: u64,
+        tracked: Tracked<'_>,
+    ) {
         for &slot in cells {
             let Some(bits) = self.map.get(slot.0) else { continue };
             self.forget(slot);
             let Cell { region, addr, bytes } = places.cell_of(slot);
-            for offset in (0..bytes).filter(|offset| addr + offset < start || addr + offset >= end) {
+            for offset in (0..bytes).filter(|offset| addr + offset < start || addr + offset >= end)
+            {
                 let byte = places.cell(Cell { region, addr: addr + offset, bytes: 1 });
                 if tracked.contains(byte) {
                     self.map.insert(byte.0, bits >> (8 * offset) & 0xff);
@@ -305,7 +345,8 @@ impl ValueState {
     }
 
     fn cut_zeros(&mut self, region: RegionId, start: u64, end: u64) {
-        let touched = |zeros: &Zeros| zeros.region == region && zeros.start < end && start < zeros.end;
+        let touched =
+            |zeros: &Zeros| zeros.region == region && zeros.start < end && start < zeros.end;
         if !self.zeros.iter().any(touched) {
             return;
         }

@@ -39,7 +39,8 @@ fn block(terms: &mut Terms, symbols: &[SymId], branches: usize) -> PathFormula {
         let not_less = terms.not(less);
         let (sum, difference) = (terms.bv_bin(BvBin::Add, y, x), terms.bv_bin(BvBin::Add, y, step));
         let yes = path.post(terms, &Stmt::Assume(less)).post(terms, &Stmt::Assign(other, sum));
-        let no = path.post(terms, &Stmt::Assume(not_less)).post(terms, &Stmt::Assign(other, difference));
+        let no =
+            path.post(terms, &Stmt::Assume(not_less)).post(terms, &Stmt::Assign(other, difference));
         path = yes.merge(terms, &no, true);
     }
     path

@@ -28,6 +28,6 @@ pub mod term;
 pub use error::Error;
 pub use path::{PathFormula, Stmt};
 pub use term::{
-    ArrayValue, BvBin, BvCmp, BvUn, Evaluator, FpBin, FpCmp, FpUn, Rounding, Sort, Substitution, SymId, Term, TermId,
-    Terms, Value,
+    ArrayValue, BvBin, BvCmp, BvUn, Evaluator, FpBin, FpCmp, FpUn, Rounding, Sort, Substitution,
+    SymId, Term, TermId, Terms, Value,
 };

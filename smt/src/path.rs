@@ -69,7 +69,13 @@ pub struct PathFormula {
 impl PathFormula {
     /// The formula of the empty path.
     pub fn empty() -> Self {
-        PathFormula { pc: TermId::TRUE, length: 0, store: PMap::default(), counters: PMap::default(), choices: 0 }
+        PathFormula {
+            pc: TermId::TRUE,
+            length: 0,
+            store: PMap::default(),
+            counters: PMap::default(),
+            choices: 0,
+        }
     }
 
     /// Whether this is the start of a block: no statement has been added.
@@ -131,7 +137,9 @@ impl PathFormula {
         merged.length = length;
         merged.choices = self.choices.max(other.choices);
         self.counters.diff(&other.counters, |k, mine, theirs| {
-            merged.counters.set(k, std::cmp::max_by_key(mine, theirs, |entry| entry.map_or(0, |e| e.1)));
+            merged
+                .counters
+                .set(k, std::cmp::max_by_key(mine, theirs, |entry| entry.map_or(0, |e| e.1)));
         });
         if differing.is_empty() {
             merged.pc = terms.or(self.pc, other.pc);
@@ -171,7 +179,8 @@ impl PathFormula {
         };
         let condition = shifted(terms, next.pc);
         let values: Vec<(SymId, TermId)> = next.store.iter().collect();
-        let values: Vec<(SymId, TermId)> = values.into_iter().map(|(sym, t)| (sym, shifted(terms, t))).collect();
+        let values: Vec<(SymId, TermId)> =
+            values.into_iter().map(|(sym, t)| (sym, shifted(terms, t))).collect();
         let mut both = self.clone();
         both.pc = terms.and(self.pc, condition);
         both.length += next.length;
@@ -214,7 +223,9 @@ impl PathFormula {
     /// The variables whose last values differ between two formulas.
     pub fn changed(&self, other: &Self) -> Vec<SymId> {
         let mut changed = Vec::new();
-        self.store.diff(&other.store, |_, mine, theirs| changed.extend(mine.or(theirs).map(|(sym, _)| sym)));
+        self.store.diff(&other.store, |_, mine, theirs| {
+            changed.extend(mine.or(theirs).map(|(sym, _)| sym))
+        });
         changed
     }
 
@@ -251,8 +262,10 @@ fn key(sym: SymId) -> u32 {
 fn selector(terms: &mut Terms, pc1: TermId, pc2: TermId) -> TermId {
     let mine = conjuncts(terms, pc1);
     let theirs = conjuncts(terms, pc2);
-    let only_mine: Vec<TermId> = mine.iter().copied().filter(|c| theirs.binary_search(c).is_err()).collect();
-    let only_theirs: Vec<TermId> = theirs.iter().copied().filter(|c| mine.binary_search(c).is_err()).collect();
+    let only_mine: Vec<TermId> =
+        mine.iter().copied().filter(|c| theirs.binary_search(c).is_err()).collect();
+    let only_theirs: Vec<TermId> =
+        theirs.iter().copied().filter(|c| mine.binary_search(c).is_err()).collect();
     for &c in &only_mine {
         let negated = terms.not(c);
         if only_theirs.binary_search(&negated).is_ok() {

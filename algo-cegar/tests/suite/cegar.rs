@@ -9,8 +9,9 @@ use std::sync::Arc;
 use algo_cegar::{Believed, Cegar, CexCheck, Chain};
 use cfa::Program;
 use cpa_core::{
-    Arg, ArgId, Assurance, Bfs, Budget, CancelToken, Counterexample, Counting, Cut, Cx, Dfs, Exploration, Handle,
-    LoopBoundCpa, Progress, Reason, Refinement, Refiner, Remerge, ReversePostOrder, Stop, Strengthening, Verdict,
+    Arg, ArgId, Assurance, Bfs, Budget, CancelToken, Counterexample, Counting, Cut, Cx, Dfs,
+    Exploration, Handle, LoopBoundCpa, Progress, Reason, Refinement, Refiner, Remerge,
+    ReversePostOrder, Stop, Strengthening, Verdict,
 };
 use expect_test::expect;
 
@@ -31,16 +32,22 @@ impl Refiner for ToyRefiner {
         let path = arg.path_to(target);
         let mut stores = BTreeSet::from([vec![0; self.variables]]);
         for step in &path.steps {
-            stores = stores.iter().flat_map(|store| self.toys.concrete(step.edge(), store)).collect();
+            stores =
+                stores.iter().flat_map(|store| self.toys.concrete(step.edge(), store)).collect();
         }
         if !stores.is_empty() {
-            return Ok(Refinement::Feasible(Counterexample { steps: path.steps, ..Counterexample::default() }));
+            return Ok(Refinement::Feasible(Counterexample {
+                steps: path.steps,
+                ..Counterexample::default()
+            }));
         }
         let tracked = arg.precision(target).get(self.known);
         let next = (0..self.variables).find(|var| !tracked.contains(var));
         let precision = tracked.iter().copied().chain(next).collect();
         let pivot = path.nodes[1];
-        Ok(Refinement::Spurious { cuts: vec![Cut { pivot, precisions: vec![self.known.precision(precision)] }] })
+        Ok(Refinement::Spurious {
+            cuts: vec![Cut { pivot, precisions: vec![self.known.precision(precision)] }],
+        })
     }
 }
 
@@ -91,7 +98,8 @@ fn precisions_grow_until_the_target_is_gone() {
         a9 n4: n4 | v0=3 v1=2
     "#]]
     .assert_eq(&cegar.arg().dump());
-    let first = Progress::Refined { number: 1, target: a(3), what: "toy: spurious, cut at a1".to_owned() };
+    let first =
+        Progress::Refined { number: 1, target: a(3), what: "toy: spurious, cut at a1".to_owned() };
     assert_eq!(reports.borrow()[0], first);
     assert_eq!(reports.borrow().len(), 2);
     // Nothing changes when a finished loop runs again.
@@ -140,10 +148,15 @@ fn trap_4_a_refinement_that_changes_nothing_is_an_internal_error_and_no_proof() 
 
 #[test]
 fn trap_4_running_again_after_an_internal_error_is_no_proof_either() {
-    let mut cegar = cegar_with(&guarded(0), 2, &[3], |_| Box::new(Always(Refinement::Spurious { cuts: vec![] })));
+    let mut cegar = cegar_with(&guarded(0), 2, &[3], |_| {
+        Box::new(Always(Refinement::Spurious { cuts: vec![] }))
+    });
     for _ in 0..3 {
         let outcome = cegar.run(&mut Cx::unlimited());
-        assert!(matches!(outcome.verdict(), Verdict::Unknown(Reason::Stopped(Stop::Internal(_)))), "{outcome:?}");
+        assert!(
+            matches!(outcome.verdict(), Verdict::Unknown(Reason::Stopped(Stop::Internal(_)))),
+            "{outcome:?}"
+        );
     }
 }
 
@@ -186,7 +199,9 @@ fn two_paths_that_take_turns_end_the_loop_too() {
 #[test]
 fn refiners_that_pass_on_are_skipped() {
     let mut cegar = cegar_with(&guarded(2), 2, &[3], |setup| {
-        Box::new(Chain::new().then(Box::new(Always(Refinement::NotMine))).then(toy_refiner(setup, 2)))
+        Box::new(
+            Chain::new().then(Box::new(Always(Refinement::NotMine))).then(toy_refiner(setup, 2)),
+        )
     });
     assert_eq!(*cegar.run(&mut Cx::unlimited()).verdict(), Verdict::True);
     assert_eq!(cegar.refiner().name(), "toy");
@@ -219,7 +234,8 @@ fn a_bound_that_was_reached_makes_a_proof_unknown() {
         let mut setup = setup(&toys, Mode::Separate, 1, &[3]);
         setup.cpa.add(LoopBoundCpa::new(Arc::clone(&toys.program), Counting::Iterations, k));
         let refiner = toy_refiner(&setup, 1);
-        let exploration = Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Prune);
+        let exploration =
+            Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Prune);
         let mut cegar = Cegar::new(setup.cpa, exploration, refiner);
         cegar.run(&mut Cx::unlimited()).verdict().to_string()
     };
@@ -244,7 +260,12 @@ impl CexCheck for Sceptic {
     fn name(&self) -> &'static str {
         "sceptic"
     }
-    fn check(&mut self, _cx: &mut Cx, _program: &Program, _cex: &Counterexample) -> Result<Believed, Stop> {
+    fn check(
+        &mut self,
+        _cx: &mut Cx,
+        _program: &Program,
+        _cex: &Counterexample,
+    ) -> Result<Believed, Stop> {
         Ok(Believed::No("it looks wrong".to_owned()))
     }
 }
@@ -255,8 +276,10 @@ fn a_counterexample_must_stand_all_checks() {
     expect!["UNKNOWN (the counterexample could not be confirmed: sceptic: it looks wrong)"]
         .assert_eq(&cegar.run(&mut Cx::unlimited()).verdict().to_string());
     // A path that does not fit together does not stand the replay.
-    expect!["UNKNOWN (the counterexample could not be confirmed: the path ends at n0 instead of n3)"]
-        .assert_eq(&always(Refinement::Feasible(Counterexample::default())).to_string());
+    expect![
+        "UNKNOWN (the counterexample could not be confirmed: the path ends at n0 instead of n3)"
+    ]
+    .assert_eq(&always(Refinement::Feasible(Counterexample::default())).to_string());
 }
 
 /// Time for a number of expansions.
@@ -301,7 +324,8 @@ impl Refiner for Impact {
         let path = arg.path_to(target);
         let exact = KnownCpa::new(&self.toys, Mode::Separate, self.variables);
         let mut known = Known((0..self.variables).map(|var| (var, 0)).collect());
-        let mut nodes = vec![Strengthening { node: path.nodes[0], state: self.known.state(known.clone()) }];
+        let mut nodes =
+            vec![Strengthening { node: path.nodes[0], state: self.known.state(known.clone()) }];
         for (step, &node) in path.steps.iter().zip(&path.nodes[1..]) {
             match exact.post(&known, step.edge()) {
                 Some(next) => known = next,
@@ -319,7 +343,8 @@ fn strengthening_in_place_proves_and_refutes() {
         let toys = guarded(value);
         // The domain by itself tracks nothing, as IMPACT computes no abstractions.
         let refiner = |setup: &Setup| {
-            Box::new(Impact { toys: setup.toys.clone(), known: setup.known, variables: 2 }) as Box<dyn Refiner>
+            Box::new(Impact { toys: setup.toys.clone(), known: setup.known, variables: 2 })
+                as Box<dyn Refiner>
         };
         let mut cegar = cegar_with(&toys, 2, &[3], refiner);
         (cegar.run(&mut Cx::unlimited()).verdict().to_string(), cegar.arg().dump())

@@ -67,7 +67,8 @@ fn check(text: &str, branches: &[bool], inputs: &[i128], expected: Expect) {
     expected.assert_eq(&text);
 }
 
-const BRANCH: &str = "int main(void) { int x = __VERIFIER_nondet_int(); if (x * x == 49) reach_error(); return 0; }";
+const BRANCH: &str =
+    "int main(void) { int x = __VERIFIER_nondet_int(); if (x * x == 49) reach_error(); return 0; }";
 
 #[test]
 fn a_real_run_is_believed() {
@@ -84,13 +85,17 @@ fn every_assumption_must_hold() {
 #[test]
 fn inputs_must_be_there_and_in_range() {
     check(BRANCH, &[true], &[], expect!["test.c:2:22: there is no value for the input 'main::x'"]);
-    check(BRANCH, &[true], &[1 << 40], expect!["test.c:2:22: 1099511627776 is no value of 'main::x'"]);
+    check(
+        BRANCH,
+        &[true],
+        &[1 << 40],
+        expect!["test.c:2:22: 1099511627776 is no value of 'main::x'"],
+    );
 }
 
 #[test]
 fn nothing_may_be_undefined() {
-    let text =
-        "int main(void) { int x = __VERIFIER_nondet_int(); int y = 10 / x; if (y == 5) reach_error(); return 0; }";
+    let text = "int main(void) { int x = __VERIFIER_nondet_int(); int y = 10 / x; if (y == 5) reach_error(); return 0; }";
     check(text, &[true], &[2], expect!["believed"]);
     check(text, &[true], &[0], expect!["test.c:2:55: division by zero"]);
     let text = "int main(void) { int x = __VERIFIER_nondet_int(); int y = 1 << x; if (y) reach_error(); return 0; }";
@@ -110,16 +115,26 @@ fn recursive_calls_have_variables_of_their_own() {
     let text = "int f(int x) { int y = x; if (x > 0) { f(x - 1); return y; } return 7; }
         int main(void) { if (f(2) == 2) reach_error(); return 0; }";
     check(text, &[true, true, false, true], &[0; 9], expect!["believed"]);
-    check(text, &[true, false, true], &[0; 9], expect!["test.c:2:31: the branch is not taken (step 5, e2)"]);
+    check(
+        text,
+        &[true, false, true],
+        &[0; 9],
+        expect!["test.c:2:31: the branch is not taken (step 5, e2)"],
+    );
 }
 
 #[test]
 fn unwritten_variables_are_not_read() {
-    let program = program("int g = 1; int main(void) { int y = g; if (y) reach_error(); return 0; }");
+    let program =
+        program("int g = 1; int main(void) { int y = g; if (y) reach_error(); return 0; }");
     let mut cex = walk(&program, &[true], &[]);
     assert_eq!(replay(&program, &cex, error(&program)), Ok(()));
     // The same without the initialisation of the global variable, which nothing else can do.
-    let begin = cex.steps.iter().position(|step| matches!(step, Step::Edge(e) if is_assignment(&program, *e))).unwrap();
+    let begin = cex
+        .steps
+        .iter()
+        .position(|step| matches!(step, Step::Edge(e) if is_assignment(&program, *e)))
+        .unwrap();
     let mut edited = program.clone();
     edited.edges[cex.steps[begin].edge().index()].op = Op::Skip;
     let disbelief = replay(&edited, &cex, error(&edited));
@@ -165,9 +180,13 @@ fn a_signed_overflow_is_believed_only_after_few_steps() {
     };
     let mut branches = vec![true; 9999];
     branches.extend([false, true]);
-    let replayed = |program: &Program| replay(program, &walk(program, &branches, &[]), error(program));
+    let replayed =
+        |program: &Program| replay(program, &walk(program, &branches, &[]), error(program));
     assert_eq!(replayed(&counting(0x7fff_ffff, "int")), Ok(()));
-    assert!(matches!(replayed(&counting(0x7fff_ffff - 9000, "int")), Err(Disbelief::Overflow { step: 10_000.., .. })));
+    assert!(matches!(
+        replayed(&counting(0x7fff_ffff - 9000, "int")),
+        Err(Disbelief::Overflow { step: 10_000.., .. })
+    ));
     assert_eq!(replayed(&counting(0xffff_ffff - 9000, "unsigned")), Ok(()));
     assert_eq!(replayed(&counting(0x7fff - 9000, "short")), Ok(()), "a conversion is no overflow");
 }

@@ -34,11 +34,12 @@ fn verdict(text: &str) -> String {
 
 fn verdict_of(text: &str, cx: &mut Cx) -> String {
     let source = Source { name: "t.c".into(), text: text.into() };
-    let program = load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let program =
+        load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let targets = program.targets(&Property::default_errors());
     let program = Arc::new(program);
-    let manager =
-        Manager::new(&program, Encoding::Bitvector, Library::Oxidd).expect("bit-vectors represent everything");
+    let manager = Manager::new(&program, Encoding::Bitvector, Library::Oxidd)
+        .expect("bit-vectors represent everything");
     let mut contracts = Contracts::new(&program, &targets, &Rc::new(RefCell::new(manager)));
     let outcome = contracts.run(cx);
     assert!(!matches!(outcome.verdict(), Verdict::False(_)), "contracts refute nothing");

@@ -69,7 +69,11 @@ fn loops_leave_anything_in_what_they_write() {
                check({test}); if (r == 8) k = 6; }} return 0; }}"
         )
     };
-    only_the_first_soon(&[&around("r == 2 * n"), &around("r == 2 * n && k == 5"), &around("r < 100")]);
+    only_the_first_soon(&[
+        &around("r == 2 * n"),
+        &around("r == 2 * n && k == 5"),
+        &around("r < 100"),
+    ]);
     // In a function, also through a called one that is not recursive, and around another loop.
     let inside = |test: &str| {
         format!(
@@ -201,10 +205,12 @@ fn what_is_not_supported_is_not_passed_over() {
         "int f(int n) { if (n > 5) goto in; do { n = n - 1; in: n = n - 2; } while (n > 5); return n <= 0 ? 1 : f(n); }",
     );
     assert!(of_loop.contains("several entries"), "{of_loop}");
-    let of_memory = reason("int a[8]; int f(int n) { a[n & 7] = n; return n <= 0 ? a[0] : f(n - 1); }");
+    let of_memory =
+        reason("int a[8]; int f(int n) { a[n & 7] = n; return n <= 0 ? a[0] : f(n - 1); }");
     assert!(of_memory.contains("memory"), "{of_memory}");
-    let of_assembly =
-        reason("int f(int n) { if (n == 2) __asm__(\"nop\" : : \"r\"(n)); return n <= 0 ? 0 : f(n - 1); }");
+    let of_assembly = reason(
+        "int f(int n) { if (n == 2) __asm__(\"nop\" : : \"r\"(n)); return n <= 0 ? 0 : f(n - 1); }",
+    );
     assert!(of_assembly.contains("not supported"), "{of_assembly}");
 }
 
@@ -239,7 +245,11 @@ fn few_values_of_an_argument() {
              int main(void) {{ int x = __VERIFIER_nondet_int(); if (x > 46) return 0; int r = f(x); if ({bad}) reach_error(); }}"
         )
     };
-    only_the_first(&[&fibonacci("r < 0"), &fibonacci("r == 1836311903"), &fibonacci("x > 40 && r < 165580142")]);
+    only_the_first(&[
+        &fibonacci("r < 0"),
+        &fibonacci("r == 1836311903"),
+        &fibonacci("x > 40 && r < 165580142"),
+    ]);
     only_the_first(&[
         &fibonacci("x > 40 && r < 165580141"),
         &fibonacci("x == 9 && r == 34"),
@@ -277,5 +287,9 @@ fn remainders() {
              int main(void) {{ int n = __VERIFIER_nondet_int(); if (n < 0) return 0; if ({bad}) reach_error(); }}"
         )
     };
-    only_the_first(&[&three("a(n) != (n % 3 == 0)"), &three("a(n) != (n % 3 == 1)"), &three("a(n) && n > 100")]);
+    only_the_first(&[
+        &three("a(n) != (n % 3 == 0)"),
+        &three("a(n) != (n % 3 == 1)"),
+        &three("a(n) && n > 100"),
+    ]);
 }

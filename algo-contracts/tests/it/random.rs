@@ -75,7 +75,12 @@ impl Run<'_> {
     }
 
     /// What is returned, if something is.
-    fn statements(&mut self, list: &[Statement], locals: &mut [i64; 3], depth: u32) -> Option<Option<i64>> {
+    fn statements(
+        &mut self,
+        list: &[Statement],
+        locals: &mut [i64; 3],
+        depth: u32,
+    ) -> Option<Option<i64>> {
         for statement in list {
             self.steps += 1;
             if depth > DEPTH || self.steps > STEPS {
@@ -140,7 +145,12 @@ impl Author {
     fn statement(&mut self) -> Statement {
         match self.0.below(5) {
             0 => Statement::Assign(1 + self.0.below(3), self.value(0)),
-            1 => Statement::Return(self.value(1), ["<=", "==", ">"][self.0.below(3)], self.value(1), self.value(0)),
+            1 => Statement::Return(
+                self.value(1),
+                ["<=", "==", ">"][self.0.below(3)],
+                self.value(1),
+                self.value(0),
+            ),
             _ => Statement::Call(2 + self.0.below(2), self.0.below(2), self.less(), self.value(1)),
         }
     }
@@ -150,7 +160,10 @@ impl Author {
         let mut body = vec![Statement::Return(Value::Variable(0), "<=", end, self.value(1))];
         for _ in 0..=self.0.below(3) {
             let statement = match self.0.below(5) {
-                0 => Statement::Repeat(self.0.below(3) as u32, vec![self.statement(), self.statement()]),
+                0 => Statement::Repeat(
+                    self.0.below(3) as u32,
+                    vec![self.statement(), self.statement()],
+                ),
                 _ => self.statement(),
             };
             body.push(statement);
@@ -216,7 +229,9 @@ fn what_executions_return_is_not_excluded() {
             }
         }
         let seen: Vec<(i64, i64)> = results.iter().copied().flatten().collect();
-        let (Some(&(first, _)), Some(&(last, global))) = (seen.first(), seen.last()) else { continue };
+        let (Some(&(first, _)), Some(&(last, global))) = (seen.first(), seen.last()) else {
+            continue;
+        };
         let (least, greatest) = (seen.iter().min().unwrap().0, seen.iter().max().unwrap().0);
         let checks = [
             format!("x == {first}"),

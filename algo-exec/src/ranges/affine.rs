@@ -68,7 +68,8 @@ impl Forms {
             return (*own == kind).then(|| Rc::clone(form));
         }
         let base = self.bases.get(&number)?;
-        (base.kind == kind).then(|| Rc::new(Form { terms: vec![(number, 1.0)], low: 0.0, high: 0.0 }))
+        (base.kind == kind)
+            .then(|| Rc::new(Form { terms: vec![(number, 1.0)], low: 0.0, high: 0.0 }))
     }
 
     /// The value is a base value from now on, unless it has a form, or one with a smaller range.
@@ -76,8 +77,11 @@ impl Forms {
         match self.of.get(&number) {
             None => {
                 let old = self.bases.get(&number).filter(|old| old.kind == base.kind);
-                let common =
-                    old.map_or(base, |old| Base { low: base.low.max(old.low), high: base.high.min(old.high), ..base });
+                let common = old.map_or(base, |old| Base {
+                    low: base.low.max(old.low),
+                    high: base.high.min(old.high),
+                    ..base
+                });
                 self.bases.insert(number, if common.low <= common.high { common } else { base });
             }
             Some((kind, form)) if *kind == base.kind => {
@@ -102,14 +106,25 @@ impl Forms {
     fn propagate(&mut self, form: &Form, low: f64, high: f64) {
         for (at, &(number, coef)) in form.terms.iter().enumerate() {
             let rest = Form {
-                terms: form.terms.iter().enumerate().filter(|(other, _)| *other != at).map(|(_, &term)| term).collect(),
+                terms: form
+                    .terms
+                    .iter()
+                    .enumerate()
+                    .filter(|(other, _)| *other != at)
+                    .map(|(_, &term)| term)
+                    .collect(),
                 ..*form
             };
             let (rest_low, rest_high) = rest.range(&self.bases);
             let (from, to) = ((low - rest_high).next_down(), (high - rest_low).next_up());
-            let (from, to) = if coef > 0.0 { (from / coef, to / coef) } else { (to / coef, from / coef) };
+            let (from, to) =
+                if coef > 0.0 { (from / coef, to / coef) } else { (to / coef, from / coef) };
             let base = self.bases.get_mut(&number).expect("bases of forms are kept");
-            let smaller = Base { low: base.low.max(from.next_down()), high: base.high.min(to.next_up()), ..*base };
+            let smaller = Base {
+                low: base.low.max(from.next_down()),
+                high: base.high.min(to.next_up()),
+                ..*base
+            };
             // No execution is left otherwise, which is found out elsewhere.
             if smaller.low <= smaller.high {
                 *base = smaller;
@@ -120,8 +135,11 @@ impl Forms {
     /// Drops all but the forms of some values, and base values that none of them needs.
     pub(super) fn retain(&mut self, live: impl Fn(u32) -> bool) {
         self.of.retain(|&number, _| live(number));
-        let needed: BTreeSet<u32> =
-            self.of.values().flat_map(|(_, form)| form.terms.iter().map(|&(base, _)| base)).collect();
+        let needed: BTreeSet<u32> = self
+            .of
+            .values()
+            .flat_map(|(_, form)| form.terms.iter().map(|&(base, _)| base))
+            .collect();
         let of = &self.of;
         let is_base = |number| live(number) && !of.contains_key(&number);
         self.bases.retain(|&number, _| is_base(number) || needed.contains(&number));
@@ -141,7 +159,9 @@ fn products((a, b): (f64, f64), (c, d): (f64, f64)) -> (f64, f64) {
 }
 
 fn finite(form: Form) -> Option<Form> {
-    let ok = form.low.is_finite() && form.high.is_finite() && form.terms.iter().all(|(_, coef)| coef.is_finite());
+    let ok = form.low.is_finite()
+        && form.high.is_finite()
+        && form.terms.iter().all(|(_, coef)| coef.is_finite());
     ok.then_some(form)
 }
 
@@ -156,8 +176,11 @@ impl Form {
         let (mut low, mut high) = (self.low, self.high);
         for &(number, coef) in &self.terms {
             let base = bases[&number];
-            let (a, b) =
-                if coef > 0.0 { (coef * base.low, coef * base.high) } else { (coef * base.high, coef * base.low) };
+            let (a, b) = if coef > 0.0 {
+                (coef * base.low, coef * base.high)
+            } else {
+                (coef * base.high, coef * base.low)
+            };
             low = (low + a.next_down()).next_down();
             high = (high + b.next_up()).next_up();
         }
@@ -176,7 +199,11 @@ impl Form {
     }
 
     /// A linear combination of forms, with something in an interval added.
-    pub(super) fn combination(parts: &[(&Form, f64)], (mut low, mut high): (f64, f64), bases: &Bases) -> Option<Form> {
+    pub(super) fn combination(
+        parts: &[(&Form, f64)],
+        (mut low, mut high): (f64, f64),
+        bases: &Bases,
+    ) -> Option<Form> {
         let mut terms: BTreeMap<u32, (f64, f64)> = BTreeMap::new();
         for &(form, factor) in parts {
             let (a, b) = (form.low * factor, form.high * factor);
@@ -193,8 +220,15 @@ impl Form {
         for (number, (_, error)) in &terms {
             rest = (rest + (error * 1.01 * bases[number].magnitude()).next_up()).next_up();
         }
-        let terms = terms.into_iter().map(|(number, (coef, _))| (number, coef)).filter(|&(_, coef)| coef != 0.0);
-        let form = Form { terms: terms.collect(), low: (low - rest).next_down(), high: (high + rest).next_up() };
+        let terms = terms
+            .into_iter()
+            .map(|(number, (coef, _))| (number, coef))
+            .filter(|&(_, coef)| coef != 0.0);
+        let form = Form {
+            terms: terms.collect(),
+            low: (low - rest).next_down(),
+            high: (high + rest).next_up(),
+        };
         finite(form.shortened(bases))
     }
 
@@ -203,7 +237,8 @@ impl Form {
         if self.terms.len() > TERMS {
             let weight = |&(number, coef): &(u32, f64)| (coef * bases[&number].magnitude()).abs();
             self.terms.sort_by(|a, b| weight(b).total_cmp(&weight(a)).then(a.0.cmp(&b.0)));
-            let small = Form { terms: self.terms.split_off(TERMS / 2), low: self.low, high: self.high };
+            let small =
+                Form { terms: self.terms.split_off(TERMS / 2), low: self.low, high: self.high };
             (self.low, self.high) = small.range(bases);
             self.terms.sort_by_key(|&(number, _)| number);
         }
@@ -212,14 +247,16 @@ impl Form {
 
     /// The form without some base values, which become a part of the interval.
     pub(super) fn without(&self, dropped: impl Fn(u32) -> bool, bases: &Bases) -> Form {
-        let (old, kept): (Vec<_>, Vec<_>) = self.terms.iter().partition(|&&(number, _)| dropped(number));
+        let (old, kept): (Vec<_>, Vec<_>) =
+            self.terms.iter().partition(|&&(number, _)| dropped(number));
         let (low, high) = Form { terms: old, ..*self }.range(bases);
         Form { terms: kept, low, high }
     }
 
     /// What has to be added to a combination of base values to have the value of this form.
     pub(super) fn difference(&self, terms: &[(u32, f64)], bases: &Bases) -> (f64, f64) {
-        let mut coefs: BTreeMap<u32, (f64, f64)> = self.terms.iter().map(|&(base, coef)| (base, (coef, 0.0))).collect();
+        let mut coefs: BTreeMap<u32, (f64, f64)> =
+            self.terms.iter().map(|&(base, coef)| (base, (coef, 0.0))).collect();
         for &(base, coef) in terms {
             coefs.entry(base).or_default().1 = coef;
         }
@@ -261,7 +298,11 @@ impl Form {
         let area = (x_radius * y_radius).next_up();
         let (low, high) = products((x, x), (y, y));
         let second = if same { 0.0 } else { -area };
-        Form::combination(&[(other, x), (self, y)], ((second - high).next_down(), (area - low).next_up()), bases)
+        Form::combination(
+            &[(other, x), (self, y)],
+            ((second - high).next_down(), (area - low).next_up()),
+            bases,
+        )
     }
 
     /// The reciprocal, unless 0 is possible.
@@ -301,7 +342,9 @@ impl Form {
         let (low, high) = self.range(bases);
         let magnitude = low.abs().max(high.abs());
         let (greatest, unit, least) = match ty {
-            FloatTy::F32 => (f64::from(f32::MAX), f64::from(f32::EPSILON) / 2.0, f64::from(f32::from_bits(1))),
+            FloatTy::F32 => {
+                (f64::from(f32::MAX), f64::from(f32::EPSILON) / 2.0, f64::from(f32::from_bits(1)))
+            }
             FloatTy::F64 => (f64::MAX / 2.0, f64::EPSILON / 2.0, f64::from_bits(1)),
         };
         if magnitude.is_nan() || magnitude > greatest {
@@ -338,12 +381,17 @@ mod tests {
             let mut known: Vec<(Form, (f64, f64), f64)> = Vec::new();
             let mut values = BTreeMap::new();
             for base in 1..=3 {
-                let (a, b) = (between(&mut random, ty, -8.0, 8.0), between(&mut random, ty, -8.0, 8.0));
+                let (a, b) =
+                    (between(&mut random, ty, -8.0, 8.0), between(&mut random, ty, -8.0, 8.0));
                 let (low, high) = (a.min(b), a.max(b));
                 let value = between(&mut random, ty, low, high);
                 bases.insert(base, Base { kind: Kind::Float(ty), low, high });
                 values.insert(base, value);
-                known.push((Form { terms: vec![(base, 1.0)], low: 0.0, high: 0.0 }, (low, high), value));
+                known.push((
+                    Form { terms: vec![(base, 1.0)], low: 0.0, high: 0.0 },
+                    (low, high),
+                    value,
+                ));
             }
             for _ in 0..6 {
                 let (l, r) = (random.below(known.len()), random.below(known.len()));
@@ -351,24 +399,39 @@ mod tests {
                 let (x_bits, y_bits) = (bits(ty, *x), bits(ty, *y));
                 let (exact, result) = match random.below(6) {
                     0 => (a.plus(b, 1.0, &bases), floats::binary(FloatOp::Add, ty, x_bits, y_bits)),
-                    1 => (a.plus(b, -1.0, &bases), floats::binary(FloatOp::Sub, ty, x_bits, y_bits)),
-                    2 | 3 => (a.times(b, l == r, &bases), floats::binary(FloatOp::Mul, ty, x_bits, y_bits)),
+                    1 => {
+                        (a.plus(b, -1.0, &bases), floats::binary(FloatOp::Sub, ty, x_bits, y_bits))
+                    }
+                    2 | 3 => (
+                        a.times(b, l == r, &bases),
+                        floats::binary(FloatOp::Mul, ty, x_bits, y_bits),
+                    ),
                     4 => {
-                        let quotient = b.reciprocal(&bases).and_then(|b| a.times(&b, false, &bases));
+                        let quotient =
+                            b.reciprocal(&bases).and_then(|b| a.times(&b, false, &bases));
                         (quotient, floats::binary(FloatOp::Div, ty, x_bits, y_bits))
                     }
                     _ => (a.root(&bases), floats::function(FloatFn::Sqrt, ty, x_bits)),
                 };
-                let Some(form) = exact.and_then(|exact| exact.rounded(ty, &bases)) else { continue };
+                let Some(form) = exact.and_then(|exact| exact.rounded(ty, &bases)) else {
+                    continue;
+                };
                 let value = number(ty, result);
                 let (low, high) = form.range(&bases);
-                assert!(low <= value && value <= high, "{round} {a:?} {a_range:?} {b:?} {b_range:?}: {form:?} {value}");
+                assert!(
+                    low <= value && value <= high,
+                    "{round} {a:?} {a_range:?} {b:?} {b_range:?}: {form:?} {value}"
+                );
                 // The same with the values of the base values, but for what the check itself rounds.
                 let sum: f64 = form.terms.iter().map(|(base, coef)| coef * values[base]).sum();
-                let size: f64 = form.terms.iter().map(|(base, coef)| (coef * values[base]).abs()).sum();
+                let size: f64 =
+                    form.terms.iter().map(|(base, coef)| (coef * values[base]).abs()).sum();
                 let rest = value - sum;
                 let slack = 1e-13 * (size + value.abs());
-                assert!(form.low - slack <= rest && rest <= form.high + slack, "{round} {form:?} {values:?} {value}");
+                assert!(
+                    form.low - slack <= rest && rest <= form.high + slack,
+                    "{round} {form:?} {values:?} {value}"
+                );
                 kept += 1;
                 narrow += u32::from(high - low < 10.0);
                 known.push((form, (low, high), value));
@@ -379,7 +442,8 @@ mod tests {
 
     #[test]
     fn what_values_have_in_common_cancels() {
-        let bases = Bases::from([(1, Base { kind: Kind::Float(FloatTy::F64), low: 0.0, high: 1.0 })]);
+        let bases =
+            Bases::from([(1, Base { kind: Kind::Float(FloatTy::F64), low: 0.0, high: 1.0 })]);
         let x = Form { terms: vec![(1, 1.0)], low: 0.0, high: 0.0 };
         let y = Form::combination(&[(&x, 2.0)], (-3.0, -3.0), &bases).unwrap();
         let z = x.negated().moved(5.0, 5.0).unwrap();

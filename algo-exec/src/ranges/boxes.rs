@@ -64,7 +64,9 @@ impl Part {
                 let at = |place| number(ty, at_place(ty, place));
                 Range::Float(Floats { ty, low: at(low), high: at(high), nan: false })
             }
-            Part::Nan(ty) => Range::Float(Floats { ty, low: f64::INFINITY, high: f64::NEG_INFINITY, nan: true }),
+            Part::Nan(ty) => {
+                Range::Float(Floats { ty, low: f64::INFINITY, high: f64::NEG_INFINITY, nan: true })
+            }
             Part::All(ty) => Range::Float(Floats::all(ty)),
         }
     }
@@ -86,7 +88,10 @@ impl Part {
             }
             Part::Nan(ty) => {
                 let (infinity, sign) = (bits(ty, f64::INFINITY), 1i128 << (ty.bits().bits - 1));
-                Some((Part::Integers(infinity + 1, sign - 1), Part::Integers(sign + infinity + 1, 2 * sign - 1)))
+                Some((
+                    Part::Integers(infinity + 1, sign - 1),
+                    Part::Integers(sign + infinity + 1, 2 * sign - 1),
+                ))
             }
             Part::Integers(..) | Part::Numbers(..) => None,
         }
@@ -148,12 +153,17 @@ impl InputBox {
 
     /// Two boxes that have all executions of this one, by the input that was divided least often; none if no input of those
     /// given can be divided.
-    pub(crate) fn halves(&self, program: &Program, inputs: &[(Input, VarId)]) -> Option<[InputBox; 2]> {
+    pub(crate) fn halves(
+        &self,
+        program: &Program,
+        inputs: &[(Input, VarId)],
+    ) -> Option<[InputBox; 2]> {
         let divisible = inputs.iter().filter_map(|&(input, var)| {
             let (part, divided) = self.part(program, input, var);
             Some((divided, input, part.halves()?))
         });
-        let (divided, input, (low, high)) = divisible.min_by_key(|&(divided, input, _)| (divided, input))?;
+        let (divided, input, (low, high)) =
+            divisible.min_by_key(|&(divided, input, _)| (divided, input))?;
         Some([low, high].map(|part| {
             let mut parts = BTreeMap::clone(&self.parts);
             parts.insert(input, (part, divided + 1));
@@ -169,7 +179,9 @@ impl InputBox {
             let value = part.sample();
             let single = match part {
                 Part::Integers(..) | Part::Nan(_) => Part::Integers(value, value),
-                Part::Numbers(ty, ..) | Part::All(ty) => Part::Numbers(ty, place(ty, value), place(ty, value)),
+                Part::Numbers(ty, ..) | Part::All(ty) => {
+                    Part::Numbers(ty, place(ty, value), place(ty, value))
+                }
             };
             parts.insert(input, (single, divided));
         }
@@ -201,15 +213,20 @@ mod tests {
             let numbers = [f64::NEG_INFINITY, -1.5, -1e-40, -0.0, 0.0, 1e-40, 2.0, f64::INFINITY];
             let places = numbers.map(|x| place(ty, bits(ty, x)));
             assert!(places.is_sorted_by(|a, b| a < b), "{places:?}");
-            assert!(numbers.iter().zip(places).all(|(&x, place)| at_place(ty, place) == bits(ty, x)));
-            let Some((Part::Nan(_), Part::Numbers(_, low, high))) = Part::All(ty).halves() else { panic!() };
+            assert!(
+                numbers.iter().zip(places).all(|(&x, place)| at_place(ty, place) == bits(ty, x))
+            );
+            let Some((Part::Nan(_), Part::Numbers(_, low, high))) = Part::All(ty).halves() else {
+                panic!()
+            };
             assert_eq!((low, high), (places[0], places[7]));
         }
     }
 
     #[test]
     fn numbers_are_divided_until_one_is_left() {
-        let mut part = Part::Numbers(FloatTy::F32, place(FloatTy::F32, bits(FloatTy::F32, -0.5)), 1 << 29);
+        let mut part =
+            Part::Numbers(FloatTy::F32, place(FloatTy::F32, bits(FloatTy::F32, -0.5)), 1 << 29);
         let mut steps = 0;
         while let Some((low, high)) = part.halves() {
             part = if steps % 2 == 0 { high } else { low };

@@ -133,7 +133,11 @@ impl Fixpoint {
 
     /// An analysis that divides the inputs before the first loop.
     pub fn by_parts(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
-        Fixpoint { parts: Some(vec![InputBox::default()]), divide: true, ..Fixpoint::new(program, targets) }
+        Fixpoint {
+            parts: Some(vec![InputBox::default()]),
+            divide: true,
+            ..Fixpoint::new(program, targets)
+        }
     }
 
     /// The number of steps so far.
@@ -152,14 +156,18 @@ impl Fixpoint {
         loop {
             let verdict = self.attempt(cx)?;
             match &mut self.parts {
-                None if verdict == Verdict::True || self.divide || self.factors.is_empty() => return Ok(verdict),
+                None if verdict == Verdict::True || self.divide || self.factors.is_empty() => {
+                    return Ok(verdict);
+                }
                 None => self.divide = true,
                 Some(parts) => {
                     let Some(part) = parts.pop() else { return Ok(verdict) };
                     if verdict != Verdict::True {
                         let asked: Vec<(Input, VarId)> = self.asked.iter().copied().collect();
                         match part.halves(&program, &asked) {
-                            Some(halves) if parts.len() < PARTS.0 && part.divisions() < PARTS.1 => parts.extend(halves),
+                            Some(halves) if parts.len() < PARTS.0 && part.divisions() < PARTS.1 => {
+                                parts.extend(halves)
+                            }
                             _ => return Ok(verdict),
                         }
                     }
@@ -168,7 +176,8 @@ impl Fixpoint {
                     }
                 }
             }
-            (self.heads, self.open, self.missed) = (BTreeMap::new(), BTreeSet::from([None]), BTreeMap::new());
+            (self.heads, self.open, self.missed) =
+                (BTreeMap::new(), BTreeSet::from([None]), BTreeMap::new());
             (self.asked, self.shrinkings, self.begun) = (BTreeSet::new(), 0, self.steps);
         }
     }
@@ -181,7 +190,9 @@ impl Fixpoint {
         loop {
             if !self.grow(cx, &program)? {
                 let missed = self.missed.values().next().map(|missed| missed.text(&program));
-                return Ok(gave_up(missed.as_deref().unwrap_or("there are too many places for ranges")));
+                return Ok(gave_up(
+                    missed.as_deref().unwrap_or("there are too many places for ranges"),
+                ));
             }
             // The states are inductive: nothing was met on any path from any of them.
             let Some(&missed) = self.missed.values().next() else { return Ok(Verdict::True) };
@@ -209,7 +220,8 @@ impl Fixpoint {
                 self.arrive(program, &place, states);
             }
             // Parts for which it does not go well at once are better divided.
-            let is_bad = self.parts.is_some() && (!self.missed.is_empty() || self.steps > self.begun + PART_STEPS);
+            let is_bad = self.parts.is_some()
+                && (!self.missed.is_empty() || self.steps > self.begun + PART_STEPS);
             if self.heads.len() > HEADS || self.steps > STEPS || is_bad {
                 return Ok(false);
             }
@@ -294,10 +306,12 @@ impl Fixpoint {
         }
         while head.states.len() > CASES {
             head.apart = if head.apart == Apart::Counters { Apart::Flags } else { Apart::Nothing };
-            let all = std::mem::take(&mut head.states).into_values().map(|(state, _)| state).collect();
+            let all =
+                std::mem::take(&mut head.states).into_values().map(|(state, _)| state).collect();
             let all = grouped(program, vars(head.apart), all);
             head.states = all.into_iter().map(|(flags, state)| (flags, (state, 0))).collect();
-            let elsewhere = |source: &Source| source.as_ref().is_none_or(|(other, _)| other != place);
+            let elsewhere =
+                |source: &Source| source.as_ref().is_none_or(|(other, _)| other != place);
             self.open.retain(elsewhere);
             self.missed.retain(|source, _| elsewhere(source));
             self.open.extend(head.states.keys().map(|flags| Some((place.clone(), flags.clone()))));
@@ -310,14 +324,22 @@ impl Fixpoint {
             None => vec![self.start.clone().expect("made first")],
             Some((place, flags)) => {
                 let path = |state: State| Path::new(place.1, place.0.clone(), state);
-                self.divided(program, self.heads[place].states[flags].0.clone()).into_iter().map(path).collect()
+                self.divided(program, self.heads[place].states[flags].0.clone())
+                    .into_iter()
+                    .map(path)
+                    .collect()
             }
         };
         let mut all = Segment::default();
         let any = InputBox::default();
         // Only what happens before the first loop happens once.
-        let part =
-            self.parts.as_ref().and_then(|parts| parts.last()).filter(|_| source.is_none()).unwrap_or(&any).clone();
+        let part = self
+            .parts
+            .as_ref()
+            .and_then(|parts| parts.last())
+            .filter(|_| source.is_none())
+            .unwrap_or(&any)
+            .clone();
         for first in firsts {
             let segment = segment::follow(cx, &self.runner(program), &part, &self.flags, first)?;
             self.steps += segment.steps;
@@ -340,14 +362,19 @@ impl Fixpoint {
         let mut numbers = BTreeSet::new();
         let wide = |&var: &VarId| match state.get(var).range {
             Range::Float(floats)
-                if !floats.nan && (floats.high - floats.low).is_normal() && floats.low < floats.high =>
+                if !floats.nan
+                    && (floats.high - floats.low).is_normal()
+                    && floats.low < floats.high =>
             {
                 numbers.insert(state.get(var).number).then_some((var, floats))
             }
             _ => None,
         };
-        let wide: Vec<(VarId, Floats)> = self.factors.iter().filter_map(wide).take(PIECES.len()).collect();
-        let Some(&count) = wide.len().checked_sub(1).and_then(|more| PIECES.get(more)) else { return vec![state] };
+        let wide: Vec<(VarId, Floats)> =
+            self.factors.iter().filter_map(wide).take(PIECES.len()).collect();
+        let Some(&count) = wide.len().checked_sub(1).and_then(|more| PIECES.get(more)) else {
+            return vec![state];
+        };
         let mut states = vec![state];
         for (var, Floats { ty, low, high, nan }) in wide {
             let width = (high - low) / f64::from(count);
@@ -397,7 +424,12 @@ fn factors(program: &Program) -> Vec<VarId> {
             match &edge.op {
                 Op::Assign { var, value } => copy(*var, *value),
                 Op::Call { callee, args, .. } => {
-                    program.func(*callee).params.iter().zip(args).for_each(|(&param, &arg)| copy(param, arg));
+                    program
+                        .func(*callee)
+                        .params
+                        .iter()
+                        .zip(args)
+                        .for_each(|(&param, &arg)| copy(param, arg));
                 }
                 _ => {}
             }

@@ -61,7 +61,8 @@ impl<'a> Evaluation<'a> {
                 if value.range.single().is_none() {
                     self.sources.add(value.sources);
                 }
-                return Ok(self.tightened(value.range, |forms, ty| forms.get(value.number, Kind::Float(ty))));
+                return Ok(self
+                    .tightened(value.range, |forms, ty| forms.get(value.number, Kind::Float(ty))));
             }
             _ => {}
         }
@@ -88,10 +89,14 @@ impl<'a> Evaluation<'a> {
                 let left = self.integers(left)?;
                 Range::of_truth(value::compare(op, left, self.integers(right)?))
             }
-            ExprKind::FloatCmp(op @ (CmpOp::Eq | CmpOp::Lt | CmpOp::Le), ty, left, right) if left == right => {
+            ExprKind::FloatCmp(op @ (CmpOp::Eq | CmpOp::Lt | CmpOp::Le), ty, left, right)
+                if left == right =>
+            {
                 // A number is equal to itself.
                 let range = self.eval(left)?.floats(ty);
-                Range::of_truth((range.is_empty() || !range.nan).then_some(!range.nan && op != CmpOp::Lt))
+                Range::of_truth(
+                    (range.is_empty() || !range.nan).then_some(!range.nan && op != CmpOp::Lt),
+                )
             }
             ExprKind::Not(arg) => Range::of_truth(self.eval(arg)?.truth().map(|truth| !truth)),
             ExprKind::And(left, right) => self.connective(left, right, false)?,
@@ -108,7 +113,9 @@ impl<'a> Evaluation<'a> {
                 let left = self.eval(left)?;
                 value::float_binary(op, ty, left, self.eval(right)?, same)
             }
-            ExprKind::FloatFn(function, ty, arg) => value::float_function(function, ty, self.eval(arg)?),
+            ExprKind::FloatFn(function, ty, arg) => {
+                value::float_function(function, ty, self.eval(arg)?)
+            }
             ExprKind::FloatCmp(op, ty, left, right) => {
                 let (l, r) = (self.eval(left)?, self.eval(right)?);
                 let decided = value::float_compare(op, ty, l, r);
@@ -119,10 +126,12 @@ impl<'a> Evaluation<'a> {
             ExprKind::FloatToFloat(from, arg) => value::convert(from, self.eval(arg)?),
         };
         let result = match result {
-            Range::Float(Floats { ty, .. }) if self.state.forms.is_some() => match self.form(id, Kind::Float(ty)) {
-                Some(form) => self.tightened(result, |_, _| Some(form)),
-                None => result,
-            },
+            Range::Float(Floats { ty, .. }) if self.state.forms.is_some() => {
+                match self.form(id, Kind::Float(ty)) {
+                    Some(form) => self.tightened(result, |_, _| Some(form)),
+                    None => result,
+                }
+            }
             _ => result,
         };
         self.memo.insert(id, result);
@@ -130,7 +139,12 @@ impl<'a> Evaluation<'a> {
     }
 
     /// A conjunction, or a disjunction, which is decided when an operand has the value `decisive`.
-    fn connective(&mut self, left: ExprId, right: ExprId, decisive: bool) -> Result<Range, MayBeUndefined> {
+    fn connective(
+        &mut self,
+        left: ExprId,
+        right: ExprId,
+        decisive: bool,
+    ) -> Result<Range, MayBeUndefined> {
         let left = self.eval(left)?.truth();
         if left == Some(decisive) {
             return Ok(Range::of_truth(left));
@@ -150,7 +164,9 @@ impl Evaluation<'_> {
         self.state.forms.as_ref()?;
         let kind = match (&self.program.exprs.get(id).kind, self.memo.get(&id)) {
             (_, Some(Range::Float(floats))) => Kind::Float(floats.ty),
-            (ExprKind::FloatToInt(..) | ExprKind::Binary(..), Some(Range::Int { low, high })) if low < high => {
+            (ExprKind::FloatToInt(..) | ExprKind::Binary(..), Some(Range::Int { low, high }))
+                if low < high =>
+            {
                 Kind::Int
             }
             _ => return None,
@@ -159,7 +175,11 @@ impl Evaluation<'_> {
     }
 
     /// A range without what the form of the value excludes.
-    fn tightened(&self, range: Range, form: impl FnOnce(&super::affine::Forms, FloatTy) -> Option<Rc<Form>>) -> Range {
+    fn tightened(
+        &self,
+        range: Range,
+        form: impl FnOnce(&super::affine::Forms, FloatTy) -> Option<Rc<Form>>,
+    ) -> Range {
         let (Range::Float(floats), Some(forms)) = (range, &self.state.forms) else { return range };
         if floats.nan || floats.is_empty() {
             return range;
@@ -174,7 +194,13 @@ impl Evaluation<'_> {
     }
 
     /// Whether a comparison of numbers holds, by what they have in common.
-    fn difference_decides(&mut self, op: CmpOp, ty: FloatTy, left: ExprId, right: ExprId) -> Option<bool> {
+    fn difference_decides(
+        &mut self,
+        op: CmpOp,
+        ty: FloatTy,
+        left: ExprId,
+        right: ExprId,
+    ) -> Option<bool> {
         let (l, r) = (self.form(left, Kind::Float(ty))?, self.form(right, Kind::Float(ty))?);
         let bases = &self.state.forms.as_ref()?.bases;
         let (low, high) = l.plus(&r, -1.0, bases)?.range(bases);
@@ -256,7 +282,11 @@ impl Evaluation<'_> {
                 let (low, high) = arg.range(bases);
                 // Integers up to here are numbers of the format.
                 let exact = if ty == FloatTy::F32 { 1u64 << 24 } else { 1 << 53 } as f64;
-                if -exact <= low && high <= exact { Form::clone(&arg) } else { arg.rounded(ty, bases)? }
+                if -exact <= low && high <= exact {
+                    Form::clone(&arg)
+                } else {
+                    arg.rounded(ty, bases)?
+                }
             }
             (Kind::Float(_), ExprKind::Binary(op, left, right)) => {
                 let (sign, arg) = sign(self.program, op, left, right)?;

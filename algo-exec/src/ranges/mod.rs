@@ -60,7 +60,17 @@ impl Subdivision {
         let relevant = program.leading_to(&targets);
         let locals = program.locals();
         let open = VecDeque::from([InputBox::default()]);
-        Subdivision { program, targets, relevant, locals, max_bytes, beginning: None, open, runs: 0, verdict: None }
+        Subdivision {
+            program,
+            targets,
+            relevant,
+            locals,
+            max_bytes,
+            beginning: None,
+            open,
+            runs: 0,
+            verdict: None,
+        }
     }
 
     /// The number of runs so far.
@@ -80,7 +90,9 @@ impl Subdivision {
         let runner = Runner { program: &program, targets, relevant, locals: &self.locals };
         let beginning = self.beginning.get_or_insert_with(|| runner.beginning());
         // A part stays where it is until it was looked at as a whole.
-        while let Some(first) = if self.open.len() < MANY { self.open.front() } else { self.open.back() } {
+        while let Some(first) =
+            if self.open.len() < MANY { self.open.front() } else { self.open.back() }
+        {
             cx.check()?;
             let (part, from_back) = (first.clone(), self.open.len() >= MANY);
             self.runs += 1;
@@ -88,17 +100,22 @@ impl Subdivision {
             let thorough = self.runs.is_power_of_two() || part.divisions() >= THOROUGH;
             let divided = match runner.run(beginning, &part, thorough) {
                 Found::Nothing => None,
-                Found::Unsupported(edge) => return Ok(gave_up(&format!("edge {edge} cannot be run with ranges"))),
+                Found::Unsupported(edge) => {
+                    return Ok(gave_up(&format!("edge {edge} cannot be run with ranges")));
+                }
                 Found::Unclear(asked) => Some(asked),
-                Found::Target(node, asked) => match found(cx, &program, self.max_bytes, &part, node, &asked)? {
-                    Some(verdict) => return Ok(verdict),
-                    None => Some(asked),
-                },
+                Found::Target(node, asked) => {
+                    match found(cx, &program, self.max_bytes, &part, node, &asked)? {
+                        Some(verdict) => return Ok(verdict),
+                        None => Some(asked),
+                    }
+                }
                 Found::Maybe(asked) => {
                     self.runs += 1;
                     let point = part.point(&program, &asked.inputs);
                     if let Found::Target(node, asked) = runner.run(beginning, &point, true)
-                        && let Some(verdict) = found(cx, &program, self.max_bytes, &point, node, &asked)?
+                        && let Some(verdict) =
+                            found(cx, &program, self.max_bytes, &point, node, &asked)?
                     {
                         return Ok(verdict);
                     }
@@ -109,9 +126,14 @@ impl Subdivision {
                 None => None,
                 // What decides may be known exactly, and nevertheless too little about it.
                 Some(Asked { deciding, inputs }) => {
-                    match part.halves(&program, &deciding).or_else(|| part.halves(&program, &inputs)) {
+                    match part
+                        .halves(&program, &deciding)
+                        .or_else(|| part.halves(&program, &inputs))
+                    {
                         Some(halves) => Some(halves),
-                        None => return Ok(gave_up("ranges do not tell where some executions lead")),
+                        None => {
+                            return Ok(gave_up("ranges do not tell where some executions lead"));
+                        }
                     }
                 }
             };
@@ -135,9 +157,13 @@ fn found(
     target: NodeId,
     asked: &Asked,
 ) -> Result<Option<Verdict>, Stop> {
-    let values: Vec<(EdgeId, i128)> =
-        asked.inputs.iter().map(|&(input, var)| (input.0, part.sample(program, input, var))).collect();
-    let found = counterexample(cx, program, target, &values, BTreeMap::new(), max_bytes, GUESSED_STEPS)?;
+    let values: Vec<(EdgeId, i128)> = asked
+        .inputs
+        .iter()
+        .map(|&(input, var)| (input.0, part.sample(program, input, var)))
+        .collect();
+    let found =
+        counterexample(cx, program, target, &values, BTreeMap::new(), max_bytes, GUESSED_STEPS)?;
     let Some(cex) = found else { return Ok(None) };
     Ok(replay(program, &cex, target).is_ok().then_some(Verdict::False(cex)))
 }
@@ -183,7 +209,10 @@ mod tests {
             )
         };
         assert_eq!(verify(&program("1")), "FALSE");
-        assert_eq!(verify(&program("x <= 4.0 || x > 4.0").replace("y <= x", "y <= 1e308 * 10.0")), "TRUE");
+        assert_eq!(
+            verify(&program("x <= 4.0 || x > 4.0").replace("y <= x", "y <= 1e308 * 10.0")),
+            "TRUE"
+        );
     }
 
     #[test]
@@ -289,7 +318,8 @@ mod tests {
     #[test]
     fn a_target_that_cannot_be_replayed_is_no_proof() {
         // The value of an unknown function of the mathematical library: no execution is known to choose it.
-        let text = "double sin(double); int main(void) { if (sin(1.0) > 2.0) reach_error(); return 0; }";
+        let text =
+            "double sin(double); int main(void) { if (sin(1.0) > 2.0) reach_error(); return 0; }";
         assert!(verify(text).starts_with("UNKNOWN"));
     }
 }

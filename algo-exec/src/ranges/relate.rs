@@ -53,7 +53,8 @@ impl State {
             forms.of.insert(value, (kind, Rc::new(form)));
         }
         // Old base values that are values of the program stay what they are, but nothing is known of them any more.
-        let old: Vec<(u32, Base)> = forms.bases.range(..=last).map(|(&number, &base)| (number, base)).collect();
+        let old: Vec<(u32, Base)> =
+            forms.bases.range(..=last).map(|(&number, &base)| (number, base)).collect();
         for (value, base) in old.into_iter().filter(|(_, base)| base.kind != Kind::Rest) {
             let form = Form::constant(base.low, base.high);
             self.numbers += 1;
@@ -65,7 +66,9 @@ impl State {
 
     fn values(&self) -> impl Iterator<Item = (At, Value)> {
         let vars = self.vars.iter().enumerate().map(|(at, &value)| (At::Var(at), value));
-        vars.chain(self.memory.iter().map(|(&addr, &(width, value))| (At::Cell(addr, width), value)))
+        vars.chain(
+            self.memory.iter().map(|(&addr, &(width, value))| (At::Cell(addr, width), value)),
+        )
     }
 
     fn value_at(&self, at: At) -> Option<Value> {
@@ -88,7 +91,10 @@ impl State {
                 return None;
             }
             let kind = own.of.get(&old.number).map(|(kind, _)| *kind);
-            let Some(kind) = kind.or_else(|| own.bases.get(&old.number).map(|base| base.kind)) else { continue };
+            let Some(kind) = kind.or_else(|| own.bases.get(&old.number).map(|base| base.kind))
+            else {
+                continue;
+            };
             let form = match (theirs.get(new.number, kind), new.range.single(), kind) {
                 (Some(form), ..) => form,
                 (None, Some(value), Kind::Float(ty)) => {
@@ -107,11 +113,14 @@ impl State {
         let bases = |form: &Form| form.terms.iter().map(|&(base, _)| base).collect::<Vec<u32>>();
         let left: BTreeSet<u32> = known.values().flat_map(|(_, form, _)| bases(form)).collect();
         let right: BTreeSet<u32> = known.values().flat_map(|(_, _, form)| bases(form)).collect();
-        let alike = |(&a, &b): (&u32, &u32)| (own.bases[&a].kind == theirs.bases[&b].kind).then_some((a, b));
+        let alike = |(&a, &b): (&u32, &u32)| {
+            (own.bases[&a].kind == theirs.bases[&b].kind).then_some((a, b))
+        };
         let pairs = left.iter().zip(&right).map(alike).collect::<Option<Pairs>>();
         let pairs = pairs.filter(|pairs| pairs.len() == left.len() && left.len() == right.len())?;
         let differences = known.into_iter().map(|(number, (kind, form, other))| {
-            let mut terms: Vec<(u32, f64)> = form.terms.iter().map(|&(base, coef)| (pairs[&base], coef)).collect();
+            let mut terms: Vec<(u32, f64)> =
+                form.terms.iter().map(|&(base, coef)| (pairs[&base], coef)).collect();
             terms.sort_by_key(|&(base, _)| base);
             let (low, high) = other.difference(&terms, &theirs.bases);
             Difference { number, kind, low, high }
@@ -133,7 +142,10 @@ impl State {
             base.low <= other.low && other.high <= base.high
         };
         let fits = |difference: &Difference| {
-            let (low, high) = own.of.get(&difference.number).map_or((0.0, 0.0), |(_, form)| (form.low, form.high));
+            let (low, high) = own
+                .of
+                .get(&difference.number)
+                .map_or((0.0, 0.0), |(_, form)| (form.low, form.high));
             low <= difference.low && difference.high <= high
         };
         pairs.iter().all(smaller) && differences.iter().all(fits)
@@ -141,13 +153,17 @@ impl State {
 
     /// Whether the other state knows the same combinations as this one, and has the same values of some variables.
     pub(super) fn is_like(&self, other: &State, flags: &[VarId]) -> bool {
-        if flags.iter().any(|&flag| self.get(flag).range.single() != other.get(flag).range.single()) {
+        if flags.iter().any(|&flag| self.get(flag).range.single() != other.get(flag).range.single())
+        {
             return false;
         }
         let Some((_, differences)) = self.pairs(other) else { return false };
-        let (Some(own), Some(theirs)) = (self.forms.as_ref(), other.forms.as_ref()) else { return false };
-        let combined =
-            |forms: &Forms, value: Value| forms.of.get(&value.number).is_some_and(|(_, form)| !form.terms.is_empty());
+        let (Some(own), Some(theirs)) = (self.forms.as_ref(), other.forms.as_ref()) else {
+            return false;
+        };
+        let combined = |forms: &Forms, value: Value| {
+            forms.of.get(&value.number).is_some_and(|(_, form)| !form.terms.is_empty())
+        };
         let mut vars = self.vars.iter().zip(&other.vars);
         if vars.any(|(old, new)| !combined(own, *old) && combined(theirs, *new)) {
             return false;
@@ -164,12 +180,21 @@ impl State {
 
     /// This state becomes one that stands for all that both do, which are alike; what is left of old values grows by a part
     /// of its width `more` than it has to. With `Widening::Limits` nothing is known any more of values for which it grows.
-    pub(super) fn join_related(&mut self, program: &Program, other: &State, more: f64, widening: Widening<'_>) {
+    pub(super) fn join_related(
+        &mut self,
+        program: &Program,
+        other: &State,
+        more: f64,
+        widening: Widening<'_>,
+    ) {
         let (pairs, differences) = self.pairs(other).expect("states that are alike");
         let grown = |(low, high): (f64, f64), (new_low, new_high): (f64, f64)| {
             let (below, above) = (low.min(new_low), high.max(new_high));
             let width = more * (above - below);
-            (if below < low { below - width } else { low }, if above > high { above + width } else { high })
+            (
+                if below < low { below - width } else { low },
+                if above > high { above + width } else { high },
+            )
         };
         let mut forms = self.forms.as_deref().cloned().expect("states that are alike");
         let theirs = other.forms.as_ref().expect("states that are alike");
@@ -180,7 +205,8 @@ impl State {
                 let (base, other) = (forms.bases[a], theirs.bases[b]);
                 base.kind == Kind::Rest && outgrown(base.low, base.high, (other.low, other.high))
             };
-            let growing: BTreeSet<u32> = pairs.iter().filter(|&(a, b)| grows((a, b))).map(|(&a, _)| a).collect();
+            let growing: BTreeSet<u32> =
+                pairs.iter().filter(|&(a, b)| grows((a, b))).map(|(&a, _)| a).collect();
             endless.extend(differences.iter().filter_map(|difference| {
                 let (_, form) = forms.of.get(&difference.number)?;
                 let grows = outgrown(form.low, form.high, (difference.low, difference.high))
@@ -214,9 +240,11 @@ impl State {
             let is_number = format.is_some() || matches!(old.range, Range::Float(_));
             let own = known.get(&old.number).copied().filter(|_| is_number);
             match (own, old.range.union(new.range, format.or(own))) {
-                (Some(ty), both) if endless.contains(&old.number) => {
-                    Range::Float(Floats { low: f64::NEG_INFINITY, high: f64::INFINITY, ..both.floats(ty) })
-                }
+                (Some(ty), both) if endless.contains(&old.number) => Range::Float(Floats {
+                    low: f64::NEG_INFINITY,
+                    high: f64::INFINITY,
+                    ..both.floats(ty)
+                }),
                 (Some(ty), both) => {
                     let (low, high) = match forms.of.get(&old.number) {
                         Some((_, form)) => form.range(&forms.bases),
@@ -231,7 +259,9 @@ impl State {
                 }
                 (None, both) if both == old.range => both,
                 (None, Range::Float(both)) => widening.floats(old.range.floats(both.ty), both),
-                (None, Range::Int { low, high }) => widening.integers(ty, old.range.integers(ty), (low, high)),
+                (None, Range::Int { low, high }) => {
+                    widening.integers(ty, old.range.integers(ty), (low, high))
+                }
             }
         };
         let mut vars = self.vars.clone();

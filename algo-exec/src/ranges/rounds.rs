@@ -65,10 +65,24 @@ impl Rounds {
     /// An analysis that looks for the targets.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
         let relevant = program.leading_to(&targets);
-        let (locals, thresholds, flags) = (program.locals(), Thresholds::new(&program), flags(&program, false));
+        let (locals, thresholds, flags) =
+            (program.locals(), Thresholds::new(&program), flags(&program, false));
         let (cases, at, open) = (Vec::new(), BTreeMap::new(), None);
         let (attempt, steps, verdict) = (0, 0, None);
-        Rounds { program, targets, relevant, locals, flags, thresholds, attempt, cases, at, open, steps, verdict }
+        Rounds {
+            program,
+            targets,
+            relevant,
+            locals,
+            flags,
+            thresholds,
+            attempt,
+            cases,
+            at,
+            open,
+            steps,
+            verdict,
+        }
     }
 
     /// The number of steps so far.
@@ -105,7 +119,8 @@ impl Rounds {
         }
         while let Some(&at) = self.open.as_ref().and_then(VecDeque::front) {
             let ((calls, node), case) = &self.cases[at];
-            let (parent, path) = ((case.round, case.epoch), Path::new(*node, calls.clone(), case.state.clone()));
+            let (parent, path) =
+                ((case.round, case.epoch), Path::new(*node, calls.clone(), case.state.clone()));
             let segment = self.follow(cx, &program, path)?;
             self.open.as_mut().expect("made first").pop_front();
             if let Some(reason) = self.arrive(&program, segment, parent) {
@@ -126,7 +141,12 @@ impl Rounds {
     }
 
     /// Adds the states in which paths from a case end; returns why there is no proof.
-    fn arrive(&mut self, program: &Program, segment: Segment, (round, epoch): (u32, u32)) -> Option<Verdict> {
+    fn arrive(
+        &mut self,
+        program: &Program,
+        segment: Segment,
+        (round, epoch): (u32, u32),
+    ) -> Option<Verdict> {
         if let Some(missed) = segment.missed {
             return Some(gave_up(&missed.text(program)));
         }
@@ -153,7 +173,10 @@ impl Rounds {
             return true;
         }
         let open = self.open.as_mut().expect("made first");
-        let alike = known.iter().copied().find(|&at| self.cases[at].1.state.is_like(&new.state, &self.flags));
+        let alike = known
+            .iter()
+            .copied()
+            .find(|&at| self.cases[at].1.state.is_like(&new.state, &self.flags));
         let at = match alike {
             Some(at) => {
                 let case = &mut self.cases[at].1;
@@ -212,9 +235,15 @@ mod tests {
     fn a_digital_filter_of_second_order() {
         // The sum of the absolute values of its impulse response is 9.86; one step from a box leads out of it.
         assert_eq!(verify(&filter("10.2", "")), "TRUE");
-        assert_eq!(verify(&filter("10.2", "if (__VERIFIER_nondet_int()) { y = x; y1 = x; }")), "TRUE");
+        assert_eq!(
+            verify(&filter("10.2", "if (__VERIFIER_nondet_int()) { y = x; y1 = x; }")),
+            "TRUE"
+        );
         assert!(verify(&filter("9.7", "")).starts_with("UNKNOWN"));
-        assert!(verify(&filter("10.2", "").replace("1.5", "1.8").replace("0.75", "0.81")).starts_with("UNKNOWN"));
+        assert!(
+            verify(&filter("10.2", "").replace("1.5", "1.8").replace("0.75", "0.81"))
+                .starts_with("UNKNOWN")
+        );
     }
 
     #[test]
@@ -228,11 +257,18 @@ mod tests {
 
     #[test]
     fn what_is_not_a_number_is_not_excluded() {
-        let program = "int main(void) { double x = 0.0, y; while (1) { y = __VERIFIER_nondet_double(); COND
+        let program =
+            "int main(void) { double x = 0.0, y; while (1) { y = __VERIFIER_nondet_double(); COND
             x = 0.5 * x + y; if (!(x <= 4.0)) reach_error(); } }";
         assert_eq!(verify(&program.replace("COND", "assume(y >= -1.0 && y <= 1.0);")), "TRUE");
-        assert!(verify(&program.replace("COND", "assume(!(y < -1.0) && !(y > 1.0));")).starts_with("UNKNOWN"));
-        assert!(verify(&program.replace("COND", "assume(y <= 1.0);")).replace("x <= 4.0", "x >= -4.0") != "TRUE");
+        assert!(
+            verify(&program.replace("COND", "assume(!(y < -1.0) && !(y > 1.0));"))
+                .starts_with("UNKNOWN")
+        );
+        assert!(
+            verify(&program.replace("COND", "assume(y <= 1.0);")).replace("x <= 4.0", "x >= -4.0")
+                != "TRUE"
+        );
     }
 
     /// Random linear loops with inputs, resets and a counter: what an execution reaches is not excluded.
@@ -248,7 +284,8 @@ mod tests {
             for _ in 0..40 {
                 let (mut y, mut y1, mut x1) = (0.0f64, 0.0f64, 0.0f64);
                 for _ in 0..100 {
-                    let x = [-1.0, 1.0, (random.below(2001) as f64 - 1000.0) / 1000.0][random.below(3)];
+                    let x =
+                        [-1.0, 1.0, (random.below(2001) as f64 - 1000.0) / 1000.0][random.below(3)];
                     if reset && random.below(8) == 0 {
                         (y, y1) = (x * 0.5, x);
                     }
@@ -257,7 +294,8 @@ mod tests {
                     most = most.max(y);
                 }
             }
-            let reset = if reset { "if (__VERIFIER_nondet_int()) { y = x * 0.5; y1 = x; }" } else { "" };
+            let reset =
+                if reset { "if (__VERIFIER_nondet_int()) { y = x * 0.5; y1 = x; }" } else { "" };
             let program = |bound: f64| {
                 format!(
                     "int main(void) {{ double x, y = 0.0, y1 = 0.0, x1 = 0.0, n; for (int i = 0; i < 100000; i++) {{

@@ -75,7 +75,8 @@ impl Path {
 
 fn asked(inputs: Vec<(Input, VarId)>, sources: Sources) -> Asked {
     let all = inputs.iter().enumerate();
-    let deciding = all.filter(|(position, _)| sources.contains(*position)).map(|(_, &input)| input).collect();
+    let deciding =
+        all.filter(|(position, _)| sources.contains(*position)).map(|(_, &input)| input).collect();
     Asked { deciding, inputs }
 }
 
@@ -110,8 +111,12 @@ impl Runner<'_> {
     /// Goes on to the first input, as far as that is simple.
     pub(crate) fn beginning(&self) -> Beginning {
         let start = || Path::new(self.program.entry, Vec::new(), State::new(self.program));
-        let simple =
-            |op: &Op| matches!(op, Op::Skip | Op::Assign { .. } | Op::Load { .. } | Op::Store { .. } | Op::Zero { .. });
+        let simple = |op: &Op| {
+            matches!(
+                op,
+                Op::Skip | Op::Assign { .. } | Op::Load { .. } | Op::Store { .. } | Op::Zero { .. }
+            )
+        };
         let mut path = start();
         for _ in 0..LONGEST_BEGINNING {
             let [edge] = self.program.node(path.node).leaving[..] else { break };
@@ -130,7 +135,8 @@ impl Runner<'_> {
     pub(crate) fn run(&self, beginning: &Beginning, inputs: &InputBox, thorough: bool) -> Found {
         let mut open = vec![beginning.0.clone()];
         let (mut steps, mut forks) = (0, 0);
-        let most_forks = if thorough { FORKS } else { FORKS.min(QUICK_FORKS + inputs.divisions() / 2) };
+        let most_forks =
+            if thorough { FORKS } else { FORKS.min(QUICK_FORKS + inputs.divisions() / 2) };
         while let Some(path) = open.pop() {
             if self.targets.contains(&path.node) {
                 return match path.forked {
@@ -164,7 +170,9 @@ impl Runner<'_> {
         if !self.relevant.contains(&path.node) {
             return Ok(Vec::new());
         }
-        let Some(&first) = program.node(path.node).leaving.first() else { return Ok(self.leave(path)) };
+        let Some(&first) = program.node(path.node).leaving.first() else {
+            return Ok(self.leave(path));
+        };
         let edge = program.edge(first);
         match &edge.op {
             Op::Assume { .. } => return self.branch(path),
@@ -182,13 +190,18 @@ impl Runner<'_> {
                 let input = (first, u32::try_from(count).unwrap_or(u32::MAX));
                 path.inputs.push((input, *var));
                 let sources = Sources::input(path.inputs.len() - 1);
-                path.state.set(*var, Value { sources, ..Value::free(inputs.range(program, input, *var)) });
+                path.state.set(
+                    *var,
+                    Value { sources, ..Value::free(inputs.range(program, input, *var)) },
+                );
             }
             Op::Call { callee, args, .. } => {
                 let function = program.func(*callee);
                 let active = |call: &EdgeId| matches!(program.edge(*call).op, Op::Call { callee: other, .. } if other == *callee);
                 // A second instance would need variables of its own.
-                let Some(body) = function.body.filter(|_| *callee != program.main && !path.calls.iter().any(active))
+                let Some(body) = function
+                    .body
+                    .filter(|_| *callee != program.main && !path.calls.iter().any(active))
                 else {
                     return Err(Obstacle::Unsupported(first));
                 };
@@ -213,7 +226,8 @@ impl Runner<'_> {
                 path.state.set(*var, value);
             }
             Op::Store { addr, value, region } => {
-                let (addr, stored) = (path.state.eval(program, *addr)?, path.state.value(program, *value)?);
+                let (addr, stored) =
+                    (path.state.eval(program, *addr)?, path.state.value(program, *value)?);
                 let ty = program.exprs.ty(*value);
                 match program.region(*region).width == Some(ty.bits) {
                     true => path.state.store_one(addr, ty, stored),
@@ -226,7 +240,8 @@ impl Runner<'_> {
                 path.state.set(*var, Value::free(range));
             }
             Op::Zero { addr, size, .. } => {
-                let (addr, size) = (path.state.eval(program, *addr)?, path.state.eval(program, *size)?);
+                let (addr, size) =
+                    (path.state.eval(program, *addr)?, path.state.eval(program, *size)?);
                 path.state.zero(addr, size);
             }
             Op::Unsupported { .. } => return Err(Obstacle::Unsupported(first)),
@@ -301,7 +316,9 @@ impl Runner<'_> {
             return Vec::new();
         }
         if let Some(result) = *result {
-            let value = function.ret.map_or_else(|| Value::free(any(self.program, result)), |ret| path.state.get(ret));
+            let value = function
+                .ret
+                .map_or_else(|| Value::free(any(self.program, result)), |ret| path.state.get(ret));
             path.state.set(result, value);
         }
         path.node = edge.dst;

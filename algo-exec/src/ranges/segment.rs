@@ -44,8 +44,12 @@ impl Missed {
     /// What it is, for users.
     pub(super) fn text(self, program: &Program) -> String {
         match self {
-            Missed::Target(node) => format!("ranges do not exclude the target at {}", program.place(node)),
-            Missed::Undefined(node) => format!("an operation at {} may be undefined", program.place(node)),
+            Missed::Target(node) => {
+                format!("ranges do not exclude the target at {}", program.place(node))
+            }
+            Missed::Undefined(node) => {
+                format!("an operation at {} may be undefined", program.place(node))
+            }
             Missed::Unsupported(edge) => format!("edge {edge} cannot be run with ranges"),
         }
     }
@@ -87,7 +91,10 @@ pub(super) fn follow(
             for path in next {
                 // In a function that is called more than once it might be another one next time.
                 if path.calls.is_empty() {
-                    let inputs = path.inputs().iter().filter(|((edge, _), _)| !is_uninitialised(program, *edge));
+                    let inputs = path
+                        .inputs()
+                        .iter()
+                        .filter(|((edge, _), _)| !is_uninitialised(program, *edge));
                     segment.asked.extend(inputs.copied());
                 }
                 let Path { node, calls, state, .. } = path;
@@ -129,7 +136,11 @@ fn apart(program: &Program, flags: &[VarId], paths: Vec<Path>) -> Vec<Path> {
 }
 
 /// One state for all with the same values of some variables.
-pub(super) fn grouped(program: &Program, vars: &[VarId], states: Vec<State>) -> BTreeMap<Flags, State> {
+pub(super) fn grouped(
+    program: &Program,
+    vars: &[VarId],
+    states: Vec<State>,
+) -> BTreeMap<Flags, State> {
     let mut groups: BTreeMap<Flags, State> = BTreeMap::new();
     for state in states {
         let values = vars.iter().map(|&var| state.get(var).range.single()).collect();
@@ -147,7 +158,11 @@ pub(super) fn grouped(program: &Program, vars: &[VarId], states: Vec<State>) -> 
 pub(super) fn flags(program: &Program, counting: bool) -> Vec<VarId> {
     let exprs = &program.exprs;
     let counted = |value| match exprs.get(value).kind {
-        ExprKind::Binary(BinOp::Add | BinOp::Sub, from, step) if counting && exprs.as_const(step).is_some() => from,
+        ExprKind::Binary(BinOp::Add | BinOp::Sub, from, step)
+            if counting && exprs.as_const(step).is_some() =>
+        {
+            from
+        }
         _ => value,
     };
     let mut is_flag: Vec<bool> = program.vars.iter().map(|var| var.float.is_none()).collect();
@@ -178,7 +193,9 @@ pub(super) fn flags(program: &Program, counting: bool) -> Vec<VarId> {
                 Op::Call { callee, result: Some(var), .. } => (program.func(*callee).ret, *var),
                 // A declaration without a value.
                 Op::Havoc { origin: HavocOrigin::Uninitialised, .. } => continue,
-                Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. } => (None, *var),
+                Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. } => {
+                    (None, *var)
+                }
                 _ => continue,
             };
             let good = from.is_some_and(|from| is_flag[from.index()]);

@@ -79,7 +79,8 @@ pub(crate) fn any(program: &Program, var: VarId) -> Range {
 impl State {
     /// Nothing is known.
     pub(crate) fn new(program: &Program) -> Self {
-        let vars = (0..program.vars.len()).map(|var| Value::free(any(program, VarId::new(var)))).collect();
+        let vars =
+            (0..program.vars.len()).map(|var| Value::free(any(program, VarId::new(var)))).collect();
         let forms = program.vars.iter().any(|var| var.float.is_some()).then(Rc::default);
         State { vars, memory: Rc::default(), written: Sources::default(), numbers: 0, forms }
     }
@@ -120,7 +121,8 @@ impl State {
         let mut evaluation = Evaluation::new(program, self);
         let range = evaluation.eval(id)?;
         let form = evaluation.result(id);
-        let mut value = Value { range, sources: evaluation.sources, number: self.copied(program, id) };
+        let mut value =
+            Value { range, sources: evaluation.sources, number: self.copied(program, id) };
         if let (Some((kind, form)), 0, Some(forms)) = (form, value.number, &mut self.forms) {
             // What is left is shared by all that is made of this value.
             let (error, number) = (self.numbers + 1, self.numbers + 2);
@@ -129,7 +131,11 @@ impl State {
             let form = Rc::make_mut(forms).with_rest(Rc::unwrap_or_clone(form), error);
             Rc::make_mut(forms).of.insert(number, (kind, Rc::new(form)));
         }
-        if self.forms.as_ref().is_some_and(|forms| forms.of.len() + forms.bases.len() > self.most_forms()) {
+        if self
+            .forms
+            .as_ref()
+            .is_some_and(|forms| forms.of.len() + forms.bases.len() > self.most_forms())
+        {
             self.drop_forms();
         }
         Ok(value)
@@ -142,7 +148,8 @@ impl State {
         }
         self.forms = Some(Rc::default());
         let cells = self.memory.values().map(|&(_, value)| value);
-        let known: Vec<Value> = self.vars.iter().copied().chain(cells).filter(|value| value.number != 0).collect();
+        let known: Vec<Value> =
+            self.vars.iter().copied().chain(cells).filter(|value| value.number != 0).collect();
         known.into_iter().for_each(|value| self.note(value));
     }
 
@@ -169,7 +176,10 @@ impl State {
         }
         self.note(self.vars[var.index()]);
         for (at, other) in self.vars.iter_mut().enumerate() {
-            if other.number == number && other.range.single().is_none() && fits(range, program.var(VarId::new(at)).ty) {
+            if other.number == number
+                && other.range.single().is_none()
+                && fits(range, program.var(VarId::new(at)).ty)
+            {
                 other.range = range;
             }
         }
@@ -210,7 +220,8 @@ impl State {
         while done < ty.bits {
             let at = addr + u64::from(done / 8);
             let cell = self.memory.range(..=at).next_back().map(|(&start, cell)| (start, *cell));
-            let Some((start, (width, value))) = cell.filter(|(start, (width, _))| at - start < u64::from(width / 8))
+            let Some((start, (width, value))) =
+                cell.filter(|(start, (width, _))| at - start < u64::from(width / 8))
             else {
                 return unknown(sources);
             };
@@ -235,7 +246,9 @@ impl State {
     /// The value of so many bits at one of some addresses, a multiple of their size.
     pub(crate) fn load_one(&self, addr: Value, ty: IntTy, format: Option<FloatTy>) -> Value {
         let mut one = self.load(addr, ty);
-        let Some((low, high)) = between(addr.range).filter(|(low, high)| low < high) else { return one };
+        let Some((low, high)) = between(addr.range).filter(|(low, high)| low < high) else {
+            return one;
+        };
         let size = u64::from(ty.bits / 8);
         let mut cells = (low.div_ceil(size)..=high / size).map(|at| {
             let cell = self.load(Value::free(Range::of(i128::from(at * size))), ty);
@@ -274,7 +287,8 @@ impl State {
         };
         let memory = Rc::make_mut(&mut self.memory);
         let end = addr.saturating_add(u64::from(ty.bits / 8));
-        let near = memory.range(addr.saturating_sub(WIDEST)..end).map(|(&start, &cell)| (start, cell));
+        let near =
+            memory.range(addr.saturating_sub(WIDEST)..end).map(|(&start, &cell)| (start, cell));
         let near: Vec<(u64, (u32, Value))> = near.collect();
         for (start, (width, old)) in near {
             let old_end = start + u64::from(width / 8);
@@ -285,9 +299,17 @@ impl State {
             // What is left of it in front of and behind the new one.
             for (from, to) in [(start, addr.min(old_end)), (end.max(start), old_end)] {
                 if from < to {
-                    let size = |bytes: u64| u32::try_from(8 * bytes).expect("less than the width of a cell");
+                    let size = |bytes: u64| {
+                        u32::try_from(8 * bytes).expect("less than the width of a cell")
+                    };
                     let (low, high) = slice(old.range, width, size(from - start), size(to - from));
-                    memory.insert(from, (size(to - from), Value { range: Range::Int { low, high }, number: 0, ..old }));
+                    memory.insert(
+                        from,
+                        (
+                            size(to - from),
+                            Value { range: Range::Int { low, high }, number: 0, ..old },
+                        ),
+                    );
                 }
             }
         }
@@ -315,7 +337,8 @@ impl State {
     /// Replaces the cells that have bytes between two addresses; those without a new value are forgotten.
     fn change(&mut self, from: u64, to: u64, new: impl Fn(u64, u32, Value) -> Option<Value>) {
         let memory = Rc::make_mut(&mut self.memory);
-        let near = memory.range(from.saturating_sub(WIDEST)..to).map(|(&start, &cell)| (start, cell));
+        let near =
+            memory.range(from.saturating_sub(WIDEST)..to).map(|(&start, &cell)| (start, cell));
         let near: Vec<(u64, (u32, Value))> =
             near.filter(|(start, (width, _))| start + u64::from(width / 8) > from).collect();
         for (start, (width, old)) in near {
@@ -336,7 +359,8 @@ impl State {
                 }
             }
             (Some(first), Some(size))
-                if fixed(Range::of(first)).is_some() && fixed(Range::of(first + size)).is_some() =>
+                if fixed(Range::of(first)).is_some()
+                    && fixed(Range::of(first + size)).is_some() =>
             {
                 let at = |addr: i128| u64::try_from(addr).expect("checked to be an address");
                 self.change(at(first), at(first + size), |_, _, _| None);
@@ -355,7 +379,12 @@ impl State {
     }
 
     /// The states in which a condition has a truth value: none if that is impossible, several if it has alternatives.
-    pub(crate) fn cases(self, program: &Program, cond: ExprId, truth: bool) -> Result<Vec<State>, MayBeUndefined> {
+    pub(crate) fn cases(
+        self,
+        program: &Program,
+        cond: ExprId,
+        truth: bool,
+    ) -> Result<Vec<State>, MayBeUndefined> {
         match self.range(program, cond)?.truth() {
             Some(value) if value == truth => return Ok(vec![self]),
             Some(_) => return Ok(Vec::new()),
@@ -368,7 +397,8 @@ impl State {
             ExprKind::And(left, right) | ExprKind::Or(left, right) => {
                 let both = matches!(exprs.get(cond).kind, ExprKind::And(..)) == truth;
                 // Both are as `truth` says; or the first one is, or only the second one.
-                let mut result = if both { Vec::new() } else { self.clone().cases(program, left, truth)? };
+                let mut result =
+                    if both { Vec::new() } else { self.clone().cases(program, left, truth)? };
                 for state in self.cases(program, left, truth == both)? {
                     result.extend(state.cases(program, right, truth)?);
                 }
@@ -378,7 +408,9 @@ impl State {
                 let (op, left, right) = op.holding(left, right, truth);
                 self.integers_compared(program, op, left, right)
             }
-            ExprKind::FloatCmp(op, ty, left, right) => self.floats_compared(program, (op, ty, truth), left, right),
+            ExprKind::FloatCmp(op, ty, left, right) => {
+                self.floats_compared(program, (op, ty, truth), left, right)
+            }
             ExprKind::Var(var) => {
                 let mut state = self;
                 let Range::Int { low, high } = state.get(var).range else { return Ok(vec![state]) };

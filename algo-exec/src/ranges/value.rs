@@ -146,10 +146,14 @@ impl Range {
     pub(crate) fn integers(self, ty: IntTy) -> (i128, i128) {
         match self {
             Range::Int { low, high } => (low, high),
-            Range::Float(Floats { ty: format, low, high, nan: false }) if 0.0 < low && low <= high => {
+            Range::Float(Floats { ty: format, low, high, nan: false })
+                if 0.0 < low && low <= high =>
+            {
                 (bits(format, low), bits(format, high))
             }
-            Range::Float(Floats { ty: format, low, high, nan: false }) if low <= high && high < 0.0 => {
+            Range::Float(Floats { ty: format, low, high, nan: false })
+                if low <= high && high < 0.0 =>
+            {
                 (bits(format, high), bits(format, low))
             }
             Range::Float(_) => (ty.min(), ty.max()),
@@ -164,11 +168,14 @@ impl Range {
             Range::Int { low, high } => (low, high),
         };
         let sign = 1i128 << (ty.bits().bits - 1);
-        let between = |low, high| Floats { ty, low: number(ty, low), high: number(ty, high), nan: false };
+        let between =
+            |low, high| Floats { ty, low: number(ty, low), high: number(ty, high), nan: false };
         match (low, high) {
             _ if 0 <= low && high <= infinity(ty) => between(low, high),
             _ if sign <= low && high <= sign + infinity(ty) => between(high, low),
-            _ if low > infinity(ty) && high < sign || low > sign + infinity(ty) => Floats::no_number(ty),
+            _ if low > infinity(ty) && high < sign || low > sign + infinity(ty) => {
+                Floats::no_number(ty)
+            }
             _ => Floats::all(ty),
         }
     }
@@ -196,7 +203,11 @@ impl Range {
 /// A range that is one of mathematical numbers, as values of a type with wrap-around.
 fn wrapped(ty: IntTy, low: i128, high: i128) -> Range {
     let (first, last) = (ty.wrap(low), ty.wrap(high));
-    if high - low < 1 << ty.bits && first <= last { Range::Int { low: first, high: last } } else { Range::all(ty) }
+    if high - low < 1 << ty.bits && first <= last {
+        Range::Int { low: first, high: last }
+    } else {
+        Range::all(ty)
+    }
 }
 
 /// A conversion of an integer.
@@ -216,7 +227,12 @@ pub(crate) fn unary(op: UnOp, ty: IntTy, (low, high): (i128, i128)) -> Range {
 }
 
 /// A binary operator.
-pub(crate) fn binary(op: BinOp, ty: IntTy, left: (i128, i128), right: (i128, i128)) -> Result<Range, MayBeUndefined> {
+pub(crate) fn binary(
+    op: BinOp,
+    ty: IntTy,
+    left: (i128, i128),
+    right: (i128, i128),
+) -> Result<Range, MayBeUndefined> {
     let ((a, b), (c, d)) = (left, right);
     if a == b && c == d {
         return binary_value(op, ty, a, c).map(Range::of).map_err(|_| MayBeUndefined);
@@ -229,16 +245,23 @@ pub(crate) fn binary(op: BinOp, ty: IntTy, left: (i128, i128), right: (i128, i12
             [Some(w), Some(x), Some(y), Some(z)] => {
                 let (low, high) = (w.min(x).min(y.min(z)), w.max(x).max(y.max(z)));
                 // The distance of two products may be too large.
-                if high.checked_sub(low).is_some() { wrapped(ty, low, high) } else { Range::all(ty) }
+                if high.checked_sub(low).is_some() {
+                    wrapped(ty, low, high)
+                } else {
+                    Range::all(ty)
+                }
             }
             _ => Range::all(ty),
         },
         BinOp::Div | BinOp::Rem if c <= 0 && 0 <= d => return Err(MayBeUndefined),
-        BinOp::Div | BinOp::Rem if ty.signed && a == ty.min() && c <= -1 && -1 <= d => return Err(MayBeUndefined),
+        BinOp::Div | BinOp::Rem if ty.signed && a == ty.min() && c <= -1 && -1 <= d => {
+            return Err(MayBeUndefined);
+        }
         BinOp::Div => {
             let corners = [a / c, a / d, b / c, b / d];
             let zero = if a <= 0 && 0 <= b { 0 } else { corners[0] };
-            let (low, high) = corners.iter().fold((zero, zero), |(low, high), &x| (low.min(x), high.max(x)));
+            let (low, high) =
+                corners.iter().fold((zero, zero), |(low, high), &x| (low.min(x), high.max(x)));
             Range::Int { low, high }
         }
         BinOp::Rem => {
@@ -297,7 +320,13 @@ pub(crate) fn compare(op: CmpOp, (a, b): (i128, i128), (c, d): (i128, i128)) -> 
 }
 
 /// A floating-point operator; `same` if both operands are the same value.
-pub(crate) fn float_binary(op: FloatOp, ty: FloatTy, left: Range, right: Range, same: bool) -> Range {
+pub(crate) fn float_binary(
+    op: FloatOp,
+    ty: FloatTy,
+    left: Range,
+    right: Range,
+    same: bool,
+) -> Range {
     if let (Some(left), Some(right)) = (left.single(), right.single()) {
         return Range::of(floats::binary(op, ty, left, right));
     }
@@ -315,29 +344,48 @@ fn combine(op: FloatOp, ty: FloatTy, left: Floats, right: Floats, same: bool) ->
     }
     let nan = left.nan || right.nan;
     let at = |x: f64, y: f64| number(ty, floats::binary(op, ty, bits(ty, x), bits(ty, y)));
-    let corners = || [(left.low, right.low), (left.low, right.high), (left.high, right.low), (left.high, right.high)];
+    let corners = || {
+        [
+            (left.low, right.low),
+            (left.low, right.high),
+            (left.high, right.low),
+            (left.high, right.high),
+        ]
+    };
     match op {
         // Infinities have no difference, and no quotient, nor do zeros.
         FloatOp::Sub if same => Floats { ty, low: 0.0, high: 0.0, nan: nan || left.is_unbounded() },
         FloatOp::Div if left.is_zero() && right.is_zero() => Floats::no_number(ty),
-        FloatOp::Div if same => {
-            Floats { ty, low: 1.0, high: 1.0, nan: nan || left.is_unbounded() || left.contains_zero() }
-        }
+        FloatOp::Div if same => Floats {
+            ty,
+            low: 1.0,
+            high: 1.0,
+            nan: nan || left.is_unbounded() || left.contains_zero(),
+        },
         // Infinities of different signs have no sum.
-        FloatOp::Add | FloatOp::Sub if left.is_unbounded() && right.is_unbounded() => Floats::all(ty),
-        FloatOp::Add => Floats::between(ty, &[at(left.low, right.low), at(left.high, right.high)], nan),
-        FloatOp::Sub => Floats::between(ty, &[at(left.low, right.high), at(left.high, right.low)], nan),
+        FloatOp::Add | FloatOp::Sub if left.is_unbounded() && right.is_unbounded() => {
+            Floats::all(ty)
+        }
+        FloatOp::Add => {
+            Floats::between(ty, &[at(left.low, right.low), at(left.high, right.high)], nan)
+        }
+        FloatOp::Sub => {
+            Floats::between(ty, &[at(left.low, right.high), at(left.high, right.low)], nan)
+        }
         FloatOp::Mul if same => {
             let squares = [at(left.low, left.low), at(left.high, left.high)];
             let least = if left.contains_zero() { 0.0 } else { squares[0] };
             Floats::between(ty, &[squares[0], squares[1], least], nan)
         }
         FloatOp::Mul
-            if left.is_unbounded() && right.contains_zero() || right.is_unbounded() && left.contains_zero() =>
+            if left.is_unbounded() && right.contains_zero()
+                || right.is_unbounded() && left.contains_zero() =>
         {
             Floats::all(ty)
         }
-        FloatOp::Div if right.contains_zero() || left.is_unbounded() && right.is_unbounded() => Floats::all(ty),
+        FloatOp::Div if right.contains_zero() || left.is_unbounded() && right.is_unbounded() => {
+            Floats::all(ty)
+        }
         FloatOp::Mul | FloatOp::Div => Floats::between(ty, &corners().map(|(x, y)| at(x, y)), nan),
     }
 }
@@ -367,7 +415,9 @@ pub(crate) fn float_compare(op: CmpOp, ty: FloatTy, left: Range, right: Range) -
     let empty = l.is_empty() || r.is_empty();
     let numbers = !l.nan && !r.nan && !empty;
     let (yes, no) = match op {
-        CmpOp::Eq => (l.low == l.high && r.low == r.high && l.low == r.low, l.high < r.low || r.high < l.low),
+        CmpOp::Eq => {
+            (l.low == l.high && r.low == r.high && l.low == r.low, l.high < r.low || r.high < l.low)
+        }
         CmpOp::Lt => (l.high < r.low, l.low >= r.high),
         CmpOp::Le => (l.high <= r.low, l.low > r.high),
         CmpOp::Ne => return None,
@@ -429,12 +479,25 @@ mod tests {
             };
             let (a, b) = (value(), value());
             let (low, high) = (a.min(b), a.max(b));
-            let inside = [low, high, low + (high - low) / 2, low + (high - low).min(3)][self.below(4) as usize];
+            let inside = [low, high, low + (high - low) / 2, low + (high - low).min(3)]
+                [self.below(4) as usize];
             ((low, high), inside)
         }
 
         fn floats(&mut self, ty: FloatTy) -> (Range, i128) {
-            let edge = [0.0, -0.0, 1.0, -1.0, 0.1, f64::INFINITY, f64::NEG_INFINITY, 1e-310, 1e308, -1e-40, 3e38];
+            let edge = [
+                0.0,
+                -0.0,
+                1.0,
+                -1.0,
+                0.1,
+                f64::INFINITY,
+                f64::NEG_INFINITY,
+                1e-310,
+                1e308,
+                -1e-40,
+                3e38,
+            ];
             let mut value = || match self.below(2) {
                 0 => bits(ty, edge[self.below(11) as usize]),
                 _ => bits(ty, (self.below(2001) as f64 - 1000.0) / 64.0),
@@ -461,10 +524,14 @@ mod tests {
     #[test]
     fn integer_operations_cover_all_values() {
         let mut random = Values(Random::new(1));
-        let ops = [BinOp::Add, BinOp::Sub, BinOp::Mul, BinOp::Div, BinOp::Rem, BinOp::Shl, BinOp::Shr];
+        let ops =
+            [BinOp::Add, BinOp::Sub, BinOp::Mul, BinOp::Div, BinOp::Rem, BinOp::Shl, BinOp::Shr];
         let ops = [&ops[..], &[BinOp::BitAnd, BinOp::BitOr, BinOp::BitXor]].concat();
         for round in 0..200_000u32 {
-            let ty = IntTy { bits: [8, 16, 32, 64][random.below(4) as usize], signed: random.below(2) == 0 };
+            let ty = IntTy {
+                bits: [8, 16, 32, 64][random.below(4) as usize],
+                signed: random.below(2) == 0,
+            };
             let ((a, x), (b, y)) = (random.range(ty), random.range(ty));
             let op = ops[round as usize % ops.len()];
             if let Ok(range) = binary(op, ty, a, b) {
@@ -481,7 +548,10 @@ mod tests {
                 assert!((low..=high).contains(&unary_value(op, ty, x)), "{op:?} {ty:?} {a:?} {x}");
             }
             for op in [CmpOp::Eq, CmpOp::Ne, CmpOp::Lt, CmpOp::Le] {
-                assert!(compare(op, a, b).is_none_or(|truth| truth == cmp_value(op, x, y)), "{op:?} {a:?} {b:?}");
+                assert!(
+                    compare(op, a, b).is_none_or(|truth| truth == cmp_value(op, x, y)),
+                    "{op:?} {a:?} {b:?}"
+                );
             }
         }
     }
@@ -489,29 +559,40 @@ mod tests {
     #[test]
     fn floating_point_operations_cover_all_values() {
         let mut random = Values(Random::new(1));
-        let functions = [FloatFn::Sqrt, FloatFn::Floor, FloatFn::Ceil, FloatFn::Trunc, FloatFn::Round];
+        let functions =
+            [FloatFn::Sqrt, FloatFn::Floor, FloatFn::Ceil, FloatFn::Trunc, FloatFn::Round];
         for round in 0..100_000u32 {
             let ty = if round % 2 == 0 { FloatTy::F32 } else { FloatTy::F64 };
             let ((a, x), (b, y)) = (random.floats(ty), random.floats(ty));
             for op in [FloatOp::Add, FloatOp::Sub, FloatOp::Mul, FloatOp::Div] {
                 let range = float_binary(op, ty, a, b, false);
-                assert!(contains(range, ty, floats::binary(op, ty, x, y)), "{op:?} {a:?} {b:?} {x:#x} {y:#x}");
+                assert!(
+                    contains(range, ty, floats::binary(op, ty, x, y)),
+                    "{op:?} {a:?} {b:?} {x:#x} {y:#x}"
+                );
                 let range = float_binary(op, ty, a, a, true);
                 assert!(contains(range, ty, floats::binary(op, ty, x, x)), "{op:?} {a:?} {x:#x}");
             }
             for function in functions {
                 let range = float_function(function, ty, a);
-                assert!(contains(range, ty, floats::function(function, ty, x)), "{function:?} {a:?} {x:#x}");
+                assert!(
+                    contains(range, ty, floats::function(function, ty, x)),
+                    "{function:?} {a:?} {x:#x}"
+                );
             }
             for op in [CmpOp::Eq, CmpOp::Lt, CmpOp::Le] {
                 let truth = float_compare(op, ty, a, b);
-                assert!(truth.is_none_or(|truth| truth == floats::compare(op, ty, x, y)), "{op:?} {a:?} {b:?}");
+                assert!(
+                    truth.is_none_or(|truth| truth == floats::compare(op, ty, x, y)),
+                    "{op:?} {a:?} {b:?}"
+                );
             }
             assert!(contains(convert(ty, a), ty.other(), floats::convert(ty, x)), "{a:?} {x:#x}");
             let (low, high) = a.integers(ty.bits());
             assert!((low..=high).contains(&x), "{a:?} {x:#x}");
             if let Ok(range) = to_integers(ty, a, IntTy::INT) {
-                let result = floats::to_int(ty, x, IntTy::INT).expect("a range says that it is defined");
+                let result =
+                    floats::to_int(ty, x, IntTy::INT).expect("a range says that it is defined");
                 let (low, high) = range.integers(IntTy::INT);
                 assert!((low..=high).contains(&result), "{a:?} {x:#x}");
             }
@@ -524,7 +605,10 @@ mod tests {
         for ty in [FloatTy::F32, FloatTy::F64] {
             for _ in 0..20_000 {
                 let ((low, high), x) = random.range(ty.bits());
-                assert!(contains(Range::Int { low, high }, ty, x), "{ty:?} {low:#x} {high:#x} {x:#x}");
+                assert!(
+                    contains(Range::Int { low, high }, ty, x),
+                    "{ty:?} {low:#x} {high:#x} {x:#x}"
+                );
             }
         }
     }

@@ -49,10 +49,12 @@ impl Thresholds {
             match exprs.get(id).kind {
                 ExprKind::Cmp(_, left, right) => {
                     let constants = [left, right].into_iter().filter_map(constant);
-                    integers.extend(constants.flat_map(|c| [c, -c]).flat_map(|c| [c - 1, c, c + 1]));
+                    integers
+                        .extend(constants.flat_map(|c| [c, -c]).flat_map(|c| [c - 1, c, c + 1]));
                 }
                 ExprKind::FloatCmp(_, ty, left, right) => {
-                    let constants = [left, right].into_iter().filter_map(constant).map(|c| number(ty, c));
+                    let constants =
+                        [left, right].into_iter().filter_map(constant).map(|c| number(ty, c));
                     numbers.extend(constants.filter(|x| x.is_finite()));
                 }
                 _ => {}
@@ -104,7 +106,10 @@ impl Widening<'_> {
             low = below.map_or(f64::NEG_INFINITY, |at| thresholds[at]);
         }
         if high > old.high && !old.is_empty() {
-            high = thresholds.get(thresholds.partition_point(|&at| at < high)).copied().unwrap_or(f64::INFINITY);
+            high = thresholds
+                .get(thresholds.partition_point(|&at| at < high))
+                .copied()
+                .unwrap_or(f64::INFINITY);
         }
         Range::Float(Floats { low, high, ..new })
     }
@@ -151,13 +156,16 @@ impl State {
         let vars = self.vars.iter().zip(&other.vars).enumerate();
         let mut covered = |(at, (old, new)): (usize, (&Value, &Value))| {
             let format = program.var(VarId::new(at)).float;
-            (old.range == new.range || old.range.union(new.range, format) == old.range) && same(*old, *new)
+            (old.range == new.range || old.range.union(new.range, format) == old.range)
+                && same(*old, *new)
         };
         if !vars.into_iter().all(&mut covered) {
             return false;
         }
         self.memory.iter().all(|(&addr, &(width, old))| {
-            other.cell(addr, width).is_some_and(|new| old.range.join(new.range) == old.range && same(old, new))
+            other
+                .cell(addr, width)
+                .is_some_and(|new| old.range.join(new.range) == old.range && same(old, new))
         })
     }
 
@@ -171,7 +179,9 @@ impl State {
             let range = match (old.range, old.range.union(new.range, data.float)) {
                 (old, same) if same == old => same,
                 (old, Range::Float(new)) => widening.floats(old.floats(new.ty), new),
-                (old, Range::Int { low, high }) => widening.integers(data.ty, old.integers(data.ty), (low, high)),
+                (old, Range::Int { low, high }) => {
+                    widening.integers(data.ty, old.integers(data.ty), (low, high))
+                }
             };
             *old = Value { number: numbers.of(*old, *new), ..Value::free(range) };
         }
@@ -197,7 +207,9 @@ impl State {
             if before.is_some_and(|(&start, &(width, _))| start + u64::from(width / 8) > addr) {
                 continue;
             }
-            let (Some(old), Some(new)) = (self.cell(addr, width), other.cell(addr, width)) else { continue };
+            let (Some(old), Some(new)) = (self.cell(addr, width), other.cell(addr, width)) else {
+                continue;
+            };
             let range = match old.range.join(new.range) {
                 same if same == old.range => same,
                 Range::Float(new) => widening.floats(old.range.floats(new.ty), new),
@@ -209,7 +221,10 @@ impl State {
                     widening.integers(ty, old.range.integers(ty), (low, high))
                 }
             };
-            common.insert(addr, (width, Value { number: numbers.of(old, new), ..Value::free(range) }));
+            common.insert(
+                addr,
+                (width, Value { number: numbers.of(old, new), ..Value::free(range) }),
+            );
         }
         common
     }

@@ -80,16 +80,26 @@ impl Eval<'_> {
                 Val::Const(value) => i64::try_from(value).ok(),
                 Val::Any | Val::Sym(..) => None,
             },
-            ExprKind::Binary(BinOp::Add, left, right) => within(self.small(left)?.checked_add(self.small(right)?)?),
-            ExprKind::Binary(BinOp::Sub, left, right) => within(self.small(left)?.checked_sub(self.small(right)?)?),
+            ExprKind::Binary(BinOp::Add, left, right) => {
+                within(self.small(left)?.checked_add(self.small(right)?)?)
+            }
+            ExprKind::Binary(BinOp::Sub, left, right) => {
+                within(self.small(left)?.checked_sub(self.small(right)?)?)
+            }
             ExprKind::Cast(arg) => within(self.small(arg)?),
             ExprKind::Cmp(op, left, right) => {
                 Some(cmp_value(op, self.small(left)?.into(), self.small(right)?.into()).into())
             }
             ExprKind::Not(arg) => Some((self.small(arg)? == 0).into()),
-            ExprKind::And(left, right) => Some((self.small(left)? != 0 && self.small(right)? != 0).into()),
-            ExprKind::Or(left, right) => Some((self.small(left)? != 0 || self.small(right)? != 0).into()),
-            ExprKind::Ite(cond, yes, no) => self.small(if self.small(cond)? != 0 { yes } else { no }),
+            ExprKind::And(left, right) => {
+                Some((self.small(left)? != 0 && self.small(right)? != 0).into())
+            }
+            ExprKind::Or(left, right) => {
+                Some((self.small(left)? != 0 || self.small(right)? != 0).into())
+            }
+            ExprKind::Ite(cond, yes, no) => {
+                self.small(if self.small(cond)? != 0 { yes } else { no })
+            }
             _ => None,
         }
     }
@@ -120,9 +130,11 @@ impl Eval<'_> {
                     _ => truth_value(self.compare(CmpOp::Ne, left, Known::Const(0))?),
                 }
             }
-            ExprKind::Cmp(..) | ExprKind::FloatCmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) => {
-                truth_value(self.holds(id)?)
-            }
+            ExprKind::Cmp(..)
+            | ExprKind::FloatCmp(..)
+            | ExprKind::Not(_)
+            | ExprKind::And(..)
+            | ExprKind::Or(..) => truth_value(self.holds(id)?),
             ExprKind::Ite(cond, yes, no) => match self.holds(cond)? {
                 Some(true) => self.expr(yes)?,
                 Some(false) => self.expr(no)?,
@@ -135,10 +147,14 @@ impl Eval<'_> {
                 let arg = self.expr(arg)?;
                 self.fit(arg, ty)?
             }
-            ExprKind::Float(op, float, left, right) => match (self.expr(left)?, self.expr(right)?) {
-                (Known::Const(left), Known::Const(right)) => Known::Const(floats::binary(op, float, left, right)),
-                _ => any(ty),
-            },
+            ExprKind::Float(op, float, left, right) => {
+                match (self.expr(left)?, self.expr(right)?) {
+                    (Known::Const(left), Known::Const(right)) => {
+                        Known::Const(floats::binary(op, float, left, right))
+                    }
+                    _ => any(ty),
+                }
+            }
             ExprKind::FloatFn(function, float, arg) => match self.expr(arg)? {
                 Known::Const(arg) => Known::Const(floats::function(function, float, arg)),
                 _ => any(ty),
@@ -193,8 +209,12 @@ impl Eval<'_> {
         let end = |window: i128| ty.max() + (window << ty.bits);
         match known {
             Known::Const(value) => Ok(Known::Const(ty.wrap(value))),
-            Known::Sym(symbol, offset) if first == last => Ok(Known::Sym(symbol, offset - (first << ty.bits))),
-            Known::Sym(symbol, offset) if last - first <= 3 => Err(Split::AtMost(symbol, end(first) - offset)),
+            Known::Sym(symbol, offset) if first == last => {
+                Ok(Known::Sym(symbol, offset - (first << ty.bits)))
+            }
+            Known::Sym(symbol, offset) if last - first <= 3 => {
+                Err(Split::AtMost(symbol, end(first) - offset))
+            }
             Known::Range(low, high) if first == last => {
                 Ok(Known::Range(low - (first << ty.bits), high - (first << ty.bits)))
             }
@@ -239,10 +259,14 @@ impl Eval<'_> {
                 let (left, right) = (self.expr(left)?, self.expr(right)?);
                 self.compare(op, left, right)?
             }
-            ExprKind::FloatCmp(op, ty, left, right) => match (self.expr(left)?, self.expr(right)?) {
-                (Known::Const(left), Known::Const(right)) => Some(floats::compare(op, ty, left, right)),
-                _ => None,
-            },
+            ExprKind::FloatCmp(op, ty, left, right) => {
+                match (self.expr(left)?, self.expr(right)?) {
+                    (Known::Const(left), Known::Const(right)) => {
+                        Some(floats::compare(op, ty, left, right))
+                    }
+                    _ => None,
+                }
+            }
             ExprKind::Not(arg) => self.holds(arg)?.map(|truth| !truth),
             ExprKind::And(left, right) => match self.holds(left)? {
                 Some(false) => Some(false),
@@ -277,15 +301,21 @@ impl Eval<'_> {
             return Ok(decided);
         }
         match (left, right) {
-            (Known::Sym(symbol, offset), Known::Const(value)) => Err(against(op, symbol, value - offset)),
+            (Known::Sym(symbol, offset), Known::Const(value)) => {
+                Err(against(op, symbol, value - offset))
+            }
             (Known::Const(value), Known::Sym(symbol, offset)) => Err(match op {
                 CmpOp::Eq | CmpOp::Ne => against(op, symbol, value - offset),
                 // value < symbol: not symbol <= value.
                 CmpOp::Lt => Split::AtMost(symbol, value - offset),
                 CmpOp::Le => Split::AtMost(symbol, value - offset - 1),
             }),
-            (Known::Sym(a, first), Known::Sym(b, second)) if a == b => Ok(Some(cmp_value(op, first, second))),
-            (Known::Sym(a, first), Known::Sym(b, second)) if first == second => self.ordered(op, a, b),
+            (Known::Sym(a, first), Known::Sym(b, second)) if a == b => {
+                Ok(Some(cmp_value(op, first, second)))
+            }
+            (Known::Sym(a, first), Known::Sym(b, second)) if first == second => {
+                self.ordered(op, a, b)
+            }
             _ => Ok(None),
         }
     }
@@ -293,7 +323,8 @@ impl Eval<'_> {
     /// Whether one is a number that the other one, a symbol, does not have as its value.
     fn apart(&self, left: Known, right: Known) -> bool {
         match (left, right) {
-            (Known::Sym(symbol, offset), Known::Const(value)) | (Known::Const(value), Known::Sym(symbol, offset)) => {
+            (Known::Sym(symbol, offset), Known::Const(value))
+            | (Known::Const(value), Known::Sym(symbol, offset)) => {
                 self.state.symbols.excludes(symbol, value - offset)
             }
             _ => false,

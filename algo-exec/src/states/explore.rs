@@ -257,11 +257,18 @@ impl States {
             while let Some(mut expansion) = self.next() {
                 if self.expanded.is_multiple_of(REPORT_STATES) {
                     let (iterations, nodes) = (self.expanded as u64, self.seen.len());
-                    cx.report(&Progress::Explored { iterations, nodes, waiting: nodes.saturating_sub(self.expanded) });
+                    cx.report(&Progress::Explored {
+                        iterations,
+                        nodes,
+                        waiting: nodes.saturating_sub(self.expanded),
+                    });
                 }
                 if self.bytes > self.options.max_bytes {
                     self.paused.push_front(expansion);
-                    return Err(Stop::GaveUp(format!("there are more than {} states", self.seen.len())));
+                    return Err(Stop::GaveUp(format!(
+                        "there are more than {} states",
+                        self.seen.len()
+                    )));
                 }
                 let (at, before) = (expansion.at, expansion.steps);
                 let found = cx.check().and_then(|()| self.expand(cx, &mut expansion));
@@ -292,7 +299,11 @@ impl States {
                             return Ok(Verdict::Unknown(self.unsupported(edge)));
                         }
                         self.open.append(&mut self.active);
-                        self.begin(if refined { self.limit } else { self.limit.saturating_mul(self.options.factor) });
+                        self.begin(if refined {
+                            self.limit
+                        } else {
+                            self.limit.saturating_mul(self.options.factor)
+                        });
                     }
                     Err(stop) => {
                         self.paused.push_front(expansion);
@@ -326,7 +337,9 @@ impl States {
         let queue = self.waiting.get_mut(&node)?;
         let at = match self.expanded % 4 {
             0 => queue.pop_front(),
-            2 => queue.swap_remove_back(FxBuildHasher.hash_one(self.expanded) as usize % queue.len()),
+            2 => {
+                queue.swap_remove_back(FxBuildHasher.hash_one(self.expanded) as usize % queue.len())
+            }
             _ => queue.pop_back(),
         }? as usize;
         if queue.is_empty() {
@@ -385,7 +398,11 @@ impl States {
                     break;
                 }
                 let joins = self.across || *steps >= self.merge_after;
-                if joins && self.walk.joins[node.index()] && thread.arrived() && !self.is_new(&mut thread) {
+                if joins
+                    && self.walk.joins[node.index()]
+                    && thread.arrived()
+                    && !self.is_new(&mut thread)
+                {
                     break;
                 }
                 *steps += 1;
@@ -545,19 +562,35 @@ impl States {
         let (low, high, grown) = values.hulls.entry(whole).or_insert((bounds.0, bounds.1, 0));
         if bounds.0 < *low || *high < bounds.1 {
             *grown += 1;
-            (*low, *high) =
-                if *grown < self.limit.saturating_mul(4) { (bounds.0.min(*low), bounds.1.max(*high)) } else { whole };
+            (*low, *high) = if *grown < self.limit.saturating_mul(4) {
+                (bounds.0.min(*low), bounds.1.max(*high))
+            } else {
+                whole
+            };
         }
         (*low, *high)
     }
 
     /// The counterexample along a way, if one is found.
-    fn confirm(&mut self, cx: &Cx, target: NodeId, last: usize, taken: &Taken) -> Result<Option<Verdict>, Stop> {
+    fn confirm(
+        &mut self,
+        cx: &Cx,
+        target: NodeId,
+        last: usize,
+        taken: &Taken,
+    ) -> Result<Option<Verdict>, Stop> {
         let values = inputs(cx, &self.walk, &self.legs(target, last, taken))?;
         let Some(values) = values else { return Ok(None) };
         let program = &self.walk.program;
-        let found =
-            counterexample(cx, program, target, &values, BTreeMap::new(), self.options.max_bytes, GUESSED_STEPS)?;
+        let found = counterexample(
+            cx,
+            program,
+            target,
+            &values,
+            BTreeMap::new(),
+            self.options.max_bytes,
+            GUESSED_STEPS,
+        )?;
         Ok(found.filter(|found| replay(program, found, target).is_ok()).map(Verdict::False))
     }
 
@@ -574,7 +607,13 @@ impl States {
     }
 
     /// Tracks more variables, so that the way is excluded; says whether there are any that exclude it.
-    fn refine(&mut self, cx: &Cx, target: NodeId, last: usize, taken: &Taken) -> Result<bool, Stop> {
+    fn refine(
+        &mut self,
+        cx: &Cx,
+        target: NodeId,
+        last: usize,
+        taken: &Taken,
+    ) -> Result<bool, Stop> {
         let chosen = self.tracked.missing(cx, &self.walk, &self.legs(target, last, taken))?;
         self.tracked.add(&chosen);
         Ok(!chosen.is_empty())

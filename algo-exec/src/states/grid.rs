@@ -55,7 +55,8 @@ impl Grid {
         }
         let of: Vec<u32> = (0..classes.0.len() as u32).map(|number| classes.find(number)).collect();
         let mut starts = vec![Vec::new(); of.len()];
-        let mut add = |var: VarId, begin: &[i128]| starts[of[var.index()] as usize].extend_from_slice(begin);
+        let mut add =
+            |var: VarId, begin: &[i128]| starts[of[var.index()] as usize].extend_from_slice(begin);
         for id in program.exprs.ids() {
             let ExprKind::Cmp(op, left, right) = program.exprs.get(id).kind else { continue };
             if let (Some(var), Some(value)) = (copied(left), program.exprs.as_const(right)) {
@@ -80,7 +81,12 @@ impl Grid {
     }
 
     /// The smallest union of intervals of a place that contains all numbers from `low` to `high`.
-    pub(crate) fn around(&self, place: Place, (low, high): (i128, i128), ty: IntTy) -> (i128, i128) {
+    pub(crate) fn around(
+        &self,
+        place: Place,
+        (low, high): (i128, i128),
+        ty: IntTy,
+    ) -> (i128, i128) {
         let (least, most) = (ty.min(), ty.max());
         let number = match place {
             Place::Var(var) => var.index(),
@@ -99,9 +105,12 @@ impl Grid {
 fn sources(program: &Program, expr: ExprId) -> Vec<VarId> {
     match program.exprs.get(expr).kind {
         ExprKind::Cast(arg) => sources(program, arg),
-        ExprKind::Ite(_, yes, no) => {
-            program.exprs.converted_var(yes).into_iter().chain(program.exprs.converted_var(no)).collect()
-        }
+        ExprKind::Ite(_, yes, no) => program
+            .exprs
+            .converted_var(yes)
+            .into_iter()
+            .chain(program.exprs.converted_var(no))
+            .collect(),
         _ => program.exprs.converted_var(expr).into_iter().collect(),
     }
 }

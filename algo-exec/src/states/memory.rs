@@ -61,9 +61,16 @@ impl Memory {
     /// The value of a type at an address.
     pub(crate) fn load(&self, region: RegionId, addr: u64, ty: IntTy) -> Loaded {
         let end = addr + bytes(ty);
-        match (&self.cells[self.cells_in(region, addr, end)], &self.zeros[self.zeros_in(region, addr, end)]) {
-            ([cell], _) if cell.addr == addr && cell.ty.bits == ty.bits => Loaded::Value(cell.value, cell.ty),
-            ([], [zeros]) if zeros.start <= addr && end <= zeros.end => Loaded::Value(Val::Const(0), ty),
+        match (
+            &self.cells[self.cells_in(region, addr, end)],
+            &self.zeros[self.zeros_in(region, addr, end)],
+        ) {
+            ([cell], _) if cell.addr == addr && cell.ty.bits == ty.bits => {
+                Loaded::Value(cell.value, cell.ty)
+            }
+            ([], [zeros]) if zeros.start <= addr && end <= zeros.end => {
+                Loaded::Value(Val::Const(0), ty)
+            }
             ([], []) => Loaded::Unknown,
             _ => Loaded::Mixed,
         }
@@ -119,7 +126,8 @@ impl Memory {
 
     /// The positions of the zeros that share a byte with the given ones.
     fn zeros_in(&self, region: RegionId, start: u64, end: u64) -> Range<usize> {
-        let first = self.zeros.partition_point(|zeros| (zeros.region, zeros.end) <= (region, start));
+        let first =
+            self.zeros.partition_point(|zeros| (zeros.region, zeros.end) <= (region, start));
         let last = self.zeros.partition_point(|zeros| (zeros.region, zeros.start) < (region, end));
         first..last.max(first)
     }
@@ -165,7 +173,9 @@ mod tests {
                         memory.store(region, addr, ty, Val::Const(i128::from(value)));
                         memory.store(RegionId::new(2), addr, ty, Val::Any);
                         let there = memory.load(region, addr, ty);
-                        assert!(matches!(there, Loaded::Value(Val::Const(found), _) if found == i128::from(value)));
+                        assert!(
+                            matches!(there, Loaded::Value(Val::Const(found), _) if found == i128::from(value))
+                        );
                         for (at, byte) in value.to_le_bytes()[..size as usize].iter().enumerate() {
                             bytes[addr as usize + at] = Some(*byte);
                         }

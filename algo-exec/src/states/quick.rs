@@ -71,7 +71,11 @@ fn test(program: &Program, dying: &Dying, node: NodeId) -> Test {
             let (inside, outside) = if within == truth { (first, second) } else { (second, first) };
             let (inside, outside) = (behind(inside), behind(outside));
             // Both the same would be no question.
-            if inside == outside { slow } else { Test { low, high, var: var.index() as u32, inside, outside } }
+            if inside == outside {
+                slow
+            } else {
+                Test { low, high, var: var.index() as u32, inside, outside }
+            }
         }
         _ => slow,
     }

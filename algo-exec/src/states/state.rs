@@ -81,7 +81,9 @@ impl State {
     pub(crate) fn assume(&mut self, split: Split, truth: bool) -> Result<(), Contradiction> {
         match (split, truth) {
             (Split::AtMost(symbol, bound), true) => self.symbols.restrict(symbol, i128::MIN, bound),
-            (Split::AtMost(symbol, bound), false) => self.symbols.restrict(symbol, bound + 1, i128::MAX),
+            (Split::AtMost(symbol, bound), false) => {
+                self.symbols.restrict(symbol, bound + 1, i128::MAX)
+            }
             (Split::Is(symbol, value), true) => self.symbols.restrict(symbol, value, value),
             (Split::Is(symbol, value), false) => self.symbols.exclude(symbol, value),
             (Split::Order(a, b), true) => self.symbols.less(a, b, false),
@@ -111,7 +113,8 @@ impl State {
             self.vars[index] = renumbered(self.var(index));
         }
         for index in 0..self.memory.cells.len() {
-            self.memory.cells[index].value = renumbered(self.resolve(self.memory.cells[index].value));
+            self.memory.cells[index].value =
+                renumbered(self.resolve(self.memory.cells[index].value));
         }
         self.symbols = self.symbols.select(&kept);
         self.rebase();
@@ -190,7 +193,8 @@ impl State {
         let orders = (0..reader.number())
             .map(|_| (reader.number() as Symbol, reader.number() as Symbol, reader.order()))
             .collect();
-        let holes = (0..reader.number()).map(|_| (reader.number() as Symbol, reader.read())).collect();
+        let holes =
+            (0..reader.number()).map(|_| (reader.number() as Symbol, reader.read())).collect();
         let heap = u64::try_from(reader.read()).ok();
         let zeros = (0..reader.number()).map(|_| reader.zeros()).collect();
         let cells = (0..reader.number()).map(|_| reader.cell()).collect();
@@ -280,8 +284,13 @@ impl Reader<'_> {
     }
 
     fn order(&mut self) -> Order {
-        const ALL: [Order; 5] =
-            [Order::Less, Order::LessOrEqual, Order::Different, Order::GreaterOrEqual, Order::Greater];
+        const ALL: [Order; 5] = [
+            Order::Less,
+            Order::LessOrEqual,
+            Order::Different,
+            Order::GreaterOrEqual,
+            Order::Greater,
+        ];
         ALL[usize::from(self.byte())]
     }
 }
@@ -308,7 +317,12 @@ mod tests {
         state.vars.extend([b, Val::Sym(first, -4), b]);
         state.symbols.less(first, second, true).unwrap();
         state.memory.store(region, (1 << 60) + 4, IntTy { bits: 64, signed: true }, b);
-        state.memory.store(region, (1 << 60) + 2, IntTy { bits: 8, signed: false }, Val::Const(255));
+        state.memory.store(
+            region,
+            (1 << 60) + 2,
+            IntTy { bits: 8, signed: false },
+            Val::Const(255),
+        );
         state.compact();
         assert_eq!(state.symbols.count(), 2);
         assert_eq!(State::unpack(&state.pack()), state);

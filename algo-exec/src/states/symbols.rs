@@ -133,7 +133,9 @@ impl Symbols {
                     continue;
                 }
                 let order = match (self.order(x, y), strict) {
-                    (Some(Order::Greater), _) | (Some(Order::GreaterOrEqual), true) => return Err(Contradiction),
+                    (Some(Order::Greater), _) | (Some(Order::GreaterOrEqual), true) => {
+                        return Err(Contradiction);
+                    }
                     (Some(Order::GreaterOrEqual), false) => {
                         equal.push((x, y));
                         continue;
@@ -162,7 +164,8 @@ impl Symbols {
         }
         let (low, high) = self.bounds[b as usize];
         self.same[b as usize] = a;
-        let (others, orders) = std::mem::take(&mut self.orders).into_iter().partition(|&(x, y, _)| x == b || y == b);
+        let (others, orders) =
+            std::mem::take(&mut self.orders).into_iter().partition(|&(x, y, _)| x == b || y == b);
         self.orders = orders;
         let others: Vec<(Symbol, Symbol, Order)> = others;
         for hole in &mut self.holes {
@@ -205,7 +208,12 @@ impl Symbols {
     }
 
     /// The value is within the bounds.
-    pub(crate) fn restrict(&mut self, symbol: Symbol, low: i128, high: i128) -> Result<(), Contradiction> {
+    pub(crate) fn restrict(
+        &mut self,
+        symbol: Symbol,
+        low: i128,
+        high: i128,
+    ) -> Result<(), Contradiction> {
         let symbol = self.representative(symbol) as usize;
         let old = self.bounds[symbol];
         self.bounds[symbol] = (old.0.max(low), old.1.min(high));
@@ -283,8 +291,12 @@ impl Symbols {
             for at in 0..self.orders.len() {
                 let (x, y, order) = self.orders[at];
                 let (a, b, order) = match order {
-                    Order::Less | Order::LessOrEqual | Order::Different => (x as usize, y as usize, order),
-                    Order::Greater | Order::GreaterOrEqual => (y as usize, x as usize, order.turned()),
+                    Order::Less | Order::LessOrEqual | Order::Different => {
+                        (x as usize, y as usize, order)
+                    }
+                    Order::Greater | Order::GreaterOrEqual => {
+                        (y as usize, x as usize, order.turned())
+                    }
                 };
                 let (first, second) = (self.bounds[a], self.bounds[b]);
                 if order == Order::Different {
@@ -325,7 +337,8 @@ impl Symbols {
             if a > b {
                 (a, b, order) = (b, a, order.turned());
             }
-            let (first, second) = (self.bounds[kept[a as usize] as usize], self.bounds[kept[b as usize] as usize]);
+            let (first, second) =
+                (self.bounds[kept[a as usize] as usize], self.bounds[kept[b as usize] as usize]);
             let implied = match order {
                 Order::Less => first.1 < second.0,
                 Order::LessOrEqual => first.1 <= second.0,
@@ -390,7 +403,9 @@ impl Symbols {
 
     /// Gives values to these symbols, with backtracking.
     fn search(&self, symbols: &[Symbol]) -> Option<Symbols> {
-        let candidates = |known: &Symbols, depth: usize| symbols.get(depth).map(|&symbol| known.candidates(symbol));
+        let candidates = |known: &Symbols, depth: usize| {
+            symbols.get(depth).map(|&symbol| known.candidates(symbol))
+        };
         let Some(first) = candidates(self, 0) else { return Some(self.clone()) };
         let mut stack = vec![(self.clone(), first)];
         for _ in 0..MAX_TRIES {
@@ -431,7 +446,10 @@ mod tests {
         symbols.less(a, b, true).unwrap();
         symbols.less(b, c, false).unwrap();
         assert_eq!(symbols.order(c, a), Some(Order::Greater));
-        assert_eq!((symbols.bounds(a), symbols.bounds(b), symbols.bounds(c)), ((0, 8), (1, 9), (1, 9)));
+        assert_eq!(
+            (symbols.bounds(a), symbols.bounds(b), symbols.bounds(c)),
+            ((0, 8), (1, 9), (1, 9))
+        );
         assert_eq!(symbols.clone().less(c, a, false), Err(Contradiction));
         symbols.less(c, b, false).unwrap();
         assert_eq!(symbols.representative(b), symbols.representative(c));

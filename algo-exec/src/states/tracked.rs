@@ -129,9 +129,18 @@ impl Search<'_> {
     }
 
     /// The state at the end of the leg, if the thread gets there; parts that it was split into are on the stack.
-    fn follow(&self, mut thread: Thread, stack: &mut Vec<Thread>, leg: &Leg) -> Result<Option<State>, Stop> {
+    fn follow(
+        &self,
+        mut thread: Thread,
+        stack: &mut Vec<Thread>,
+        leg: &Leg,
+    ) -> Result<Option<State>, Stop> {
         while !self.walk.pauses(&thread) {
-            match self.walk.step(&mut thread, stack, Some(Script { taken: leg.taken, answers: false }))? {
+            match self.walk.step(
+                &mut thread,
+                stack,
+                Some(Script { taken: leg.taken, answers: false }),
+            )? {
                 Went::On => {}
                 Went::Unsupported(_) => break,
                 Went::Away => return Ok(None),

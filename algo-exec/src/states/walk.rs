@@ -119,14 +119,21 @@ impl Walk {
 
     /// All locations are joins that several edges lead to, apart from loop heads.
     pub(crate) fn find_joins(&mut self) {
-        let several = |node: NodeId| self.program.node(node).entering.len() > 1 && !self.heads[node.index()];
+        let several =
+            |node: NodeId| self.program.node(node).entering.len() > 1 && !self.heads[node.index()];
         self.joins = self.program.node_ids().map(several).collect();
     }
 
     pub(crate) fn start(&self) -> State {
         let vars = vec![Val::Any; self.program.vars.len()];
         let memory = Memory::new(self.program.heap_start());
-        State { node: self.program.entry, calls: Vec::new(), vars, memory, symbols: Default::default() }
+        State {
+            node: self.program.entry,
+            calls: Vec::new(),
+            vars,
+            memory,
+            symbols: Default::default(),
+        }
     }
 
     /// Whether a thread is at a target, or at the next loop head.
@@ -164,7 +171,9 @@ impl Walk {
         let Some(&edge) = leaving.first() else { return Ok(self.leave(thread)) };
         let Op::Assume { cond, truth } = self.program.edge(edge).op else {
             if leaving.len() > 1 {
-                return Err(Stop::GaveUp("a branch without condition is not supported".to_string()));
+                return Err(Stop::GaveUp(
+                    "a branch without condition is not supported".to_string(),
+                ));
             }
             return self.operation(thread, stack, edge, script);
         };
@@ -179,8 +188,9 @@ impl Walk {
         });
         let undecided = decided.is_none() || thread.split;
         // The thread takes the branch with `truth` and leaves the other one on the stack.
-        let allowed =
-            |branch: bool| decided.is_none_or(|decided| decided == branch) && wanted.is_none_or(|w| w == branch);
+        let allowed = |branch: bool| {
+            decided.is_none_or(|decided| decided == branch) && wanted.is_none_or(|w| w == branch)
+        };
         let mut on = None;
         for (&edge, branch) in leaving.iter().zip([truth, !truth]) {
             if !allowed(branch) {
@@ -211,7 +221,13 @@ impl Walk {
     }
 
     /// Goes on with the part of a thread where the answer to a question is yes, and puts the one where it is no on the stack.
-    fn split(&self, thread: &mut Thread, stack: &mut Vec<Thread>, split: Split, script: Option<Script>) -> Went {
+    fn split(
+        &self,
+        thread: &mut Thread,
+        stack: &mut Vec<Thread>,
+        split: Split,
+        script: Option<Script>,
+    ) -> Went {
         if let Split::Named(var) = split {
             self.anything(thread, var);
             return Went::On;
@@ -300,7 +316,8 @@ impl Walk {
                 };
                 match thread.state.memory.load(region, addr, declared.ty) {
                     Loaded::Value(value, ty) => {
-                        let known = known(thread.state.resolve(value)).unwrap_or(Known::Range(ty.min(), ty.max()));
+                        let known = known(thread.state.resolve(value))
+                            .unwrap_or(Known::Range(ty.min(), ty.max()));
                         let known = eval.fit(known, declared.ty)?;
                         self.set(thread, var, known);
                     }
@@ -326,7 +343,8 @@ impl Walk {
             }
             Op::Zero { addr, size, region } => {
                 let start = eval.number(addr)?;
-                let end = start.zip(eval.number(size)?).and_then(|(start, size)| start.checked_add(size));
+                let end =
+                    start.zip(eval.number(size)?).and_then(|(start, size)| start.checked_add(size));
                 match (start, end) {
                     (Some(start), Some(end)) => thread.state.memory.zero(region, start, end),
                     _ => thread.state.memory.forget(region),
@@ -338,7 +356,8 @@ impl Walk {
                     self.anything(thread, var);
                     return Ok(());
                 };
-                thread.state.memory.heap = size.and_then(|size| self.program.object_end(here, size));
+                thread.state.memory.heap =
+                    size.and_then(|size| self.program.object_end(here, size));
                 self.set(thread, var, Known::Const(i128::from(here)));
             }
             _ => unreachable!("the caller has an operation on memory"),
@@ -357,7 +376,8 @@ impl Walk {
 
     fn anything(&self, thread: &mut Thread, var: VarId) -> Val {
         let declared = self.program.var(var);
-        let (low, high) = if declared.truth { (0, 1) } else { (declared.ty.min(), declared.ty.max()) };
+        let (low, high) =
+            if declared.truth { (0, 1) } else { (declared.ty.min(), declared.ty.max()) };
         let value = thread.state.fresh(low, high);
         thread.state.vars[var.index()] = value;
         value
@@ -383,7 +403,9 @@ impl Walk {
     /// Back from a function, if the thread is at the end of one that was called.
     fn leave(&self, thread: &mut Thread) -> Went {
         let Some(&call) = thread.state.calls.last() else { return Went::Away };
-        let Op::Call { callee, result, .. } = &self.program.edge(call).op else { return Went::Away };
+        let Op::Call { callee, result, .. } = &self.program.edge(call).op else {
+            return Went::Away;
+        };
         let function = self.program.func(*callee);
         if function.body.is_none_or(|body| body.exit != thread.state.node) {
             return Went::Away;

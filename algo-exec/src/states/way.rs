@@ -20,7 +20,11 @@ pub(super) struct Leg<'a> {
 
 /// Inputs that lead along a way, from the start, if there are any that the constraints on symbols describe. They are looked
 /// for first with the same answers to all questions, then along the same branches.
-pub(super) fn inputs(cx: &Cx, walk: &Walk, legs: &[Leg]) -> Result<Option<Vec<(EdgeId, i128)>>, Stop> {
+pub(super) fn inputs(
+    cx: &Cx,
+    walk: &Walk,
+    legs: &[Leg],
+) -> Result<Option<Vec<(EdgeId, i128)>>, Stop> {
     for answers in [true, false] {
         if let Some(found) = (Search { cx, walk, legs, answers }).run()? {
             return Ok(Some(found));

@@ -57,7 +57,11 @@ pub(super) fn widened(terms: &mut Terms, value: TermId, ty: IntTy, width: u32) -
     }
 }
 
-pub(super) fn index_term(manager: &mut Manager, program: &Program, index: &Index) -> Option<TermId> {
+pub(super) fn index_term(
+    manager: &mut Manager,
+    program: &Program,
+    index: &Index,
+) -> Option<TermId> {
     let width = INDEX;
     let mut sum = number(&mut manager.terms, index.constant, width);
     for part in &index.parts {
@@ -78,7 +82,11 @@ pub(super) fn index_term(manager: &mut Manager, program: &Program, index: &Index
 }
 
 /// How many elements a pointer has passed; something else where it does not point to an element.
-fn steps(manager: &mut Manager, program: &Program, Walk { pointer, base, stride }: Walk) -> Option<TermId> {
+fn steps(
+    manager: &mut Manager,
+    program: &Program,
+    Walk { pointer, base, stride }: Walk,
+) -> Option<TermId> {
     let bits = program.machine.size_type().bits;
     let (base, pointer) = (address(manager, program, base), variable(manager, pointer));
     let terms = &mut manager.terms;
@@ -175,8 +183,12 @@ impl<'a> Search<'a> {
             .collect();
         let origins = self.origins();
         let in_pairs = self.compares_elements(&origins);
-        let parts =
-            Parts { scalars: self.scalars(&arrays), shapes: self.shapes(&origins), flags: self.flags(), arrays };
+        let parts = Parts {
+            scalars: self.scalars(&arrays),
+            shapes: self.shapes(&origins),
+            flags: self.flags(),
+            arrays,
+        };
         for &at in &parts.arrays {
             let ranges = self.ranges(&self.layout.arrays[at]);
             found.extend(self.passed(at));
@@ -214,7 +226,8 @@ impl<'a> Search<'a> {
                         }
                     })
                 };
-                let best: Vec<(usize, Option<usize>)> = holds.iter().map(|&range| (range, better(range))).collect();
+                let best: Vec<(usize, Option<usize>)> =
+                    holds.iter().map(|&range| (range, better(range))).collect();
                 let mut others = 0;
                 for &(range, better) in &best {
                     let candidate = self.about(&ranges[range], reach, fact);
@@ -273,7 +286,8 @@ impl<'a> Search<'a> {
         let mut weaker = Vec::new();
         for (before, one) in open.iter().enumerate() {
             let reach = one.shape.reach;
-            for other in open[..before.min(mine)].iter().filter(|other| other.shape.reach == reach) {
+            for other in open[..before.min(mine)].iter().filter(|other| other.shape.reach == reach)
+            {
                 weaker.extend(self.either(rows, other, one).into_iter().map(|fact| (fact, reach)));
             }
         }
@@ -291,7 +305,8 @@ impl<'a> Search<'a> {
     fn is_part(&self, (low, high): &(Scalar, Scalar), (from, to): &(Scalar, Scalar)) -> bool {
         let mut smaller = false;
         for number in 0..self.samples.len() {
-            let known = (low.values[number], high.values[number], from.values[number], to.values[number]);
+            let known =
+                (low.values[number], high.values[number], from.values[number], to.values[number]);
             let (Some(low), Some(high), Some(from), Some(to)) = known else { continue };
             if low < high && !(from <= low && high <= to) {
                 return false;
@@ -310,7 +325,11 @@ impl<'a> Search<'a> {
     fn constant(&mut self, value: i128) -> Scalar {
         let width = INDEX;
         let term = number(&mut self.manager.terms, value, width);
-        Scalar { term, ty: IntTy { bits: width, signed: true }, values: vec![Some(value); self.samples.len()] }
+        Scalar {
+            term,
+            ty: IntTy { bits: width, signed: true },
+            values: vec![Some(value); self.samples.len()],
+        }
     }
 
     fn variable(&mut self, var: VarId) -> Scalar {
@@ -320,12 +339,15 @@ impl<'a> Search<'a> {
 
     /// An index that the program computes, plus a constant.
     fn computed(&mut self, index: &Index, more: i128) -> Option<Scalar> {
-        let usable =
-            |var: VarId| (self.in_scope)(var) && (!self.program.var(var).temporary || is_fixed(self.program, var));
+        let usable = |var: VarId| {
+            (self.in_scope)(var)
+                && (!self.program.var(var).temporary || is_fixed(self.program, var))
+        };
         if !index.parts.iter().all(|part| part.variables(self.program).into_iter().all(usable)) {
             return None;
         }
-        let is_there = |walk: &Walk| (self.in_scope)(walk.pointer) && walk.base.is_in_scope(self.in_scope);
+        let is_there =
+            |walk: &Walk| (self.in_scope)(walk.pointer) && walk.base.is_in_scope(self.in_scope);
         if !index.walk.iter().all(is_there) {
             return None;
         }
@@ -351,7 +373,8 @@ impl<'a> Search<'a> {
         vars.extend(interesting_variables(self.program, &|var| self.is_number(var)));
         let mut seen = BTreeSet::new();
         vars.retain(|&var| seen.insert(var));
-        let mut result: Vec<Scalar> = vars.into_iter().take(SCALARS).map(|var| self.variable(var)).collect();
+        let mut result: Vec<Scalar> =
+            vars.into_iter().take(SCALARS).map(|var| self.variable(var)).collect();
         for at in cells(self.layout, self.in_scope).take(SCALARS) {
             result.push(cell(self.manager, self.layout, at, self.samples));
         }
@@ -394,7 +417,8 @@ impl<'a> Search<'a> {
         // Conversions of an index are mostly what it was.
         let mut values = BTreeSet::new();
         inner.retain(|scalar| scalar.ty.bits <= INDEX && values.insert(scalar.values.clone()));
-        let outer: Vec<Scalar> = constants.into_iter().take(4).map(|value| self.constant(value)).collect();
+        let outer: Vec<Scalar> =
+            constants.into_iter().take(4).map(|value| self.constant(value)).collect();
         let zero = self.constant(0);
         let mut ranges: Vec<(Scalar, Scalar)> = Vec::new();
         for high in inner.iter().chain(&outer) {
@@ -414,11 +438,13 @@ impl<'a> Search<'a> {
     /// How many elements pointers have passed that go along an array: none less than 0, and at most what else is known to count.
     fn passed(&mut self, at: usize) -> Vec<TermId> {
         let array = &self.layout.arrays[at];
-        let walks: Vec<&Index> = array.uses.iter().filter(|index| index.walk.is_some()).take(WALKS).collect();
+        let walks: Vec<&Index> =
+            array.uses.iter().filter(|index| index.walk.is_some()).take(WALKS).collect();
         if walks.is_empty() {
             return Vec::new();
         }
-        let mut counts: Vec<Scalar> = self.bounding(array).into_iter().map(|var| self.variable(var)).collect();
+        let mut counts: Vec<Scalar> =
+            self.bounding(array).into_iter().map(|var| self.variable(var)).collect();
         for size in &array.sizes {
             counts.extend(self.computed(size, 0));
         }
@@ -431,10 +457,17 @@ impl<'a> Search<'a> {
             let Some(passed) = self.computed(index, 0) else { continue };
             let pairs = counts.iter().map(|count| (&passed, count)).chain([(&zero, &passed)]);
             for (less, more) in pairs {
-                let known = less.values.iter().zip(&more.values).filter_map(|(less, more)| Some((*less)? <= (*more)?));
+                let known = less
+                    .values
+                    .iter()
+                    .zip(&more.values)
+                    .filter_map(|(less, more)| Some((*less)? <= (*more)?));
                 let known: Vec<bool> = known.collect();
                 let terms = &mut self.manager.terms;
-                let both = (widened(terms, less.term, less.ty, INDEX), widened(terms, more.term, more.ty, INDEX));
+                let both = (
+                    widened(terms, less.term, less.ty, INDEX),
+                    widened(terms, more.term, more.ty, INDEX),
+                );
                 if let (Some(less), Some(more)) = both
                     && known.len() >= 3
                     && known.iter().all(|&is_less| is_less)
@@ -451,9 +484,12 @@ impl<'a> Search<'a> {
         let mut rows = Vec::new();
         let first = if low.may_be_negative() { 0 } else { i128::MIN };
         for (number, sample) in self.samples.iter().enumerate() {
-            let (Some(low), Some(high)) = (low.values[number], high.values[number]) else { continue };
+            let (Some(low), Some(high)) = (low.values[number], high.values[number]) else {
+                continue;
+            };
             let low = low.max(first);
-            let inside = sample.arrays[at].iter().filter(|(index, _)| low <= *index && *index < high);
+            let inside =
+                sample.arrays[at].iter().filter(|(index, _)| low <= *index && *index < high);
             rows.extend(inside.map(|&(index, value)| (number, index, value)));
         }
         rows
@@ -512,15 +548,25 @@ impl<'a> Search<'a> {
 
 /// Whether a temporary variable is computed once, outside of loops, and not loaded, such as the size of an array.
 fn is_fixed(program: &Program, temporary: VarId) -> bool {
-    let mut assigned =
-        program.edges.iter().filter(|edge| matches!(edge.op, Op::Assign { var, .. } if var == temporary));
-    let loaded = program.edges.iter().any(|edge| matches!(edge.op, Op::Load { var, .. } if var == temporary));
+    let mut assigned = program
+        .edges
+        .iter()
+        .filter(|edge| matches!(edge.op, Op::Assign { var, .. } if var == temporary));
+    let loaded = program
+        .edges
+        .iter()
+        .any(|edge| matches!(edge.op, Op::Load { var, .. } if var == temporary));
     let once = assigned.next().is_some_and(|edge| program.loops.innermost(edge.src).is_none());
     once && assigned.next().is_none() && !loaded
 }
 
 /// Whether a variable holds a number and can be mentioned.
-fn is_number(program: &Program, layout: &Layout, in_scope: &dyn Fn(VarId) -> bool, var: VarId) -> bool {
+fn is_number(
+    program: &Program,
+    layout: &Layout,
+    in_scope: &dyn Fn(VarId) -> bool,
+    var: VarId,
+) -> bool {
     let points = layout.arrays.iter().any(|array| array.base == Base::Pointer(var));
     is_usable(program, in_scope, var) && !points
 }
@@ -606,7 +652,10 @@ fn cell(manager: &mut Manager, layout: &Layout, at: usize, samples: &[Sample]) -
 }
 
 /// The cells of the layout whose places can be mentioned.
-pub(super) fn cells<'a>(layout: &'a Layout, in_scope: &'a dyn Fn(VarId) -> bool) -> impl Iterator<Item = usize> + 'a {
+pub(super) fn cells<'a>(
+    layout: &'a Layout,
+    in_scope: &'a dyn Fn(VarId) -> bool,
+) -> impl Iterator<Item = usize> + 'a {
     (0..layout.cells.len()).filter(|&at| layout.cells[at].base.is_in_scope(in_scope))
 }
 

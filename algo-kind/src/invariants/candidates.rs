@@ -47,7 +47,11 @@ const MULTIPLES_OF: usize = 2;
 const CONDITIONS: usize = 60;
 
 /// What the data-flow analysis says, as candidates.
-pub(crate) fn from_environment(manager: &mut Manager, program: &Program, env: Option<&Env>) -> Vec<TermId> {
+pub(crate) fn from_environment(
+    manager: &mut Manager,
+    program: &Program,
+    env: Option<&Env>,
+) -> Vec<TermId> {
     let Some(env) = env else { return vec![smt::Terms::fls()] };
     let mut result = Vec::new();
     for (var, value) in env.iter() {
@@ -55,8 +59,11 @@ pub(crate) fn from_environment(manager: &mut Manager, program: &Program, env: Op
             continue;
         }
         let ty = program.var(var).ty;
-        let pieces: Vec<TermId> =
-            value.ranges().iter().map(|&(low, high)| between(manager, var, ty, low, high)).collect();
+        let pieces: Vec<TermId> = value
+            .ranges()
+            .iter()
+            .map(|&(low, high)| between(manager, var, ty, low, high))
+            .collect();
         result.push(manager.terms.or_all(&pieces));
         if let Some((modulus, residue)) = value.congruence()
             && (value.low() >= 0 || modulus & (modulus - 1) == 0)
@@ -74,7 +81,13 @@ pub(crate) fn variable(manager: &mut Manager, var: VarId) -> TermId {
     manager.terms.var(symbol, 0)
 }
 
-pub(super) fn compare(manager: &mut Manager, op: CmpOp, ty: IntTy, left: TermId, right: TermId) -> TermId {
+pub(super) fn compare(
+    manager: &mut Manager,
+    op: CmpOp,
+    ty: IntTy,
+    left: TermId,
+    right: TermId,
+) -> TermId {
     manager.encoder.compare(&mut manager.terms, op, ty, left, right)
 }
 
@@ -158,7 +171,16 @@ impl<'a> Guesser<'a> {
         (layout, samples): (&'a Layout, &'a [Sample]),
     ) -> Self {
         let frames = frames(program, &cutpoints.points()[number]);
-        Guesser { manager, program, layout, samples, frames, preconditions: &[], current, weaker: Vec::new() }
+        Guesser {
+            manager,
+            program,
+            layout,
+            samples,
+            frames,
+            preconditions: &[],
+            current,
+            weaker: Vec::new(),
+        }
     }
 
     /// The variables that can be mentioned at the cut point, see [`interesting_variables`].
@@ -178,17 +200,24 @@ impl<'a> Guesser<'a> {
         let (program, samples) = (self.program, self.samples);
         let frames = self.frames.clone();
         let (layout, current) = (self.layout, self.current);
-        let points = |var: VarId| layout.arrays.iter().any(|array| array.base == Base::Pointer(var));
+        let points =
+            |var: VarId| layout.arrays.iter().any(|array| array.base == Base::Pointer(var));
         let in_scope = |var: VarId| is_in_scope(program, &frames, var);
         // Facts about elements are expensive, and those about what is written before it is read are of no use.
         let is_current = |var: VarId| {
-            let counts = || program.var(var).temporary || points(var) || is_current(program, &frames, current, var);
+            let counts = || {
+                program.var(var).temporary
+                    || points(var)
+                    || is_current(program, &frames, current, var)
+            };
             in_scope(var) && counts()
         };
         let atoms = self.atoms();
         let mut terms: Vec<TermId> = Vec::new();
         conditions(self.manager, program, &in_scope, &mut terms);
-        terms.retain(|&term| samples.iter().all(|sample| holds(self.manager, program, term, sample)));
+        terms.retain(|&term| {
+            samples.iter().all(|sample| holds(self.manager, program, term, sample))
+        });
         self.multiplied(&in_scope, &atoms, &mut terms);
         self.copies(&in_scope, &mut terms);
         self.noted(&in_scope, &mut terms);
@@ -206,7 +235,9 @@ impl<'a> Guesser<'a> {
         if conditional {
             self.conditional(&atoms, &in_scope, &is_current, &mut terms);
         }
-        terms.retain(|&term| !matches!(self.manager.terms.get(term), smt::Term::True | smt::Term::False));
+        terms.retain(|&term| {
+            !matches!(self.manager.terms.get(term), smt::Term::True | smt::Term::False)
+        });
         let mut seen = BTreeSet::new();
         terms.retain(|&term| seen.insert(term));
         terms
@@ -215,7 +246,8 @@ impl<'a> Guesser<'a> {
     /// Whether a fact about elements can be a fact at this cut point, too, as all variables in it are there.
     pub(super) fn can_say(&mut self, fact: TermId) -> bool {
         let (program, frames) = (self.program, self.frames.clone());
-        self.manager.terms.has_array(fact) && self.is_about(&|var| is_in_scope(program, &frames, var), fact)
+        self.manager.terms.has_array(fact)
+            && self.is_about(&|var| is_in_scope(program, &frames, var), fact)
     }
 
     /// Equalities of variables one of which is assigned, or passed as an argument, to the other.
@@ -223,9 +255,15 @@ impl<'a> Guesser<'a> {
         let (program, mut found) = (self.program, 0);
         let usable = |var: VarId| is_usable(program, in_scope, var);
         for (var, value) in program.assigned() {
-            let Some(from) = program.exprs.converted_var(value).filter(|&from| from != var) else { continue };
+            let Some(from) = program.exprs.converted_var(value).filter(|&from| from != var) else {
+                continue;
+            };
             let atoms = [Atom::Var(var), Atom::Var(from)];
-            if found == COPIES || !usable(var) || !usable(from) || self.ty(atoms[0]) != self.ty(atoms[1]) {
+            if found == COPIES
+                || !usable(var)
+                || !usable(from)
+                || self.ty(atoms[0]) != self.ty(atoms[1])
+            {
                 continue;
             }
             let values = self.values(atoms);
@@ -267,8 +305,13 @@ impl<'a> Guesser<'a> {
             Atom::Cell(at) => cell_term(self.manager, self.layout, at).0,
             Atom::Sum(at, var) => {
                 let index = variable(self.manager, var);
-                let index = widened(&mut self.manager.terms, index, self.program.var(var).ty, INDEX);
-                sums::sum(&mut self.manager.terms, at, index.expect("variables have at most 64 bits"))
+                let index =
+                    widened(&mut self.manager.terms, index, self.program.var(var).ty, INDEX);
+                sums::sum(
+                    &mut self.manager.terms,
+                    at,
+                    index.expect("variables have at most 64 bits"),
+                )
             }
             Atom::Total(at, length) => {
                 let length = number(&mut self.manager.terms, length, INDEX);
@@ -324,7 +367,8 @@ impl<'a> Guesser<'a> {
                 Atom::Var(var) => {
                     let mut constants = constants_for(self.program, var);
                     // Indices are at most as large as arrays are long.
-                    let arrays = self.layout.arrays.iter().filter(|array| array.indices.contains(&var));
+                    let arrays =
+                        self.layout.arrays.iter().filter(|array| array.indices.contains(&var));
                     constants.extend(arrays.flat_map(|array| array.lengths.iter().copied()));
                     constants
                 }
@@ -347,7 +391,9 @@ impl<'a> Guesser<'a> {
             let Atom::Var(var) = a else { continue };
             for (modulus, residue) in [(2, 0), (2, 1), (3, 0), (4, 0)] {
                 let power = modulus & (modulus - 1) == 0;
-                if (power || !ty.signed) && values.iter().all(|[value]| value.rem_euclid(modulus) == residue) {
+                if (power || !ty.signed)
+                    && values.iter().all(|[value]| value.rem_euclid(modulus) == residue)
+                {
                     out.push(congruent(self.manager, var, ty, modulus, residue));
                 }
             }
@@ -373,7 +419,8 @@ impl<'a> Guesser<'a> {
             Atom::Var(var) => self.layout.arrays.iter().any(|array| array.indices.contains(var)),
             _ => false,
         };
-        let (indices, others): (Vec<Atom>, Vec<Atom>) = atoms.iter().take(COMPARED).partition(|atom| is_index(atom));
+        let (indices, others): (Vec<Atom>, Vec<Atom>) =
+            atoms.iter().take(COMPARED).partition(|atom| is_index(atom));
         for &x in &others {
             for &y in indices.iter().take(MULTIPLES_OF) {
                 let values = self.values([x, y]);
@@ -418,7 +465,8 @@ impl<'a> Guesser<'a> {
 
     /// Equations between linear terms and products that hold in all samples.
     pub(super) fn equations(&mut self, atoms: &[Atom], out: &mut Vec<TermId>) {
-        let known = |atom: &&Atom| self.samples.iter().all(|sample| value_of(**atom, sample).is_some());
+        let known =
+            |atom: &&Atom| self.samples.iter().all(|sample| value_of(**atom, sample).is_some());
         let known: Vec<Atom> = atoms.iter().filter(known).copied().collect();
         self.addresses(&known, out);
         let mut widths: Vec<u32> = known.iter().map(|&atom| self.ty(atom).bits).collect();
@@ -468,16 +516,20 @@ impl<'a> Guesser<'a> {
             sums.extend(counts.take(SUMMED).map(|var| Atom::Sum(at, var)));
             sums.extend(array.lengths.iter().take(1).map(|&length| Atom::Total(at, length)));
         }
-        let known = |atom: &&Atom| self.samples.iter().all(|sample| value_of(**atom, sample).is_some());
+        let known =
+            |atom: &&Atom| self.samples.iter().all(|sample| value_of(**atom, sample).is_some());
         let sums: Vec<Atom> = sums.iter().filter(known).copied().collect();
         let is_there = |atom: &&Atom| !matches!(atom, Atom::Var(var) if !in_scope(*var));
-        let others: Vec<Atom> = atoms.iter().filter(is_there).filter(known).take(LINEAR).copied().collect();
-        let mut widths: Vec<u32> = others.iter().map(|&atom| self.ty(atom).bits).filter(|&bits| bits >= 32).collect();
+        let others: Vec<Atom> =
+            atoms.iter().filter(is_there).filter(known).take(LINEAR).copied().collect();
+        let mut widths: Vec<u32> =
+            others.iter().map(|&atom| self.ty(atom).bits).filter(|&bits| bits >= 32).collect();
         widths.sort_unstable();
         widths.dedup();
         for width in widths.into_iter().filter(|_| !sums.is_empty()) {
             // What depends on others would only obscure the equations.
-            let fitting: Vec<Atom> = others.iter().copied().filter(|&atom| self.ty(atom).bits <= width).collect();
+            let fitting: Vec<Atom> =
+                others.iter().copied().filter(|&atom| self.ty(atom).bits <= width).collect();
             let mut monomials: Vec<Vec<Atom>> = sums.iter().map(|&sum| vec![sum]).collect();
             monomials.extend(self.independent(&fitting).into_iter().map(|atom| vec![atom]));
             self.equations_over(&monomials, width, out);
@@ -487,11 +539,15 @@ impl<'a> Guesser<'a> {
     /// The atoms without those that are linear combinations of others in the samples; variables are preferred to cells.
     fn independent(&self, atoms: &[Atom]) -> Vec<Atom> {
         let is_cell = |atom: &Atom| matches!(atom, Atom::Cell(_));
-        let (cells, mut ordered): (Vec<Atom>, Vec<Atom>) = atoms.iter().partition(|atom| is_cell(atom));
+        let (cells, mut ordered): (Vec<Atom>, Vec<Atom>) =
+            atoms.iter().partition(|atom| is_cell(atom));
         ordered.extend(cells);
-        let column = |atom: &Atom| self.samples.iter().map(|sample| value_of(*atom, sample).unwrap_or(0)).collect();
-        let vectors: Vec<Vec<i128>> =
-            std::iter::once(vec![1; self.samples.len()]).chain(ordered.iter().map(column)).collect();
+        let column = |atom: &Atom| {
+            self.samples.iter().map(|sample| value_of(*atom, sample).unwrap_or(0)).collect()
+        };
+        let vectors: Vec<Vec<i128>> = std::iter::once(vec![1; self.samples.len()])
+            .chain(ordered.iter().map(column))
+            .collect();
         independent(&vectors).into_iter().filter(|&at| at > 0).map(|at| ordered[at - 1]).collect()
     }
 
@@ -502,7 +558,8 @@ impl<'a> Guesser<'a> {
                 let mut product = 1i128;
                 for &atom in monomial {
                     let value = value_of(atom, sample)?;
-                    product = product.checked_mul(value).filter(|product| product.abs() < 1 << 40)?;
+                    product =
+                        product.checked_mul(value).filter(|product| product.abs() < 1 << 40)?;
                 }
                 row.push(product);
             }
@@ -515,19 +572,22 @@ impl<'a> Guesser<'a> {
         }
         let ty = IntTy { bits: width, signed: true };
         for coefficients in null_space(rows, monomials.len() + 1) {
-            let mut sum = self.manager.encoder.constant(&mut self.manager.terms, coefficients[0], ty);
+            let mut sum =
+                self.manager.encoder.constant(&mut self.manager.terms, coefficients[0], ty);
             for (monomial, &coefficient) in monomials.iter().zip(&coefficients[1..]) {
                 if coefficient == 0 {
                     continue;
                 }
-                let mut product = self.manager.encoder.constant(&mut self.manager.terms, coefficient, ty);
+                let mut product =
+                    self.manager.encoder.constant(&mut self.manager.terms, coefficient, ty);
                 for &atom in monomial {
                     let x = self.term(atom);
                     product = match self.manager.encoder.encoding() {
                         Encoding::Bitvector => {
                             let ty = self.ty(atom);
                             let terms = &mut self.manager.terms;
-                            let x = widened(terms, x, ty, width).unwrap_or_else(|| terms.extract(width - 1, 0, x));
+                            let x = widened(terms, x, ty, width)
+                                .unwrap_or_else(|| terms.extract(width - 1, 0, x));
                             terms.bv_bin(BvBin::Mul, product, x)
                         }
                         Encoding::Integer => self.manager.terms.int_mul(product, x),
@@ -553,7 +613,12 @@ fn is_in_scope(program: &Program, frames: &Frames, var: VarId) -> bool {
 }
 
 /// Whether the value of a variable is current where these functions go on.
-pub(super) fn is_current(program: &Program, frames: &Frames, current: &Current, var: VarId) -> bool {
+pub(super) fn is_current(
+    program: &Program,
+    frames: &Frames,
+    current: &Current,
+    var: VarId,
+) -> bool {
     match program.var(var).scope {
         Scope::Global => true,
         Scope::Local(func) => frames.get(&func).is_some_and(|&place| current.contains(place, var)),
@@ -583,12 +648,19 @@ pub(super) fn is_usable(program: &Program, in_scope: &dyn Fn(VarId) -> bool, var
 }
 
 /// Variables in the order of how often they occur in conditions and in updates by themselves; temporaries do not count.
-pub(crate) fn interesting_variables(program: &Program, in_scope: &dyn Fn(VarId) -> bool) -> Vec<VarId> {
+pub(crate) fn interesting_variables(
+    program: &Program,
+    in_scope: &dyn Fn(VarId) -> bool,
+) -> Vec<VarId> {
     let mut weights = vec![0u32; program.vars.len()];
     for edge in &program.edges {
         match &edge.op {
-            Op::Assume { cond, .. } => program.exprs.vars(*cond).into_iter().for_each(|v| weights[v.index()] += 2),
-            Op::Assign { var, value } if !matches!(program.exprs.get(*value).kind, ExprKind::Const(_)) => {
+            Op::Assume { cond, .. } => {
+                program.exprs.vars(*cond).into_iter().for_each(|v| weights[v.index()] += 2)
+            }
+            Op::Assign { var, value }
+                if !matches!(program.exprs.get(*value).kind, ExprKind::Const(_)) =>
+            {
                 weights[var.index()] += 1;
                 program.exprs.vars(*value).into_iter().for_each(|v| weights[v.index()] += 1);
             }
@@ -597,7 +669,11 @@ pub(crate) fn interesting_variables(program: &Program, in_scope: &dyn Fn(VarId) 
     }
     // Others that are looked at, as by a function that checks something.
     for cond in tested(program) {
-        program.exprs.vars(cond).into_iter().for_each(|v| weights[v.index()] = weights[v.index()].max(1));
+        program
+            .exprs
+            .vars(cond)
+            .into_iter()
+            .for_each(|v| weights[v.index()] = weights[v.index()].max(1));
     }
     let mut vars: Vec<VarId> = (0..program.vars.len()).map(VarId::new).collect();
     vars.retain(|&var| weights[var.index()] > 0 && is_usable(program, in_scope, var));
@@ -614,11 +690,17 @@ pub(crate) fn constants_in(program: &Program, id: ExprId, visit: &mut dyn FnMut(
 }
 
 /// The conditions of the program over variables in scope, and their negations.
-fn conditions(manager: &mut Manager, program: &Program, in_scope: &dyn Fn(VarId) -> bool, out: &mut Vec<TermId>) {
+fn conditions(
+    manager: &mut Manager,
+    program: &Program,
+    in_scope: &dyn Fn(VarId) -> bool,
+    out: &mut Vec<TermId>,
+) {
     let mut seen = BTreeSet::new();
     for cond in tested(program) {
         let vars = program.exprs.vars(cond);
-        let fits = !vars.is_empty() && vars.iter().all(|&var| in_scope(var) && !program.var(var).temporary);
+        let fits = !vars.is_empty()
+            && vars.iter().all(|&var| in_scope(var) && !program.var(var).temporary);
         if !fits || !seen.insert(cond) || seen.len() > CONDITIONS {
             continue;
         }
@@ -682,7 +764,8 @@ fn multiplies(program: &Program) -> bool {
 pub(super) fn holds(manager: &Manager, program: &Program, term: TermId, sample: &Sample) -> bool {
     let mut known = true;
     let value = manager.terms.try_eval(term, &mut |symbol, _| {
-        let value = manager.encoder.variable(symbol).and_then(|var| Some((var, *sample.vars.get(&var)?)));
+        let value =
+            manager.encoder.variable(symbol).and_then(|var| Some((var, *sample.vars.get(&var)?)));
         match value {
             Some((var, value)) => manager.encoder.model_value(value, program.var(var).ty),
             None => {

@@ -46,10 +46,14 @@ impl Guesser<'_> {
         for edge in program.edges.iter().filter(|edge| !ends_loop(program, edge.src)) {
             let Op::Assume { cond, truth } = edge.op else { continue };
             let vars = program.exprs.vars(cond);
-            if vars.is_empty() || !vars.iter().all(|&var| in_scope(var) && !program.var(var).temporary) {
+            if vars.is_empty()
+                || !vars.iter().all(|&var| in_scope(var) && !program.var(var).temporary)
+            {
                 continue;
             }
-            let Ok(term) = self.manager.encoder.truth(&mut self.manager.terms, cond) else { continue };
+            let Ok(term) = self.manager.encoder.truth(&mut self.manager.terms, cond) else {
+                continue;
+            };
             let term = if truth { term } else { self.manager.terms.not(term) };
             if splits.len() == SPLITS || splits.iter().any(|split| split.0 == term) {
                 continue;
@@ -66,6 +70,8 @@ impl Guesser<'_> {
 
 /// Whether a node is the head of a loop that one of its edges leaves.
 fn ends_loop(program: &Program, node: NodeId) -> bool {
-    let leaves = |&edge: &EdgeId| program.loops.around(program.edge(edge).dst).all(|around| around.head != node);
+    let leaves = |&edge: &EdgeId| {
+        program.loops.around(program.edge(edge).dst).all(|around| around.head != node)
+    };
     program.loops.is_head(node) && program.node(node).leaving.iter().any(leaves)
 }

@@ -75,7 +75,8 @@ impl Control {
         }
         let mut cases = Vec::with_capacity(self.rows.len());
         for row in &self.rows {
-            let equal: Vec<TermId> = self.atoms.iter().zip(row).map(|(&atom, &value)| terms.eq(atom, value)).collect();
+            let equal: Vec<TermId> =
+                self.atoms.iter().zip(row).map(|(&atom, &value)| terms.eq(atom, value)).collect();
             cases.push(terms.and_all(&equal));
         }
         terms.or_all(&cases)
@@ -117,12 +118,16 @@ pub(super) fn close(
     controls: &mut [Control],
 ) -> Result<(), Stop> {
     // None stands for the entry of the program.
-    let mut waiting: VecDeque<Option<usize>> = std::iter::once(None).chain((0..steps.len()).map(Some)).collect();
-    let mut models = MODELS + controls.iter().map(|control| control.rows.len()).sum::<usize>() / MODELS_FOR;
+    let mut waiting: VecDeque<Option<usize>> =
+        std::iter::once(None).chain((0..steps.len()).map(Some)).collect();
+    let mut models =
+        MODELS + controls.iter().map(|control| control.rows.len()).sum::<usize>() / MODELS_FOR;
     while let Some(start) = waiting.pop_front() {
         let unrolling = start.map_or(entry, |start| &steps[start]);
         loop {
-            let assumed = start.map_or(Vec::new(), |at| vec![known.term(at), controls[at].cases(&mut manager.terms)]);
+            let assumed = start.map_or(Vec::new(), |at| {
+                vec![known.term(at), controls[at].cases(&mut manager.terms)]
+            });
             let found = match new_combination(cx, manager, unrolling, assumed, controls)? {
                 Answer::Unsat => break,
                 Answer::Sat(found) if !found.is_empty() && models > 0 => found,
@@ -178,7 +183,10 @@ fn new_combination(
             let is_new = values.next() == Some(Value::Bool(true));
             let row: Vec<Value> = values.by_ref().take(controls[number].atoms.len()).collect();
             if is_new {
-                found.push((number, row.into_iter().map(|value| manager.terms.value(value)).collect()));
+                found.push((
+                    number,
+                    row.into_iter().map(|value| manager.terms.value(value)).collect(),
+                ));
             }
         }
         found
@@ -249,8 +257,11 @@ impl Guesser<'_> {
         let mut chosen: Vec<Atom> = Vec::new();
         let mut rows: Vec<Vec<i128>> = vec![Vec::new(); self.samples.len()];
         for (_, atom, column) in columns {
-            let longer: Vec<Vec<i128>> =
-                rows.iter().zip(&column).map(|(row, value)| row.iter().chain(value).copied().collect()).collect();
+            let longer: Vec<Vec<i128>> = rows
+                .iter()
+                .zip(&column)
+                .map(|(row, value)| row.iter().chain(value).copied().collect())
+                .collect();
             let mut often: BTreeMap<&Vec<i128>, u32> = BTreeMap::new();
             for row in &longer {
                 *often.entry(row).or_default() += 1;

@@ -30,7 +30,8 @@ pub(crate) struct Precision {
 }
 
 /// The precisions that are tried one after the other.
-pub(crate) const PRECISIONS: [Precision; 2] = [Precision { pieces: 1, delay: 2 }, Precision { pieces: 12, delay: 30 }];
+pub(crate) const PRECISIONS: [Precision; 2] =
+    [Precision { pieces: 1, delay: 2 }, Precision { pieces: 12, delay: 30 }];
 
 /// How many environments are propagated before the analysis gives up.
 const MAX_WORK: u64 = 400_000;
@@ -75,7 +76,8 @@ pub(crate) fn analyse(
         prefixes.push(prefix);
     }
     let thresholds = thresholds(program);
-    let mut analysis = Analysis { program, cutpoints, targets, rules, precision, thresholds, prefixes, work: 0 };
+    let mut analysis =
+        Analysis { program, cutpoints, targets, rules, precision, thresholds, prefixes, work: 0 };
     let Some(mut states) = analysis.ascend(cx)? else { return Ok(None) };
     for _ in 0..2 {
         let Some(next) = analysis.descend(cx, &states)? else { break };
@@ -87,7 +89,9 @@ pub(crate) fn analyse(
     }
     let numbers: BTreeMap<&[cfa::EdgeId], usize> =
         cutpoints.contexts.iter().enumerate().map(|(at, context)| (&*context.calls, at)).collect();
-    let at = |point: &crate::cutpoints::Cutpoint| states.get(&(numbers[&*point.calls], point.head)).cloned();
+    let at = |point: &crate::cutpoints::Cutpoint| {
+        states.get(&(numbers[&*point.calls], point.head)).cloned()
+    };
     Ok(Some(cutpoints.points().iter().map(at).collect()))
 }
 
@@ -107,7 +111,10 @@ impl Analysis<'_> {
     fn is_stored(&self, node: NodeId) -> bool {
         let data = self.program.node(node);
         match *data.entering.as_slice() {
-            [edge] => self.program.loops.is_head(node) || matches!(self.program.edge(edge).op, Op::Call { .. }),
+            [edge] => {
+                self.program.loops.is_head(node)
+                    || matches!(self.program.edge(edge).op, Op::Call { .. })
+            }
             _ => true,
         }
     }
@@ -124,7 +131,10 @@ impl Analysis<'_> {
         let mut queue = BinaryHeap::new();
         let key = |analysis: &Self, place: Place| {
             let prefix = analysis.prefixes[place.0].iter().copied();
-            Reverse((prefix.chain([analysis.program.node(place.1).rpo]).collect::<Vec<u32>>(), place))
+            Reverse((
+                prefix.chain([analysis.program.node(place.1).rpo]).collect::<Vec<u32>>(),
+                place,
+            ))
         };
         for &place in states.keys() {
             waiting.insert(place);
@@ -185,7 +195,8 @@ impl Analysis<'_> {
                 next.insert(to, joined);
             });
         }
-        let smaller = next.iter().all(|(place, env)| states.get(place).is_some_and(|old| env.leq(old)));
+        let smaller =
+            next.iter().all(|(place, env)| states.get(place).is_some_and(|old| env.leq(old)));
         Ok(smaller.then_some(next))
     }
 
@@ -213,7 +224,9 @@ impl Analysis<'_> {
             for &edge in &self.program.node(node).leaving {
                 if let Some((context, env)) = self.step(&env, context, edge) {
                     let to = match self.program.edge(edge).op {
-                        Op::Call { callee, .. } => self.program.func(callee).body.map(|body| body.entry),
+                        Op::Call { callee, .. } => {
+                            self.program.func(callee).body.map(|body| body.entry)
+                        }
                         _ => Some(self.program.edge(edge).dst),
                     };
                     stack.extend(to.map(|to| ((context, to), env)));
@@ -226,13 +239,17 @@ impl Analysis<'_> {
     fn step(&self, env: &Env, context: usize, edge: cfa::EdgeId) -> Option<(usize, Env)> {
         let (program, rules) = (self.program, &self.rules);
         let mut next = match &program.edge(edge).op {
-            Op::Assume { cond, truth } => return Some((context, rules.assume(env, *cond, *truth)?)),
+            Op::Assume { cond, truth } => {
+                return Some((context, rules.assume(env, *cond, *truth)?));
+            }
             Op::Unsupported { .. } => return None,
             _ => env.clone(),
         };
         match &program.edge(edge).op {
             Op::Assign { var, value } => next.set(program, *var, rules.eval(env, *value)),
-            Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. } => next.forget(*var),
+            Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. } => {
+                next.forget(*var)
+            }
             Op::Call { callee, args, .. } => {
                 let child = *self.cutpoints.contexts[context].children.get(&edge)?;
                 for (&param, &arg) in program.func(*callee).params.iter().zip(args) {
@@ -251,8 +268,11 @@ impl Analysis<'_> {
         let data = &self.cutpoints.contexts[context];
         let call = data.calls.last().map(|&call| &program.edge(call).op);
         let value: Option<Value> = program.func(data.func).ret.map(|ret| env.get(program, ret));
-        let locals: Vec<_> =
-            env.iter().map(|(var, _)| var).filter(|&var| program.var(var).scope == Scope::Local(data.func)).collect();
+        let locals: Vec<_> = env
+            .iter()
+            .map(|(var, _)| var)
+            .filter(|&var| program.var(var).scope == Scope::Local(data.func))
+            .collect();
         locals.into_iter().for_each(|var| env.forget(var));
         if let (Some(Op::Call { result: Some(result), .. }), Some(value)) = (call, value) {
             env.set(program, *result, value);

@@ -37,7 +37,9 @@ pub(crate) struct Rules<'p> {
 
 impl Env {
     pub(crate) fn get(&self, program: &Program, var: VarId) -> Value {
-        self.values.get(&var).map_or_else(|| Value::top(program.var(var).ty), |value| (**value).clone())
+        self.values
+            .get(&var)
+            .map_or_else(|| Value::top(program.var(var).ty), |value| (**value).clone())
     }
 
     /// The variable gets one of these values.
@@ -90,7 +92,12 @@ impl Env {
     }
 
     /// Combines what is known of the variables that both know.
-    pub(crate) fn combine(&self, other: &Env, program: &Program, f: impl Fn(&Value, &Value, IntTy) -> Value) -> Env {
+    pub(crate) fn combine(
+        &self,
+        other: &Env,
+        program: &Program,
+        f: impl Fn(&Value, &Value, IntTy) -> Value,
+    ) -> Env {
         let mut result = BTreeMap::new();
         for (&var, mine) in &self.values {
             let Some(theirs) = other.values.get(&var) else { continue };
@@ -136,7 +143,10 @@ impl Rules<'_> {
                 match op {
                     BinOp::Sub if let Some(least) = least => {
                         let exact = left.sub(&right, WIDE, pieces);
-                        exact.meet(&Value::range(least, WIDE.max())).unwrap_or(exact).wrapped(ty, pieces)
+                        exact
+                            .meet(&Value::range(least, WIDE.max()))
+                            .unwrap_or(exact)
+                            .wrapped(ty, pieces)
                     }
                     BinOp::Add => left.add(&right, ty, pieces),
                     BinOp::Sub => left.sub(&right, ty, pieces),
@@ -149,10 +159,12 @@ impl Rules<'_> {
                     BinOp::BitOr | BinOp::BitXor => left.bit_or(&right, ty),
                 }
             }
-            ExprKind::Cmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) => match self.truth(env, id) {
-                Some(truth) => Value::constant(i128::from(truth)),
-                None => Value::range(0, 1),
-            },
+            ExprKind::Cmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) => {
+                match self.truth(env, id) {
+                    Some(truth) => Value::constant(i128::from(truth)),
+                    None => Value::range(0, 1),
+                }
+            }
             ExprKind::Ite(cond, then, other) => match self.truth(env, *cond) {
                 Some(true) => self.eval(env, *then),
                 Some(false) => self.eval(env, *other),
@@ -238,19 +250,32 @@ impl Rules<'_> {
                 }
                 self.compare(env, *op, *left, *right, truth)
             }
-            (ExprKind::Cast(arg), _) if self.program.exprs.get(*arg).ty.bits <= self.program.exprs.get(id).ty.bits => {
+            (ExprKind::Cast(arg), _)
+                if self.program.exprs.get(*arg).ty.bits <= self.program.exprs.get(id).ty.bits =>
+            {
                 self.assume(env, *arg, truth)
             }
             (ExprKind::FloatCmp(..), _) => Some(env.clone()),
             _ => {
                 let value = self.eval(env, id);
-                let value = if truth { value.without(0, self.pieces) } else { value.meet(&Value::constant(0)) }?;
+                let value = if truth {
+                    value.without(0, self.pieces)
+                } else {
+                    value.meet(&Value::constant(0))
+                }?;
                 self.restrict(env, id, &value)
             }
         }
     }
 
-    fn compare(&self, env: &Env, op: CmpOp, left: ExprId, right: ExprId, truth: bool) -> Option<Env> {
+    fn compare(
+        &self,
+        env: &Env,
+        op: CmpOp,
+        left: ExprId,
+        right: ExprId,
+        truth: bool,
+    ) -> Option<Env> {
         let (a, b) = (self.eval(env, left), self.eval(env, right));
         let top = self.program.exprs.get(left).ty;
         let (new_a, new_b) = match (op, truth) {
@@ -269,7 +294,9 @@ impl Rules<'_> {
             (CmpOp::Lt, true) => (at_most(&a, b.high() - 1, top)?, at_least(&b, a.low() + 1, top)?),
             (CmpOp::Le, true) => (at_most(&a, b.high(), top)?, at_least(&b, a.low(), top)?),
             (CmpOp::Lt, false) => (at_least(&a, b.low(), top)?, at_most(&b, a.high(), top)?),
-            (CmpOp::Le, false) => (at_least(&a, b.low() + 1, top)?, at_most(&b, a.high() - 1, top)?),
+            (CmpOp::Le, false) => {
+                (at_least(&a, b.low() + 1, top)?, at_most(&b, a.high() - 1, top)?)
+            }
         };
         let env = self.restrict(env, left, &new_a)?;
         let mut env = self.restrict(&env, right, &new_b)?;
@@ -296,10 +323,16 @@ impl Rules<'_> {
             ExprKind::Const(value) => allowed.contains(*value).then(|| env.clone()),
             ExprKind::Cast(arg) => {
                 // A conversion that keeps all values the argument may have is no conversion.
-                if self.eval(env, *arg).within(expr.ty) { self.restrict(env, *arg, allowed) } else { Some(env.clone()) }
+                if self.eval(env, *arg).within(expr.ty) {
+                    self.restrict(env, *arg, allowed)
+                } else {
+                    Some(env.clone())
+                }
             }
             ExprKind::Binary(op @ (BinOp::Add | BinOp::Sub), left, right) => {
-                let Some(offset) = self.eval(env, *right).as_constant() else { return Some(env.clone()) };
+                let Some(offset) = self.eval(env, *right).as_constant() else {
+                    return Some(env.clone());
+                };
                 let offset = if *op == BinOp::Add { offset } else { -offset };
                 let value = self.eval(env, *left);
                 if value.low() + offset < expr.ty.min() || value.high() + offset > expr.ty.max() {
@@ -309,10 +342,13 @@ impl Rules<'_> {
                 self.restrict(env, *left, &moved.meet(&value)?)
             }
             ExprKind::Binary(BinOp::Rem, left, right) => {
-                let (value, divisor) = (self.eval(env, *left), self.eval(env, *right).as_constant());
+                let (value, divisor) =
+                    (self.eval(env, *left), self.eval(env, *right).as_constant());
                 match (divisor, allowed.as_constant()) {
                     // For a dividend of any sign, a remainder of zero means that it is a multiple.
-                    (Some(divisor), Some(rest)) if divisor > 1 && (value.low() >= 0 || rest == 0) => {
+                    (Some(divisor), Some(rest))
+                        if divisor > 1 && (value.low() >= 0 || rest == 0) =>
+                    {
                         self.restrict(env, *left, &value.meet_congruence(divisor, rest)?)
                     }
                     _ => Some(env.clone()),

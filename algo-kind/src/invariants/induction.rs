@@ -62,14 +62,19 @@ impl Induction<'_> {
         if !candidates.iter().flatten().any(is_product) && !self.multiplies() {
             return self.prove_together(cx, known, candidates, Manner::Exact);
         }
-        let mut simple: Vec<Vec<TermId>> =
-            candidates.iter().map(|list| list.iter().copied().filter(|term| !is_product(term)).collect()).collect();
+        let mut simple: Vec<Vec<TermId>> = candidates
+            .iter()
+            .map(|list| list.iter().copied().filter(|term| !is_product(term)).collect())
+            .collect();
         let known = self.prove_together(cx, known, &mut simple, Manner::Free);
         let stopped = known.is_err();
         for (list, left) in candidates.iter_mut().zip(&simple) {
-            list.retain(|term| if is_product(term) { true } else { stopped && !left.contains(term) });
+            list.retain(
+                |term| if is_product(term) { true } else { stopped && !left.contains(term) },
+            );
         }
-        let result = known.and_then(|known| self.prove_together(cx, &known, candidates, Manner::Polynomials));
+        let result = known
+            .and_then(|known| self.prove_together(cx, &known, candidates, Manner::Polynomials));
         for (list, proved) in candidates.iter_mut().zip(simple) {
             list.extend(proved);
         }
@@ -110,9 +115,9 @@ impl Induction<'_> {
 
     /// The first segments, as their ends know them.
     fn ends(&self) -> impl Iterator<Item = &PathFormula> {
-        std::iter::once(self.entry)
-            .chain(self.steps)
-            .flat_map(|steps| steps.first_ends().iter().map(|&(_, node)| steps.unrolling().path(node)))
+        std::iter::once(self.entry).chain(self.steps).flat_map(|steps| {
+            steps.first_ends().iter().map(|&(_, node)| steps.unrolling().path(node))
+        })
     }
 
     fn prove_together(
@@ -161,7 +166,8 @@ impl Induction<'_> {
             if let Some(start) = start {
                 formulas.push(known.term(start));
                 formulas.extend(&candidates[start]);
-                formulas = with_instances_for(manager, self.program, unrolling, formulas, candidates);
+                formulas =
+                    with_instances_for(manager, self.program, unrolling, formulas, candidates);
             }
             // Candidates at the ends of the segment, as they are there.
             let mut at_ends: Vec<Claim> = Vec::new();
@@ -169,7 +175,8 @@ impl Induction<'_> {
             let mut ends: Vec<(ArgId, Claim)> = Vec::new();
             for &(number, node) in unrolling.first_ends() {
                 let path = unrolling.unrolling().path(node);
-                let fresh = u32::try_from(node.index()).expect("nodes are counted with 32 bits") + 1;
+                let fresh =
+                    u32::try_from(node.index()).expect("nodes are counted with 32 bits") + 1;
                 let refuted = goals.refuted(manager, &candidates[number], path, fresh);
                 for (at, &not) in refuted.iter().enumerate() {
                     at_ends.push(((number, at), manager.terms.and(path.pc, not)));
@@ -182,14 +189,22 @@ impl Induction<'_> {
             let dropped = match manner {
                 Manner::Exact => {
                     let together = manager.terms.or_all(&broken);
-                    failing(cx, manager, &formulas, together, &at_ends, Timeouts::soon_apart(self.timeout))?
+                    failing(
+                        cx,
+                        manager,
+                        &formulas,
+                        together,
+                        &at_ends,
+                        Timeouts::soon_apart(self.timeout),
+                    )?
                 }
                 Manner::Free => self.failing_freely(cx, manager, formulas, &at_ends)?,
                 Manner::Polynomials => {
                     let mut failing = Vec::new();
                     // What is proved at the end of a path serves for the rest there.
                     for &(_, node) in unrolling.first_ends() {
-                        let at_end: Vec<_> = ends.iter().filter(|end| end.0 == node).map(|end| end.1).collect();
+                        let at_end: Vec<_> =
+                            ends.iter().filter(|end| end.0 == node).map(|end| end.1).collect();
                         formulas.push(unrolling.unrolling().path(node).pc);
                         failing.extend(unproved(cx, manager, &formulas, &at_end)?);
                         formulas.pop();
@@ -229,7 +244,8 @@ impl Induction<'_> {
         formulas.extend(claims.iter().map(|claim| claim.1));
         let free = algebra::all_without_products(terms, &formulas).unwrap_or(formulas);
         let together = terms.or_all(&free[1..]);
-        let claims: Vec<(K, TermId)> = claims.iter().map(|claim| claim.0).zip(free[1..].iter().copied()).collect();
+        let claims: Vec<(K, TermId)> =
+            claims.iter().map(|claim| claim.0).zip(free[1..].iter().copied()).collect();
         failing(cx, manager, &free[..1], together, &claims, Timeouts::soon_apart(self.timeout))
     }
 }

@@ -55,20 +55,25 @@ impl Guesser<'_> {
             .samples
             .iter()
             .filter_map(|sample| {
-                vars.iter().map(|var| sample.vars.get(var).copied().filter(|value| value.abs() < 1 << 64)).collect()
+                vars.iter()
+                    .map(|var| sample.vars.get(var).copied().filter(|value| value.abs() < 1 << 64))
+                    .collect()
             })
             .collect();
         if rows.len() < SAMPLES {
             return Vec::new();
         }
         let rows: Vec<Vec<i128>> = rows.into_iter().collect();
-        let varied: Vec<usize> = (0..vars.len()).filter(|&at| rows.iter().any(|row| row[at] != rows[0][at])).collect();
+        let varied: Vec<usize> =
+            (0..vars.len()).filter(|&at| rows.iter().any(|row| row[at] != rows[0][at])).collect();
         let coefficients = self.coefficients();
         let mut found: Vec<Inequality> = Vec::new();
         for (size, among) in (2..).zip(AMONG) {
             let chosen = &varied[..varied.len().min(among)];
             for_each_subset(chosen, size, &mut |subset| {
-                directions(size, &coefficients, &mut |direction| found.extend(facet(&rows, subset, direction)));
+                directions(size, &coefficients, &mut |direction| {
+                    found.extend(facet(&rows, subset, direction))
+                });
             });
         }
         found.sort_by_key(Inequality::weight);
@@ -110,12 +115,16 @@ impl Guesser<'_> {
     /// greatest of some bounds that they are not below in the samples. Neither may be inductive without the other: the
     /// equations with wrap-around, which are tried before, do not bound anything.
     fn exact_equations(&mut self, vars: &[VarId], rows: &[Vec<i128>], out: &mut Vec<TermId>) {
-        let with_one = rows.iter().map(|row| std::iter::once(1).chain(row.iter().copied()).collect()).collect();
+        let with_one = rows
+            .iter()
+            .map(|row| std::iter::once(1).chain(row.iter().copied()).collect())
+            .collect();
         let mut bounded = BTreeSet::new();
         for coefficients in null_space(with_one, vars.len() + 1) {
             let terms: Vec<(usize, i128)> =
                 coefficients[1..].iter().copied().enumerate().filter(|term| term.1 != 0).collect();
-            let small = coefficients.iter().all(|coefficient| coefficient.abs() <= MOST_COEFFICIENT);
+            let small =
+                coefficients.iter().all(|coefficient| coefficient.abs() <= MOST_COEFFICIENT);
             if !small || !(3..=MOST_TERMS).contains(&terms.len()) {
                 continue;
             }
@@ -126,7 +135,9 @@ impl Guesser<'_> {
         }
         for at in bounded {
             let least = rows.iter().map(|row| row[at]).min().expect("there are some samples");
-            let Some(bound) = [1, 0, -1].into_iter().find(|&bound| bound <= least) else { continue };
+            let Some(bound) = [1, 0, -1].into_iter().find(|&bound| bound <= least) else {
+                continue;
+            };
             let ty = self.program.var(vars[at]).ty;
             if bound > ty.min() {
                 let x = self.term(Atom::Var(vars[at]));
@@ -155,19 +166,25 @@ impl Guesser<'_> {
 
 /// The inequality with a direction, if it is a facet of the samples: those that meet it with equality span a hyperplane.
 fn facet(rows: &[Vec<i128>], subset: &[usize], direction: &[i128]) -> Option<Inequality> {
-    let value = |row: &Vec<i128>| -> i128 { subset.iter().zip(direction).map(|(&at, factor)| row[at] * factor).sum() };
+    let value = |row: &Vec<i128>| -> i128 {
+        subset.iter().zip(direction).map(|(&at, factor)| row[at] * factor).sum()
+    };
     let bound = rows.iter().map(value).max()?;
     let tight: Vec<&Vec<i128>> = rows.iter().filter(|row| value(row) == bound).collect();
     if tight.len() <= subset.len() || tight.len() == rows.len() {
         return None;
     }
-    let project = |row: &&Vec<i128>| std::iter::once(1).chain(subset.iter().map(|&at| row[at])).collect();
+    let project =
+        |row: &&Vec<i128>| std::iter::once(1).chain(subset.iter().map(|&at| row[at])).collect();
     let points: BTreeSet<Vec<i128>> = tight.iter().map(project).collect();
     let points: Vec<Vec<i128>> = points.into_iter().collect();
     // Comparisons of two variables are tried anyway.
     let is_comparison = subset.len() == 2 && bound == 0 && direction[0] + direction[1] == 0;
     (points.len() > subset.len() && independent(&points).len() == subset.len() && !is_comparison)
-        .then(|| Inequality { terms: subset.iter().copied().zip(direction.iter().copied()).collect(), bound })
+        .then(|| Inequality {
+            terms: subset.iter().copied().zip(direction.iter().copied()).collect(),
+            bound,
+        })
 }
 
 /// Calls `visit` for all subsets of a size, in the order of the elements.
@@ -199,14 +216,16 @@ fn directions(size: usize, coefficients: &[i128], visit: &mut dyn FnMut(&[i128])
         }
     }
     if size == 2 {
-        let pairs = coefficients.iter().flat_map(|&a| coefficients.iter().map(move |&b| vec![a, b]));
+        let pairs =
+            coefficients.iter().flat_map(|&a| coefficients.iter().map(move |&b| vec![a, b]));
         magnitudes.extend(pairs.filter(|pair| gcd(pair[0], pair[1]) == 1));
     }
     for magnitude in magnitudes {
         for signs in 0..1u32 << size {
             let signed = magnitude.iter().enumerate();
-            let direction: Vec<i128> =
-                signed.map(|(at, &value)| if signs >> at & 1 == 1 { -value } else { value }).collect();
+            let direction: Vec<i128> = signed
+                .map(|(at, &value)| if signs >> at & 1 == 1 { -value } else { value })
+                .collect();
             visit(&direction);
         }
     }
@@ -216,10 +235,16 @@ fn directions(size: usize, coefficients: &[i128], visit: &mut dyn FnMut(&[i128])
 mod tests {
     use super::*;
 
-    fn facets(rows: &[Vec<i128>], subset: &[usize], coefficients: &[i128]) -> Vec<(Vec<i128>, i128)> {
+    fn facets(
+        rows: &[Vec<i128>],
+        subset: &[usize],
+        coefficients: &[i128],
+    ) -> Vec<(Vec<i128>, i128)> {
         let mut found = Vec::new();
         directions(subset.len(), coefficients, &mut |direction| {
-            found.extend(facet(rows, subset, direction).map(|facet| (direction.to_vec(), facet.bound)));
+            found.extend(
+                facet(rows, subset, direction).map(|facet| (direction.to_vec(), facet.bound)),
+            );
         });
         found
     }
@@ -239,10 +264,14 @@ mod tests {
         assert!(found.contains(&(vec![-3, -1, 1], 0)), "{found:?}");
         // No inequality is answered that a sample violates.
         for (direction, bound) in &found {
-            let value = |row: &Vec<i128>| row.iter().zip(direction).map(|(x, a)| x * a).sum::<i128>();
+            let value =
+                |row: &Vec<i128>| row.iter().zip(direction).map(|(x, a)| x * a).sum::<i128>();
             assert!(rows.iter().all(|row| value(row) <= *bound));
         }
-        assert!(!found.iter().any(|(direction, _)| direction == &vec![1, 1, 1]), "a corner is no facet");
+        assert!(
+            !found.iter().any(|(direction, _)| direction == &vec![1, 1, 1]),
+            "a corner is no facet"
+        );
     }
 
     #[test]

@@ -39,7 +39,11 @@ pub(super) fn memory(manager: &mut Manager, program: &Program, region: RegionId)
     let addr = number(&mut manager.terms, 0, program.machine.size_type().bits);
     let value = manager.encoder.read(&mut manager.terms, region, addr, 8);
     let terms = &manager.terms;
-    terms.symbols(value).into_iter().map(|(symbol, _)| symbol).find(|&symbol| is_array(terms, symbol))
+    terms
+        .symbols(value)
+        .into_iter()
+        .map(|(symbol, _)| symbol)
+        .find(|&symbol| is_array(terms, symbol))
 }
 
 fn is_array(terms: &Terms, symbol: SymId) -> bool {
@@ -47,7 +51,13 @@ fn is_array(terms: &Terms, symbol: SymId) -> bool {
 }
 
 /// The indices of the elements that are read, or written, on the way of an unrolling; of its first segment only if `first`.
-fn accesses(manager: &mut Manager, program: &Program, steps: &StepUnrolling, first: bool, written: bool) -> Indices {
+fn accesses(
+    manager: &mut Manager,
+    program: &Program,
+    steps: &StepUnrolling,
+    first: bool,
+    written: bool,
+) -> Indices {
     let unrolling = steps.unrolling();
     let most = if written { WRITTEN } else { INSTANCES };
     let mut found = Indices::default();
@@ -86,7 +96,8 @@ fn relevant(terms: &mut Terms, indices: &Indices, fact: TermId) -> BTreeSet<Term
         symbols.iter().filter_map(|(symbol, _)| indices.get(symbol)).flatten().copied().collect();
     if is_about_neighbours(terms, fact) {
         let one = number(terms, 1, INDEX);
-        let before: Vec<TermId> = found.iter().map(|&at| terms.bv_bin(BvBin::Sub, at, one)).collect();
+        let before: Vec<TermId> =
+            found.iter().map(|&at| terms.bv_bin(BvBin::Sub, at, one)).collect();
         found.extend(before);
     }
     found
@@ -99,10 +110,9 @@ fn is_about_neighbours(terms: &mut Terms, fact: TermId) -> bool {
     }
     let index = index(terms);
     let mut read: BTreeMap<TermId, TermId> = BTreeMap::new();
-    terms
-        .reads(fact)
-        .into_iter()
-        .any(|(array, at)| terms.symbols(at).contains(&(index, 0)) && *read.entry(array).or_insert(at) != at)
+    terms.reads(fact).into_iter().any(|(array, at)| {
+        terms.symbols(at).contains(&(index, 0)) && *read.entry(array).or_insert(at) != at
+    })
 }
 
 /// A fact for one index.

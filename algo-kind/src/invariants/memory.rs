@@ -112,7 +112,8 @@ impl Index {
                 if !program.exprs.vars(factor).iter().all(|var| vars.contains_key(var)) {
                     return None;
                 }
-                product = product.checked_mul(eval(&program.exprs, factor, &mut |var| vars[&var]).ok()?)?;
+                product = product
+                    .checked_mul(eval(&program.exprs, factor, &mut |var| vars[&var]).ok()?)?;
             }
             sum = sum.checked_add(product)?;
         }
@@ -135,7 +136,9 @@ impl Index {
                 continue;
             };
             loop {
-                let number = |id: ExprId| program.exprs.as_const(id).map(|value| signed(value, program.exprs.ty(id)));
+                let number = |id: ExprId| {
+                    program.exprs.as_const(id).map(|value| signed(value, program.exprs.ty(id)))
+                };
                 match program.exprs.get(id).kind {
                     ExprKind::Cast(inner) => id = inner,
                     ExprKind::Binary(BinOp::Add, left, right) if number(right).is_some() => {
@@ -224,7 +227,9 @@ impl Layout {
         let pointers = Pointers::of(program);
         for (addr, region, ty) in accesses(program) {
             match program.exprs.as_const(addr) {
-                Some(addr) => layout.cell(Cell { region, base: Base::Address(addr), offset: 0, ty }),
+                Some(addr) => {
+                    layout.cell(Cell { region, base: Base::Address(addr), offset: 0, ty })
+                }
                 None => layout.access(program, &pointers, (region, addr, ty)),
             }
         }
@@ -238,7 +243,8 @@ impl Layout {
 
     fn cell(&mut self, cell: Cell) {
         let place = |cell: &Cell| (cell.base, cell.offset, cell.ty.bits);
-        if self.cells.len() < CELLS && !self.cells.iter().any(|known| place(known) == place(&cell)) {
+        if self.cells.len() < CELLS && !self.cells.iter().any(|known| place(known) == place(&cell))
+        {
             self.cells.push(cell);
         }
     }
@@ -257,16 +263,25 @@ impl Layout {
         }
     }
 
-    fn access(&mut self, program: &Program, pointers: &Pointers, (region, addr, ty): (RegionId, ExprId, IntTy)) {
-        let Some(Place { base, offset, stride, index, lengths }) = pointers.place(program, region, addr) else {
+    fn access(
+        &mut self,
+        program: &Program,
+        pointers: &Pointers,
+        (region, addr, ty): (RegionId, ExprId, IntTy),
+    ) {
+        let Some(Place { base, offset, stride, index, lengths }) =
+            pointers.place(program, region, addr)
+        else {
             return;
         };
         if stride < i128::from(ty.bits / 8) {
             return;
         }
-        let indices: BTreeSet<VarId> = index.parts.iter().flat_map(|part| part.variables(program)).collect();
+        let indices: BTreeSet<VarId> =
+            index.parts.iter().flat_map(|part| part.variables(program)).collect();
         let same = |array: &&mut Array| {
-            (array.base, array.offset, array.stride, array.ty.bits) == (base, offset, stride, ty.bits)
+            (array.base, array.offset, array.stride, array.ty.bits)
+                == (base, offset, stride, ty.bits)
         };
         match self.arrays.iter_mut().find(same) {
             Some(array) => {
@@ -298,12 +313,17 @@ impl Layout {
             let Op::Alloc { var, size, .. } = edge.op else { continue };
             let mut parts = Address::default();
             split(program, computed(program, size), 1, &mut parts);
-            parts.scaled.extend(parts.pointers.into_iter().map(|(_, id)| Part { factor: 1, product: vec![id] }));
+            parts.scaled.extend(
+                parts.pointers.into_iter().map(|(_, id)| Part { factor: 1, product: vec![id] }),
+            );
             for array in self.arrays.iter_mut().filter(|array| array.base == Base::Pointer(var)) {
                 let stride = array.stride;
-                if parts.scaled.iter().all(|part| part.factor % stride == 0) && !parts.scaled.is_empty() {
+                if parts.scaled.iter().all(|part| part.factor % stride == 0)
+                    && !parts.scaled.is_empty()
+                {
                     let parts = parts.scaled.iter().cloned();
-                    let parts = parts.map(|part| Part { factor: part.factor / stride, ..part }).collect();
+                    let parts =
+                        parts.map(|part| Part { factor: part.factor / stride, ..part }).collect();
                     array.sizes.push(Index { constant: 0, parts, walk: None });
                 }
             }
@@ -314,8 +334,12 @@ impl Layout {
     fn find_summed(&mut self, program: &Program, pointers: &Pointers) {
         let mut added: BTreeSet<VarId> = BTreeSet::new();
         for id in program.exprs.ids() {
-            if let ExprKind::Binary(BinOp::Add | BinOp::Sub, left, right) = program.exprs.get(id).kind {
-                added.extend([left, right].into_iter().filter_map(|side| program.exprs.converted_var(side)));
+            if let ExprKind::Binary(BinOp::Add | BinOp::Sub, left, right) =
+                program.exprs.get(id).kind
+            {
+                added.extend(
+                    [left, right].into_iter().filter_map(|side| program.exprs.converted_var(side)),
+                );
             }
         }
         for edge in &program.edges {
@@ -373,7 +397,8 @@ pub(super) fn steady_variables(program: &Program) -> BTreeSet<VarId> {
     for edge in &program.edges {
         if let Some(var) = edge.op.written() {
             // In a loop it may get several values.
-            *writes.entry(var).or_default() += 1 + u32::from(program.loops.innermost(edge.src).is_some());
+            *writes.entry(var).or_default() +=
+                1 + u32::from(program.loops.innermost(edge.src).is_some());
         }
     }
     let steady = |&(var, count): &(VarId, u32)| count == 1 && !program.var(var).temporary;
@@ -397,7 +422,8 @@ fn computed(program: &Program, id: ExprId) -> ExprId {
 /// before the object, where another one may be.
 pub(super) fn object_at(program: &Program, region: RegionId, constant: i128) -> Option<&Object> {
     let distance = |object: &&Object| {
-        let (start, end) = (i128::from(object.addr), i128::from(object.addr) + i128::from(object.size));
+        let (start, end) =
+            (i128::from(object.addr), i128::from(object.addr) + i128::from(object.size));
         if constant < start { start - constant } else { (constant - end + 1).max(0) }
     };
     let of_region = program.objects.iter().filter(|object| object.region == region);
@@ -447,7 +473,9 @@ fn as_number(program: &Program, id: ExprId) -> ExprId {
 /// A multiple of an expression, of which constant summands are moved out as long as that does not change its value.
 fn split_scaled(program: &Program, id: ExprId, factor: i128, out: &mut Address) {
     match program.exprs.get(id).kind {
-        ExprKind::Binary(BinOp::Add | BinOp::Sub | BinOp::Mul, ..) => split(program, id, factor, out),
+        ExprKind::Binary(BinOp::Add | BinOp::Sub | BinOp::Mul, ..) => {
+            split(program, id, factor, out)
+        }
         ExprKind::Const(value) => out.constant += factor * value,
         _ => out.scaled.push(Part { factor, product: vec![as_number(program, id)] }),
     }
@@ -506,7 +534,8 @@ mod tests {
             short *b = malloc(n * sizeof(short)); while (i < 3) { a[i][1] = i; b[i] = 1; s += b[i]; i++; } return s; }",
         );
         let [a, b] = &found.arrays[..] else { panic!("{found:?}") };
-        let products = |index: &Index| index.parts.iter().map(|part| part.product.len()).collect::<Vec<_>>();
+        let products =
+            |index: &Index| index.parts.iter().map(|part| part.product.len()).collect::<Vec<_>>();
         assert_eq!((a.stride, products(&a.sizes[0])), (4, vec![2]), "m times n elements");
         assert_eq!(a.uses[0].rows().count(), 1, "a row begins at i times n");
         assert_eq!((b.stride, products(&b.sizes[0])), (2, vec![1]));
@@ -518,7 +547,8 @@ mod tests {
         let found = layout(
             "int g[9]; void f(int *p) { for (int i = 0; i < 9; i++) p[i] = i; } int main(void) { f(g); return 0; }",
         );
-        let bases: Vec<bool> = found.arrays.iter().map(|array| matches!(array.base, Base::Address(_))).collect();
+        let bases: Vec<bool> =
+            found.arrays.iter().map(|array| matches!(array.base, Base::Address(_))).collect();
         assert_eq!(bases, [false, true]);
     }
 }

@@ -135,7 +135,8 @@ impl Generator {
         strategy: Strategy,
     ) -> Self {
         let bitvectors = manager.borrow().encoder.encoding() == Encoding::Bitvector;
-        let layout = if strategy == Strategy::Induction { Layout::of(program) } else { Layout::default() };
+        let layout =
+            if strategy == Strategy::Induction { Layout::of(program) } else { Layout::default() };
         let mut stages = match strategy {
             Strategy::Nothing => Vec::new(),
             Strategy::DataFlow => PRECISIONS.map(Stage::DataFlow).to_vec(),
@@ -254,7 +255,13 @@ impl Generator {
     }
 
     fn induction<'a>(&'a self, steps: &'a [StepUnrolling]) -> Induction<'a> {
-        Induction { program: &self.program, manager: &self.manager, entry: &self.entry, steps, timeout: QUERY_TIMEOUT }
+        Induction {
+            program: &self.program,
+            manager: &self.manager,
+            entry: &self.entry,
+            steps,
+            timeout: QUERY_TIMEOUT,
+        }
     }
 
     /// The candidates of a stage; none if it does not apply.
@@ -269,7 +276,9 @@ impl Generator {
             Stage::DataFlow(precision) => self.data_flow(cx, precision)?,
             Stage::Proposed => self.proposed(cx)?,
             Stage::Equations => self.equations(cx, steps)?,
-            Stage::Guesses => self.guesses(cx, steps, Layout::default(), |guesser| guesser.run(false))?,
+            Stage::Guesses => {
+                self.guesses(cx, steps, Layout::default(), |guesser| guesser.run(false))?
+            }
             Stage::Inequalities => {
                 let bitvectors = self.manager.borrow().encoder.encoding() == Encoding::Bitvector;
                 if bitvectors { Some(self.inequalities(cx)?) } else { None }
@@ -302,7 +311,8 @@ impl Generator {
         let terms = &self.manager.borrow().terms;
         for ((tried, proved), weaker) in self.tried.iter_mut().zip(proved).zip(&mut self.weaker) {
             tried.retain(|&term| terms.has_array(term) && !proved.contains(&term));
-            let next: Vec<Weaker> = weaker.extract_if(.., |weaker| tried.contains(&weaker.than)).collect();
+            let next: Vec<Weaker> =
+                weaker.extract_if(.., |weaker| tried.contains(&weaker.than)).collect();
             tried.retain(|term| next.iter().all(|weaker| weaker.than != *term));
             found |= !next.is_empty();
             for weaker in next {
@@ -328,19 +338,28 @@ impl Generator {
     }
 
     fn data_flow(&self, cx: &Cx, precision: Precision) -> Result<Option<Vec<Vec<TermId>>>, Stop> {
-        let found = dataflow::analyse(cx, &self.program, &self.targets, &self.cutpoints, precision)?;
+        let found =
+            dataflow::analyse(cx, &self.program, &self.targets, &self.cutpoints, precision)?;
         let manager = &mut *self.manager.borrow_mut();
         Ok(found.map(|environments| {
             let environments = environments.iter();
-            environments.map(|env| candidates::from_environment(manager, &self.program, env.as_ref())).collect()
+            environments
+                .map(|env| candidates::from_environment(manager, &self.program, env.as_ref()))
+                .collect()
         }))
     }
 
-    fn equations(&mut self, cx: &Cx, steps: &[StepUnrolling]) -> Result<Option<Vec<Vec<TermId>>>, Stop> {
+    fn equations(
+        &mut self,
+        cx: &Cx,
+        steps: &[StepUnrolling],
+    ) -> Result<Option<Vec<Vec<TermId>>>, Stop> {
         if !candidates::has_polynomials(&self.manager.borrow(), &self.program) {
             return Ok(None);
         }
-        let Some(mut candidates) = self.guesses(cx, steps, Layout::default(), |guesser| guesser.run(false))? else {
+        let Some(mut candidates) =
+            self.guesses(cx, steps, Layout::default(), |guesser| guesser.run(false))?
+        else {
             return Ok(None);
         };
         let terms = &self.manager.borrow().terms;
@@ -356,7 +375,12 @@ impl Generator {
         Ok(self.guessed(&none, &samples, |guesser| guesser.inequalities()))
     }
 
-    fn control(&mut self, cx: &Cx, steps: &[StepUnrolling], known: &Invariants) -> Result<Vec<Vec<TermId>>, Stop> {
+    fn control(
+        &mut self,
+        cx: &Cx,
+        steps: &[StepUnrolling],
+        known: &Invariants,
+    ) -> Result<Vec<Vec<TermId>>, Stop> {
         let cells = Layout { arrays: Vec::new(), ..self.layout.clone() };
         let samples = self.samples(cx, &cells, sample::MANY)?;
         let manager = &mut *self.manager.borrow_mut();
@@ -364,7 +388,8 @@ impl Generator {
         let mut candidates = Vec::new();
         for (number, samples) in samples.iter().enumerate() {
             let (program, cutpoints) = (&self.program, &self.cutpoints);
-            let mut guesser = Guesser::new(manager, program, cutpoints, number, &self.current, (&cells, samples));
+            let mut guesser =
+                Guesser::new(manager, program, cutpoints, number, &self.current, (&cells, samples));
             let (control, facts) = guesser.control();
             controls.push(control);
             candidates.push(facts);
@@ -386,11 +411,13 @@ impl Generator {
         let manager = &mut *manager.borrow_mut();
         let guess = |(number, samples): (usize, &Vec<Sample>)| {
             let (program, cutpoints) = (&self.program, &self.cutpoints);
-            let mut guesser = Guesser::new(manager, program, cutpoints, number, &self.current, (layout, samples));
+            let mut guesser =
+                Guesser::new(manager, program, cutpoints, number, &self.current, (layout, samples));
             guesser.preconditions = self.preconditions.as_ref().map_or(&[], |all| &all[number]);
             (run(&mut guesser), guesser.weaker)
         };
-        let (mut candidates, weaker): (Vec<_>, Vec<_>) = samples.iter().enumerate().map(guess).unzip();
+        let (mut candidates, weaker): (Vec<_>, Vec<_>) =
+            samples.iter().enumerate().map(guess).unzip();
         self.weaker = weaker;
         if *layout != Layout::default() {
             self.hand_on(manager, layout, samples, &mut candidates);
@@ -410,13 +437,18 @@ impl Generator {
         let from: Vec<usize> = (0..samples.len()).filter(seen).collect();
         for number in (0..samples.len()).filter(|number| !seen(number)) {
             let (program, cutpoints) = (&self.program, &self.cutpoints);
-            let mut guesser = Guesser::new(manager, program, cutpoints, number, &self.current, (layout, &[]));
+            let mut guesser =
+                Guesser::new(manager, program, cutpoints, number, &self.current, (layout, &[]));
             for &other in &from {
-                let facts: Vec<TermId> =
-                    candidates[other].iter().copied().filter(|&fact| guesser.can_say(fact)).collect();
+                let facts: Vec<TermId> = candidates[other]
+                    .iter()
+                    .copied()
+                    .filter(|&fact| guesser.can_say(fact))
+                    .collect();
                 candidates[number].extend(facts);
                 let is_new = |weaker: &&Weaker| guesser.can_say(weaker.candidate);
-                let weaker: Vec<Weaker> = self.weaker[other].iter().filter(is_new).copied().collect();
+                let weaker: Vec<Weaker> =
+                    self.weaker[other].iter().filter(is_new).copied().collect();
                 self.weaker[number].extend(weaker);
             }
             let mut known = BTreeSet::new();
@@ -425,9 +457,18 @@ impl Generator {
     }
 
     /// The samples of each cut point.
-    fn samples(&mut self, cx: &Cx, layout: &Layout, extent: sample::Extent) -> Result<Vec<Vec<Sample>>, Stop> {
+    fn samples(
+        &mut self,
+        cx: &Cx,
+        layout: &Layout,
+        extent: sample::Extent,
+    ) -> Result<Vec<Vec<Sample>>, Stop> {
         if self.layout != Layout::default() && self.current == Current::default() {
-            let places = self.cutpoints.points().iter().flat_map(|point| candidates::places(&self.program, point));
+            let places = self
+                .cutpoints
+                .points()
+                .iter()
+                .flat_map(|point| candidates::places(&self.program, point));
             self.current = Current::at(&self.program, places);
         }
         let Self { program, targets, cutpoints, current, .. } = self;
@@ -443,7 +484,8 @@ impl Generator {
         run: impl Fn(&mut Guesser<'_>) -> Vec<TermId>,
     ) -> Result<Option<Vec<Vec<TermId>>>, Stop> {
         if self.preconditions.is_none() {
-            self.preconditions = Some(preconditions::preconditions(&mut self.manager.borrow_mut(), steps));
+            self.preconditions =
+                Some(preconditions::preconditions(&mut self.manager.borrow_mut(), steps));
         }
         let samples = match self.sampled.take() {
             Some(known) => known,

@@ -19,13 +19,20 @@ const EXPONENTS: [u32; 5] = [16, 30, 31, 32, 62];
 
 impl Guesser<'_> {
     /// Candidates that hold in all samples.
-    pub(super) fn multiplied(&mut self, in_scope: &dyn Fn(VarId) -> bool, atoms: &[Atom], out: &mut Vec<TermId>) {
+    pub(super) fn multiplied(
+        &mut self,
+        in_scope: &dyn Fn(VarId) -> bool,
+        atoms: &[Atom],
+        out: &mut Vec<TermId>,
+    ) {
         if !has_polynomials(self.manager, self.program) {
             return;
         }
         let mut found = self.assigned(in_scope);
         self.powers(atoms, &mut found);
-        found.retain(|&term| self.samples.iter().all(|sample| holds(self.manager, self.program, term, sample)));
+        found.retain(|&term| {
+            self.samples.iter().all(|sample| holds(self.manager, self.program, term, sample))
+        });
         out.extend(found);
     }
 
@@ -37,8 +44,10 @@ impl Guesser<'_> {
         for edge in &program.edges {
             let Op::Assign { var, value } = edge.op else { continue };
             let vars = program.exprs.vars(value);
-            let defines = usable(var) && !vars.contains(&var) && vars.iter().all(|&var| usable(var));
-            let trivial = matches!(program.exprs.get(value).kind, ExprKind::Const(_) | ExprKind::Var(_));
+            let defines =
+                usable(var) && !vars.contains(&var) && vars.iter().all(|&var| usable(var));
+            let trivial =
+                matches!(program.exprs.get(value).kind, ExprKind::Const(_) | ExprKind::Var(_));
             if !defines || trivial || vars.is_empty() || found.len() == ASSIGNMENTS {
                 continue;
             }
@@ -57,7 +66,8 @@ impl Guesser<'_> {
         let is_power = |value: i128| value >= 0 && value & (value - 1) == 0;
         let mut powers = Vec::new();
         for &atom in atoms {
-            let mut values: Vec<i128> = self.values([atom]).into_iter().map(|[value]| value).collect();
+            let mut values: Vec<i128> =
+                self.values([atom]).into_iter().map(|[value]| value).collect();
             values.sort_unstable();
             values.dedup();
             if values.len() >= VALUES && values.iter().all(|&value| is_power(value)) {

@@ -50,7 +50,9 @@ impl Guesser<'_> {
                 }
             }
         }
-        found.retain(|&term| self.samples.iter().all(|sample| holds(self.manager, program, term, sample)));
+        found.retain(|&term| {
+            self.samples.iter().all(|sample| holds(self.manager, program, term, sample))
+        });
         found.truncate(CANDIDATES);
         out.extend(found);
     }
@@ -102,7 +104,8 @@ impl Guesser<'_> {
                 }
                 let symbol = encoder.symbol(terms, var);
                 for fact in &mut facts {
-                    *fact = terms.substitute(*fact, &mut |_, other, _| (other == symbol).then_some(value));
+                    *fact = terms
+                        .substitute(*fact, &mut |_, other, _| (other == symbol).then_some(value));
                 }
             }
             node = edge.src;
@@ -110,13 +113,16 @@ impl Guesser<'_> {
                 break;
             }
         }
-        let symbol_of = |guesser: &mut Self, var| guesser.manager.encoder.symbol(&mut guesser.manager.terms, var);
+        let symbol_of = |guesser: &mut Self, var| {
+            guesser.manager.encoder.symbol(&mut guesser.manager.terms, var)
+        };
         let (from, to) = (symbol_of(self, noted), symbol_of(self, var));
         let terms = &mut self.manager.terms;
         facts.retain(|&fact| {
             let symbols = terms.symbols(fact);
             // What a counter is compared with, comparisons of variables say.
-            let says_something = if from == to { terms.has_array(fact) } else { !symbols.contains(&(to, 0)) };
+            let says_something =
+                if from == to { terms.has_array(fact) } else { !symbols.contains(&(to, 0)) };
             symbols.contains(&(from, 0)) && says_something
         });
         for fact in &mut facts {
@@ -136,7 +142,8 @@ impl Guesser<'_> {
                 return None;
             }
             let more = terms.bv_bin(BvBin::Sub, term, y);
-            matches!(terms.get(more), Term::Bv { .. }).then(|| (from, terms.bv_bin(BvBin::Sub, x, more)))
+            matches!(terms.get(more), Term::Bv { .. })
+                .then(|| (from, terms.bv_bin(BvBin::Sub, x, more)))
         })
     }
 
@@ -144,7 +151,9 @@ impl Guesser<'_> {
     fn starts(&mut self, var: VarId, noted: ExprId, usable: &dyn Fn(VarId) -> bool) -> Vec<TermId> {
         let program = self.program;
         let mut starts: Vec<TermId> = Vec::new();
-        for (_, value) in program.assigned().filter(|&(written, value)| written == var && value != noted) {
+        for (_, value) in
+            program.assigned().filter(|&(written, value)| written == var && value != noted)
+        {
             let is_simple = match program.exprs.get(value).kind {
                 ExprKind::Const(_) => true,
                 ExprKind::Var(from) => from != var && usable(from),

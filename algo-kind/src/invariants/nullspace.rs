@@ -116,12 +116,19 @@ mod tests {
         let rows = (0..6).map(|x| vec![1, x, 2 * x + 3]).collect();
         let basis = null_space(rows, 3);
         assert_eq!(basis.len(), 1);
-        assert!((0..9).all(|x| basis[0][0] + basis[0][1] * x + basis[0][2] * (2 * x + 3) == 0), "{basis:?}");
+        assert!(
+            (0..9).all(|x| basis[0][0] + basis[0][1] * x + basis[0][2] * (2 * x + 3) == 0),
+            "{basis:?}"
+        );
         // Columns 1, x, y, x*x with y = x(x+1)/2.
         let rows = (0..8).map(|x| vec![1, x, x * (x + 1) / 2, x * x]).collect();
         let basis = null_space(rows, 4);
         assert_eq!(basis.len(), 1);
-        assert!((0..9).all(|x| basis[0][1] * x + basis[0][2] * (x * (x + 1) / 2) + basis[0][3] * x * x == 0));
+        assert!(
+            (0..9)
+                .all(|x| basis[0][1] * x + basis[0][2] * (x * (x + 1) / 2) + basis[0][3] * x * x
+                    == 0)
+        );
     }
 
     #[test]

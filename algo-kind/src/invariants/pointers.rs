@@ -33,13 +33,19 @@ impl Place {
         let (base, rest, lengths) = match (&parts.pointers[..], object) {
             ([], Some(object)) => {
                 let start = i128::from(object.addr);
-                (Base::Address(start), parts.constant - start, vec![i128::from(object.size) / stride])
+                (
+                    Base::Address(start),
+                    parts.constant - start,
+                    vec![i128::from(object.size) / stride],
+                )
             }
             (&[(pointer, _)], None) => (Base::Pointer(pointer), parts.constant, Vec::new()),
             _ => return None,
         };
         let parts = parts.scaled.into_iter();
-        let parts = parts.map(|part| Part { factor: part.factor / stride, product: part.product }).collect();
+        let parts = parts
+            .map(|part| Part { factor: part.factor / stride, product: part.product })
+            .collect();
         let index = Index { constant: rest.div_euclid(stride), parts, walk: None };
         Some(Place { base, offset: rest.rem_euclid(stride), stride, index, lengths })
     }
@@ -67,7 +73,8 @@ impl Pointers {
     pub(crate) fn of(program: &Program) -> Self {
         let mut set: FxHashMap<VarId, Vec<ExprId>> = FxHashMap::default();
         let bits = program.machine.size_type().bits;
-        for (var, value) in program.assigned().filter(|(var, _)| program.var(*var).ty.bits == bits) {
+        for (var, value) in program.assigned().filter(|(var, _)| program.var(*var).ty.bits == bits)
+        {
             let values = set.entry(var).or_default();
             if !values.contains(&value) {
                 values.push(value);
@@ -90,13 +97,20 @@ impl Pointers {
         }
     }
 
-    fn split<'p>(&self, program: &'p Program, region: RegionId, addr: ExprId) -> (Address, Option<&'p Object>) {
+    fn split<'p>(
+        &self,
+        program: &'p Program,
+        region: RegionId,
+        addr: ExprId,
+    ) -> (Address, Option<&'p Object>) {
         let mut parts = Address::default();
         split(program, addr, 1, &mut parts);
         let object = object_at(program, region, parts.constant);
         if object.is_some() {
             // What is added to the address of an object is no pointer.
-            parts.scaled.extend(parts.pointers.drain(..).map(|(_, id)| Part { factor: 1, product: vec![id] }));
+            parts.scaled.extend(
+                parts.pointers.drain(..).map(|(_, id)| Part { factor: 1, product: vec![id] }),
+            );
         } else if parts.pointers.len() > 1 {
             // Indices of characters are not scaled.
             let indices = parts.pointers.extract_if(.., |(var, _)| !self.certain.contains(var));
@@ -110,7 +124,13 @@ impl Pointers {
     }
 
     /// What is so many bytes behind where a variable points to that gets the address of an element, `struct s *p = &a[i];`
-    fn element(&self, program: &Program, region: RegionId, mut pointer: VarId, mut more: i128) -> Option<Place> {
+    fn element(
+        &self,
+        program: &Program,
+        region: RegionId,
+        mut pointer: VarId,
+        mut more: i128,
+    ) -> Option<Place> {
         for _ in 0..FOLLOWED {
             let &[value, ..] = self.values(pointer) else { return None };
             let (mut parts, object) = self.split(program, region, value);
@@ -127,7 +147,13 @@ impl Pointers {
     }
 
     /// What is so many bytes behind where a variable points to that goes from element to element: `p++`.
-    fn walk(&self, program: &Program, region: RegionId, pointer: VarId, more: i128) -> Option<Place> {
+    fn walk(
+        &self,
+        program: &Program,
+        region: RegionId,
+        pointer: VarId,
+        more: i128,
+    ) -> Option<Place> {
         let mut vars = vec![pointer];
         let (mut bases, mut stride, mut next) = (BTreeSet::new(), 0, 0);
         while let Some(&var) = vars.get(next) {
@@ -140,7 +166,9 @@ impl Pointers {
             for &value in values {
                 let (parts, object) = self.split(program, region, value);
                 match (&parts.pointers[..], &parts.scaled[..], object) {
-                    ([], [], Some(object)) => _ = bases.insert(Base::Address(i128::from(object.addr))),
+                    ([], [], Some(object)) => {
+                        _ = bases.insert(Base::Address(i128::from(object.addr)))
+                    }
                     (&[(from, _)], [], None) => {
                         stride = gcd(stride, parts.constant);
                         if !vars.contains(&from) {
@@ -160,9 +188,10 @@ impl Pointers {
             return None;
         }
         let lengths = match base {
-            Base::Address(start) => {
-                object_at(program, region, start).map(|object| i128::from(object.size) / stride).into_iter().collect()
-            }
+            Base::Address(start) => object_at(program, region, start)
+                .map(|object| i128::from(object.size) / stride)
+                .into_iter()
+                .collect(),
             Base::Pointer(_) => Vec::new(),
         };
         let walk = Some(Walk { pointer, base, stride });
@@ -179,7 +208,9 @@ fn certain_pointers(program: &Program, set: &FxHashMap<VarId, Vec<ExprId>>) -> B
     });
     let mut certain: BTreeSet<VarId> = allocated.collect();
     let is_inside = |addr: i128| {
-        let is_of = |object: &Object| (0..i128::from(object.size)).contains(&(addr - i128::from(object.addr)));
+        let is_of = |object: &Object| {
+            (0..i128::from(object.size)).contains(&(addr - i128::from(object.addr)))
+        };
         program.objects.iter().any(is_of)
     };
     loop {
@@ -188,7 +219,8 @@ fn certain_pointers(program: &Program, set: &FxHashMap<VarId, Vec<ExprId>>) -> B
             let points = values.iter().any(|&value| {
                 let mut parts = Address::default();
                 split(program, value, 1, &mut parts);
-                parts.pointers.iter().any(|(var, _)| certain.contains(var)) || is_inside(parts.constant)
+                parts.pointers.iter().any(|(var, _)| certain.contains(var))
+                    || is_inside(parts.constant)
             });
             if points {
                 certain.insert(var);

@@ -32,8 +32,11 @@ pub(super) fn preconditions(manager: &mut Manager, steps: &[StepUnrolling]) -> V
     let first: Vec<Vec<TermId>> = steps
         .iter()
         .map(|unrolling| {
-            let bad: Vec<TermId> =
-                unrolling.first_bad().iter().map(|&id| unrolling.unrolling().condition(id)).collect();
+            let bad: Vec<TermId> = unrolling
+                .first_bad()
+                .iter()
+                .map(|&id| unrolling.unrolling().condition(id))
+                .collect();
             bad.into_iter().flat_map(|bad| clauses(manager, bad)).collect()
         })
         .collect();
@@ -59,7 +62,12 @@ pub(super) fn preconditions(manager: &mut Manager, steps: &[StepUnrolling]) -> V
 }
 
 /// That a segment ends where a condition does not hold.
-fn broken(manager: &mut Manager, unrolling: &StepUnrolling, end: ArgId, condition: TermId) -> TermId {
+fn broken(
+    manager: &mut Manager,
+    unrolling: &StepUnrolling,
+    end: ArgId,
+    condition: TermId,
+) -> TermId {
     let path = unrolling.unrolling().path(end);
     let terms = &mut manager.terms;
     let condition = path.instantiate(terms, condition);
@@ -76,7 +84,9 @@ fn clauses(manager: &mut Manager, bad: TermId) -> Vec<TermId> {
     let good = for_all_inputs(manager, good, DECISIONS);
     let terms = &manager.terms;
     let mut clauses = terms.conjuncts(good);
-    clauses.retain(|&clause| ![Terms::tru(), Terms::fls()].contains(&clause) && terms.size(clause) <= CANDIDATE);
+    clauses.retain(|&clause| {
+        ![Terms::tru(), Terms::fls()].contains(&clause) && terms.size(clause) <= CANDIDATE
+    });
     clauses
 }
 
@@ -101,7 +111,8 @@ fn for_all_inputs(manager: &mut Manager, t: TermId, decisions: usize) -> TermId 
 /// list, seldom stays true: of "`while (*p) p++;` leaves `p <= end`" the second part is left.
 fn about_cells(terms: &mut Terms, t: TermId) -> TermId {
     let mut disjuncts = terms.disjuncts(t);
-    disjuncts.retain(|&part| terms.reads(part).into_iter().all(|(_, at)| terms.symbols(at).is_empty()));
+    disjuncts
+        .retain(|&part| terms.reads(part).into_iter().all(|(_, at)| terms.symbols(at).is_empty()));
     terms.or_all(&disjuncts)
 }
 
@@ -116,8 +127,9 @@ fn with_counters(terms: &mut Terms, condition: TermId) -> Vec<TermId> {
             Term::BvCmp(_, left, right) | Term::Eq(left, right) => Some((left, right)),
             _ => None,
         });
-        let are_variables =
-            |&(left, right): &(TermId, TermId)| [left, right].iter().all(|&x| terms.as_var(x).is_some());
+        let are_variables = |&(left, right): &(TermId, TermId)| {
+            [left, right].iter().all(|&x| terms.as_var(x).is_some())
+        };
         let Some((left, right)) = compared.filter(are_variables) else { continue };
         let others = disjuncts.iter().enumerate().filter(|other| other.0 != at);
         let rest: Vec<TermId> = others.map(|other| *other.1).collect();
@@ -147,7 +159,9 @@ impl Guesser<'_> {
         let relaxed: Vec<TermId> =
             found.iter().flat_map(|&term| with_counters(&mut self.manager.terms, term)).collect();
         found.extend(relaxed);
-        found.retain(|&term| self.samples.iter().all(|sample| holds(self.manager, program, term, sample)));
+        found.retain(|&term| {
+            self.samples.iter().all(|sample| holds(self.manager, program, term, sample))
+        });
         out.extend(found);
     }
 }

@@ -37,13 +37,15 @@ pub(super) fn term(manager: &mut Manager, program: &Program, bound: &Bound) -> O
             if limit < ty.min() || limit > ty.max() {
                 return None;
             }
-            let (x, limit) = (variable(manager, var), manager.encoder.constant(&mut manager.terms, limit, ty));
+            let (x, limit) =
+                (variable(manager, var), manager.encoder.constant(&mut manager.terms, limit, ty));
             Some(at_most(manager, ty, negative, x, limit))
         }
         [(one, minus_one), (two, minus_two)] if ty(one) == ty(two) => {
             let ty = ty(one);
             // x + y <= c and -x - y <= c: x is compared with c - y and -c - y; x - y <= c: with y + c.
-            let (constant, negative) = (if minus_one { -bound.most } else { bound.most }, minus_one == minus_two);
+            let (constant, negative) =
+                (if minus_one { -bound.most } else { bound.most }, minus_one == minus_two);
             if constant < ty.min() || constant > ty.max() {
                 return None;
             }

@@ -99,7 +99,8 @@ pub(crate) fn samples(
     extent: Extent,
 ) -> Result<Vec<Vec<Sample>>, Stop> {
     let mut samples = vec![Vec::new(); cutpoints.points().len()];
-    let lasting = (0..program.vars.len()).map(VarId::new).filter(|&var| !program.var(var).temporary);
+    let lasting =
+        (0..program.vars.len()).map(VarId::new).filter(|&var| !program.var(var).temporary);
     let lasting: Vec<VarId> = lasting.collect();
     let of_point = |point| {
         let frames = frames(program, point);
@@ -108,7 +109,8 @@ pub(crate) fn samples(
     // The variables that are current, and the others.
     let vars: Vec<(Vec<VarId>, Vec<VarId>)> = cutpoints.points().iter().map(of_point).collect();
     // What the others are in samples that are alike.
-    let mut alike: Vec<FxHashMap<Vec<i128>, FxHashSet<Vec<i128>>>> = vec![FxHashMap::default(); vars.len()];
+    let mut alike: Vec<FxHashMap<Vec<i128>, FxHashSet<Vec<i128>>>> =
+        vec![FxHashMap::default(); vars.len()];
     let setup = Setup { pauses: &program.loops.heads, ..Setup::new(targets, Storage::Inputs) };
     // A program with too many variables for the machine has no samples.
     let Ok(code) = Code::new(program, &setup) else { return Ok(samples) };
@@ -116,11 +118,14 @@ pub(crate) fn samples(
     let loops = &program.loops;
     // The heads of the loops in each loop.
     let within = |head: NodeId| -> Vec<NodeId> {
-        let is_within = |inner: &NodeId| *inner != head && loops.around(*inner).any(|outer| outer.head == head);
+        let is_within =
+            |inner: &NodeId| *inner != head && loops.around(*inner).any(|outer| outer.head == head);
         loops.heads.iter().copied().filter(is_within).collect()
     };
-    let within: FxHashMap<NodeId, Vec<NodeId>> = loops.heads.iter().map(|&head| (head, within(head))).collect();
-    let mut inputs = if extent.far { RandomInputs::new(program) } else { RandomInputs::varied(program) };
+    let within: FxHashMap<NodeId, Vec<NodeId>> =
+        loops.heads.iter().map(|&head| (head, within(head))).collect();
+    let mut inputs =
+        if extent.far { RandomInputs::new(program) } else { RandomInputs::varied(program) };
     let (mut long, mut jumped, mut again) = (LONG_JUMPS, 0u32, JUMPS_AGAIN);
     if !layout.arrays.is_empty() {
         long *= WITH_ARRAYS;
@@ -147,7 +152,11 @@ pub(crate) fn samples(
         for _ in 0..jumps {
             if machine.run(&mut inputs, 0).is_some() {
                 // Other inputs since the last pause may lead on.
-                if rewinds == 0 || inputs.asked() == asked || pauses > again || !inputs.rewind(asked) {
+                if rewinds == 0
+                    || inputs.asked() == asked
+                    || pauses > again
+                    || !inputs.rewind(asked)
+                {
                     break;
                 }
                 (rewinds, again) = (rewinds - 1, again - pauses);
@@ -207,7 +216,11 @@ pub(crate) fn samples(
             }
         }
     }
-    Ok(samples.into_iter().zip(&vars).map(|(seen, (current, _))| chosen(seen, current, extent.kept)).collect())
+    Ok(samples
+        .into_iter()
+        .zip(&vars)
+        .map(|(seen, (current, _))| chosen(seen, current, extent.kept))
+        .collect())
 }
 
 /// A variable, whether its value is negative, and the position of the value's first bit.
@@ -221,15 +234,21 @@ fn chosen(samples: Vec<Sample>, vars: &[VarId], kept: usize) -> Vec<Sample> {
     }
     // Values of the same sign and size are alike.
     let classes = |sample: &Sample| -> Vec<Class> {
-        let class =
-            |var: &VarId| sample.vars.get(var).map(|&value| (*var, value < 0, value.unsigned_abs().checked_ilog2()));
+        let class = |var: &VarId| {
+            sample
+                .vars
+                .get(var)
+                .map(|&value| (*var, value < 0, value.unsigned_abs().checked_ilog2()))
+        };
         vars.iter().filter_map(class).collect()
     };
     let mut often: FxHashMap<Class, usize> = FxHashMap::default();
     for class in samples.iter().flat_map(classes) {
         *often.entry(class).or_default() += 1;
     }
-    let rarity = |sample: &Sample| classes(sample).iter().map(|class| often[class]).min().unwrap_or(usize::MAX);
+    let rarity = |sample: &Sample| {
+        classes(sample).iter().map(|class| often[class]).min().unwrap_or(usize::MAX)
+    };
     let mut order: Vec<usize> = (0..samples.len()).collect();
     order.sort_by_key(|&at| rarity(&samples[at]));
     let others = order.split_off(kept / RARE);
@@ -243,7 +262,12 @@ fn chosen(samples: Vec<Sample>, vars: &[VarId], kept: usize) -> Vec<Sample> {
         passed += 1;
         passed * wanted / spread > (passed - 1) * wanted / spread
     };
-    samples.into_iter().enumerate().filter(|(at, _)| is_chosen(*at)).map(|(_, sample)| sample).collect()
+    samples
+        .into_iter()
+        .enumerate()
+        .filter(|(at, _)| is_chosen(*at))
+        .map(|(_, sample)| sample)
+        .collect()
 }
 
 /// Values of variables, where there are some.
@@ -277,14 +301,20 @@ fn look(program: &Program, machine: &Machine, layout: &Layout) -> Sample {
         .map(VarId::new)
         .filter_map(|var| Some((var, machine.variable(program, var)?)))
         .collect();
-    let cells = layout.cells.iter().map(|cell| machine.peek(cell.address(&vars)?, cell.ty)).collect();
-    let arrays = layout.arrays.iter().map(|array| elements(program, machine, array, &vars)).collect();
+    let cells =
+        layout.cells.iter().map(|cell| machine.peek(cell.address(&vars)?, cell.ty)).collect();
+    let arrays =
+        layout.arrays.iter().map(|array| elements(program, machine, array, &vars)).collect();
     let sums = layout.arrays.iter().map(|array| prefix_sums(machine, array, &vars)).collect();
     Sample { vars, cells, arrays, sums }
 }
 
 /// Sums of the elements before indices that variables hold, and of all elements.
-fn prefix_sums(machine: &Machine, array: &Array, vars: &FxHashMap<VarId, i128>) -> Vec<(i128, i128)> {
+fn prefix_sums(
+    machine: &Machine,
+    array: &Array,
+    vars: &FxHashMap<VarId, i128>,
+) -> Vec<(i128, i128)> {
     match array.start(vars) {
         Some(start) if array.summed => {
             let indices: Vec<i128> = vars.values().chain(&array.lengths).copied().collect();
@@ -295,7 +325,12 @@ fn prefix_sums(machine: &Machine, array: &Array, vars: &FxHashMap<VarId, i128>) 
 }
 
 /// The first elements of an array, those next to where variables and computed indices point to, and some of a few large indices.
-fn elements(program: &Program, machine: &Machine, array: &Array, vars: &FxHashMap<VarId, i128>) -> Vec<(i128, i128)> {
+fn elements(
+    program: &Program,
+    machine: &Machine,
+    array: &Array,
+    vars: &FxHashMap<VarId, i128>,
+) -> Vec<(i128, i128)> {
     let Some(start) = array.start(vars) else { return Vec::new() };
     let mut indices: BTreeSet<i128> = (0..8).collect();
     for var in &array.indices {
@@ -326,8 +361,15 @@ fn elements(program: &Program, machine: &Machine, array: &Array, vars: &FxHashMa
 /// What stands for a value that was never written: everything about it that is no accident is true of all values. Different ones
 /// at different addresses, small ones in one of four cases.
 fn any_value(addr: u64, ty: IntTy) -> i128 {
-    let mixed = addr.wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(23).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    ty.wrap(if mixed.is_multiple_of(4) { i128::from(mixed >> 32) % 7 - 3 } else { i128::from(mixed >> 8) })
+    let mixed = addr
+        .wrapping_mul(0x9e37_79b9_7f4a_7c15)
+        .rotate_left(23)
+        .wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    ty.wrap(if mixed.is_multiple_of(4) {
+        i128::from(mixed >> 32) % 7 - 3
+    } else {
+        i128::from(mixed >> 8)
+    })
 }
 
 #[cfg(test)]
@@ -339,7 +381,11 @@ mod tests {
         let mode = VarId::new(0);
         let sample = |number: i128| {
             let value = if number == 77 { -1 } else { 1 };
-            Sample { vars: FxHashMap::from_iter([(mode, value)]), cells: vec![Some(number)], ..Sample::default() }
+            Sample {
+                vars: FxHashMap::from_iter([(mode, value)]),
+                cells: vec![Some(number)],
+                ..Sample::default()
+            }
         };
         let all: Vec<Sample> = (0..100).map(sample).collect();
         let some = chosen(all.clone(), &[mode], 10);

@@ -34,7 +34,9 @@ fn symbol(terms: &mut Terms, at: usize) -> SymId {
 
 /// The arrays whose sums a term speaks about, by their positions in the layout.
 fn summed(terms: &Terms, term: TermId) -> impl Iterator<Item = (usize, SymId)> {
-    let number = |symbol: SymId| Some((terms.symbol_name(symbol).strip_prefix("sum!")?.parse().ok()?, symbol));
+    let number = |symbol: SymId| {
+        Some((terms.symbol_name(symbol).strip_prefix("sum!")?.parse().ok()?, symbol))
+    };
     terms.symbols(term).into_iter().filter_map(move |(symbol, _)| number(symbol))
 }
 
@@ -47,15 +49,23 @@ pub(super) fn sum(terms: &mut Terms, at: usize, index: TermId) -> TermId {
 
 /// The sums of the elements of an array in a run before some indices, modulo 2^[`BITS`]; those of too many elements, or of
 /// elements without value, are missing.
-pub(super) fn sample(machine: &Machine, array: &Array, start: i128, indices: &[i128]) -> Vec<(i128, i128)> {
-    let mut wanted: Vec<i128> = indices.iter().copied().filter(|&n| 0 <= n && n <= MOST as i128).collect();
+pub(super) fn sample(
+    machine: &Machine,
+    array: &Array,
+    start: i128,
+    indices: &[i128],
+) -> Vec<(i128, i128)> {
+    let mut wanted: Vec<i128> =
+        indices.iter().copied().filter(|&n| 0 <= n && n <= MOST as i128).collect();
     wanted.sort_unstable();
     wanted.dedup();
     let (mut found, mut sum, mut next) = (Vec::new(), 0i64, 0);
     for n in wanted {
         while next < n {
             let addr = start + next * array.stride;
-            let Some(value) = u64::try_from(addr).ok().and_then(|addr| machine.peek(addr, array.ty)) else {
+            let Some(value) =
+                u64::try_from(addr).ok().and_then(|addr| machine.peek(addr, array.ty))
+            else {
                 return found;
             };
             sum = sum.wrapping_add(value as i64);
@@ -90,7 +100,11 @@ pub(super) struct Sums {
 
 impl Sums {
     /// For some facts.
-    pub(super) fn of(manager: &mut Manager, program: &Program, facts: impl Iterator<Item = TermId>) -> Self {
+    pub(super) fn of(
+        manager: &mut Manager,
+        program: &Program,
+        facts: impl Iterator<Item = TermId>,
+    ) -> Self {
         let mut arrays: Vec<(usize, SymId)> = Vec::new();
         for fact in facts {
             for found in summed(&manager.terms, fact) {
@@ -105,13 +119,20 @@ impl Sums {
         let layout = Layout::of(program);
         let arrays = arrays
             .into_iter()
-            .filter_map(|(at, symbol)| Some((at, symbol, memory(manager, program, layout.arrays[at].region)?)))
+            .filter_map(|(at, symbol)| {
+                Some((at, symbol, memory(manager, program, layout.arrays[at].region)?))
+            })
             .collect();
         Self { arrays, layout }
     }
 
     /// The instances of the symbols at the end of a path, if it is not the one of the start: `fresh`.
-    pub(super) fn at(&self, manager: &mut Manager, path: &PathFormula, fresh: u32) -> FxHashMap<SymId, u32> {
+    pub(super) fn at(
+        &self,
+        manager: &mut Manager,
+        path: &PathFormula,
+        fresh: u32,
+    ) -> FxHashMap<SymId, u32> {
         let mut instances = FxHashMap::default();
         for &(at, symbol, memory) in &self.arrays {
             let base = match self.layout.arrays[at].base {
@@ -119,8 +140,10 @@ impl Sums {
                 Base::Pointer(var) => Some(manager.encoder.symbol(&mut manager.terms, var)),
             };
             let terms = &mut manager.terms;
-            let is_same =
-                [Some(memory), base].into_iter().flatten().all(|part| path.value(terms, part) == terms.var(part, 0));
+            let is_same = [Some(memory), base]
+                .into_iter()
+                .flatten()
+                .all(|part| path.value(terms, part) == terms.var(part, 0));
             if !is_same {
                 instances.insert(symbol, fresh);
             }
@@ -129,12 +152,19 @@ impl Sums {
     }
 
     /// A fact at the end of a path whose sums have the instances that [`at`](Self::at) found.
-    pub(super) fn renamed(terms: &mut Terms, fact: TermId, instances: &FxHashMap<SymId, u32>) -> TermId {
+    pub(super) fn renamed(
+        terms: &mut Terms,
+        fact: TermId,
+        instances: &FxHashMap<SymId, u32>,
+    ) -> TermId {
         if instances.is_empty() {
             return fact;
         }
         terms.substitute(fact, &mut |terms, symbol, number| {
-            instances.get(&symbol).filter(|_| number == 0).map(|&instance| terms.var(symbol, instance))
+            instances
+                .get(&symbol)
+                .filter(|_| number == 0)
+                .map(|&instance| terms.var(symbol, instance))
         })
     }
 
@@ -164,9 +194,11 @@ impl Sums {
             let Some(&instance) = instances.get(&symbol) else { continue };
             let array = &self.layout.arrays[at];
             let base = base_of(manager, program, array);
-            let (after, before) = (manager.terms.var(symbol, instance), manager.terms.var(symbol, 0));
+            let (after, before) =
+                (manager.terms.var(symbol, instance), manager.terms.var(symbol, 0));
             let reads = manager.terms.reads(value).into_iter();
-            let counts: BTreeSet<TermId> = reads.filter(|read| read.0 == after).map(|read| read.1).collect();
+            let counts: BTreeSet<TermId> =
+                reads.filter(|read| read.0 == after).map(|read| read.1).collect();
             if counts.is_empty() || path.instantiate(&mut manager.terms, base) != base {
                 continue;
             }
@@ -221,19 +253,29 @@ impl Sums {
 }
 
 /// What the first segment of an unrolling does to the elements of an array; none if it may do something else to them.
-fn changes(manager: &mut Manager, program: &Program, steps: &StepUnrolling, array: &Array) -> Option<Vec<Change>> {
+fn changes(
+    manager: &mut Manager,
+    program: &Program,
+    steps: &StepUnrolling,
+    array: &Array,
+) -> Option<Vec<Change>> {
     let unrolling = steps.unrolling();
     let mut changes = Vec::new();
     for id in unrolling.arg().ids().filter(|&id| unrolling.visits(id) == 0) {
         for &edge in &program.node(unrolling.arg().location(id)).leaving {
             let (addr, value) = match program.edge(edge).op {
                 Op::Store { addr, value, region } if region == array.region => (addr, value),
-                Op::Alloc { region, .. } | Op::Zero { region, .. } if region == array.region => return None,
+                Op::Alloc { region, .. } | Op::Zero { region, .. } if region == array.region => {
+                    return None;
+                }
                 Op::Free { .. } => return None,
                 _ => continue,
             };
             let place = steps.pointers().place(program, array.region, addr)?;
-            if !place.is_in(array) || program.exprs.ty(value).bits != array.ty.bits || changes.len() == CHANGES {
+            if !place.is_in(array)
+                || program.exprs.ty(value).bits != array.ty.bits
+                || changes.len() == CHANGES
+            {
                 return None;
             }
             let index = index_term(manager, program, &place.index)?;
@@ -243,7 +285,8 @@ fn changes(manager: &mut Manager, program: &Program, steps: &StepUnrolling, arra
             // Where the array begins at the start.
             let base = base_of(manager, program, array);
             let terms = &mut manager.terms;
-            let (old, new) = (widened(terms, old, array.ty, BITS)?, widened(terms, new, array.ty, BITS)?);
+            let (old, new) =
+                (widened(terms, old, array.ty, BITS)?, widened(terms, new, array.ty, BITS)?);
             let by = terms.bv_bin(BvBin::Sub, new, old);
             let path = unrolling.path(id);
             let [addr, index, by] = [addr, index, by].map(|term| path.instantiate(terms, term));
@@ -286,12 +329,18 @@ fn sum_after(
 fn is_near(terms: &mut Terms, program: &Program, array: &Array, index: TermId) -> TermId {
     let most = (1i128 << (program.machine.size_type().bits - 2)) / array.stride;
     let (least, most) = (number(terms, -most, INDEX), number(terms, most, INDEX));
-    let (above, below) = (terms.bv_cmp(BvCmp::Slt, least, index), terms.bv_cmp(BvCmp::Slt, index, most));
+    let (above, below) =
+        (terms.bv_cmp(BvCmp::Slt, least, index), terms.bv_cmp(BvCmp::Slt, index, most));
     terms.and(above, below)
 }
 
 /// Whether the sums that a fact speaks about, if any, are the same functions at the end of a path as at its start.
-pub(crate) fn still_meant(manager: &mut Manager, program: &Program, path: &PathFormula, fact: TermId) -> bool {
+pub(crate) fn still_meant(
+    manager: &mut Manager,
+    program: &Program,
+    path: &PathFormula,
+    fact: TermId,
+) -> bool {
     let sums = Sums::of(manager, program, std::iter::once(fact));
     sums.at(manager, path, 1).is_empty()
 }

@@ -119,7 +119,11 @@ impl Value {
             (m, n) => m % n == 0 && (self.residue - other.residue) % n == 0,
         };
         // Bounds of both are tight, but a range of `self` may span a gap of `other` that the congruence excludes.
-        congruent && self.ranges.iter().all(|&(low, high)| other.ranges.iter().any(|&(a, b)| a <= low && high <= b))
+        congruent
+            && self
+                .ranges
+                .iter()
+                .all(|&(low, high)| other.ranges.iter().any(|&(a, b)| a <= low && high <= b))
     }
 
     /// The union, with at most `pieces` ranges.
@@ -133,7 +137,9 @@ impl Value {
     fn coarsened(mut self, pieces: usize) -> Self {
         while self.ranges.len() > pieces.max(1) {
             let gap = |at: usize| self.ranges[at + 1].0.saturating_sub(self.ranges[at].1);
-            let at = (0..self.ranges.len() - 1).min_by_key(|&at| gap(at)).expect("there are at least two ranges");
+            let at = (0..self.ranges.len() - 1)
+                .min_by_key(|&at| gap(at))
+                .expect("there are at least two ranges");
             self.ranges[at].1 = self.ranges[at + 1].1;
             self.ranges.remove(at + 1);
         }
@@ -174,7 +180,9 @@ impl Value {
         let mut ranges = Vec::new();
         for &(low, high) in &self.ranges {
             if low <= value && value <= high {
-                ranges.extend([(low, value - 1), (value + 1, high)].into_iter().filter(|(a, b)| a <= b));
+                ranges.extend(
+                    [(low, value - 1), (value + 1, high)].into_iter().filter(|(a, b)| a <= b),
+                );
             } else {
                 ranges.push((low, high));
             }
@@ -184,7 +192,13 @@ impl Value {
 
     /// A set that contains both and whose bounds are old ones, thresholds or those of the type. Without `pieces` it is one
     /// range, so that a chain of such sets ends.
-    pub(crate) fn widen(&self, new: &Self, thresholds: &[i128], ty: IntTy, pieces: Option<usize>) -> Self {
+    pub(crate) fn widen(
+        &self,
+        new: &Self,
+        thresholds: &[i128],
+        ty: IntTy,
+        pieces: Option<usize>,
+    ) -> Self {
         let joined = self.join(new, pieces.unwrap_or(1));
         if joined.leq(self) {
             return self.clone();
@@ -200,7 +214,8 @@ impl Value {
         let mut high = self.high();
         if joined.high() > high {
             let above = thresholds.partition_point(|&t| t < joined.high());
-            high = if above < thresholds.len() { thresholds[above].min(ty.max()) } else { ty.max() };
+            high =
+                if above < thresholds.len() { thresholds[above].min(ty.max()) } else { ty.max() };
         }
         // Ends of ranges are tightened to the congruence afterwards, which only makes them move inwards.
         let (modulus, residue) = (joined.modulus, joined.residue);
@@ -230,8 +245,11 @@ impl Value {
                 ranges.extend([(low, ty.max()), (ty.min(), high)]);
             }
         }
-        let (modulus, residue) =
-            if self.modulus == 0 { (0, ty.wrap(self.residue)) } else { (gcd(self.modulus, size), self.residue) };
+        let (modulus, residue) = if self.modulus == 0 {
+            (0, ty.wrap(self.residue))
+        } else {
+            (gcd(self.modulus, size), self.residue)
+        };
         Self::make(ranges, modulus, residue).unwrap_or_else(|| Self::top(ty)).coarsened(pieces)
     }
 
@@ -256,7 +274,9 @@ impl Value {
     }
 
     pub(crate) fn add(&self, other: &Self, ty: IntTy, pieces: usize) -> Self {
-        let Some(ranges) = self.corners(other, pieces, |a, b| a.checked_add(b)) else { return Self::top(ty) };
+        let Some(ranges) = self.corners(other, pieces, |a, b| a.checked_add(b)) else {
+            return Self::top(ty);
+        };
         let modulus = gcd(self.modulus, other.modulus);
         Self::make(ranges, modulus, self.residue + other.residue)
             .map_or_else(|| Self::top(ty), |v| v.wrapped(ty, pieces))
@@ -264,33 +284,42 @@ impl Value {
 
     pub(crate) fn negated(&self, ty: IntTy, pieces: usize) -> Self {
         let ranges = self.ranges.iter().map(|&(low, high)| (-high, -low)).collect();
-        Self::make(ranges, self.modulus, -self.residue).map_or_else(|| Self::top(ty), |v| v.wrapped(ty, pieces))
+        Self::make(ranges, self.modulus, -self.residue)
+            .map_or_else(|| Self::top(ty), |v| v.wrapped(ty, pieces))
     }
 
     pub(crate) fn sub(&self, other: &Self, ty: IntTy, pieces: usize) -> Self {
-        let Some(ranges) = self.corners(other, pieces, |a, b| a.checked_sub(b)) else { return Self::top(ty) };
+        let Some(ranges) = self.corners(other, pieces, |a, b| a.checked_sub(b)) else {
+            return Self::top(ty);
+        };
         let modulus = gcd(self.modulus, other.modulus);
         Self::make(ranges, modulus, self.residue - other.residue)
             .map_or_else(|| Self::top(ty), |v| v.wrapped(ty, pieces))
     }
 
     pub(crate) fn mul(&self, other: &Self, ty: IntTy, pieces: usize) -> Self {
-        let Some(ranges) = self.corners(other, pieces, |a, b| a.checked_mul(b)) else { return Self::top(ty) };
+        let Some(ranges) = self.corners(other, pieces, |a, b| a.checked_mul(b)) else {
+            return Self::top(ty);
+        };
         let product = |a: i128, b: i128| a.checked_mul(b);
         let congruence = (|| {
-            let (mm, mr) = (product(self.modulus, other.modulus)?, product(self.modulus, other.residue)?);
+            let (mm, mr) =
+                (product(self.modulus, other.modulus)?, product(self.modulus, other.residue)?);
             let rm = product(self.residue, other.modulus)?;
             Some((gcd(gcd(mm, mr), rm), product(self.residue, other.residue)?))
         })();
         let (modulus, residue) = congruence.unwrap_or((1, 0));
-        Self::make(ranges, modulus, residue).map_or_else(|| Self::top(ty), |v| v.wrapped(ty, pieces))
+        Self::make(ranges, modulus, residue)
+            .map_or_else(|| Self::top(ty), |v| v.wrapped(ty, pieces))
     }
 
     pub(crate) fn div(&self, other: &Self, ty: IntTy, pieces: usize) -> Self {
         if other.contains(0) || (other.low() < 0 && other.high() > 0) {
             return Self::top(ty);
         }
-        let Some(ranges) = self.corners(other, pieces, |a, b| a.checked_div(b)) else { return Self::top(ty) };
+        let Some(ranges) = self.corners(other, pieces, |a, b| a.checked_div(b)) else {
+            return Self::top(ty);
+        };
         // Zero lies between the corners where the dividend changes its sign.
         Self::make(ranges, 1, 0).map_or_else(|| Self::top(ty), |v| v.wrapped(ty, pieces))
     }
@@ -332,7 +361,9 @@ impl Value {
         if other.low() < 0 || other.high() >= i128::from(ty.bits) {
             return Self::top(ty);
         }
-        let Some(ranges) = self.corners(other, pieces, |a, b| Some(a >> b)) else { return Self::top(ty) };
+        let Some(ranges) = self.corners(other, pieces, |a, b| Some(a >> b)) else {
+            return Self::top(ty);
+        };
         Self::make(ranges, 1, 0).map_or_else(|| Self::top(ty), |v| v.wrapped(ty, pieces))
     }
 
@@ -398,10 +429,9 @@ mod tests {
 
     fn members(set: &Value) -> impl Iterator<Item = i128> + '_ {
         let step = ((set.high() - set.low()) / 9).max(1);
-        (set.low()..=set.high())
-            .filter(|&x| set.contains(x))
-            .enumerate()
-            .filter_map(move |(at, x)| (at as i128 % step == 0 || x == set.high() || at < 2).then_some(x))
+        (set.low()..=set.high()).filter(|&x| set.contains(x)).enumerate().filter_map(
+            move |(at, x)| (at as i128 % step == 0 || x == set.high() || at < 2).then_some(x),
+        )
     }
 
     #[test]
@@ -409,7 +439,10 @@ mod tests {
         for ty in TY {
             for a in sets(ty) {
                 for x in members(&a) {
-                    assert!(a.negated(ty, 3).contains(unary_value(UnOp::Neg, ty, x)), "-{x} of {a:?}");
+                    assert!(
+                        a.negated(ty, 3).contains(unary_value(UnOp::Neg, ty, x)),
+                        "-{x} of {a:?}"
+                    );
                 }
                 for b in sets(ty) {
                     let results = [
@@ -428,7 +461,10 @@ mod tests {
                         for y in members(&b) {
                             for (op, result) in &results {
                                 if let Ok(value) = binary_value(*op, ty, x, y) {
-                                    assert!(result.contains(value), "{x} {op:?} {y}: {a:?} {b:?} {result:?}");
+                                    assert!(
+                                        result.contains(value),
+                                        "{x} {op:?} {y}: {a:?} {b:?} {result:?}"
+                                    );
                                 }
                             }
                             assert!(x != y || a.may_equal(&b), "{a:?} {b:?}");
@@ -436,7 +472,10 @@ mod tests {
                         assert!(a.join(&b, 2).contains(x) && b.join(&a, 2).contains(x));
                         assert!(b.widen(&a, &[0, 10], ty, None).contains(x), "{b:?} {a:?}");
                         assert!(b.widen(&a, &[0, 10], ty, Some(3)).contains(x), "{b:?} {a:?}");
-                        assert!(!b.contains(x) || a.meet(&b).is_some_and(|both| both.contains(x)), "{a:?} {b:?} {x}");
+                        assert!(
+                            !b.contains(x) || a.meet(&b).is_some_and(|both| both.contains(x)),
+                            "{a:?} {b:?} {x}"
+                        );
                         assert!(!a.leq(&b) || b.contains(x), "{a:?} {b:?}");
                     }
                 }
@@ -461,6 +500,9 @@ mod tests {
             set = set.widen(&Value::constant(n * n), &[0, 50, 100], ty, None);
         }
         assert_eq!(set.high(), ty.max());
-        assert_eq!(Value::constant(0).widen(&Value::constant(2), &[0, 50, 100], ty, None).high(), 50);
+        assert_eq!(
+            Value::constant(0).widen(&Value::constant(2), &[0, 50, 100], ty, None).high(),
+            50
+        );
     }
 }

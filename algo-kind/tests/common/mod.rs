@@ -18,7 +18,10 @@ pub(crate) fn load(text: &str) -> Arc<Program> {
         long long __VERIFIER_nondet_longlong(void); unsigned long long __VERIFIER_nondet_ulonglong(void);
         void assume(int c) { if (!c) abort(); } void check(int c) { if (!c) reach_error(); } ";
     let source = Source { name: "t.c".into(), text: format!("{head}{text}") };
-    Arc::new(cfa::load(&[source], &cfa::Options::default()).unwrap_or_else(|error| panic!("{error}: {text}")))
+    Arc::new(
+        cfa::load(&[source], &cfa::Options::default())
+            .unwrap_or_else(|error| panic!("{error}: {text}")),
+    )
 }
 
 /// Bit-vectors.
@@ -31,8 +34,13 @@ pub(crate) fn manager(program: &Arc<Program>) -> Rc<RefCell<Manager>> {
 pub(crate) fn proves(text: &str) -> bool {
     let program = load(text);
     let targets = program.targets(&Property::default_errors());
-    let base = algo_bmc::Options { counting: Counting::Visits, last: Some(1), ..algo_bmc::Options::default() };
+    let base = algo_bmc::Options {
+        counting: Counting::Visits,
+        last: Some(1),
+        ..algo_bmc::Options::default()
+    };
     let options = Options { base, invariants: Strategy::Induction };
-    let outcome = KInduction::new(&program, &targets, &manager(&program), options).run(&mut Cx::unlimited());
+    let outcome =
+        KInduction::new(&program, &targets, &manager(&program), options).run(&mut Cx::unlimited());
     *outcome.verdict() == Verdict::True
 }

@@ -16,7 +16,8 @@ use cpa_core::{Cx, Verdict};
 /// Whether summaries prove that `reach_error` is not called.
 fn proved(text: &str) -> bool {
     let source = Source { name: "t.c".into(), text: text.into() };
-    let program = load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let program =
+        load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let targets = program.targets(&Property::default_errors());
     let mut summaries = Summaries::new(Arc::new(program), targets);
     match summaries.run(&mut Cx::unlimited()).verdict() {

@@ -22,7 +22,8 @@ const TYPES: [(&str, &str); 8] = [
     ("long long", "longlong"),
 ];
 /// Numbers at which something changes.
-const NUMBERS: [&str; 12] = ["1", "2", "3u", "5", "8u", "10", "100", "128", "255", "256u", "65535", "0x80000000"];
+const NUMBERS: [&str; 12] =
+    ["1", "2", "3u", "5", "8u", "10", "100", "128", "255", "256u", "65535", "0x80000000"];
 
 /// The executions of each program; the rarest result is one that is likely to be overlooked.
 const RUNS: usize = 24;
@@ -79,11 +80,18 @@ fn computation(dice: &mut Random) -> (String, [&'static str; 2], String) {
     }
     for _ in 0..=dice.below(4) {
         let depth = 1 + dice.below(3);
-        text += &format!("{} v{} = {};\n", dice.pick(&TYPES).0, variables.len(), expression(dice, &variables, depth));
+        text += &format!(
+            "{} v{} = {};\n",
+            dice.pick(&TYPES).0,
+            variables.len(),
+            expression(dice, &variables, depth)
+        );
         variables.push(format!("v{}", variables.len()));
     }
-    let (last, other) = (variables.last().expect("there are inputs"), &variables[dice.below(variables.len())]);
-    let result = format!("(unsigned long long)({last} {} {other})", dice.pick(&["-", "==", "<", "+"]));
+    let (last, other) =
+        (variables.last().expect("there are inputs"), &variables[dice.below(variables.len())]);
+    let result =
+        format!("(unsigned long long)({last} {} {other})", dice.pick(&["-", "==", "<", "+"]));
     (text, inputs.map(|(ty, _)| ty), result)
 }
 
@@ -104,7 +112,10 @@ fn result(machine: &mut Machine, inputs: [i128; 2]) -> u64 {
 
 #[test]
 fn results_of_executions_are_not_excluded() {
-    let programs = std::env::var("CPA_RANDOM_PROGRAMS").ok().and_then(|number| number.parse().ok()).unwrap_or(60);
+    let programs = std::env::var("CPA_RANDOM_PROGRAMS")
+        .ok()
+        .and_then(|number| number.parse().ok())
+        .unwrap_or(60);
     let mut strong = 0;
     for seed in 1..=programs {
         let mut dice = Random::new(seed);
@@ -112,12 +123,18 @@ fn results_of_executions_are_not_excluded() {
         let mut inputs = || {
             [(); 2].map(|()| match dice.below(3) {
                 0 => i128::from(dice.next()),
-                _ => dice.below(600) as i128 - 300 + dice.pick(&[0, 0, 1 << 15, 1 << 16, 1 << 31, 1 << 63]),
+                _ => {
+                    dice.below(600) as i128 - 300
+                        + dice.pick(&[0, 0, 1 << 15, 1 << 16, 1 << 31, 1 << 63])
+                }
             })
         };
-        let asking = format!("{text} if ({what} <= __VERIFIER_nondet_ulonglong()) reach_error(); return 0; }}");
+        let asking = format!(
+            "{text} if ({what} <= __VERIFIER_nondet_ulonglong()) reach_error(); return 0; }}"
+        );
         let source = Source { name: "t.c".into(), text: asking };
-        let program = load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
+        let program =
+            load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
         let targets = program.targets(&Property::default_errors());
         let setup = Setup::new(&targets, Storage::Inputs);
         let mut machine = Machine::new(Rc::new(Code::new(&program, &setup).unwrap()), 1 << 20);
@@ -125,7 +142,8 @@ fn results_of_executions_are_not_excluded() {
         for inputs in (0..RUNS).map(|_| inputs()) {
             runs.entry(result(&mut machine, inputs)).or_default().push(inputs);
         }
-        let (value, inputs) = runs.iter().min_by_key(|(_, runs)| runs.len()).expect("there are runs");
+        let (value, inputs) =
+            runs.iter().min_by_key(|(_, runs)| runs.len()).expect("there are runs");
         let inputs = inputs[0];
         let wrong = format!("{text} if ({what} == {value}ull) reach_error(); return 0; }}");
         assert!(!proved(&wrong), "proved, but the inputs {inputs:?} reach the error:\n{wrong}");
@@ -147,7 +165,9 @@ fn what_was_wrapped_stays_so_where_it_is_compared() {
     let head = "unsigned x = __VERIFIER_nondet_uint(), y = __VERIFIER_nondet_uint(), c = __VERIFIER_nondet_uint();";
     assert!(proved(&format!("{head} unsigned s = x + y; s += c; check(s == x + y + c);")));
     // The carry of a sum, the remainder of a product, a value of a narrower type.
-    assert!(!proved(&format!("{head} unsigned s = x + y; s += s < x; s += c; check(s == x + y + c);")));
+    assert!(!proved(&format!(
+        "{head} unsigned s = x + y; s += s < x; s += c; check(s == x + y + c);"
+    )));
     let rest = "unsigned s = 3u * x; unsigned z = s + s % 10u + c;
         unsigned q = (unsigned)(3ull * x % 10ull); check(z == s + q + c);";
     assert!(!proved(&format!("{head} {rest}")));

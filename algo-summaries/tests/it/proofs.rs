@@ -3,7 +3,8 @@
 
 use crate::proved;
 
-pub(crate) const HEAD: &str = "extern int __VERIFIER_nondet_int(void); extern short __VERIFIER_nondet_short(void);
+pub(crate) const HEAD: &str =
+    "extern int __VERIFIER_nondet_int(void); extern short __VERIFIER_nondet_short(void);
     extern void abort(void); extern void *malloc(unsigned); extern void *calloc(unsigned, unsigned);
     void reach_error(void) { abort(); } void check(int c) { if (!c) { reach_error(); } }
     int a[1000]; int b[1000]; long long l[1000];\n";
@@ -49,7 +50,11 @@ fn loops_write_functions_of_the_position() {
     let body = "for (int i = 0; i < 1000; i++) a[i] = 2 * i; for (int i = 0; i < 1000; i++) b[i] = a[999 - i] + 1;
         for (int i = 0; i < 1000; i++) check(b[i] == 1999 - 2 * i);";
     right_and_wrong(body, "1999 - 2 * i", "1999 - i");
-    right_and_wrong(body, "a[i] = 2 * i; for (int i = 0; i < 1000", "a[i] = 2 * i; for (int i = 0; i < 999");
+    right_and_wrong(
+        body,
+        "a[i] = 2 * i; for (int i = 0; i < 1000",
+        "a[i] = 2 * i; for (int i = 0; i < 999",
+    );
 }
 
 #[test]
@@ -62,7 +67,8 @@ fn objects_of_any_size_are_cleared() {
     // Half of an object, and one byte less than all of it.
     let cleared = "int n = __VERIFIER_nondet_int(); if (n < 1 || n > 1000) return 0; int *p = calloc(n, sizeof(int));
         for (int i = 0; i < n; i++) check(p[i] == 0);";
-    let by_hand = cleared.replace("calloc(n, sizeof(int))", "malloc(4 * n); __builtin_memset(p, 0, 4 * n)");
+    let by_hand =
+        cleared.replace("calloc(n, sizeof(int))", "malloc(4 * n); __builtin_memset(p, 0, 4 * n)");
     let text = |body: &str| format!("{HEAD} int main(void) {{ {body} return 0; }}");
     assert!(proved(&text(cleared)));
     for part in ["2 * n", "4 * n - 1", "4 * (n - 1)"] {
@@ -80,8 +86,7 @@ fn positions_may_be_quotients() {
 
 #[test]
 fn a_loop_may_write_less_than_another_one_reads() {
-    let body =
-        "for (int i = 0; i < 1000; i += 3) a[i] = 7; for (int i = 0; i < 999; i++) if (i % 3 == 0) check(a[i] == 7);";
+    let body = "for (int i = 0; i < 1000; i += 3) a[i] = 7; for (int i = 0; i < 999; i++) if (i % 3 == 0) check(a[i] == 7);";
     right_and_wrong(body, "i % 3 == 0", "i % 2 == 0");
 }
 
@@ -154,7 +159,8 @@ fn new_objects_have_contents_of_their_own() {
 
 #[test]
 fn accesses_out_of_bounds_stop_the_analysis() {
-    let body = "for (int i = 0; i < 1000; i++) a[i] = 1; for (int i = 0; i < 1000; i++) check(a[i] == 1);";
+    let body =
+        "for (int i = 0; i < 1000; i++) a[i] = 1; for (int i = 0; i < 1000; i++) check(a[i] == 1);";
     right_and_wrong(body, "i < 1000; i++) check", "i < 1001; i++) check");
 }
 
@@ -187,17 +193,23 @@ const LENGTH: &str =
         while (1) { k = __VERIFIER_nondet_short(); if (k < 0 || k >= n) return 0;";
 
 /// The end of such programs.
-const TOTAL: &str = "if (__VERIFIER_nondet_int()) break; } for (i = 0; i < n; i++) s += p[i] + q[i];";
+const TOTAL: &str =
+    "if (__VERIFIER_nondet_int()) break; } for (i = 0; i < n; i++) s += p[i] + q[i];";
 
 #[test]
 fn writes_at_unknown_positions_bound_sums() {
-    let last = format!("{LENGTH} p[k] = k; q[k] = (k == n - 1) ? k : -k; {TOTAL} check(s == 0 || s + 2 == 2 * n);");
+    let last = format!(
+        "{LENGTH} p[k] = k; q[k] = (k == n - 1) ? k : -k; {TOTAL} check(s == 0 || s + 2 == 2 * n);"
+    );
     right_and_wrong(&last, "k == n - 1", "k >= n - 2");
     right_and_wrong(&last, "s == 0 || ", "");
-    let even = format!("{LENGTH} p[k] = 1; q[k] = (k % 2 == 0) ? q[k] : -1; {TOTAL} check(2 * s <= n + 1 && s >= 0);");
+    let even = format!(
+        "{LENGTH} p[k] = 1; q[k] = (k % 2 == 0) ? q[k] : -1; {TOTAL} check(2 * s <= n + 1 && s >= 0);"
+    );
     right_and_wrong(&even, "n + 1", "n");
     right_and_wrong(&even, "k % 2 == 0", "k % 2 != 2");
-    let rest = format!("{LENGTH} if (k % 3 != 1) p[k] = 2; {TOTAL} check(3 * s <= 4 * n + 4 && s >= 0);");
+    let rest =
+        format!("{LENGTH} if (k % 3 != 1) p[k] = 2; {TOTAL} check(3 * s <= 4 * n + 4 && s >= 0);");
     right_and_wrong(&rest, "4 * n + 4", "4 * n");
     let below = format!("{LENGTH} if (2 * k < n) p[k] = 3; {TOTAL} check(s >= 0 && s <= 3 * n);");
     right_and_wrong(&below, "s <= 3 * n", "s < 3 * n");
@@ -205,10 +217,13 @@ fn writes_at_unknown_positions_bound_sums() {
 
 #[test]
 fn elements_that_depend_on_how_often_they_were_written_have_no_relation() {
-    let body = format!("{LENGTH} p[k] = p[k] + 1; q[n - 1 - k] = 0; {TOTAL} check(s <= 100000000);");
+    let body =
+        format!("{LENGTH} p[k] = p[k] + 1; q[n - 1 - k] = 0; {TOTAL} check(s <= 100000000);");
     assert!(!proved(&format!("{HEAD} int main(void) {{ {body} return 0; }}")));
     // The sum of both is 0, but for elements that wrapped around.
-    let body = format!("{LENGTH} p[k] = p[k] + k; q[n - 1 - k] = q[n - 1 - k] - k; {TOTAL} check(s == 0);");
+    let body = format!(
+        "{LENGTH} p[k] = p[k] + k; q[n - 1 - k] = q[n - 1 - k] - k; {TOTAL} check(s == 0);"
+    );
     assert!(!proved(&format!("{HEAD} int main(void) {{ {body} return 0; }}")));
 }
 
@@ -219,12 +234,12 @@ pub(crate) const TABLE: &str =
         for (i = 0; i < n; i++) for (j = 0; j < n; j++) t[i][j] = 0;";
 
 /// The head of a loop that writes to it.
-pub(crate) const VISIT: &str = "while (1) { r = __VERIFIER_nondet_short(); k = __VERIFIER_nondet_short();
+pub(crate) const VISIT: &str =
+    "while (1) { r = __VERIFIER_nondet_short(); k = __VERIFIER_nondet_short();
         if (r < 0 || r >= n || k < 0 || k >= n) return 0;";
 
 /// The end of such programs.
-pub(crate) const CELLS: &str =
-    "if (__VERIFIER_nondet_int()) break; } for (i = 0; i < n; i++) for (j = 0; j < n; j++) s += t[i][j];";
+pub(crate) const CELLS: &str = "if (__VERIFIER_nondet_int()) break; } for (i = 0; i < n; i++) for (j = 0; j < n; j++) s += t[i][j];";
 
 #[test]
 fn rows_that_a_loop_makes_are_a_table() {
@@ -233,8 +248,16 @@ fn rows_that_a_loop_makes_are_a_table() {
         for (i = 0; i < n; i++) for (j = 0; j < n; j++) check(t[i][j] + t[j][i] == 0);"
     );
     right_and_wrong(&body, "t[j][i]", "t[i][i]");
-    right_and_wrong(&body, "t[i] = malloc(sizeof(int) * n)", "t[i] = malloc(sizeof(int) * (n - 1))");
-    right_and_wrong(&body, "t[i] = malloc(sizeof(int) * n);", "t[i] = malloc(sizeof(int) * n); t[1] = t[0];");
+    right_and_wrong(
+        &body,
+        "t[i] = malloc(sizeof(int) * n)",
+        "t[i] = malloc(sizeof(int) * (n - 1))",
+    );
+    right_and_wrong(
+        &body,
+        "t[i] = malloc(sizeof(int) * n);",
+        "t[i] = malloc(sizeof(int) * n); t[1] = t[0];",
+    );
     let sum = format!(
         "{TABLE} for (i = 0; i < n; i++) for (j = 0; j < n; j++) if (i == j) t[i][i] = 0; else t[i][j] = j;
         for (i = 0; i < n; i++) for (j = 0; j < n; j++) s += t[i][j]; check(2 * s == n * (n - 1) * (n - 1));"
@@ -305,7 +328,12 @@ fn positions_that_are_permuted_have_the_same_sum_of_cases() {
             a[n - 1] = first; for (int i = 0; i < n; i++) v += {summand}; check({check});"
         )
     };
-    for summand in ["(a[i] % 2 == 0 ? 1 : -1)", "(a[i] > 5)", "a[i] % 7", "(a[i] < 0 ? -1 : a[i] == 3 ? 2 : 4)"] {
+    for summand in [
+        "(a[i] % 2 == 0 ? 1 : -1)",
+        "(a[i] > 5)",
+        "a[i] % 7",
+        "(a[i] < 0 ? -1 : a[i] == 3 ? 2 : 4)",
+    ] {
         right_and_wrong(&of(summand, "s == u && u == v"), "a[1] = first", "a[1] = first + 1");
         right_and_wrong(&of(summand, "s == u && u == v"), "a[n - 1] = first", "a[n - 1] = 4");
     }
@@ -316,7 +344,9 @@ fn positions_that_are_permuted_have_the_same_sum_of_cases() {
 
 #[test]
 fn the_greatest_element_is_one_of_them_also_of_a_permutation() {
-    let greatest = |m: &str| format!("int {m} = a[0]; for (int i = 1; i < n; i++) if (a[i] > {m}) {m} = a[i];");
+    let greatest = |m: &str| {
+        format!("int {m} = a[0]; for (int i = 1; i < n; i++) if (a[i] > {m}) {m} = a[i];")
+    };
     let (m, k) = (greatest("m"), greatest("k"));
     let body = |change: &str| {
         format!(
@@ -329,8 +359,9 @@ fn the_greatest_element_is_one_of_them_also_of_a_permutation() {
     let rotated = body("for (int i = 0; i < n - 1; i++) a[i] = a[i + 1]; a[n - 1] = first;");
     right_and_wrong(&rotated, "a[n - 1] = first", "a[n - 1] = 4");
     // What is no element may stay: the number from before.
-    let from =
-        body("a[0] = a[1]; a[1] = first;").replace("int m = a[0]", "int m = 5").replace("int k = a[0]", "int k = 5");
+    let from = body("a[0] = a[1]; a[1] = first;")
+        .replace("int m = a[0]", "int m = 5")
+        .replace("int k = a[0]", "int k = 5");
     right_and_wrong(&from.replace("int i = 1;", "int i = 0;"), "int k = 5", "int k = 4");
 }
 
@@ -457,8 +488,7 @@ fn rows_begin_anew() {
 
 #[test]
 fn pointers_that_walk_and_loops_that_end_at_a_value() {
-    let body =
-        "int *end = a + 1000; for (int *p = a; p < end; p++) *p = 3; for (int *p = a; p != end; ++p) check(*p == 3);";
+    let body = "int *end = a + 1000; for (int *p = a; p < end; p++) *p = 3; for (int *p = a; p != end; ++p) check(*p == 3);";
     right_and_wrong(body, "p < end", "p < end - 1");
     right_and_wrong(body, "p != end", "p != end + 1");
     let body = "int n = __VERIFIER_nondet_int(); if (n < 0 || n > 1000) return 0; int *p = a;
@@ -482,7 +512,11 @@ fn the_least_element_is_one_of_them() {
     right_and_wrong(body, "m < 100", "m < 99");
     right_and_wrong(body, "m = a[0];", "m = -100;");
     right_and_wrong(body, "a[i] <= -100 ||", "");
-    right_and_wrong(&body.replace("a[i] < m", "a[i] > m").replace("a[i] - m", "m - a[i]"), "a[i] >= 100", "a[i] > 100");
+    right_and_wrong(
+        &body.replace("a[i] < m", "a[i] > m").replace("a[i] - m", "m - a[i]"),
+        "a[i] >= 100",
+        "a[i] > 100",
+    );
 }
 
 #[test]

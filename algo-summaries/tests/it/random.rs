@@ -41,7 +41,8 @@ impl Place {
     }
 
     fn show(&self) -> String {
-        let other = self.other.map_or(String::new(), |(counter, times)| format!(" + {times} * i{counter}"));
+        let other =
+            self.other.map_or(String::new(), |(counter, times)| format!(" + {times} * i{counter}"));
         format!("i{}{other} + ({})", self.counter, self.offset)
     }
 
@@ -92,7 +93,10 @@ impl Steps {
 
     /// The operator and the end in C.
     fn show(&self) -> (&'static str, String) {
-        (if self.while_less { "<" } else { "!=" }, self.to.map_or("n".to_string(), |to| to.to_string()))
+        (
+            if self.while_less { "<" } else { "!=" },
+            self.to.map_or("n".to_string(), |to| to.to_string()),
+        )
     }
 }
 
@@ -204,7 +208,9 @@ impl Author {
             0 => Value::Constant([0, 1, 2, -1, 5, 100][self.dice.below(6)]),
             1 => Value::Variable(self.dice.below(4)),
             2 | 3 => Value::Counter(self.open[self.dice.below(self.open.len())]),
-            4 | 5 if self.table && self.dice.below(2) == 0 => Value::Cell(self.place(), self.place()),
+            4 | 5 if self.table && self.dice.below(2) == 0 => {
+                Value::Cell(self.place(), self.place())
+            }
             4 | 5 => {
                 let place = self.place();
                 Value::Element(self.dice.below(2), place)
@@ -220,11 +226,14 @@ impl Author {
     fn place(&mut self) -> Place {
         let counter = self.open[self.dice.below(self.open.len())];
         let offset = [0, 0, 0, 1, -1][self.dice.below(5)];
-        let others: Vec<usize> = self.open.iter().copied().filter(|&other| other != counter).collect();
+        let others: Vec<usize> =
+            self.open.iter().copied().filter(|&other| other != counter).collect();
         let other = match others.as_slice() {
             [] => None,
             _ if self.dice.below(2) == 0 => None,
-            others => Some((others[self.dice.below(others.len())], [2, 3, 4, 1][self.dice.below(4)])),
+            others => {
+                Some((others[self.dice.below(others.len())], [2, 3, 4, 1][self.dice.below(4)]))
+            }
         };
         Place { counter, other, offset, from_end: self.dice.below(5) == 0 }
     }
@@ -264,14 +273,20 @@ impl Author {
     fn extremum(&mut self) -> Statement {
         let (value, var) = (self.value(1), 2 + self.dice.below(2));
         let now = Value::Variable(var);
-        let (left, right) = if self.dice.below(2) == 0 { (value.clone(), now) } else { (now, value.clone()) };
+        let (left, right) =
+            if self.dice.below(2) == 0 { (value.clone(), now) } else { (now, value.clone()) };
         Statement::If(left, "<", right, vec![Statement::Assign(var, value)], Vec::new())
     }
 
     fn steps(&mut self) -> Steps {
         let to = if self.dice.below(2) == 0 { None } else { Some(2 + self.dice.below(5) as i32) };
         let while_less = self.dice.below(3) > 0;
-        Steps { from: self.dice.below(3) as i32, to, step: [1, 1, 1, 2][self.dice.below(4)], while_less }
+        Steps {
+            from: self.dice.below(3) as i32,
+            to,
+            step: [1, 1, 1, 2][self.dice.below(4)],
+            while_less,
+        }
     }
 
     /// A loop that fills the table.
@@ -280,7 +295,8 @@ impl Author {
         self.counters += 2;
         self.open.extend([row, column]);
         let value = self.value(2);
-        let mut at = |counter| Place { counter, other: None, offset: 0, from_end: self.dice.below(2) == 0 };
+        let mut at =
+            |counter| Place { counter, other: None, offset: 0, from_end: self.dice.below(2) == 0 };
         let mut body = vec![Statement::Fill(at(row), at(column), value)];
         self.open.clear();
         for counter in [column, row] {
@@ -307,7 +323,9 @@ fn show_value(value: &Value) -> String {
         Value::Variable(at) => VARIABLES[*at].to_string(),
         Value::Counter(at) => format!("i{at}"),
         Value::Element(array, place) => format!("{}[{}]", ARRAYS[*array], place.show()),
-        Value::Cell(row, column) => format!("m[{}][{}]", row.show_in_table(), column.show_in_table()),
+        Value::Cell(row, column) => {
+            format!("m[{}][{}]", row.show_in_table(), column.show_in_table())
+        }
         Value::Binary('%', a, _) => format!("({} % 3)", show_value(a)),
         Value::Binary(op, a, b) => format!("({} {op} {})", show_value(a), show_value(b)),
     }
@@ -316,13 +334,22 @@ fn show_value(value: &Value) -> String {
 fn show(statements: &[Statement], text: &mut String) {
     for statement in statements {
         match statement {
-            Statement::Assign(at, value) => writeln!(text, "{} = {};", VARIABLES[*at], show_value(value)).unwrap(),
+            Statement::Assign(at, value) => {
+                writeln!(text, "{} = {};", VARIABLES[*at], show_value(value)).unwrap()
+            }
             Statement::Store(array, place, value) => {
-                writeln!(text, "{}[{}] = {};", ARRAYS[*array], place.show(), show_value(value)).unwrap();
+                writeln!(text, "{}[{}] = {};", ARRAYS[*array], place.show(), show_value(value))
+                    .unwrap();
             }
             Statement::Fill(row, column, value) => {
-                writeln!(text, "m[{}][{}] = {};", row.show_in_table(), column.show_in_table(), show_value(value))
-                    .unwrap();
+                writeln!(
+                    text,
+                    "m[{}][{}] = {};",
+                    row.show_in_table(),
+                    column.show_in_table(),
+                    show_value(value)
+                )
+                .unwrap();
             }
             Statement::If(a, op, b, yes, no) => {
                 writeln!(text, "if ({} {op} {}) {{", show_value(a), show_value(b)).unwrap();
@@ -332,7 +359,8 @@ fn show(statements: &[Statement], text: &mut String) {
                 writeln!(text, "}}").unwrap();
             }
             Statement::Walk { array, number, range, value } => {
-                let (array, (op, to), from, step) = (ARRAYS[*array], range.show(), range.from, range.step);
+                let (array, (op, to), from, step) =
+                    (ARRAYS[*array], range.show(), range.from, range.step);
                 let value = show_value(value);
                 writeln!(
                     text,
@@ -366,7 +394,9 @@ fn program(statements: &[Statement], case: &str, heap: bool) -> String {
     writeln!(text, "if ({case}) reach_error(); return 0; }}").unwrap();
     if heap {
         let text = text.replace("m[", "m[(").replace("][", ") * n + ");
-        format!("extern void *malloc(unsigned);\n{head} int *m = malloc(n * n * sizeof(int));\n{text}")
+        format!(
+            "extern void *malloc(unsigned);\n{head} int *m = malloc(n * n * sizeof(int));\n{text}"
+        )
     } else {
         format!("{head} int m[n][n];\n{text}")
     }
@@ -374,14 +404,23 @@ fn program(statements: &[Statement], case: &str, heap: bool) -> String {
 
 #[test]
 fn what_an_execution_does_is_not_excluded() {
-    let programs = std::env::var("CPA_RANDOM_PROGRAMS").ok().and_then(|number| number.parse().ok()).unwrap_or(60);
+    let programs = std::env::var("CPA_RANDOM_PROGRAMS")
+        .ok()
+        .and_then(|number| number.parse().ok())
+        .unwrap_or(60);
     let (mut checked, mut strong) = (0, 0);
     for seed in 1..7 * programs {
         if checked >= programs {
             break;
         }
         let table = seed % 3 == 0;
-        let mut author = Author { dice: Random::new(seed), counters: 0, open: Vec::new(), walks: 0, table: false };
+        let mut author = Author {
+            dice: Random::new(seed),
+            counters: 0,
+            open: Vec::new(),
+            walks: 0,
+            table: false,
+        };
         let mut statements: Vec<Statement> = Vec::new();
         if table {
             statements.push(author.fill());
@@ -408,7 +447,11 @@ fn what_an_execution_does_is_not_excluded() {
         let (high, low) = (value / 2, value - value / 2);
         // For one input alone, since what is false of it may be possible for others.
         let heap = seed % 2 == 0;
-        let wrong = program(&statements, &format!("n == {n} && x == {x} && {what} == ({high}) + ({low})"), heap);
+        let wrong = program(
+            &statements,
+            &format!("n == {n} && x == {x} && {what} == ({high}) + ({low})"),
+            heap,
+        );
         assert!(!proved(&wrong), "proved, but n = {n} and x = {x} reach the error:\n{wrong}");
         let case = format!("n == {n} && x == {x} && {what} != ({high}) + ({low})");
         strong += u64::from(proved(&program(&statements, &case, heap)));

@@ -69,8 +69,16 @@ struct Program {
 impl Program {
     fn random(dice: &mut Random) -> Program {
         let table = dice.below(2) == 0;
-        let tests =
-            [Test::Last, Test::Edge, Test::Even, Test::Third, Test::Always, Test::Above, Test::Diagonal, Test::Across];
+        let tests = [
+            Test::Last,
+            Test::Edge,
+            Test::Even,
+            Test::Third,
+            Test::Always,
+            Test::Above,
+            Test::Diagonal,
+            Test::Across,
+        ];
         let writes = (0..=dice.below(2)).map(|_| Write {
             array: if table { 0 } else { dice.below(2) },
             turned: (dice.below(3) == 0, dice.below(3) == 0),
@@ -86,7 +94,8 @@ impl Program {
     /// What an execution makes of the sums of the arrays, when it comes to these positions.
     fn run(&self, n: i32, visits: &[(i32, i32)]) -> i64 {
         let rows = if self.table { n } else { 1 };
-        let mut arrays = [vec![self.first[0]; (rows * n) as usize], vec![self.first[1]; (rows * n) as usize]];
+        let mut arrays =
+            [vec![self.first[0]; (rows * n) as usize], vec![self.first[1]; (rows * n) as usize]];
         for (r, k) in visits {
             for write in &self.writes {
                 let row = if !self.table {
@@ -119,12 +128,18 @@ impl Program {
         if self.table {
             line(&mut text, "int **a = malloc(sizeof(int *) * n);");
             line(&mut text, "for (i = 0; i < n; i++) a[i] = malloc(sizeof(int) * n);");
-            line(&mut text, &format!("for (i = 0; i < n; i++) for (j = 0; j < n; j++) a[i][j] = {a};"));
+            line(
+                &mut text,
+                &format!("for (i = 0; i < n; i++) for (j = 0; j < n; j++) a[i][j] = {a};"),
+            );
         } else {
             line(&mut text, "int *a = malloc(sizeof(int) * n); int *b = malloc(sizeof(int) * n);");
             line(&mut text, &format!("for (i = 0; i < n; i++) {{ a[i] = {a}; b[i] = {b}; }}"));
         }
-        line(&mut text, "while (1) { r = __VERIFIER_nondet_short(); k = __VERIFIER_nondet_short();");
+        line(
+            &mut text,
+            "while (1) { r = __VERIFIER_nondet_short(); k = __VERIFIER_nondet_short();",
+        );
         line(&mut text, "if (r < 0 || r >= n || k < 0 || k >= n) abort();");
         for write in &self.writes {
             let column = if write.turned.1 { "n - 1 - k" } else { "k" };
@@ -156,8 +171,9 @@ fn sums_that_an_execution_has_are_not_excluded() {
         let mut dice = Random::new(seed);
         let program = Program::random(&mut dice);
         let n = 1 + dice.below(5) as i32;
-        let visits: Vec<(i32, i32)> =
-            (0..=dice.below(12)).map(|_| (dice.below(n as usize) as i32, dice.below(n as usize) as i32)).collect();
+        let visits: Vec<(i32, i32)> = (0..=dice.below(12))
+            .map(|_| (dice.below(n as usize) as i32, dice.below(n as usize) as i32))
+            .collect();
         let sum = program.run(n, &visits);
         let text = program.text(&format!("n == {n} && s == {sum}"));
         assert!(!proved(&text), "proved, but n = {n} and {visits:?} reach the error:\n{text}");

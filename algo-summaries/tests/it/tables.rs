@@ -26,11 +26,13 @@ fn tables_may_be_filled_column_by_column() {
     right_and_wrong(part, "i < 10 ||", "i < 11 ||");
     right_and_wrong(part, "int j = 5", "int j = 4");
     // Columns that reach into each other: the later ones win.
-    let longer = "int t[1200]; for (int j = 0; j < 50; j++) for (int i = 0; i < 20; i++) t[40 * i + j] = j;
+    let longer =
+        "int t[1200]; for (int j = 0; j < 50; j++) for (int i = 0; i < 20; i++) t[40 * i + j] = j;
         for (int i = 0; i < 20; i++) for (int j = 0; j < 40; j++) check(t[40 * i + j] >= 0);";
     let same = longer.replace(">= 0", "== j");
     assert!(!proved(&format!("{HEAD} int main(void) {{ {same} return 0; }}")));
-    let before = "int t[30][40]; for (int j = 0; j < 40; j++) for (int i = 0; i <= j % 30; i++) t[i][j] = j;
+    let before =
+        "int t[30][40]; for (int j = 0; j < 40; j++) for (int i = 0; i <= j % 30; i++) t[i][j] = j;
         for (int i = 0; i < 30; i++) for (int j = 0; j < 40; j++) check(t[i][j] == j);";
     assert!(!proved(&format!("{HEAD} int main(void) {{ {before} return 0; }}")));
 }
@@ -47,7 +49,9 @@ fn tables_may_be_transposed() {
 #[test]
 fn cells_of_tables_that_satisfy_conditions_are_counted() {
     let body = |test: &str, bound: &str| {
-        format!("{TABLE} {VISIT} t[r][k] = ({test}) ? 1 : t[r][k]; {CELLS} check(s >= 0 && s <= {bound});")
+        format!(
+            "{TABLE} {VISIT} t[r][k] = ({test}) ? 1 : t[r][k]; {CELLS} check(s >= 0 && s <= {bound});"
+        )
     };
     right_and_wrong(&body("r > k", "n * (n - 1) / 2"), "n - 1)", "n - 2)");
     right_and_wrong(&body("r + k == n - 1", "n"), "<= n)", "<= n - 1)");
@@ -87,8 +91,9 @@ fn tables_with_rows_of_any_length_have_extrema() {
     right_and_wrong(body, "check(most >=", "check(most >");
     right_and_wrong(body, "j < k; j++) if", "j < k - 1; j++) if");
     right_and_wrong(body, "j++) if", "j += 2) if");
-    let triangle =
-        body.replace("int t[n][k]", "if (n > k) return 0; int t[n][k]").replace("j < k; j++) if", "j <= i; j++) if");
+    let triangle = body
+        .replace("int t[n][k]", "if (n > k) return 0; int t[n][k]")
+        .replace("j < k; j++) if", "j <= i; j++) if");
     assert!(!proved(&format!("{HEAD} int main(void) {{ {triangle} return 0; }}")));
 }
 
@@ -152,14 +157,17 @@ fn tables_may_lie_in_objects_of_the_heap() {
 
 #[test]
 fn tables_may_be_filled_from_their_ends() {
-    let begin = "int n = __VERIFIER_nondet_int(); if (n < 1 || n > 500) return 0; int t[n][n]; int u[n][n];
+    let begin =
+        "int n = __VERIFIER_nondet_int(); if (n < 1 || n > 500) return 0; int t[n][n]; int u[n][n];
         for (int i = 0; i < n; i++) for (int j = 0; j < n; j++) t[i][j] = __VERIFIER_nondet_int();
         for (int i = 0; i < n; i++) for (int j = 0; j < n; j++)";
     let end = "for (int i = 0; i < n; i++) for (int j = 0; j < n; j++)";
-    let rows = format!("{begin} u[n - 1 - i][j] = t[i][j]; {end} check(u[i][j] == t[n - 1 - i][j]);");
+    let rows =
+        format!("{begin} u[n - 1 - i][j] = t[i][j]; {end} check(u[i][j] == t[n - 1 - i][j]);");
     right_and_wrong(&rows, "== t[n - 1 - i][j]", "== t[i][j]");
     right_and_wrong(&rows, "j++) u[n - 1 - i][j] =", "j++) u[n - 1 - i][i] =");
-    let columns = format!("{begin} u[i][n - 1 - j] = t[i][j]; {end} check(u[i][j] == t[i][n - 1 - j]);");
+    let columns =
+        format!("{begin} u[i][n - 1 - j] = t[i][j]; {end} check(u[i][j] == t[i][n - 1 - j]);");
     right_and_wrong(&columns, "== t[i][n - 1 - j]", "== t[i][j]");
     let turned = "static int s[60][60]; static int t[60][60];
         for (int i = 0; i < 60; i++) for (int j = 0; j < 60; j++) s[i][j] = __VERIFIER_nondet_int();
@@ -167,7 +175,8 @@ fn tables_may_be_filled_from_their_ends() {
         for (int i = 0; i < 60; i++) for (int j = 0; j < 60; j++) check(t[i][j] == s[59 - j][i]);";
     right_and_wrong(turned, "== s[59 - j][i]", "== s[j][i]");
     right_and_wrong(turned, "t[j][59 - i]", "t[59 - j][59 - i]");
-    let turned = format!("{begin} u[j][n - 1 - i] = t[i][j]; {end} check(u[i][j] == t[n - 1 - j][i]);");
+    let turned =
+        format!("{begin} u[j][n - 1 - i] = t[i][j]; {end} check(u[i][j] == t[n - 1 - j][i]);");
     right_and_wrong(&turned, "== t[n - 1 - j][i]", "== t[j][i]");
     // A part of each row, from its end: what is before it is not written.
     let part = "int n = __VERIFIER_nondet_int(); if (n < 2 || n > 500) return 0; int t[n][n];

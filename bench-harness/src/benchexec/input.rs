@@ -66,10 +66,13 @@ impl Benchmark {
         let text = fs::read_to_string(path).map_err(Error::file("read", path))?;
         let bad = |message: String| Error::Experiment { path: path.into(), message };
         let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
-        let document = Document::parse_with_options(&text, options).map_err(|e| bad(e.to_string()))?;
+        let document =
+            Document::parse_with_options(&text, options).map_err(|e| bad(e.to_string()))?;
         let root = document.root_element();
         if root.tag_name().name() != "benchmark" {
-            return Err(bad("is not a benchmark definition: there is no element <benchmark>".into()));
+            return Err(bad(
+                "is not a benchmark definition: there is no element <benchmark>".into()
+            ));
         }
         let attribute = |name: &str| root.attribute(name).map(str::to_string);
         let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
@@ -83,7 +86,9 @@ impl Benchmark {
             cores: attribute("cpuCores")
                 .map(|text| text.parse().map_err(|_| bad("cpuCores is not a number".into())))
                 .transpose()?,
-            statistics: elements(root, "columns").flat_map(|columns| texts(columns, "column")).collect(),
+            statistics: elements(root, "columns")
+                .flat_map(|columns| texts(columns, "column"))
+                .collect(),
             runs: run_sets(root, &name),
         };
         if benchmark.runs.is_empty() {
@@ -93,13 +98,19 @@ impl Benchmark {
     }
 
     /// The runs to do. `described` are tools beside `cpa-verify`.
-    pub fn work(&self, described: &BTreeMap<String, Description>, wishes: &Wishes) -> Result<Work, Error> {
+    pub fn work(
+        &self,
+        described: &BTreeMap<String, Description>,
+        wishes: &Wishes,
+    ) -> Result<Work, Error> {
         let mut work = Work { cores: self.cores, ..Work::default() };
         // A module may be named with its package.
         let short = self.tool.rsplit('.').next().unwrap_or(&self.tool).replace('_', "-");
         let description = match described.get(&self.tool).or(described.get(&short)) {
             Some(description) => description.clone(),
-            None if ["cpa-verify", "cpachecker"].contains(&short.as_str()) => Description::cpa_verify(),
+            None if ["cpa-verify", "cpachecker"].contains(&short.as_str()) => {
+                Description::cpa_verify()
+            }
             None => {
                 return Err(Error::Usage(format!(
                     "the tool '{}' is not described; name a file with --describe",
@@ -118,25 +129,41 @@ impl Benchmark {
             let configuration = Arc::new(self.configuration(set, &tool, wishes)?);
             work.columns.push(set.name.clone());
             let tasks = set.load(self.path.parent().unwrap_or(Path::new("")))?;
-            let chosen = tasks
-                .into_iter()
-                .filter(|task| wishes.filter.as_ref().is_none_or(|text| task.name.contains(text.as_str())));
-            work.jobs.extend(chosen.map(|task| Job { configuration: Arc::clone(&configuration), task }));
+            let chosen = tasks.into_iter().filter(|task| {
+                wishes.filter.as_ref().is_none_or(|text| task.name.contains(text.as_str()))
+            });
+            work.jobs
+                .extend(chosen.map(|task| Job { configuration: Arc::clone(&configuration), task }));
         }
         Ok(work)
     }
 
-    fn configuration(&self, set: &RunSet, tool: &Arc<Tool>, wishes: &Wishes) -> Result<Configuration, Error> {
+    fn configuration(
+        &self,
+        set: &RunSet,
+        tool: &Arc<Tool>,
+        wishes: &Wishes,
+    ) -> Result<Configuration, Error> {
         let bad = |message: String| Error::Experiment { path: self.path.clone(), message };
         let time = wishes.time.clone().or(self.time.clone()).unwrap_or("900s".into());
         let memory = wishes.memory.clone().or(self.memory.clone()).unwrap_or("4GB".into());
         let cpu = parse_duration(&time).map_err(bad)?;
-        let wall =
-            wishes.wall.clone().or(self.wall.clone()).map(|text| parse_duration(&text).map_err(bad)).transpose()?;
-        let limits = Limits { cpu, wall: wall.unwrap_or(cpu * 3), memory: parse_bytes(&memory).map_err(bad)? };
+        let wall = wishes
+            .wall
+            .clone()
+            .or(self.wall.clone())
+            .map(|text| parse_duration(&text).map_err(bad))
+            .transpose()?;
+        let limits = Limits {
+            cpu,
+            wall: wall.unwrap_or(cpu * 3),
+            memory: parse_bytes(&memory).map_err(bad)?,
+        };
         let name = self.path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let fill = |option: &String| {
-            option.replace("${benchmark_name}", &name).replace("${rundefinition_name}", &set.definition)
+            option
+                .replace("${benchmark_name}", &name)
+                .replace("${rundefinition_name}", &set.definition)
         };
         Ok(Configuration {
             name: Some(set.name.clone()),
@@ -145,7 +172,10 @@ impl Benchmark {
             options: set.options.iter().map(fill).collect(),
             limits,
             // With spaces it would be two arguments for some tools.
-            limit_texts: LimitTexts { time: time.replace(' ', ""), memory: memory.replace(' ', "") },
+            limit_texts: LimitTexts {
+                time: time.replace(' ', ""),
+                memory: memory.replace(' ', ""),
+            },
         })
     }
 }
@@ -168,12 +198,14 @@ impl RunSet {
                 excluded.extend(task::definitions(&[list])?);
             }
         }
-        let excluded: Vec<PathBuf> = excluded.iter().filter_map(|path| path.canonicalize().ok()).collect();
+        let excluded: Vec<PathBuf> =
+            excluded.iter().filter_map(|path| path.canonicalize().ok()).collect();
         let mut definitions = task::definitions(&files)?;
         definitions.retain(|path| path.canonicalize().is_ok_and(|path| !excluded.contains(&path)));
         let mut tasks = Vec::new();
         for Property { file, expected } in &self.properties {
-            let name = Path::new(file).file_stem().unwrap_or_default().to_string_lossy().into_owned();
+            let name =
+                Path::new(file).file_stem().unwrap_or_default().to_string_lossy().into_owned();
             let found = task::load(&definitions, &name)?.tasks;
             tasks.extend(found.into_iter().filter(|task| match (expected, &task.expected) {
                 (None, _) => true,
@@ -190,7 +222,11 @@ impl RunSet {
 
 /// A number without unit means megabytes.
 fn with_unit(text: &str) -> String {
-    if text.trim().chars().all(|c| c.is_ascii_digit()) { format!("{}MB", text.trim()) } else { text.to_string() }
+    if text.trim().chars().all(|c| c.is_ascii_digit()) {
+        format!("{}MB", text.trim())
+    } else {
+        text.to_string()
+    }
 }
 
 fn elements<'a>(node: Node<'a, 'a>, name: &'static str) -> impl Iterator<Item = Node<'a, 'a>> {
@@ -198,22 +234,30 @@ fn elements<'a>(node: Node<'a, 'a>, name: &'static str) -> impl Iterator<Item = 
 }
 
 fn texts<'a>(node: Node<'a, 'a>, name: &'static str) -> impl Iterator<Item = String> {
-    elements(node, name).filter_map(|child| Some(child.text()?.trim().to_string())).filter(|text| !text.is_empty())
+    elements(node, name)
+        .filter_map(|child| Some(child.text()?.trim().to_string()))
+        .filter(|text| !text.is_empty())
 }
 
 fn options(node: Node) -> Vec<String> {
     let mut options = Vec::new();
     for option in elements(node, "option") {
         options.extend(option.attribute("name").map(str::to_string));
-        options.extend(option.text().map(|text| text.trim().to_string()).filter(|text| !text.is_empty()));
+        options.extend(
+            option.text().map(|text| text.trim().to_string()).filter(|text| !text.is_empty()),
+        );
     }
     options
 }
 
 fn properties(node: Node) -> Vec<Property> {
     let expected = |text: &str| {
-        let (holds, rest) = text.split_once('(').map_or((text, None), |(holds, rest)| (holds, Some(rest)));
-        Expected { holds: holds == "true", subproperty: rest.map(|rest| rest.trim_end_matches(')').to_string()) }
+        let (holds, rest) =
+            text.split_once('(').map_or((text, None), |(holds, rest)| (holds, Some(rest)));
+        Expected {
+            holds: holds == "true",
+            subproperty: rest.map(|rest| rest.trim_end_matches(')').to_string()),
+        }
     };
     elements(node, "propertyfile")
         .filter_map(|property| {
@@ -227,8 +271,11 @@ fn run_sets(root: Node, benchmark: &str) -> Vec<RunSet> {
     let own_tasks: Vec<Node> = elements(root, "tasks").collect();
     let mut sets = Vec::new();
     for (index, definition) in elements(root, "rundefinition").enumerate() {
-        let plain = definition.attribute("name").map_or_else(|| format!("{benchmark} {}", index + 1), str::to_string);
-        let tasks: Vec<Node> = own_tasks.iter().copied().chain(elements(definition, "tasks")).collect();
+        let plain = definition
+            .attribute("name")
+            .map_or_else(|| format!("{benchmark} {}", index + 1), str::to_string);
+        let tasks: Vec<Node> =
+            own_tasks.iter().copied().chain(elements(definition, "tasks")).collect();
         for task in &tasks {
             let set = |name: &'static str| texts(*task, name).collect();
             let name = match task.attribute("name") {
@@ -236,7 +283,10 @@ fn run_sets(root: Node, benchmark: &str) -> Vec<RunSet> {
                 _ => plain.clone(),
             };
             // The innermost ones count.
-            let properties = [*task, definition, root].into_iter().map(properties).find(|found| !found.is_empty());
+            let properties = [*task, definition, root]
+                .into_iter()
+                .map(properties)
+                .find(|found| !found.is_empty());
             sets.push(RunSet {
                 name,
                 definition: plain.clone(),

@@ -18,14 +18,22 @@ const HEADER: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<!DOCTYPE resu
 
 /// The name of the file and its content, for each configuration. `target` is the folder they will be in, from which logs are
 /// named.
-pub fn result_files(matrix: &Matrix, sources: &[Source], benchmark: &str, target: &Path) -> Vec<(String, String)> {
+pub fn result_files(
+    matrix: &Matrix,
+    sources: &[Source],
+    benchmark: &str,
+    target: &Path,
+) -> Vec<(String, String)> {
     let labels = common_statistics(matrix);
     let files = matrix.columns.iter().enumerate().map(|(index, column)| {
-        let name = column.label.replace(|c: char| !c.is_ascii_alphanumeric() && !"-.=".contains(c), "_");
+        let name =
+            column.label.replace(|c: char| !c.is_ascii_alphanumeric() && !"-.=".contains(c), "_");
         let folder = &sources[column.source].folder;
         let mut xml = start(column, benchmark, &labels);
         for record in matrix.records(index) {
-            run(&mut xml, record, &|log| relative(&folder.join(log), target).to_string_lossy().into_owned());
+            run(&mut xml, record, &|log| {
+                relative(&folder.join(log), target).to_string_lossy().into_owned()
+            });
         }
         (format!("{benchmark}.{name}.results.xml"), xml + "</result>\n")
     });
@@ -51,15 +59,24 @@ fn start(column: &Column, benchmark: &str, labels: &[String]) -> String {
         env!("CARGO_PKG_VERSION"),
     );
     xml.push_str("<columns>\n");
-    for label in ["status", "cputime", "walltime", "memory"].into_iter().chain(labels.iter().map(String::as_str)) {
+    for label in ["status", "cputime", "walltime", "memory"]
+        .into_iter()
+        .chain(labels.iter().map(String::as_str))
+    {
         let _ = writeln!(xml, "<column title=\"{}\"/>", escape(label));
     }
     xml + "</columns>\n"
 }
 
 fn run(xml: &mut String, record: &Record, logfile: &dyn Fn(&Path) -> String) {
-    let log = record.log.as_ref().map_or(String::new(), |log| format!(" logfile=\"{}\"", escape(&logfile(log))));
-    let expected = record.expected.as_ref().map_or(String::new(), |e| format!(" expectedVerdict=\"{}\"", escape(e)));
+    let log = record
+        .log
+        .as_ref()
+        .map_or(String::new(), |log| format!(" logfile=\"{}\"", escape(&logfile(log))));
+    let expected = record
+        .expected
+        .as_ref()
+        .map_or(String::new(), |e| format!(" expectedVerdict=\"{}\"", escape(e)));
     let property = escape(&record.property);
     let _ = writeln!(
         xml,
@@ -68,7 +85,12 @@ fn run(xml: &mut String, record: &Record, logfile: &dyn Fn(&Path) -> String) {
     );
     let mut column = |title: &str, value: &str, hidden: bool| {
         let hidden = if hidden { " hidden=\"true\"" } else { "" };
-        let _ = writeln!(xml, "<column title=\"{}\" value=\"{}\"{hidden}/>", escape(title), escape(value));
+        let _ = writeln!(
+            xml,
+            "<column title=\"{}\" value=\"{}\"{hidden}/>",
+            escape(title),
+            escape(value)
+        );
     };
     column("status", &status(record), false);
     column("category", category(record), true);

@@ -110,7 +110,9 @@ pub(super) fn lines(text: &str, size: f64) -> (Vec<Vec<(f64, f64)>>, f64) {
     let mut lines = Vec::new();
     let mut x = 0.0;
     for character in text.chars() {
-        let glyph = GLYPHS.binary_search_by_key(&character, |(known, _)| *known).map_or(BOX, |index| GLYPHS[index].1);
+        let glyph = GLYPHS
+            .binary_search_by_key(&character, |(known, _)| *known)
+            .map_or(BOX, |index| GLYPHS[index].1);
         let mut width: f64 = if glyph.is_empty() { 2.0 } else { 0.0 };
         for line in glyph.split(',').filter(|line| !line.is_empty()) {
             let points = line.split(' ').map(|point| {
@@ -147,7 +149,10 @@ mod tests {
         let (lines, _) = lines("L", 12.0);
         let ends = [(0.0, -8.4), (0.0, 0.0), (5.6, 0.0)];
         assert!(
-            lines[0].iter().zip(ends).all(|(a, b)| (a.0 - b.0).abs() < 1e-9 && (a.1 - b.1).abs() < 1e-9),
+            lines[0]
+                .iter()
+                .zip(ends)
+                .all(|(a, b)| (a.0 - b.0).abs() < 1e-9 && (a.1 - b.1).abs() < 1e-9),
             "{lines:?}"
         );
     }

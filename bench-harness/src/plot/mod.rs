@@ -52,16 +52,24 @@ pub fn quantile(matrix: &Matrix, wish: &Wish, by_score: bool) -> Scene {
     let mut series = Vec::new();
     for (index, column) in matrix.columns.iter().enumerate() {
         let counted = matrix.records(index).filter(|record| wish.only.counts(record));
-        let mut found: Vec<(f64, &Record)> = counted.filter_map(|r| Some((wish.value(r)?, r))).collect();
+        let mut found: Vec<(f64, &Record)> =
+            counted.filter_map(|r| Some((wish.value(r)?, r))).collect();
         found.sort_by(|a, b| a.0.total_cmp(&b.0));
         let counts = matrix.counts(index);
-        let mut x =
-            if by_score { -(32.0 * counts.wrong_proofs as f64) - 16.0 * counts.wrong_alarms as f64 } else { 0.0 };
+        let mut x = if by_score {
+            -(32.0 * counts.wrong_proofs as f64) - 16.0 * counts.wrong_alarms as f64
+        } else {
+            0.0
+        };
         let points = found.into_iter().map(|(y, record)| {
             x += if by_score && record.is_proof() { 2.0 } else { 1.0 };
             (x, y, format!("{}: {y}", record.task))
         });
-        series.push(Series { name: column.label.clone(), points: points.collect(), kind: Kind::Line });
+        series.push(Series {
+            name: column.label.clone(),
+            points: points.collect(),
+            kind: Kind::Line,
+        });
     }
     let label = match (by_score, wish.only) {
         (true, _) => "accumulated score",
@@ -78,7 +86,9 @@ pub fn quantile(matrix: &Matrix, wish: &Wish, by_score: bool) -> Scene {
 /// Two configurations against each other, a mark for each task that at least one solves; unsolved ones lie at the far
 /// end.
 pub fn scatter(matrix: &Matrix, wish: &Wish, first: usize, second: usize) -> Scene {
-    let cells = || matrix.cells.iter().filter_map(|row| Some([row[first].as_ref()?, row[second].as_ref()?]));
+    let cells = || {
+        matrix.cells.iter().filter_map(|row| Some([row[first].as_ref()?, row[second].as_ref()?]))
+    };
     let solved = |record: &Record| wish.only.counts(record).then(|| wish.value(record)).flatten();
     let most = cells().flatten().filter_map(solved).fold(0.0, f64::max);
     let limit = if wish.metric == Metric::Cpu {
@@ -108,14 +118,25 @@ pub fn scatter(matrix: &Matrix, wish: &Wish, first: usize, second: usize) -> Sce
     let [solved, unsolved] = points;
     let names = ["solved by both", "solved by one"];
     let series = names.into_iter().zip([solved, unsolved]);
-    let series = series.map(|(name, points)| Series { name: name.into(), points, kind: Kind::Points }).collect();
-    Chart { title: wish.title("two configurations"), x: axis(first), y: axis(second), series, diagonal: true }.scene()
+    let series = series
+        .map(|(name, points)| Series { name: name.into(), points, kind: Kind::Points })
+        .collect();
+    Chart {
+        title: wish.title("two configurations"),
+        x: axis(first),
+        y: axis(second),
+        series,
+        diagonal: true,
+    }
+    .scene()
 }
 
 /// A line for each task over the parameter of a series; values at which the task is not solved have no mark.
 pub fn parameter(matrix: &Matrix, wish: &Wish, config: &str) -> Result<Scene, Error> {
     let columns = matrix.series(config);
-    let Some(name) = columns.first().and_then(|(_, column)| matrix.columns[*column].parameter.as_ref()) else {
+    let Some(name) =
+        columns.first().and_then(|(_, column)| matrix.columns[*column].parameter.as_ref())
+    else {
         return Err(Error::Usage(format!("no configuration '{config}' with a parameter")));
     };
     let mut series = Vec::new();
@@ -140,11 +161,14 @@ pub fn parameter(matrix: &Matrix, wish: &Wish, config: &str) -> Result<Scene, Er
 /// The drawing that fits a matrix best, for its page: how many results in which time, and the first two
 /// configurations.
 pub fn for_page(matrix: &Matrix) -> Vec<(String, String)> {
-    let wish = |only, title: &str| Wish { metric: Metric::Cpu, only, linear: false, title: title.into() };
+    let wish =
+        |only, title: &str| Wish { metric: Metric::Cpu, only, linear: false, title: title.into() };
     let mut plots = Vec::new();
-    for (only, title) in
-        [(Only::All, "correct results"), (Only::Proofs, "correct proofs"), (Only::Alarms, "correct alarms")]
-    {
+    for (only, title) in [
+        (Only::All, "correct results"),
+        (Only::Proofs, "correct proofs"),
+        (Only::Alarms, "correct alarms"),
+    ] {
         let any = matrix.cells.iter().flatten().flatten().any(|record| only.counts(record));
         if any {
             plots.push((title.to_string(), quantile(matrix, &wish(only, title), false).svg()));
@@ -157,8 +181,12 @@ pub fn for_page(matrix: &Matrix) -> Vec<(String, String)> {
         let scene = scatter(matrix, &wish(Only::All, &title), 0, column);
         plots.push((title, scene.svg()));
     }
-    let mut series: Vec<&str> =
-        matrix.columns.iter().filter(|c| c.parameter.is_some()).map(|c| c.config.as_str()).collect();
+    let mut series: Vec<&str> = matrix
+        .columns
+        .iter()
+        .filter(|c| c.parameter.is_some())
+        .map(|c| c.config.as_str())
+        .collect();
     series.dedup();
     for config in series {
         let title = format!("{config} over its parameter");

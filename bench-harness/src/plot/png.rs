@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A drawing as a picture of pixels.
 
-use tiny_skia::{Color, FillRule, LineCap, LineJoin, Paint, Path, PathBuilder, Pixmap, Stroke, StrokeDash, Transform};
+use tiny_skia::{
+    Color, FillRule, LineCap, LineJoin, Paint, Path, PathBuilder, Pixmap, Stroke, StrokeDash,
+    Transform,
+};
 
 use super::{
     font,
@@ -14,7 +17,8 @@ const SCALE: f32 = 2.0;
 impl Scene {
     /// As PNG.
     pub fn png(&self) -> Result<Vec<u8>, String> {
-        let [width, height] = [self.width, self.height].map(|length| (length as f32 * SCALE).ceil() as u32);
+        let [width, height] =
+            [self.width, self.height].map(|length| (length as f32 * SCALE).ceil() as u32);
         let mut pixmap = Pixmap::new(width, height).ok_or("the drawing has no size")?;
         pixmap.fill(Color::WHITE);
         for item in &self.items {
@@ -29,7 +33,12 @@ fn draw(pixmap: &mut Pixmap, item: &Item) {
     match item {
         Item::Line { points, colour, width, dashed, .. } => {
             let dash = if *dashed { StrokeDash::new(vec![5.0, 4.0], 0.0) } else { None };
-            let stroke = Stroke { width: *width as f32, dash, line_join: LineJoin::Round, ..Stroke::default() };
+            let stroke = Stroke {
+                width: *width as f32,
+                dash,
+                line_join: LineJoin::Round,
+                ..Stroke::default()
+            };
             if let Some(path) = path(points, false) {
                 pixmap.stroke_path(&path, &paint(colour), &stroke, transform, None);
             }
@@ -83,8 +92,9 @@ fn path(points: &[(f64, f64)], closed: bool) -> Option<Path> {
 
 /// A colour in the notation `#rrggbb`; black if it is something else.
 fn paint(colour: &str) -> Paint<'static> {
-    let part =
-        |place: usize| colour.get(place..place + 2).and_then(|text| u8::from_str_radix(text, 16).ok()).unwrap_or(0);
+    let part = |place: usize| {
+        colour.get(place..place + 2).and_then(|text| u8::from_str_radix(text, 16).ok()).unwrap_or(0)
+    };
     let mut paint = Paint::default();
     paint.set_color_rgba8(part(1), part(3), part(5), 255);
     paint.anti_alias = true;
@@ -106,7 +116,13 @@ mod tests {
                 about: None,
             },
             Item::Mark { at: (20.0, 20.0), shape: 0, colour: "#0000ff", about: None },
-            Item::Text { at: (20.0, 35.0), text: "x".into(), anchor: Anchor::Middle, size: 12.0, upright: true },
+            Item::Text {
+                at: (20.0, 35.0),
+                text: "x".into(),
+                anchor: Anchor::Middle,
+                size: 12.0,
+                upright: true,
+            },
         ];
         for item in items {
             let scene = Scene { width: 40.0, height: 40.0, items: vec![item] };

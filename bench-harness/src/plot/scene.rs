@@ -18,7 +18,13 @@ pub(crate) enum Anchor {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Item {
     /// A line through points; what it stands for, if anything, is shown when it is pointed at.
-    Line { points: Vec<(f64, f64)>, colour: &'static str, width: f64, dashed: bool, about: Option<String> },
+    Line {
+        points: Vec<(f64, f64)>,
+        colour: &'static str,
+        width: f64,
+        dashed: bool,
+        about: Option<String>,
+    },
     /// A mark of some shape, told apart by number.
     Mark { at: (f64, f64), shape: usize, colour: &'static str, about: Option<String> },
     /// A text, possibly standing upright.
@@ -40,7 +46,16 @@ pub(crate) fn outline(shape: usize) -> &'static [(f64, f64)] {
         &[(0.0, -4.0), (4.0, 0.0), (0.0, 4.0), (-4.0, 0.0)],
         &[(0.0, -4.0), (3.6, 3.0), (-3.6, 3.0)],
         &[(0.0, 4.0), (3.6, -3.0), (-3.6, -3.0)],
-        &[(-1.6, -3.8), (1.6, -3.8), (3.8, -1.6), (3.8, 1.6), (1.6, 3.8), (-1.6, 3.8), (-3.8, 1.6), (-3.8, -1.6)],
+        &[
+            (-1.6, -3.8),
+            (1.6, -3.8),
+            (3.8, -1.6),
+            (3.8, 1.6),
+            (1.6, 3.8),
+            (-1.6, 3.8),
+            (-3.8, 1.6),
+            (-3.8, -1.6),
+        ],
     ];
     SHAPES[shape % SHAPES.len()]
 }
@@ -66,12 +81,22 @@ impl Item {
         let _ = match self {
             Item::Line { points, colour, width, dashed, about } => {
                 let dash = if *dashed { " stroke-dasharray=\"5 4\"" } else { "" };
-                let style = format!("fill=\"none\" stroke=\"{colour}\" stroke-width=\"{width}\"{dash}");
-                writeln!(svg, "<polyline {style} points=\"{}\">{}</polyline>", list(points, (0.0, 0.0)), title(about))
+                let style =
+                    format!("fill=\"none\" stroke=\"{colour}\" stroke-width=\"{width}\"{dash}");
+                writeln!(
+                    svg,
+                    "<polyline {style} points=\"{}\">{}</polyline>",
+                    list(points, (0.0, 0.0)),
+                    title(about)
+                )
             }
             Item::Mark { at, shape, colour, about } => {
                 let points = list(outline(*shape), *at);
-                writeln!(svg, "<polygon fill=\"{colour}\" points=\"{points}\">{}</polygon>", title(about))
+                writeln!(
+                    svg,
+                    "<polygon fill=\"{colour}\" points=\"{points}\">{}</polygon>",
+                    title(about)
+                )
             }
             Item::Text { at: (x, y), text, anchor, size, upright } => {
                 let anchor = match anchor {
@@ -79,8 +104,14 @@ impl Item {
                     Anchor::Middle => "middle",
                     Anchor::End => "end",
                 };
-                let turn = if *upright { format!(" transform=\"rotate(-90 {x:.1} {y:.1})\"") } else { String::new() };
-                let place = format!("x=\"{x:.1}\" y=\"{y:.1}\" font-size=\"{size}\" text-anchor=\"{anchor}\"{turn}");
+                let turn = if *upright {
+                    format!(" transform=\"rotate(-90 {x:.1} {y:.1})\"")
+                } else {
+                    String::new()
+                };
+                let place = format!(
+                    "x=\"{x:.1}\" y=\"{y:.1}\" font-size=\"{size}\" text-anchor=\"{anchor}\"{turn}"
+                );
                 writeln!(svg, "<text {place}>{}</text>", escape(text))
             }
         };

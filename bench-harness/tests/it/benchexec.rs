@@ -29,7 +29,11 @@ const DEFINITION: &str = r#"<?xml version="1.0"?>
 fn bench(name: &str) -> Bench {
     let bench = Bench::new(name);
     let says = |verdict: &str| format!("echo Size: 5; {verdict}");
-    bench.task("a/1", true, &says(SAFE)).task("a/2", false, &says(UNSAFE)).task("b/3", true, &says(UNSAFE));
+    bench.task("a/1", true, &says(SAFE)).task("a/2", false, &says(UNSAFE)).task(
+        "b/3",
+        true,
+        &says(UNSAFE),
+    );
     fs::write(bench.folder.join("not.set"), "b/*.yml\n").unwrap();
     fs::write(bench.folder.join("bench.xml"), DEFINITION).unwrap();
     let arguments = ["run", "bench.xml", "--tool", "./fake-verifier", "--log-dir", "logs"];
@@ -44,7 +48,12 @@ fn a_definition_is_run() {
     let text = fs::read_to_string(bench.folder.join("bench.jsonl")).unwrap();
     let lines = text.lines().map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
     let lines: Vec<String> = lines
-        .map(|r| format!("{} {} {} {} {}", r["config"], r["task"], r["options"], r["timelimit_s"], r["memlimit_bytes"]))
+        .map(|r| {
+            format!(
+                "{} {} {} {} {}",
+                r["config"], r["task"], r["options"], r["timelimit_s"], r["memlimit_bytes"]
+            )
+        })
         .collect();
     expect![[r#"
         "all.t" "a/1" ["--stats"] 7.0 1000000000
@@ -61,8 +70,11 @@ fn results_for_the_table_generator() {
     let output = bench.command(&["export", "bench.jsonl", "--output", "xml"]).output().unwrap();
     assert_eq!(stdout(&output).lines().count(), 4, "{}", stderr(&output));
     let xml = fs::read_to_string(bench.folder.join("xml/bench.all.u.results.xml")).unwrap();
-    let is_measured =
-        |line: &&str| !["cputime", "walltime", "memory"].iter().any(|name| line.contains(&format!("{name}\" value")));
+    let is_measured = |line: &&str| {
+        !["cputime", "walltime", "memory"]
+            .iter()
+            .any(|name| line.contains(&format!("{name}\" value")))
+    };
     expect![[r#"
         <?xml version="1.0" encoding="UTF-8"?>
         <!DOCTYPE result PUBLIC "+//IDN sosy-lab.org//DTD BenchExec result 3.12//EN" "https://www.sosy-lab.org/benchexec/result-3.12.dtd">
@@ -85,7 +97,8 @@ fn results_for_the_table_generator() {
     // Only this program: others in the folder may be from another day.
     let programs = bench.folder.join("programs");
     fs::create_dir_all(&programs).unwrap();
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_cpa-bench"), programs.join("cpa-bench")).unwrap();
+    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_cpa-bench"), programs.join("cpa-bench"))
+        .unwrap();
     let Some(venv) = std::env::var_os("BENCHEXEC_VENV") else {
         eprintln!(
             "SKIPPED: BENCHEXEC_VENV names no virtual environment with BenchExec; contrib/benchexec/test makes one"
@@ -93,7 +106,12 @@ fn results_for_the_table_generator() {
         return;
     };
     let results = bench.folder.join("bench.jsonl");
-    let output = Command::new(contrib).arg(programs).arg(results).env("BENCHEXEC_VENV", venv).output().unwrap();
+    let output = Command::new(contrib)
+        .arg(programs)
+        .arg(results)
+        .env("BENCHEXEC_VENV", venv)
+        .output()
+        .unwrap();
     assert!(output.status.success(), "{}{}", stdout(&output), stderr(&output));
     // A heading of three lines and three tasks, of which one is wrong.
     assert!(stdout(&output).contains("table-generator: fine (6 lines)"), "{}", stdout(&output));

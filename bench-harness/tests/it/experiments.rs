@@ -89,13 +89,20 @@ fn tools_configurations_and_parameters() {
     let output = bench.command(&ARGUMENTS).output().unwrap();
     // t3 is not safe, and the checker says it is.
     assert_eq!(output.status.code(), Some(2), "{}", stderr(&output));
-    assert!(stderr(&output).contains("not run: bad: there is no preset 'bad'"), "{}", stderr(&output));
+    assert!(
+        stderr(&output).contains("not run: bad: there is no preset 'bad'"),
+        "{}",
+        stderr(&output)
+    );
     let text = fs::read_to_string(bench.folder.join("two.jsonl")).unwrap();
     let lines: Vec<String> = text
         .lines()
         .map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap())
         .map(|r| {
-            format!("{} {} {} {} {}", r["config"], r["parameter"]["value"], r["task"], r["status"], r["statistics"])
+            format!(
+                "{} {} {} {} {}",
+                r["config"], r["parameter"]["value"], r["task"], r["status"], r["statistics"]
+            )
         })
         .collect();
     expect![[r#"
@@ -111,9 +118,14 @@ fn tools_configurations_and_parameters() {
         "ours" null "a/t1" "correct" null"#]]
     .assert_eq(&lines.join("\n"));
     let setup: serde_json::Value =
-        serde_json::from_str(&fs::read_to_string(bench.folder.join("two.setup.json")).unwrap()).unwrap();
-    assert_eq!((&setup["tasks"], &setup["configurations"]["checker k=2"]["tool"]), (&3.into(), &"checker 2.0".into()));
-    let plot = bench.command(&["plot", "parameter", "two.jsonl", "--metric", "Size"]).output().unwrap();
+        serde_json::from_str(&fs::read_to_string(bench.folder.join("two.setup.json")).unwrap())
+            .unwrap();
+    assert_eq!(
+        (&setup["tasks"], &setup["configurations"]["checker k=2"]["tool"]),
+        (&3.into(), &"checker 2.0".into())
+    );
+    let plot =
+        bench.command(&["plot", "parameter", "two.jsonl", "--metric", "Size"]).output().unwrap();
     assert!(stdout(&plot).contains("<title>a/t2, 3: 30</title>"), "{}", stderr(&plot));
 }
 
@@ -122,7 +134,12 @@ fn interrupted_ones_go_on_and_parts_are_merged() {
     let bench = bench("parts");
     let run = |arguments: &[&str]| {
         let output = bench.command(&[&ARGUMENTS, arguments].concat()).output().unwrap();
-        assert_eq!(output.status.code(), Some(if arguments.contains(&"1/2") { 2 } else { 0 }), "{}", stderr(&output));
+        assert_eq!(
+            output.status.code(),
+            Some(if arguments.contains(&"1/2") { 2 } else { 0 }),
+            "{}",
+            stderr(&output)
+        );
     };
     let count = |name: &str| fs::read_to_string(bench.folder.join(name)).unwrap().lines().count();
     run(&["--limit", "4"]);
@@ -133,7 +150,10 @@ fn interrupted_ones_go_on_and_parts_are_merged() {
     run(&["--shard", "1/2", "--output", "part1.jsonl"]);
     run(&["--shard", "2/2", "--output", "part2.jsonl"]);
     assert_eq!((count("part1.jsonl"), count("part2.jsonl")), (5, 5));
-    let merged = bench.command(&["merge", "part1.jsonl", "part2.jsonl", "--output", "all.jsonl"]).output().unwrap();
+    let merged = bench
+        .command(&["merge", "part1.jsonl", "part2.jsonl", "--output", "all.jsonl"])
+        .output()
+        .unwrap();
     assert_eq!(merged.status.code(), Some(0), "{}", stderr(&merged));
     let compared = bench.command(&["compare", "two.jsonl", "all.jsonl"]).output().unwrap();
     assert!(
@@ -160,11 +180,19 @@ fn an_array_job() {
     fs::write(folder.join("sbatch"), SBATCH).unwrap();
     fs::set_permissions(folder.join("sbatch"), fs::Permissions::from_mode(0o755)).unwrap();
     let path = format!("{}:{}", folder.display(), std::env::var("PATH").unwrap());
-    let arguments = ["submit", "--engine", "slurm", "--parts", "3", "--sbatch=--partition=long", "--"];
-    let output = bench.command(&[&arguments[..], &ARGUMENTS[1..]].concat()).env("PATH", path).output().unwrap();
+    let arguments =
+        ["submit", "--engine", "slurm", "--parts", "3", "--sbatch=--partition=long", "--"];
+    let output = bench
+        .command(&[&arguments[..], &ARGUMENTS[1..]].concat())
+        .env("PATH", path)
+        .output()
+        .unwrap();
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     // Ten runs of at most 15 s of wall time each, and five minutes for each part.
-    assert_eq!(stdout(&output), "10 runs in 3 parts of at most 6 min; at most 0.0 CPU hours together\n");
+    assert_eq!(
+        stdout(&output),
+        "10 runs in 3 parts of at most 6 min; at most 0.0 CPU hours together\n"
+    );
     let script = fs::read_to_string(bench.folder.join("parts/job.sh")).unwrap();
     assert!(
         script.contains("#SBATCH --array=1-3\n#SBATCH --time=6\n#SBATCH --cpus-per-task=1\n#SBATCH --mem=1300M\n"),
@@ -172,7 +200,8 @@ fn an_array_job() {
     );
     assert!(script.contains("#SBATCH --partition=long\n"), "{script}");
     let parts = ["parts/part-1.jsonl", "parts/part-2.jsonl", "parts/part-3.jsonl"];
-    let lines = parts.map(|part| fs::read_to_string(bench.folder.join(part)).unwrap().lines().count());
+    let lines =
+        parts.map(|part| fs::read_to_string(bench.folder.join(part)).unwrap().lines().count());
     assert_eq!(lines, [4, 3, 3]);
 }
 
@@ -197,7 +226,8 @@ impl Slurm {
     }
 
     fn script(what: &str, folder: &Path) -> Command {
-        let mut command = Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/slurm"));
+        let mut command =
+            Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/slurm"));
         command.arg(what).arg(folder);
         command
     }
@@ -217,7 +247,16 @@ fn an_array_job_of_slurm() {
     let bench = bench("an_array_job_of_slurm");
     // SLURM says how the parts ended, and a wrong verdict would be an error.
     fs::write(bench.folder.join("all.set"), "a/t1.yml\na/t2.yml\n").unwrap();
-    let options = ["submit", "--engine", "slurm", "--parts", "3", "--sbatch=--partition=long", "--sbatch=--wait", "--"];
+    let options = [
+        "submit",
+        "--engine",
+        "slurm",
+        "--parts",
+        "3",
+        "--sbatch=--partition=long",
+        "--sbatch=--wait",
+        "--",
+    ];
     let submit = || {
         let mut command = bench.command(&[&options[..], &ARGUMENTS[1..]].concat());
         let output = command.env("SLURM_CONF", &slurm.configuration).output().unwrap();
@@ -225,15 +264,20 @@ fn an_array_job_of_slurm() {
         assert!(stderr(&output).contains("Submitted batch job"), "{}", stderr(&output));
     };
     let parts = ["parts/part-1.jsonl", "parts/part-2.jsonl", "parts/part-3.jsonl"];
-    let lines = || parts.map(|part| fs::read_to_string(bench.folder.join(part)).unwrap().lines().count());
+    let lines =
+        || parts.map(|part| fs::read_to_string(bench.folder.join(part)).unwrap().lines().count());
     submit();
     assert_eq!(lines(), [3, 2, 2]);
     // A part that was cut off goes on, and the others have nothing to do.
     let second = fs::read_to_string(bench.folder.join(parts[1])).unwrap();
-    fs::write(bench.folder.join(parts[1]), second.lines().next().unwrap().to_string() + "\n").unwrap();
+    fs::write(bench.folder.join(parts[1]), second.lines().next().unwrap().to_string() + "\n")
+        .unwrap();
     submit();
     assert_eq!(lines(), [3, 2, 2]);
-    let output = bench.command(&[&["merge"], &parts[..], &["--output", "all.jsonl"]].concat()).output().unwrap();
+    let output = bench
+        .command(&[&["merge"], &parts[..], &["--output", "all.jsonl"]].concat())
+        .output()
+        .unwrap();
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     assert_eq!(fs::read_to_string(bench.folder.join("all.jsonl")).unwrap().lines().count(), 7);
 }
@@ -247,10 +291,17 @@ fn mistakes_are_named() {
         assert_eq!(output.status.code(), Some(1));
         stderr(&output)
     };
-    assert!(message(EXPERIMENT).contains("the experiment needs a collection of tasks; name its folder with --tasks"));
     assert!(
-        message(&EXPERIMENT.replace("tool = \"checker\"", "tool = \"cheker\"")).contains("'cheker' is not described")
+        message(EXPERIMENT)
+            .contains("the experiment needs a collection of tasks; name its folder with --tasks")
     );
-    assert!(message(&EXPERIMENT.replace("sweep = {", "sweep = { j = [1],")).contains("more than one parameter"));
+    assert!(
+        message(&EXPERIMENT.replace("tool = \"checker\"", "tool = \"cheker\""))
+            .contains("'cheker' is not described")
+    );
+    assert!(
+        message(&EXPERIMENT.replace("sweep = {", "sweep = { j = [1],"))
+            .contains("more than one parameter")
+    );
     assert!(message(&EXPERIMENT.replace("[limits]", "[limit]")).contains("unknown field `limit`"));
 }

@@ -31,7 +31,8 @@ fn resume_after_a_torn_line() {
     let torn = fs::read_to_string(&path).unwrap() + "{\"task\":\"a/tw";
     fs::write(&path, torn).unwrap();
     assert!(
-        stderr(&bench.command(&["show", "results.jsonl"]).output().unwrap()).contains("the last line is incomplete")
+        stderr(&bench.command(&["show", "results.jsonl"]).output().unwrap())
+            .contains("the last line is incomplete")
     );
     let resumed = bench.run(&["--resume"]);
     assert_eq!(resumed.status.code(), Some(0), "{}", stderr(&resumed));
@@ -49,14 +50,19 @@ fn a_full_disk_is_reported_and_the_record_shown() {
     let output = bench.run(&["--output", "/dev/full"]);
     assert_eq!(output.status.code(), Some(1));
     let text = stderr(&output);
-    assert!(text.contains("not written: {\"task\":\"a/one\"") && text.contains("cannot write /dev/full"), "{text}");
+    assert!(
+        text.contains("not written: {\"task\":\"a/one\"")
+            && text.contains("cannot write /dev/full"),
+        "{text}"
+    );
 }
 
 #[test]
 fn a_closed_pipe_is_no_error() {
     let bench = Bench::new("a_closed_pipe");
     bench.task("a/one", true, SAFE);
-    let mut child = bench.run_command(&[]).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut child =
+        bench.run_command(&[]).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     drop(child.stdout.take());
     let output = child.wait_with_output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
@@ -91,7 +97,8 @@ fn comparison() {
     let output = bench.command(&["compare", "old.jsonl", "new.jsonl"]).output().unwrap();
     assert_eq!(output.status.code(), Some(2));
     let text = stdout(&output);
-    let without_times = text.lines().filter(|line| !line.starts_with("CPU time")).collect::<Vec<_>>().join("\n");
+    let without_times =
+        text.lines().filter(|line| !line.starts_with("CPU time")).collect::<Vec<_>>().join("\n");
     expect![[r#"
         WRONG VERDICTS: 1
           a/4 (unreach-call): expected true, got false
@@ -108,5 +115,8 @@ fn comparison() {
 
         wrong 1, lost 1, gained 1, changed 2, solved in both 1"#]]
     .assert_eq(&without_times);
-    assert_eq!(bench.command(&["compare", "old.jsonl", "old.jsonl"]).status().unwrap().code(), Some(0));
+    assert_eq!(
+        bench.command(&["compare", "old.jsonl", "old.jsonl"]).status().unwrap().code(),
+        Some(0)
+    );
 }

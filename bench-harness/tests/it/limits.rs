@@ -15,11 +15,14 @@ const SPIN: &str = "while :; do :; done";
 #[test]
 fn cpu_time_of_the_tool_and_of_its_children() {
     let bench = Bench::new("cpu_time");
-    bench.task("a/alone", true, SPIN).task("a/children", true, &format!("({SPIN}) & ({SPIN}) & wait")).task(
-        "a/late",
-        true,
-        &format!("i=0; while [ $i -lt 1000000 ]; do i=$((i+1)); done; {SAFE}"),
-    );
+    bench
+        .task("a/alone", true, SPIN)
+        .task("a/children", true, &format!("({SPIN}) & ({SPIN}) & wait"))
+        .task(
+            "a/late",
+            true,
+            &format!("i=0; while [ $i -lt 1000000 ]; do i=$((i+1)); done; {SAFE}"),
+        );
     let started = Instant::now();
     let output = bench.run(&["--timelimit", "200ms", "--walllimit", "60s", "--jobs", "2"]);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
@@ -39,7 +42,10 @@ fn wall_time() {
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let record = bench.results().remove(0);
     assert_eq!(record["status"], "timeout");
-    assert!(record["wall_s"].as_f64().unwrap() < 20.0 && record["cpu_s"].as_f64().unwrap() < 1.0, "{record}");
+    assert!(
+        record["wall_s"].as_f64().unwrap() < 20.0 && record["cpu_s"].as_f64().unwrap() < 1.0,
+        "{record}"
+    );
 }
 
 #[test]
@@ -56,7 +62,10 @@ fn memory_of_the_tool_and_of_its_children() {
 fn a_tool_that_ignores_signals_and_leaves_its_group_ends_within_a_second() {
     let bench = Bench::new("stubborn");
     let pid = bench.folder.join("pid");
-    let stubborn = format!("trap '' TERM; setsid sh -c 'trap \"\" TERM; echo $$ >{}; {SPIN}' & {SPIN}", pid.display());
+    let stubborn = format!(
+        "trap '' TERM; setsid sh -c 'trap \"\" TERM; echo $$ >{}; {SPIN}' & {SPIN}",
+        pid.display()
+    );
     bench.task("a/cpu", true, &stubborn).task(
         "a/wall",
         true,
@@ -77,7 +86,11 @@ fn a_tool_that_ignores_signals_and_leaves_its_group_ends_within_a_second() {
 #[test]
 fn a_tool_can_say_something_when_its_time_is_over() {
     let bench = Bench::new("last_words");
-    bench.task("a/one", true, &format!("trap 'echo \"Reason: asked to end\"; exit 143' TERM; {SPIN}"));
+    bench.task(
+        "a/one",
+        true,
+        &format!("trap 'echo \"Reason: asked to end\"; exit 143' TERM; {SPIN}"),
+    );
     let output = bench.run(&["--timelimit", "300ms", "--log-dir", "logs"]);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     assert_eq!(bench.statuses(), ["a/one: timeout"]);
@@ -94,7 +107,8 @@ fn runs_are_bound_to_cores_of_their_own() {
     let output = bench.run(&["--cores", "1", "--log-dir", "logs"]);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let log = fs::read_to_string(bench.folder.join("logs/a/one.unreach-call.log")).unwrap();
-    let cores = log.lines().find_map(|line| line.strip_prefix("Cpus_allowed_list:")).unwrap().trim();
+    let cores =
+        log.lines().find_map(|line| line.strip_prefix("Cpus_allowed_list:")).unwrap().trim();
     assert!(cores.parse::<u32>().is_ok(), "{cores}");
     // More than there are is said, and nothing is bound.
     let output = bench.run(&["--cores", "60000", "--overwrite"]);
@@ -125,14 +139,25 @@ fn nothing_is_left_running() {
 fn an_interrupt_keeps_the_results() {
     let bench = Bench::new("an_interrupt");
     let pid = bench.folder.join("pid");
-    bench.task("a/done", true, SAFE).task("a/running", true, &format!("echo $$ >{}; sleep 1000", pid.display()));
-    let child = bench.run_command(&[]).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    bench.task("a/done", true, SAFE).task(
+        "a/running",
+        true,
+        &format!("echo $$ >{}; sleep 1000", pid.display()),
+    );
+    let child =
+        bench.run_command(&[]).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let started = Instant::now();
     while fs::read_to_string(&pid).unwrap_or_default().is_empty() {
         assert!(started.elapsed() < Duration::from_secs(60), "the second task has not begun");
         thread::sleep(Duration::from_millis(20));
     }
-    assert!(Command::new("sh").args(["-c", &format!("kill -INT {}", child.id())]).status().unwrap().success());
+    assert!(
+        Command::new("sh")
+            .args(["-c", &format!("kill -INT {}", child.id())])
+            .status()
+            .unwrap()
+            .success()
+    );
     let output = child.wait_with_output().unwrap();
     assert_eq!(output.status.code(), Some(130), "{}", stderr(&output));
     assert!(stderr(&output).contains("interrupted: 1 tasks are left"), "{}", stderr(&output));

@@ -24,17 +24,20 @@ struct Bench {
     folder: PathBuf,
 }
 
-const SAFE: &str = "echo 'Verification result: TRUE. No property violation found by chosen configuration.'";
-const UNSAFE: &str =
-    "echo 'Verification result: FALSE. Property violation (unreach-call) found by chosen configuration.'";
+const SAFE: &str =
+    "echo 'Verification result: TRUE. No property violation found by chosen configuration.'";
+const UNSAFE: &str = "echo 'Verification result: FALSE. Property violation (unreach-call) found by chosen configuration.'";
 
 impl Bench {
     fn new(name: &str) -> Bench {
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
         let _ = fs::remove_dir_all(&folder);
         fs::create_dir_all(folder.join("props")).unwrap();
-        fs::write(folder.join("props/unreach-call.prp"), "CHECK( init(main()), LTL(G ! call(reach_error())) )\n")
-            .unwrap();
+        fs::write(
+            folder.join("props/unreach-call.prp"),
+            "CHECK( init(main()), LTL(G ! call(reach_error())) )\n",
+        )
+        .unwrap();
         let tool = folder.join("fake-verifier");
         let script = format!(
             "#!/bin/sh\nif [ \"$1\" = --version ]; then echo fake 1.0; exit; fi\nfor last; do :; done\n\
@@ -89,7 +92,11 @@ impl Bench {
     /// `TASK: STATUS (REASON)` for each line, sorted.
     fn statuses(&self) -> Vec<String> {
         let show = |r: &Value| match r["reason"].as_str() {
-            Some(reason) => format!("{}: {} ({reason})", r["task"].as_str().unwrap(), r["status"].as_str().unwrap()),
+            Some(reason) => format!(
+                "{}: {} ({reason})",
+                r["task"].as_str().unwrap(),
+                r["status"].as_str().unwrap()
+            ),
             None => format!("{}: {}", r["task"].as_str().unwrap(), r["status"].as_str().unwrap()),
         };
         let mut lines: Vec<_> = self.results().iter().map(show).collect();

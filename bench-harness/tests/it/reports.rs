@@ -12,9 +12,14 @@ const UNKNOWN: &str = "echo 'Verification result: UNKNOWN, x'";
 /// `first.jsonl` and `second.jsonl`: two tools on three tasks.
 fn two_tools(name: &str) -> Bench {
     let bench = Bench::new(name);
-    for (file, scripts) in [("first.jsonl", [SAFE, UNSAFE, UNKNOWN]), ("second.jsonl", [SAFE, UNKNOWN, UNSAFE])] {
+    for (file, scripts) in
+        [("first.jsonl", [SAFE, UNSAFE, UNKNOWN]), ("second.jsonl", [SAFE, UNKNOWN, UNSAFE])]
+    {
         let _ = fs::remove_file(bench.folder.join("all.set"));
-        bench.task("a/1", true, scripts[0]).task("a/2", false, scripts[1]).task("b/3", true, scripts[2]);
+        bench
+            .task("a/1", true, scripts[0])
+            .task("a/2", false, scripts[1])
+            .task("b/3", true, scripts[2]);
         bench.run(&["--output", file]);
     }
     // What differs from run to run is made equal.
@@ -64,14 +69,41 @@ fn the_table() {
         let text = output(&bench, &["table", "first.jsonl", "second.jsonl"]);
         text.lines().take(14).map(|line| line.to_string() + "\n").collect::<String>()
     });
-    let different =
-        output(&bench, &["table", "--rows", "different", "--style", "verdict", "first.jsonl", "second.jsonl"]);
-    assert!(!different.contains("a/1") && different.contains("a/2") && different.contains("WRONG false .250"));
-    assert!(different.contains("solved by only this one") && different.contains("average Number of CEGAR refinements"));
-    let raw =
-        output(&bench, &["table", "--format", "csv", "--raw", "--columns", "second", "first.jsonl", "second.jsonl"]);
-    assert!(raw.lines().nth(1).unwrap().starts_with("a/1,unreach-call,true,correct,true,0.25,0.5,2000000,3"), "{raw}");
-    let none = output(&bench, &["table", "--with", "Number of CEGAR refinements=4..", "first.jsonl"]);
+    let different = output(
+        &bench,
+        &["table", "--rows", "different", "--style", "verdict", "first.jsonl", "second.jsonl"],
+    );
+    assert!(
+        !different.contains("a/1")
+            && different.contains("a/2")
+            && different.contains("WRONG false .250")
+    );
+    assert!(
+        different.contains("solved by only this one")
+            && different.contains("average Number of CEGAR refinements")
+    );
+    let raw = output(
+        &bench,
+        &[
+            "table",
+            "--format",
+            "csv",
+            "--raw",
+            "--columns",
+            "second",
+            "first.jsonl",
+            "second.jsonl",
+        ],
+    );
+    assert!(
+        raw.lines()
+            .nth(1)
+            .unwrap()
+            .starts_with("a/1,unreach-call,true,correct,true,0.25,0.5,2000000,3"),
+        "{raw}"
+    );
+    let none =
+        output(&bench, &["table", "--with", "Number of CEGAR refinements=4..", "first.jsonl"]);
     assert!(!none.contains("a/1"));
 }
 
@@ -111,7 +143,8 @@ fn plots() {
 fn slower_is_a_regression_if_asked_for() {
     let bench = two_tools("slower");
     let text = fs::read_to_string(bench.folder.join("first.jsonl")).unwrap();
-    fs::write(bench.folder.join("slow.jsonl"), text.replace("\"cpu_s\":0.25", "\"cpu_s\":1.0")).unwrap();
+    fs::write(bench.folder.join("slow.jsonl"), text.replace("\"cpu_s\":0.25", "\"cpu_s\":1.0"))
+        .unwrap();
     let code = |arguments: &[&str]| bench.command(arguments).output().unwrap().status.code();
     assert_eq!(code(&["compare", "first.jsonl", "slow.jsonl"]), Some(0));
     assert_eq!(code(&["compare", "--slower", "2", "first.jsonl", "slow.jsonl"]), Some(2));
@@ -140,20 +173,32 @@ document.body.setAttribute("data-seen", JSON.stringify(seen).replaceAll('"', "'"
 #[test]
 fn the_page_in_a_browser() {
     let bench = two_tools("the_page");
-    let page = output(&bench, &["table", "--format", "html", "--title", "a <title>", "first.jsonl", "second.jsonl"]);
+    let page = output(
+        &bench,
+        &["table", "--format", "html", "--title", "a <title>", "first.jsonl", "second.jsonl"],
+    );
     // Nothing is loaded from elsewhere.
-    assert!(!page.contains("src=") && !page.contains("<link") && page.contains("<h1>a &lt;title&gt;</h1>"));
+    assert!(
+        !page.contains("src=")
+            && !page.contains("<link")
+            && page.contains("<h1>a &lt;title&gt;</h1>")
+    );
     let watch = "<script>window.onerror = (m) => document.documentElement.setAttribute('data-error', m);</script>";
     let page = page.replacen("<head>", &format!("<head>{watch}"), 1);
     let page = page.replacen("</body>", &format!("<script>{{{DRIVER}}}</script></body>"), 1);
     let path = bench.folder.join("page.html");
     fs::write(&path, page).unwrap();
     let Some(dom) = browse(&path) else {
-        eprintln!("SKIPPED: the page was not opened: no chromium, google-chrome, or node with jsdom in PATH/NODE_PATH");
+        eprintln!(
+            "SKIPPED: the page was not opened: no chromium, google-chrome, or node with jsdom in PATH/NODE_PATH"
+        );
         return;
     };
     assert!(!dom.contains("data-error=\""), "{dom}");
-    let seen = dom.split_once("data-seen=\"").and_then(|(_, rest)| rest.split_once('"')).map(|(seen, _)| seen);
+    let seen = dom
+        .split_once("data-seen=\"")
+        .and_then(|(_, rest)| rest.split_once('"'))
+        .map(|(seen, _)| seen);
     expect!["{'start':'a/1 a/2 b/3','sorted':'a/1 a/2 b/3','descending':'b/3 a/2 a/1','filtered':'a/2 a/1','summary':'correct21','kind':'a/2','detail':true}"]
         .assert_eq(seen.expect("the script has come to its end"));
 }
@@ -162,8 +207,9 @@ fn the_page_in_a_browser() {
 fn browse(page: &PathBuf) -> Option<String> {
     let browsers = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
     let path = env::var_os("PATH").unwrap_or_default();
-    if let Some(browser) =
-        browsers.iter().find(|name| env::split_paths(&path).any(|folder| folder.join(name).is_file()))
+    if let Some(browser) = browsers
+        .iter()
+        .find(|name| env::split_paths(&path).any(|folder| folder.join(name).is_file()))
     {
         let arguments = ["--headless", "--no-sandbox", "--disable-gpu", "--dump-dom"];
         let output = Command::new(browser).args(arguments).arg(page).output().ok()?;

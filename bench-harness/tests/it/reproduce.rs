@@ -43,26 +43,39 @@ fn the_experiments_of_the_repository() {
         for published in &experiment.published {
             // A misspelt name would be a column without our numbers.
             let text = fs::read_to_string(experiment.folder.join(&published.file)).unwrap();
-            for name in read_csv(&text)[0].iter().filter(|name| !["task", "program", "number"].contains(&name.as_str()))
+            for name in read_csv(&text)[0]
+                .iter()
+                .filter(|name| !["task", "program", "number"].contains(&name.as_str()))
             {
                 assert!(columns.contains(name), "{}: no configuration '{name}'", path.display());
             }
         }
         for label in &experiment.statistics {
             // A misspelt one would be "not measured".
-            assert!(printed.contains(&format!("\"{label}\"")), "{}: nothing prints '{label}'", path.display());
+            assert!(
+                printed.contains(&format!("\"{label}\"")),
+                "{}: nothing prints '{label}'",
+                path.display()
+            );
         }
         for plot in &experiment.plots {
             for name in &plot.columns {
-                let known = columns.iter().any(|column| column == name || column.starts_with(&format!("{name} ")));
+                let known = columns
+                    .iter()
+                    .any(|column| column == name || column.starts_with(&format!("{name} ")));
                 assert!(known, "{}: no configuration '{name}'", path.display());
             }
         }
         for test in experiment.claims.iter().flat_map(|claim| claim.tests()) {
             let (file, function) = test.split_once("::").unwrap();
             let text =
-                fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(file)).unwrap_or_default();
-            assert!(text.contains(&format!("fn {function}()")), "{}: no test {test}", path.display());
+                fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(file))
+                    .unwrap_or_default();
+            assert!(
+                text.contains(&format!("fn {function}()")),
+                "{}: no test {test}",
+                path.display()
+            );
         }
         claims.extend(experiment.claims.into_iter().map(|claim| claim.id));
     }
@@ -103,12 +116,20 @@ check = [{ kind = "solves-all", column = "ours", select = ["a/2"] }]
 #[test]
 fn ours_beside_the_published_numbers() {
     let bench = Bench::new("reproduce");
-    bench.task("a/1", true, SAFE).task("a/2", true, "echo 'Verification result: UNKNOWN'").task("a/3", true, SAFE);
+    bench
+        .task("a/1", true, SAFE)
+        .task("a/2", true, "echo 'Verification result: UNKNOWN'")
+        .task("a/3", true, SAFE);
     fs::create_dir_all(bench.folder.join("experiments")).unwrap();
-    fs::write(bench.folder.join("experiments/example.toml"), EXPERIMENT.replace("all.set", "../all.set")).unwrap();
+    fs::write(
+        bench.folder.join("experiments/example.toml"),
+        EXPERIMENT.replace("all.set", "../all.set"),
+    )
+    .unwrap();
     let table = "task,program,ours,missing\na/1,one,.483,>1800\na/2,two,MO,2.5\n,gone,1.5,1.5\n";
     fs::write(bench.folder.join("experiments/one.csv"), table).unwrap();
-    fs::write(bench.folder.join("experiments/two.csv"), "number,ours,missing\ncorrect,1506,1801\n").unwrap();
+    fs::write(bench.folder.join("experiments/two.csv"), "number,ours,missing\ncorrect,1506,1801\n")
+        .unwrap();
     let arguments = ["reproduce", "example", "--tool", "./fake-verifier"];
     let output = bench.command(&arguments).output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
@@ -116,9 +137,16 @@ fn ours_beside_the_published_numbers() {
     // Times differ from run to run.
     let is_time = |word: &str| word.starts_with('.') && word.len() <= 6 && word != ".483";
     let words = |line: &str| {
-        line.split_whitespace().map(|word| if is_time(word) { "TIME" } else { word }).collect::<Vec<_>>().join(" ")
+        line.split_whitespace()
+            .map(|word| if is_time(word) { "TIME" } else { word })
+            .collect::<Vec<_>>()
+            .join(" ")
     };
-    let text: String = text.lines().filter(|line| !line.starts_with("---")).map(|line| words(line) + "\n").collect();
+    let text: String = text
+        .lines()
+        .filter(|line| !line.starts_with("---"))
+        .map(|line| words(line) + "\n")
+        .collect();
     let (before, after) = (text.find("## Our results").unwrap(), text.find("![all]").unwrap());
     expect![[r#"
         # example: an example
@@ -182,7 +210,11 @@ fn ours_beside_the_published_numbers() {
     let again = bench.command(&arguments).output().unwrap();
     assert!(stderr(&again).contains("3 of 3 tasks are done already"), "{}", stderr(&again));
     let quick = bench.command(&[&arguments[..], &["--quick"]].concat()).output().unwrap();
-    assert!(stdout(&quick).contains("1 hold, 0 do not hold, 2 were not measured"), "{}", stdout(&quick));
+    assert!(
+        stdout(&quick).contains("1 hold, 0 do not hold, 2 were not measured"),
+        "{}",
+        stdout(&quick)
+    );
     let unknown = bench.command(&["reproduce", "exmple"]).output().unwrap();
     assert_eq!(stderr(&unknown), "cpa-bench: no experiment 'exmple'; there are example\n");
     let nothing = bench.command(&["reproduce", "--experiments", "a"]).output().unwrap();
@@ -197,15 +229,16 @@ fn what_there_is_no_time_for_is_left_out() {
     }
     let folder = bench.folder.join("experiments");
     fs::create_dir_all(&folder).unwrap();
-    let text =
-        "title = 'T'\ntasks = ['../all.set']\nlimits = { time = '100s', memory = '1GB' }\nrun = [{ name = 'ours' }]\n";
+    let text = "title = 'T'\ntasks = ['../all.set']\nlimits = { time = '100s', memory = '1GB' }\nrun = [{ name = 'ours' }]\n";
     let claim = "claim = [{ id = 'C1', says = 'all', check = [{ kind = 'solves-all', column = 'ours' }] }]\n";
     fs::write(folder.join("one.toml"), text).unwrap();
     fs::write(folder.join("two.toml"), text).unwrap();
     // It looks at results of the first one, which are not made a second time.
-    fs::write(folder.join("one-figure.toml"), format!("title = 'F'\nresults = 'one'\n{claim}")).unwrap();
+    fs::write(folder.join("one-figure.toml"), format!("title = 'F'\nresults = 'one'\n{claim}"))
+        .unwrap();
     let run = |within: &str| {
-        let arguments = ["reproduce", "--tool", "./fake-verifier", "--within", within, "--overwrite"];
+        let arguments =
+            ["reproduce", "--tool", "./fake-verifier", "--within", within, "--overwrite"];
         let output = bench.command(&arguments).output().unwrap();
         assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
         let lines = |name: &str| {
@@ -224,6 +257,9 @@ fn what_there_is_no_time_for_is_left_out() {
     assert!(text.contains("There was time for 2 of 4 tasks."), "{text}");
     assert_eq!((one, two), (2, 4));
     let (_, text, one, two) = run("50ms");
-    assert!(text.contains("There was time for 0 of 4 tasks.") && text.contains("not measured"), "{text}");
+    assert!(
+        text.contains("There was time for 0 of 4 tasks.") && text.contains("not measured"),
+        "{text}"
+    );
     assert_eq!((one, two), (0, 0));
 }

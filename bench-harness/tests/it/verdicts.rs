@@ -49,9 +49,9 @@ fn every_kind_of_end() {
     .assert_eq(&statuses.join("\n"));
     // Wrong ones are told at once, and again at the head of the summary.
     assert!(stderr(&output).contains("wrong: bad/false-proof: expected false, got true"));
-    assert!(
-        stdout(&output).starts_with("WRONG VERDICTS: 2\n  bad/false-proof (unreach-call): expected false, got true\n")
-    );
+    assert!(stdout(&output).starts_with(
+        "WRONG VERDICTS: 2\n  bad/false-proof (unreach-call): expected false, got true\n"
+    ));
 }
 
 #[test]
@@ -76,9 +76,13 @@ fn the_command_line_of_the_tool() {
     assert_eq!(bench.run(&["--log-dir", "logs", "--", "--stats"]).status.code(), Some(0));
     let log = std::fs::read_to_string(bench.folder.join("logs/a/one.unreach-call.log")).unwrap();
     let folder = bench.folder.canonicalize().unwrap();
-    let lines: Vec<_> = log.lines().map(|line| line.replace(folder.to_str().unwrap(), "FOLDER")).collect();
+    let lines: Vec<_> =
+        log.lines().map(|line| line.replace(folder.to_str().unwrap(), "FOLDER")).collect();
     // The command, an empty line, and a working directory of its own with nothing in it.
-    assert!(lines[0].contains("fake-verifier") && lines[1].is_empty() && lines[2].ends_with("/work"), "{log}");
+    assert!(
+        lines[0].contains("fake-verifier") && lines[1].is_empty() && lines[2].ends_with("/work"),
+        "{log}"
+    );
     expect!["--spec FOLDER/props/unreach-call.prp --32 --timelimit 20s --memlimit 4GB --stats FOLDER/a/one.c"]
         .assert_eq(&lines[3]);
 }
@@ -86,7 +90,8 @@ fn the_command_line_of_the_tool() {
 #[test]
 fn the_summary() {
     let bench = Bench::new("the_summary");
-    let unknown = |reason: &str| format!("echo \"Reason: {reason}\"; echo 'Verification result: UNKNOWN, x'");
+    let unknown =
+        |reason: &str| format!("echo \"Reason: {reason}\"; echo 'Verification result: UNKNOWN, x'");
     bench
         .task("a/1", true, SAFE)
         .task("a/2", false, UNSAFE)
@@ -126,18 +131,33 @@ fn the_summary() {
 #[test]
 fn evidence_is_checked_by_a_second_run() {
     let bench = Bench::new("evidence");
-    let unknown = |reason: &str| format!("echo \"Reason: {reason}\"; echo 'Verification result: UNKNOWN, x'");
+    let unknown =
+        |reason: &str| format!("echo \"Reason: {reason}\"; echo 'Verification result: UNKNOWN, x'");
     let twice = |first: &str, second: &str| {
-        format!("case \"$*\" in\n  *--validate-witness*) {second} ;;\n  *) echo \"$*\" > witness.yml; {first} ;;\nesac")
+        format!(
+            "case \"$*\" in\n  *--validate-witness*) {second} ;;\n  *) echo \"$*\" > witness.yml; {first} ;;\nesac"
+        )
     };
     // Evidence is in the folder of the run, and was asked for.
     let found = format!("grep -q -e '--confirm --witness' witness.yml && {SAFE}");
     bench
         .task("a/accepted", true, &twice(SAFE, &found))
-        .task("a/refuted", true, &twice(SAFE, &unknown("the witness is rejected: x.c:3: the invariant does not hold")))
-        .task("a/silent", true, &twice(SAFE, &unknown("the witness is neither accepted nor rejected: time limit")))
+        .task(
+            "a/refuted",
+            true,
+            &twice(SAFE, &unknown("the witness is rejected: x.c:3: the invariant does not hold")),
+        )
+        .task(
+            "a/silent",
+            true,
+            &twice(SAFE, &unknown("the witness is neither accepted nor rejected: time limit")),
+        )
         .task("b/executed", false, &twice(&format!("echo 'Confirmed: executed'; {UNSAFE}"), UNSAFE))
-        .task("b/not-executed", false, &twice(&format!("echo 'Not confirmed by execution: no cc'; {UNSAFE}"), UNSAFE))
+        .task(
+            "b/not-executed",
+            false,
+            &twice(&format!("echo 'Not confirmed by execution: no cc'; {UNSAFE}"), UNSAFE),
+        )
         .task("b/no-verdict", false, &twice(&unknown("recursion"), "exit 3"));
     let output = bench.run(&["--validate"]);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use cpa_core::algorithm::{at_target, never};
 use cpa_core::{
-    Arg, ArgId, Bfs, Cut, Cx, Dfs, Exploration, Forced, ForcedCovering, Handle, Remerge, Status, Stop, Strengthening,
-    run,
+    Arg, ArgId, Bfs, Cut, Cx, Dfs, Exploration, Forced, ForcedCovering, Handle, Remerge, Status,
+    Stop, Strengthening, run,
 };
 use expect_test::expect;
 
@@ -38,7 +38,8 @@ fn finish(setup: &mut Setup, exploration: &mut Exploration) {
 
 #[test]
 fn an_equal_state_is_covered() {
-    let exploration = explored(&mut setup(&diamond(Toy::Set(0, 1), Toy::Add(0, 1)), Mode::Separate, 1, &[]));
+    let exploration =
+        explored(&mut setup(&diamond(Toy::Set(0, 1), Toy::Add(0, 1)), Mode::Separate, 1, &[]));
     expect![[r#"
         a0 n0: n0 | v0=0, e0 -> a1, e1 -> a2
         a1 n1: n1 | v0=0, e2 -> a3
@@ -73,7 +74,9 @@ fn an_equal_state_is_covered() {
 fn other_partitions_and_intermediate_states_do_not_cover() {
     let toys = diamond(Toy::Set(0, 1), Toy::Add(0, 1));
     let mut setup = setup(&toys, Mode::Separate, 1, &[]);
-    setup.cpa.add(OnlyCoverableAt { program: Arc::clone(&toys.program), nodes: BTreeSet::from([n(4)]) });
+    setup
+        .cpa
+        .add(OnlyCoverableAt { program: Arc::clone(&toys.program), nodes: BTreeSet::from([n(4)]) });
     let exploration = explored(&mut setup);
     expect![[r#"
         a0 n0: n0 | v0=0, e0 -> a1, e1 -> a2
@@ -221,8 +224,10 @@ fn a_strengthened_node_is_covered_by_an_older_one() {
     let mut setup = setup(&diamond(Toy::Set(0, 2), Toy::Havoc(0)), Mode::Separate, 1, &[]);
     let mut exploration = explored(&mut setup);
     assert_eq!(at(exploration.arg(), 4).len(), 2);
-    let nodes = [Strengthening { node: a(4), state: setup.known.state(Known(BTreeMap::from([(0, 2)]))) }];
-    let applied = exploration.apply_strengthening(&mut Cx::unlimited(), &mut setup.cpa, &nodes, &[]).unwrap();
+    let nodes =
+        [Strengthening { node: a(4), state: setup.known.state(Known(BTreeMap::from([(0, 2)]))) }];
+    let applied =
+        exploration.apply_strengthening(&mut Cx::unlimited(), &mut setup.cpa, &nodes, &[]).unwrap();
     assert_eq!(applied.covered, Some(a(4)));
     exploration.verify().unwrap();
     expect![[r#"
@@ -241,7 +246,8 @@ fn a_strengthened_node_is_covered_by_an_older_one() {
 fn removing_the_initial_state_by_strengthening_is_an_error() {
     let mut setup = setup(&diamond(Toy::Skip, Toy::Skip), Mode::Separate, 1, &[]);
     let mut exploration = explored(&mut setup);
-    let result = exploration.apply_strengthening(&mut Cx::unlimited(), &mut setup.cpa, &[], &[a(0)]);
+    let result =
+        exploration.apply_strengthening(&mut Cx::unlimited(), &mut setup.cpa, &[], &[a(0)]);
     assert!(matches!(result, Err(Stop::Internal(_))), "{result:?}");
 }
 
@@ -249,7 +255,13 @@ fn removing_the_initial_state_by_strengthening_is_an_error() {
 struct Force(Handle<KnownCpa>, Vec<(ArgId, Vec<ArgId>)>);
 
 impl ForcedCovering for Force {
-    fn cover(&mut self, _cx: &mut Cx, arg: &Arg, node: ArgId, candidates: &[ArgId]) -> Result<Option<Forced>, Stop> {
+    fn cover(
+        &mut self,
+        _cx: &mut Cx,
+        arg: &Arg,
+        node: ArgId,
+        candidates: &[ArgId],
+    ) -> Result<Option<Forced>, Stop> {
         self.1.push((node, candidates.to_vec()));
         let Some(&by) = candidates.first() else { return Ok(None) };
         let state = self.0.state(arg.state(by).get(self.0).clone());
@@ -263,7 +275,10 @@ fn forced_covering_comes_before_expansion() {
     let mut exploration = Exploration::new(Box::new(Bfs::default()), Remerge::Prune);
     let mut force = Force(setup.known, Vec::new());
     let cx = &mut Cx::unlimited();
-    assert_eq!(run(cx, &mut setup.cpa, &mut exploration, &mut never, Some(&mut force)), Ok(Status::Finished));
+    assert_eq!(
+        run(cx, &mut setup.cpa, &mut exploration, &mut never, Some(&mut force)),
+        Ok(Status::Finished)
+    );
     exploration.verify().unwrap();
     assert_eq!(exploration.statistics().forced, 1);
     assert_eq!(exploration.arg().covered_by(a(4)), Some(a(3)));
@@ -283,7 +298,10 @@ fn paths_avoid_cycles_and_are_shortest() {
     finish(&mut setup, &mut exploration);
     let arg = exploration.arg();
     let path = arg.path_to(at(arg, 3)[0]);
-    assert_eq!(path.nodes.iter().map(|&id| arg.location(id)).collect::<Vec<_>>(), [n(0), n(1), n(2), n(3)]);
+    assert_eq!(
+        path.nodes.iter().map(|&id| arg.location(id)).collect::<Vec<_>>(),
+        [n(0), n(1), n(2), n(3)]
+    );
     assert_eq!(path.steps.iter().map(|step| step.edge()).collect::<Vec<_>>(), [e(0), e(1), e(3)]);
     assert_eq!(arg.path_to(a(0)).steps, []);
 }

@@ -9,8 +9,9 @@ use std::sync::Arc;
 use cfa::ExprId;
 use cpa_core::algorithm::never;
 use cpa_core::{
-    At, CallstackCpa, Composite, Counting, Cpa, Cx, Dfs, Exploration, LocationCpa, LoopBoundCpa, Merge, Precision,
-    Remerge, ReversePostOrder, Siblings, State, Status, Step, Stop, Strengthened, Target, run,
+    At, CallstackCpa, Composite, Counting, Cpa, Cx, Dfs, Exploration, LocationCpa, LoopBoundCpa,
+    Merge, Precision, Remerge, ReversePostOrder, Siblings, State, Status, Step, Stop, Strengthened,
+    Target, run,
 };
 use expect_test::expect;
 
@@ -79,7 +80,8 @@ fn orders_of_location_callstack_and_loop_bound() {
 fn calls_return_to_where_they_came_from() {
     let toys = calls();
     let mut setup = setup(&toys, Mode::Separate, 1, &[]);
-    let mut exploration = Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Prune);
+    let mut exploration =
+        Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Prune);
     run(&mut Cx::unlimited(), &mut setup.cpa, &mut exploration, &mut never, None).unwrap();
     expect![[r#"
         a0 n0: n0 | v0=0, enter e0 -> a1
@@ -150,7 +152,8 @@ fn the_loop_bound_counts_visits_of_loop_heads() {
     builder.edge(1, 3, Toy::Skip);
     let toys = builder.build();
     let mut setup = setup(&toys, Mode::Separate, 1, &[]);
-    let handle = setup.cpa.add(LoopBoundCpa::new(Arc::clone(&toys.program), Counting::Iterations, 1));
+    let handle =
+        setup.cpa.add(LoopBoundCpa::new(Arc::clone(&toys.program), Counting::Iterations, 1));
     let mut exploration = Exploration::new(Box::new(Dfs::default()), Remerge::Prune);
     run(&mut Cx::unlimited(), &mut setup.cpa, &mut exploration, &mut never, None).unwrap();
     // As in Fig. 5 of the paper: the state with counter 1 is the last one for k = 1.
@@ -189,7 +192,9 @@ fn merging_needs_all_components_to_agree() {
         let merged = cpa.merge(cx, &x, &y, &precision).unwrap();
         // The first components differ, the second ones are equal.
         let bound = match &merged {
-            Merge::Changed(state) => cpa.leq(cx, &x, state).unwrap() && cpa.leq(cx, &y, state).unwrap(),
+            Merge::Changed(state) => {
+                cpa.leq(cx, &x, state).unwrap() && cpa.leq(cx, &y, state).unwrap()
+            }
             Merge::Separate | Merge::Contained => true,
         };
         assert!(bound, "a merged state stands for both");
@@ -217,7 +222,10 @@ fn run_reports_progress() {
     let toys = random_toys(&mut random, 40, 160, 4, true);
     let mut setup = setup(&toys, Mode::Separate, 4, &[]);
     let mut exploration = Exploration::new(Box::new(Dfs::default()), Remerge::Prune);
-    assert_eq!(run(&mut cx, &mut setup.cpa, &mut exploration, &mut never, None), Ok(Status::Finished));
+    assert_eq!(
+        run(&mut cx, &mut setup.cpa, &mut exploration, &mut never, None),
+        Ok(Status::Finished)
+    );
     assert_eq!(*reports.borrow(), exploration.statistics().iterations / 1024);
 }
 
@@ -242,7 +250,13 @@ impl Cpa for Asker {
     fn initial(&mut self, _cx: &mut Cx) -> Result<(Heard, ()), Stop> {
         Ok((Heard(None, None, None), ()))
     }
-    fn transfer(&mut self, _cx: &mut Cx, _s: &Heard, _step: Step, _p: &()) -> Result<Vec<Heard>, Stop> {
+    fn transfer(
+        &mut self,
+        _cx: &mut Cx,
+        _s: &Heard,
+        _step: Step,
+        _p: &(),
+    ) -> Result<Vec<Heard>, Stop> {
         Ok(vec![Heard(None, None, None)])
     }
     fn leq(&mut self, _cx: &mut Cx, lesser: &Heard, greater: &Heard) -> Result<bool, Stop> {
@@ -259,7 +273,9 @@ impl Cpa for Asker {
         Ok(match siblings.constant(expr) {
             Some(3) => Strengthened::Bottom,
             None => Strengthened::Unchanged,
-            known => Strengthened::Changed(Heard(known, siblings.interval(expr), siblings.truth(expr))),
+            known => {
+                Strengthened::Changed(Heard(known, siblings.interval(expr), siblings.truth(expr)))
+            }
         })
     }
 }
@@ -267,7 +283,9 @@ impl Cpa for Asker {
 #[test]
 fn components_ask_their_siblings_about_the_new_state() {
     let mut builder = Builder::new(5);
-    for (node, toy) in [(1, Toy::Set(0, 2)), (2, Toy::Set(0, 3)), (3, Toy::Havoc(0)), (4, Toy::Skip)] {
+    for (node, toy) in
+        [(1, Toy::Set(0, 2)), (2, Toy::Set(0, 3)), (3, Toy::Havoc(0)), (4, Toy::Skip)]
+    {
         builder.edge(0, node, toy);
     }
     let toys = builder.build();
@@ -284,7 +302,8 @@ fn components_ask_their_siblings_about_the_new_state() {
         }
         let mut exploration = Exploration::new(Box::new(Dfs::default()), Remerge::Prune);
         run(&mut Cx::unlimited(), &mut cpa, &mut exploration, &mut never, None).unwrap();
-        let states: Vec<String> = exploration.arg().ids().map(|id| exploration.arg().state(id).to_string()).collect();
+        let states: Vec<String> =
+            exploration.arg().ids().map(|id| exploration.arg().state(id).to_string()).collect();
         let expected = [
             ["n0", "v0=0", "None None None"],
             ["n1", "v0=2", "Some(2) Some((2, 2)) Some(true)"],

@@ -5,7 +5,9 @@
 use std::collections::BTreeSet;
 
 use cpa_core::algorithm::never;
-use cpa_core::{Bfs, Cut, Cx, Dfs, Exploration, Remerge, ReversePostOrder, Status, Stop, Waitlist, run};
+use cpa_core::{
+    Bfs, Cut, Cx, Dfs, Exploration, Remerge, ReversePostOrder, Status, Stop, Waitlist, run,
+};
 
 use crate::support::*;
 
@@ -40,7 +42,8 @@ fn every_concrete_state_is_contained_whatever_happens_on_the_way() {
         let mode = [Mode::Join, Mode::Separate, Mode::JoinIfEqual(1)][random.below(3)];
         let remerge = if random.below(2) == 0 { Remerge::Prune } else { Remerge::Keep };
         let mut setup = setup(&toys, mode, variables, &[]);
-        setup.cpa.cpa_mut(setup.known).tracked = (0..variables).filter(|_| random.below(2) == 0).collect();
+        setup.cpa.cpa_mut(setup.known).tracked =
+            (0..variables).filter(|_| random.below(2) == 0).collect();
         let mut exploration = Exploration::new(waitlist(random.below(3)), remerge);
         let cx = &mut Cx::unlimited();
         for _ in 0..30 {
@@ -54,12 +57,16 @@ fn every_concrete_state_is_contained_whatever_happens_on_the_way() {
             let ids: Vec<_> = exploration.arg().ids().collect();
             let pivot = ids[random.below(ids.len())];
             let more = BTreeSet::from([random.below(variables)]);
-            exploration.cut(&setup.cpa, &Cut { pivot, precisions: vec![setup.known.precision(more)] });
+            exploration
+                .cut(&setup.cpa, &Cut { pivot, precisions: vec![setup.known.precision(more)] });
             exploration.verify().unwrap();
             assert!(exploration.waiting() > 0, "a cut leaves something to explore");
         }
         setup.cpa.cpa_mut(setup.known).fuel = None;
-        assert_eq!(run(cx, &mut setup.cpa, &mut exploration, &mut never, None), Ok(Status::Finished));
+        assert_eq!(
+            run(cx, &mut setup.cpa, &mut exploration, &mut never, None),
+            Ok(Status::Finished)
+        );
         exploration.verify().unwrap();
         check_contains_all(&toys, &setup, &exploration, variables);
     }
@@ -78,7 +85,9 @@ fn an_exact_domain_finds_exactly_the_concrete_states() {
         let reachable = toys.reachable(variables);
         for id in arg.ids() {
             let known = arg.state(id).get(setup.known);
-            let some = reachable.iter().any(|(node, store)| *node == arg.location(id) && known.stands_for(store));
+            let some = reachable
+                .iter()
+                .any(|(node, store)| *node == arg.location(id) && known.stands_for(store));
             assert!(some, "{id} stands for nothing that is reachable in\n{}", arg.dump());
         }
     }

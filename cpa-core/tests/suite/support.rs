@@ -14,8 +14,8 @@ use cfa::ids::{EdgeId, FuncId, NodeId};
 use cfa::ir::{Body, Edge, Function, Node, Op, Span};
 use cfa::{Options, Program, Source};
 use cpa_core::{
-    Adjusted, Answer, Arg, ArgId, Ask, At, CallstackCpa, Composite, Cpa, Cx, Fingerprint, Handle, LocationCpa, Merge,
-    PartitionKey, Step, Stop,
+    Adjusted, Answer, Arg, ArgId, Ask, At, CallstackCpa, Composite, Cpa, Cx, Fingerprint, Handle,
+    LocationCpa, Merge, PartitionKey, Step, Stop,
 };
 
 /// Variables take the values 0 to MODULUS - 1.
@@ -78,7 +78,13 @@ impl Builder {
         let rpo = 0..u32::try_from(nodes).unwrap();
         self.nodes.extend(rpo.map(|rpo| Node { func, rpo, leaving: vec![], entering: vec![] }));
         let body = Some(Body { entry: n(first), exit: n(first + nodes - 1) });
-        self.funcs.push(Function { name: name.into(), params: vec![], ret: None, body, span: NOWHERE });
+        self.funcs.push(Function {
+            name: name.into(),
+            params: vec![],
+            ret: None,
+            body,
+            span: NOWHERE,
+        });
         func
     }
 
@@ -112,7 +118,8 @@ impl Builder {
 
     pub fn build(self) -> Toys {
         // Only `cfa` can make a program; its tables are replaced, and all places are the first character of this text.
-        let source = Source { name: "toy.c".to_owned(), text: "int main(void) { return 0; }".to_owned() };
+        let source =
+            Source { name: "toy.c".to_owned(), text: "int main(void) { return 0; }".to_owned() };
         let mut program = cfa::load(&[source], &Options::default()).unwrap();
         (program.nodes, program.edges, program.funcs) = (self.nodes, self.edges, self.funcs);
         (program.entry, program.main) = (n(0), FuncId::new(0));
@@ -176,7 +183,8 @@ pub struct Known(pub BTreeMap<usize, u8>);
 
 impl fmt::Display for Known {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let known: Vec<String> = self.0.iter().map(|(var, value)| format!("v{var}={value}")).collect();
+        let known: Vec<String> =
+            self.0.iter().map(|(var, value)| format!("v{var}={value}")).collect();
         f.write_str(&known.join(" "))
     }
 }
@@ -270,7 +278,13 @@ impl Cpa for KnownCpa {
         Ok((Known((0..self.variables).map(|var| (var, 0)).collect()), self.tracked.clone()))
     }
 
-    fn transfer(&mut self, _cx: &mut Cx, state: &Known, step: Step, _p: &BTreeSet<usize>) -> Result<Vec<Known>, Stop> {
+    fn transfer(
+        &mut self,
+        _cx: &mut Cx,
+        state: &Known,
+        step: Step,
+        _p: &BTreeSet<usize>,
+    ) -> Result<Vec<Known>, Stop> {
         if let Some(fuel) = &mut self.fuel {
             *fuel = fuel.checked_sub(1).ok_or(Stop::Timeout)?;
         }
@@ -317,13 +331,17 @@ impl Cpa for KnownCpa {
 
     fn partition(&self, state: &Known) -> Option<PartitionKey> {
         let values = state.0.iter().map(|(&var, &value)| var as u64 * 8 + u64::from(value));
-        (self.mode == Mode::Flat).then(|| PartitionKey(values.fold(0, |key, value| key * 64 + value + 1)))
+        (self.mode == Mode::Flat)
+            .then(|| PartitionKey(values.fold(0, |key, value| key * 64 + value + 1)))
     }
 
     /// In questions, expression `x<i>` means variable i.
     fn ask(&self, state: &Known, question: Ask) -> Answer {
         let (Ask::Constant(expr) | Ask::Interval(expr) | Ask::Truth(expr)) = question;
-        state.0.get(&expr.index()).map_or(Answer::Unknown, |&value| Answer::Constant(i128::from(value)))
+        state
+            .0
+            .get(&expr.index())
+            .map_or(Answer::Unknown, |&value| Answer::Constant(i128::from(value)))
     }
 
     fn join_precision(&self, new: &BTreeSet<usize>, old: &BTreeSet<usize>) -> BTreeSet<usize> {
@@ -371,7 +389,13 @@ impl Cpa for OnlyCoverableAt {
     fn initial(&mut self, _cx: &mut Cx) -> Result<(Somewhere, ()), Stop> {
         Ok((Somewhere(self.program.entry), ()))
     }
-    fn transfer(&mut self, _cx: &mut Cx, _s: &Somewhere, step: Step, _p: &()) -> Result<Vec<Somewhere>, Stop> {
+    fn transfer(
+        &mut self,
+        _cx: &mut Cx,
+        _s: &Somewhere,
+        step: Step,
+        _p: &(),
+    ) -> Result<Vec<Somewhere>, Stop> {
         Ok(vec![Somewhere(step.destination(&self.program))])
     }
     fn leq(&mut self, _cx: &mut Cx, lesser: &Somewhere, greater: &Somewhere) -> Result<bool, Stop> {
@@ -422,7 +446,13 @@ impl Random {
 }
 
 /// A random automaton in which any location may lead to any other, with or without nondeterminism.
-pub fn random_toys(random: &mut Random, nodes: usize, edges: usize, variables: usize, havoc: bool) -> Toys {
+pub fn random_toys(
+    random: &mut Random,
+    nodes: usize,
+    edges: usize,
+    variables: usize,
+    havoc: bool,
+) -> Toys {
     let mut builder = Builder::new(nodes);
     for index in 0..edges {
         let var = random.below(variables);

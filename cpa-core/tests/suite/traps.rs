@@ -33,7 +33,13 @@ impl Cpa for Shortcut {
     fn steps(&self, _state: &Nothing) -> Vec<Step> {
         vec![self.0]
     }
-    fn transfer(&mut self, _cx: &mut Cx, _s: &Nothing, _step: Step, _p: &()) -> Result<Vec<Nothing>, Stop> {
+    fn transfer(
+        &mut self,
+        _cx: &mut Cx,
+        _s: &Nothing,
+        _step: Step,
+        _p: &(),
+    ) -> Result<Vec<Nothing>, Stop> {
         Ok(vec![Nothing])
     }
     fn leq(&mut self, _cx: &mut Cx, _lesser: &Nothing, _greater: &Nothing) -> Result<bool, Stop> {
@@ -166,7 +172,8 @@ fn trap_5_a_step_that_stops_early_pushes_the_expanded_node_back() {
     let mut setup = setup(&toys, Mode::Separate, 1, &[1, 2]);
     let mut exploration = Exploration::new(Box::new(Dfs::default()), Remerge::Prune);
     let cx = &mut Cx::unlimited();
-    let found: Vec<_> = (0..3).map(|_| run(cx, &mut setup.cpa, &mut exploration, &mut at_target, None)).collect();
+    let found: Vec<_> =
+        (0..3).map(|_| run(cx, &mut setup.cpa, &mut exploration, &mut at_target, None)).collect();
     assert_eq!(found, [Ok(Status::Target(a(1))), Ok(Status::Target(a(2))), Ok(Status::Finished)]);
     assert_eq!(at(exploration.arg(), 3), [a(3)]);
     exploration.verify().unwrap();
@@ -215,13 +222,25 @@ impl Cpa for Split {
     fn initial(&mut self, _cx: &mut Cx) -> Result<(Half, ()), Stop> {
         Ok((Half(0), ()))
     }
-    fn transfer(&mut self, _cx: &mut Cx, _s: &Half, _step: Step, _p: &()) -> Result<Vec<Half>, Stop> {
+    fn transfer(
+        &mut self,
+        _cx: &mut Cx,
+        _s: &Half,
+        _step: Step,
+        _p: &(),
+    ) -> Result<Vec<Half>, Stop> {
         Ok(vec![Half(1), Half(2)])
     }
     fn leq(&mut self, _cx: &mut Cx, lesser: &Half, greater: &Half) -> Result<bool, Stop> {
         Ok(lesser == greater)
     }
-    fn merge(&mut self, _cx: &mut Cx, _new: &Half, _reached: &Half, _p: &()) -> Result<Merge<Half>, Stop> {
+    fn merge(
+        &mut self,
+        _cx: &mut Cx,
+        _new: &Half,
+        _reached: &Half,
+        _p: &(),
+    ) -> Result<Merge<Half>, Stop> {
         Ok(Merge::Separate)
     }
 }
@@ -235,7 +254,8 @@ fn trap_5_several_targets_of_one_step_are_all_found() {
     setup.cpa.add(Split);
     let mut exploration = Exploration::new(Box::new(Dfs::default()), Remerge::Prune);
     let cx = &mut Cx::unlimited();
-    let found: Vec<_> = (0..3).map(|_| run(cx, &mut setup.cpa, &mut exploration, &mut at_target, None)).collect();
+    let found: Vec<_> =
+        (0..3).map(|_| run(cx, &mut setup.cpa, &mut exploration, &mut at_target, None)).collect();
     assert_eq!(found, [Ok(Status::Target(a(1))), Ok(Status::Target(a(2))), Ok(Status::Finished)]);
     assert_eq!(exploration.arg().len(), 3);
     let program = Arc::clone(setup.cpa.program());

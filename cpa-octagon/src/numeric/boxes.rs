@@ -80,7 +80,8 @@ impl Domain for Boxes {
     }
 
     fn join(&self, other: &Self) -> Self {
-        let hull = |a: Option<i128>, b: Option<i128>, choose: fn(i128, i128) -> i128| Some(choose(a?, b?));
+        let hull =
+            |a: Option<i128>, b: Option<i128>, choose: fn(i128, i128) -> i128| Some(choose(a?, b?));
         self.pairwise(other, |a, b| (hull(a.0, b.0, i128::min), hull(a.1, b.1, i128::max)))
     }
 
@@ -96,7 +97,8 @@ impl Domain for Boxes {
             b.0.is_none_or(|low| a.0.is_some_and(|own| own >= low))
                 && b.1.is_none_or(|high| a.1.is_some_and(|own| own <= high))
         };
-        self.empty || (!other.empty && self.bounds.iter().zip(&other.bounds).all(|(a, b)| within(a, b)))
+        self.empty
+            || (!other.empty && self.bounds.iter().zip(&other.bounds).all(|(a, b)| within(a, b)))
     }
 
     fn widen(&self, other: &Self, thresholds: &[i64]) -> Self {
@@ -121,6 +123,11 @@ impl Domain for Boxes {
         let inside = |(low, high): &Bounds, value: i128| {
             low.is_none_or(|low| low <= value) && high.is_none_or(|high| value <= high)
         };
-        !self.empty && self.bounds.iter().zip(point).all(|(bounds, &value)| inside(bounds, i128::from(value)))
+        !self.empty
+            && self
+                .bounds
+                .iter()
+                .zip(point)
+                .all(|(bounds, &value)| inside(bounds, i128::from(value)))
     }
 }

@@ -36,7 +36,11 @@ fn add(rows: &mut Vec<Row>, mut new: Row) -> Option<()> {
     }
     let mut reduced = Vec::with_capacity(rows.len() + 1);
     for row in rows.iter() {
-        reduced.push(if row[at] == 0 { row.clone() } else { combine(new[at], row, -row[at], &new)? });
+        reduced.push(if row[at] == 0 {
+            row.clone()
+        } else {
+            combine(new[at], row, -row[at], &new)?
+        });
     }
     let place = reduced.iter().position(|row| pivot(row) > Some(at)).unwrap_or(reduced.len());
     reduced.insert(place, new);
@@ -52,7 +56,8 @@ fn null_space(rows: &[Row], width: usize) -> Option<Vec<Row>> {
         // The least multiple that makes all entries whole.
         let mut scale = 1i128;
         for (row, &at) in rows.iter().zip(&pivots) {
-            scale = scale.checked_mul(row[at] / divisor(&[row[at], row[free].checked_mul(scale)?]))?;
+            scale =
+                scale.checked_mul(row[at] / divisor(&[row[at], row[free].checked_mul(scale)?]))?;
         }
         let mut vector = vec![0; width];
         vector[free] = scale;
@@ -102,13 +107,15 @@ impl Equalities {
                 if form[at] != 0 {
                     let factor = form[at];
                     for (entry, other) in form.iter_mut().zip(row) {
-                        *entry = entry.checked_mul(row[at])?.checked_sub(other.checked_mul(factor)?)?;
+                        *entry =
+                            entry.checked_mul(row[at])?.checked_sub(other.checked_mul(factor)?)?;
                     }
                     scale = scale.checked_mul(row[at])?;
                 }
             }
             let constant = form.pop()?;
-            (form.iter().all(|&entry| entry == 0) && constant % scale == 0).then(|| constant / scale)
+            (form.iter().all(|&entry| entry == 0) && constant % scale == 0)
+                .then(|| constant / scale)
         };
         let value = value();
         (value, value)
@@ -133,7 +140,8 @@ impl Equalities {
         let gone = self.rows.remove(at);
         let others = std::mem::take(&mut self.rows);
         for row in others {
-            let row = if row[dim] == 0 { Some(row) } else { combine(gone[dim], &row, -row[dim], &gone) };
+            let row =
+                if row[dim] == 0 { Some(row) } else { combine(gone[dim], &row, -row[dim], &gone) };
             if let Some(row) = row {
                 self.add(row);
             }
@@ -170,7 +178,9 @@ impl Equalities {
         let width = self.dims + 1;
         let hull = || {
             let mut points = Vec::new();
-            for vector in null_space(&self.rows, width)?.into_iter().chain(null_space(&other.rows, width)?) {
+            for vector in
+                null_space(&self.rows, width)?.into_iter().chain(null_space(&other.rows, width)?)
+            {
                 add(&mut points, vector)?;
             }
             let mut rows = Vec::new();
@@ -196,7 +206,9 @@ impl Equalities {
     }
 
     pub(super) fn contains(&self, point: &[i64]) -> bool {
-        let value = |row: &Row| point.iter().zip(row).map(|(&value, entry)| i128::from(value) * entry).sum::<i128>();
+        let value = |row: &Row| {
+            point.iter().zip(row).map(|(&value, entry)| i128::from(value) * entry).sum::<i128>()
+        };
         !self.empty && self.rows.iter().all(|row| value(row) + row[self.dims] == 0)
     }
 }

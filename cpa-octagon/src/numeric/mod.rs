@@ -85,12 +85,14 @@ pub trait Domain: Clone + PartialEq + std::fmt::Debug {
         for &(dim, coefficient) in &form.terms {
             let (min, max) = types(dim);
             let (least, greatest) = self.bounds(dim);
-            let (least, greatest) = (least.map_or(min, |low| low.max(min)), greatest.map_or(max, |high| high.min(max)));
+            let (least, greatest) =
+                (least.map_or(min, |low| low.max(min)), greatest.map_or(max, |high| high.min(max)));
             let (a, b) = (least * coefficient, greatest * coefficient);
             low += a.min(b);
             high += a.max(b);
         }
-        let (least, greatest) = if form.terms.len() > 1 { self.sum(&form.terms) } else { (None, None) };
+        let (least, greatest) =
+            if form.terms.len() > 1 { self.sum(&form.terms) } else { (None, None) };
         (
             least.map_or(low, |least| low.max(least.saturating_add(form.low))),
             greatest.map_or(high, |greatest| high.min(greatest.saturating_add(form.high))),
@@ -150,7 +152,10 @@ impl Domain for Octagon {
     fn sum(&self, terms: &[(usize, i128)]) -> Bounds {
         let [one, two] = *terms else { return (None, None) };
         let (Some(one), Some(two)) = (unit(one), unit(two)) else { return (None, None) };
-        (self.upper(opposite(one), opposite(two)).map(|bound| -i128::from(bound)), self.upper(one, two).map(i128::from))
+        (
+            self.upper(opposite(one), opposite(two)).map(|bound| -i128::from(bound)),
+            self.upper(one, two).map(i128::from),
+        )
     }
 
     fn limit(&mut self, dim: usize, low: i128, high: i128) {
@@ -174,7 +179,8 @@ impl Domain for Octagon {
             let signed = unit(term).filter(|signed| signed.dim != dim)?;
             Some((signed, self.range(&form.without(index), types)))
         };
-        let related: Vec<(Signed, (i128, i128))> = form.terms.iter().enumerate().filter_map(related).collect();
+        let related: Vec<(Signed, (i128, i128))> =
+            form.terms.iter().enumerate().filter_map(related).collect();
         let (low, high) = self.range(form, types);
         Octagon::forget(self, dim);
         self.limit(dim, low, high);
@@ -331,4 +337,9 @@ macro_rules! numeric {
     };
 }
 
-numeric!(Boxes(Boxes), Octagon(Octagon), Equalities(Product<Equalities>), Polyhedra(Product<Polyhedron>));
+numeric!(
+    Boxes(Boxes),
+    Octagon(Octagon),
+    Equalities(Product<Equalities>),
+    Polyhedra(Product<Polyhedron>)
+);

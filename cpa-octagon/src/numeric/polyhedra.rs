@@ -37,7 +37,10 @@ impl PartialEq for Polyhedron {
 
 /// The rays of the cone where all the rows are at least 0, or 0.
 fn dual<'a>(rows: impl Iterator<Item = &'a Half>, width: usize) -> Option<Vec<Half>> {
-    let unit = |at: usize| Half { row: (0..width).map(|column| i128::from(column == at)).collect(), both: true };
+    let unit = |at: usize| Half {
+        row: (0..width).map(|column| i128::from(column == at)).collect(),
+        both: true,
+    };
     let mut rays: Vec<Half> = (0..width).map(unit).collect();
     let mut seen: Vec<&Half> = Vec::new();
     for new in rows {
@@ -58,8 +61,11 @@ fn cut(rays: &mut Vec<Half>, seen: &[&Half], new: &Half) -> Option<()> {
         line.both = false;
         let mut result = Vec::with_capacity(rays.len());
         for (other, ray) in rays.iter().enumerate().filter(|(other, _)| *other != at) {
-            let row =
-                if signs[other] == 0 { ray.row.clone() } else { combine(sign, &ray.row, -signs[other], &line.row)? };
+            let row = if signs[other] == 0 {
+                ray.row.clone()
+            } else {
+                combine(sign, &ray.row, -signs[other], &line.row)?
+            };
             result.push(Half { row, both: ray.both });
         }
         if !new.both {
@@ -74,18 +80,33 @@ fn cut(rays: &mut Vec<Half>, seen: &[&Half], new: &Half) -> Option<()> {
     // Which rows a ray makes 0.
     let zeros = rays
         .iter()
-        .map(|ray| seen.iter().map(|row| Some(dot(&row.row, &ray.row)? == 0)).collect::<Option<Vec<bool>>>())
+        .map(|ray| {
+            seen.iter()
+                .map(|row| Some(dot(&row.row, &ray.row)? == 0))
+                .collect::<Option<Vec<bool>>>()
+        })
         .collect::<Option<Vec<_>>>()?;
     let keep = |sign: i128| sign == 0 || (sign > 0 && !new.both);
-    let mut result: Vec<Half> =
-        rays.iter().zip(&signs).filter(|(_, sign)| keep(**sign)).map(|(ray, _)| ray.clone()).collect();
+    let mut result: Vec<Half> = rays
+        .iter()
+        .zip(&signs)
+        .filter(|(_, sign)| keep(**sign))
+        .map(|(ray, _)| ray.clone())
+        .collect();
     for plus in (0..rays.len()).filter(|&at| signs[at] > 0) {
         for minus in (0..rays.len()).filter(|&at| signs[at] < 0) {
-            let common =
-                |at: usize| (0..seen.len()).all(|row| zeros[at][row] || !zeros[plus][row] || !zeros[minus][row]);
-            let adjacent = (0..rays.len()).all(|at| at == plus || at == minus || rays[at].both || !common(at));
+            let common = |at: usize| {
+                (0..seen.len()).all(|row| zeros[at][row] || !zeros[plus][row] || !zeros[minus][row])
+            };
+            let adjacent =
+                (0..rays.len()).all(|at| at == plus || at == minus || rays[at].both || !common(at));
             if adjacent {
-                let row = combine(signs[minus].checked_neg()?, &rays[plus].row, signs[plus], &rays[minus].row)?;
+                let row = combine(
+                    signs[minus].checked_neg()?,
+                    &rays[plus].row,
+                    signs[plus],
+                    &rays[minus].row,
+                )?;
                 result.push(Half { row, both: false });
             }
         }
@@ -217,7 +238,12 @@ impl Polyhedron {
         generators.push(Half { row: of_terms(&[(dim, 1)], self.dims, 0), both: true });
         *self = Self::of_generators(self.dims, generators).unwrap_or_else(|| {
             // Weaker: the constraints without the dimension.
-            let free = self.constraints.iter().filter(|constraint| constraint.row[dim] == 0).cloned().collect();
+            let free = self
+                .constraints
+                .iter()
+                .filter(|constraint| constraint.row[dim] == 0)
+                .cloned()
+                .collect();
             Self::of_constraints(self.dims, free).unwrap_or_else(|| Self::top(self.dims))
         });
     }
@@ -252,7 +278,8 @@ impl Polyhedron {
     /// The constraints that hold for all points of the other one, inequalities one by one.
     fn shared<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = Half> + 'a {
         let halves = self.constraints.iter().flat_map(|constraint| {
-            let opposite = Half { row: constraint.row.iter().map(|entry| -entry).collect(), both: false };
+            let opposite =
+                Half { row: constraint.row.iter().map(|entry| -entry).collect(), both: false };
             let one = Half { row: constraint.row.clone(), both: false };
             if constraint.both { vec![one, opposite] } else { vec![one] }
         });
@@ -282,13 +309,17 @@ impl Polyhedron {
     pub(super) fn meet(&self, other: &Self) -> Self {
         let mut result = if self.is_empty() { self.clone() } else { other.clone() };
         if !result.is_empty() {
-            self.constraints.iter().for_each(|constraint| result.add(constraint.row.clone(), constraint.both));
+            self.constraints
+                .iter()
+                .for_each(|constraint| result.add(constraint.row.clone(), constraint.both));
         }
         result
     }
 
     pub(super) fn leq(&self, other: &Self) -> bool {
-        self.is_empty() || (!other.is_empty() && other.constraints.iter().all(|constraint| self.fulfils(constraint)))
+        self.is_empty()
+            || (!other.is_empty()
+                && other.constraints.iter().all(|constraint| self.fulfils(constraint)))
     }
 
     /// The constraints of this one that the other one fulfils too.
@@ -299,11 +330,14 @@ impl Polyhedron {
         if other.is_empty() {
             return self.clone();
         }
-        Self::of_constraints(self.dims, self.shared(other).collect()).unwrap_or_else(|| Self::top(self.dims))
+        Self::of_constraints(self.dims, self.shared(other).collect())
+            .unwrap_or_else(|| Self::top(self.dims))
     }
 
     pub(super) fn contains(&self, point: &[i64]) -> bool {
-        let value = |row: &Row| point.iter().zip(row).map(|(&value, entry)| i128::from(value) * entry).sum::<i128>();
+        let value = |row: &Row| {
+            point.iter().zip(row).map(|(&value, entry)| i128::from(value) * entry).sum::<i128>()
+        };
         !self.is_empty()
             && self.constraints.iter().all(|half| {
                 let value = value(&half.row) + half.row[self.dims];

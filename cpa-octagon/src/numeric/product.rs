@@ -113,9 +113,10 @@ impl<R: Relation> Domain for Product<R> {
         match (self.is_empty(), other.is_empty()) {
             (true, _) => other.clone(),
             (_, true) => self.clone(),
-            (false, false) => {
-                Self { boxes: self.boxes.join(&other.boxes), relation: self.relation.join(&other.relation) }
-            }
+            (false, false) => Self {
+                boxes: self.boxes.join(&other.boxes),
+                relation: self.relation.join(&other.relation),
+            },
         }
     }
 

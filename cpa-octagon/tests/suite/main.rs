@@ -11,7 +11,10 @@ use std::sync::Arc;
 use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
 use cfa::{ExprKind, IntTy, Options, Program, Property, Source, VarId};
 use cpa_core::algorithm::at_target;
-use cpa_core::{CallstackCpa, Composite, Cx, Exploration, LocationCpa, Remerge, ReversePostOrder, Status, Step, run};
+use cpa_core::{
+    CallstackCpa, Composite, Cx, Exploration, LocationCpa, Remerge, ReversePostOrder, Status, Step,
+    run,
+};
 use cpa_octagon::{MergeKind, OctagonCpa, OctagonOptions, Transfer};
 
 fn program(text: &str) -> Arc<Program> {
@@ -39,7 +42,11 @@ impl Inputs for Choices {
         };
         if !ty.signed && random & 1 == 0 && ty.bits >= 32 {
             let double = f64::from(float).to_bits();
-            return Some(if ty.bits == 32 { i128::from(float.to_bits()) } else { i128::from(double) });
+            return Some(if ty.bits == 32 {
+                i128::from(float.to_bits())
+            } else {
+                i128::from(double)
+            });
         }
         Some(match random & 3 {
             0 => i128::from(random >> 8),
@@ -91,13 +98,16 @@ fn concrete_runs_are_contained() {
             let end = machine.run(&mut choices, 1000).expect("the loops are short");
             assert!(matches!(end, End::Returned | End::Halted(_)), "{end:?}");
             let mask = choices.0.next();
-            let some: BTreeSet<VarId> =
-                (0..program.vars.len()).filter(|bit| mask >> (bit % 64) & 1 == 1).map(VarId::new).collect();
+            let some: BTreeSet<VarId> = (0..program.vars.len())
+                .filter(|bit| mask >> (bit % 64) & 1 == 1)
+                .map(VarId::new)
+                .collect();
             let tracked = (round % 2 == 1).then(|| Rc::new(some));
             let mut states = vec![transfer.top()];
             for (index, &one) in machine.steps().iter().enumerate() {
                 let step = Step::from(one);
-                states = states.iter().flat_map(|state| transfer.post(state, step, &tracked)).collect();
+                states =
+                    states.iter().flat_map(|state| transfer.post(state, step, &tracked)).collect();
                 assert!(!states.is_empty(), "step {index}, {step}, is not contained");
             }
             let value = |var: VarId| {
@@ -105,7 +115,9 @@ fn concrete_runs_are_contained() {
                 if global { machine.variable(&program, var) } else { None }
             };
             let state = states.iter().find(|state| state.contains(&program, &value));
-            let state = state.unwrap_or_else(|| panic!("the values at the end are not contained in {}", states[0]));
+            let state = state.unwrap_or_else(|| {
+                panic!("the values at the end are not contained in {}", states[0])
+            });
             for id in program.exprs.ids() {
                 // Expressions may mention variables that the lowering took out again.
                 if let ExprKind::Var(var) = program.exprs.get(id).kind
@@ -113,7 +125,11 @@ fn concrete_runs_are_contained() {
                     && let Some(value) = value(var)
                 {
                     let (low, high) = transfer.interval(state, id);
-                    assert!(low <= value && value <= high, "{} is {value}, not {low}..{high}", program.var(var).name);
+                    assert!(
+                        low <= value && value <= high,
+                        "{} is {value}, not {low}..{high}",
+                        program.var(var).name
+                    );
                 }
             }
         }
@@ -131,13 +147,15 @@ fn proves(text: &str, merge: MergeKind) -> (bool, usize) {
     let transfer = Transfer::new(program).with_floats(true);
     let thresholds = transfer.thresholds();
     composite.add(OctagonCpa::new(Rc::new(transfer), options).with_thresholds(thresholds));
-    let mut exploration = Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Keep);
+    let mut exploration =
+        Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Keep);
     let mut steps = 0;
     let mut abort = |arg: &cpa_core::Arg, id| {
         steps += 1;
         steps > 400 || at_target(arg, id)
     };
-    let status = run(&mut Cx::unlimited(), &mut composite, &mut exploration, &mut abort, None).unwrap();
+    let status =
+        run(&mut Cx::unlimited(), &mut composite, &mut exploration, &mut abort, None).unwrap();
     exploration.verify().unwrap();
     (status == Status::Finished, exploration.arg().len())
 }
@@ -148,15 +166,15 @@ fn relations_are_tracked() {
     let text = "int main(void) { int x = __VERIFIER_nondet_int(); int y = x;
        if (y >= -70 && y <= 70) { if (x < -70 || x > 70) reach_error(); } return 0; }";
     assert!(proves(text, MergeKind::Separate).0);
-    let wrapping =
-        "int main(void) { int x = __VERIFIER_nondet_int(); int y = x + 1; if (y <= x) reach_error(); return 0; }";
+    let wrapping = "int main(void) { int x = __VERIFIER_nondet_int(); int y = x + 1; if (y <= x) reach_error(); return 0; }";
     assert!(!proves(wrapping, MergeKind::Separate).0, "x + 1 may wrap around");
 }
 
 /// Document 001, section 5.4.3: a relation, polynomials, and a loop that no number of rounds ends.
 #[test]
 fn floating_point() {
-    let copies = "int main(void) { float x = __VERIFIER_nondet_float(); float y = x; if (y < 0) { y = -y; }
+    let copies =
+        "int main(void) { float x = __VERIFIER_nondet_float(); float y = x; if (y < 0) { y = -y; }
        if (y <= 69) { if (x < -70 || x > 70) { reach_error(); } } return 0; }";
     assert!(proves(copies, MergeKind::Separate).0, "listing 5.1");
     assert!(!proves(&copies.replace("-70", "-68"), MergeKind::Separate).0);
@@ -175,15 +193,16 @@ fn floating_point() {
 /// Bounds are kept doubled, which is more than the greatest number for the greatest half of them.
 #[test]
 fn great_numbers() {
-    for case in ["x > 1e308 && x < 1.5e308", "x < -1e308 && x > -1.5e308", "x == 1e308", "x == -1.7e308"] {
+    for case in
+        ["x > 1e308 && x < 1.5e308", "x < -1e308 && x > -1.5e308", "x == 1e308", "x == -1.7e308"]
+    {
         let text = format!(
             "extern double __VERIFIER_nondet_double(void); int main(void) {{ double x = __VERIFIER_nondet_double();
                if ({case}) reach_error(); return 0; }}"
         );
         assert!(!proves(&text, MergeKind::Separate).0, "{case}");
     }
-    let text =
-        "int main(void) { double x = 1e308; double y = -x; if (x < 0.5e308 || y > -0.5e308) reach_error(); return 0; }";
+    let text = "int main(void) { double x = 1e308; double y = -x; if (x < 0.5e308 || y > -0.5e308) reach_error(); return 0; }";
     assert!(proves(text, MergeKind::Separate).0);
 }
 

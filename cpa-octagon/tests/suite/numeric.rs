@@ -28,7 +28,13 @@ struct Form([i64; DIMS], i64, i64);
 
 impl Form {
     fn linear(&self) -> Linear {
-        let terms = self.0.iter().enumerate().filter(|(_, c)| **c != 0).map(|(dim, &c)| (dim, i128::from(c))).collect();
+        let terms = self
+            .0
+            .iter()
+            .enumerate()
+            .filter(|(_, c)| **c != 0)
+            .map(|(dim, &c)| (dim, i128::from(c)))
+            .collect();
         Linear { terms, low: i128::from(self.1), high: i128::from(self.1 + self.2) }
     }
     fn values(&self, point: &Point) -> impl Iterator<Item = i64> {
@@ -124,14 +130,19 @@ fn follow<D: Domain>(starts: &[Point], actions: &[Action]) {
         points.sort_unstable();
         points.dedup();
         for point in &points {
-            assert!(element.contains(point), "{point:?} is lost by {action:?}: {before:?} {element:?}");
+            assert!(
+                element.contains(point),
+                "{point:?} is lost by {action:?}: {before:?} {element:?}"
+            );
         }
         assert!(!element.is_empty() || points.is_empty());
         for dim in 0..DIMS {
             let (low, high) = element.bounds(dim);
             for point in &points {
                 let value = i128::from(point[dim]);
-                assert!(low.is_none_or(|low| low <= value) && high.is_none_or(|high| value <= high));
+                assert!(
+                    low.is_none_or(|low| low <= value) && high.is_none_or(|high| value <= high)
+                );
             }
         }
         let sum = Form([1, -2, 1], 3, 0);

@@ -21,7 +21,8 @@ fn figure(bound: Option<i128>) -> (Arc<Program>, VarId) {
     let text = "int flag, ticks, call; int main(void) { return flag + ticks + call; }";
     let source = Source { name: "figure.c".to_owned(), text: text.to_owned() };
     let mut program = cfa::load(&[source], &Options::default()).unwrap();
-    let var = |name: &str| VarId::new(program.vars.iter().position(|var| &*var.name == name).unwrap());
+    let var =
+        |name: &str| VarId::new(program.vars.iter().position(|var| &*var.name == name).unwrap());
     let (flag, ticks, call) = (var("flag"), var("ticks"), var("call"));
     let exprs = &mut program.exprs;
     let mut value = |var| exprs.var(var, IntTy::INT);
@@ -58,7 +59,9 @@ fn figure(bound: Option<i128>) -> (Arc<Program>, VarId) {
     ];
     let main = program.main;
     let span = program.edges[0].span;
-    program.nodes = (0..14).map(|rpo| Node { func: main, rpo, leaving: Vec::new(), entering: Vec::new() }).collect();
+    program.nodes = (0..14)
+        .map(|rpo| Node { func: main, rpo, leaving: Vec::new(), entering: Vec::new() })
+        .collect();
     program.edges.clear();
     for (src, dst, op) in edges {
         let id = cfa::EdgeId::new(program.edges.len());
@@ -113,7 +116,8 @@ fn explore(bound: Option<i128>, merge: MergeKind, thresholds: &[i64], limit: usi
         steps += 1;
         steps > limit
     };
-    let status = run(&mut Cx::unlimited(), &mut composite, &mut exploration, &mut abort, None).unwrap();
+    let status =
+        run(&mut Cx::unlimited(), &mut composite, &mut exploration, &mut abort, None).unwrap();
     let status = (status == Status::Finished).then_some(status);
     exploration.verify().unwrap();
     Explored { status, exploration, octagon, ticks }
@@ -160,11 +164,19 @@ fn unbounded() {
         assert!(join.status.is_none());
         assert_eq!(join.reached(), 11);
         assert!(join.created().abs_diff(2 + 18 * traversals as u64) < 27, "{}", join.created());
-        assert!(join.ticks().iter().all(|(low, high)| *low >= Some(0) && *high < Some(2 * traversals as i128)));
+        assert!(
+            join.ticks()
+                .iter()
+                .all(|(low, high)| *low >= Some(0) && *high < Some(2 * traversals as i128))
+        );
     }
     let widening = explore(None, MergeKind::Widening, &[], usize::MAX);
     assert!(widening.status.is_some());
     assert_eq!((widening.reached(), widening.created()), (11, 30));
     // The greatest value of the type stands for infinity.
-    assert!(widening.ticks().contains(&(Some(0), Some(i128::from(i32::MAX)))), "{:?}", widening.ticks());
+    assert!(
+        widening.ticks().contains(&(Some(0), Some(i128::from(i32::MAX)))),
+        "{:?}",
+        widening.ticks()
+    );
 }

@@ -7,7 +7,11 @@ use smt::{BvBin, BvCmp, BvUn, TermId, Terms};
 use super::{Encoder, Inexact};
 
 impl Encoder {
-    pub(super) fn bitvector_value(&mut self, terms: &mut Terms, data: &Expr) -> Result<TermId, Inexact> {
+    pub(super) fn bitvector_value(
+        &mut self,
+        terms: &mut Terms,
+        data: &Expr,
+    ) -> Result<TermId, Inexact> {
         Ok(match data.kind {
             ExprKind::Unary(op, arg) => {
                 let arg = self.value(terms, arg)?;
@@ -70,7 +74,13 @@ fn operator(op: BinOp, signed: bool) -> BvBin {
     }
 }
 
-pub(super) fn compare(terms: &mut Terms, op: CmpOp, signed: bool, left: TermId, right: TermId) -> TermId {
+pub(super) fn compare(
+    terms: &mut Terms,
+    op: CmpOp,
+    signed: bool,
+    left: TermId,
+    right: TermId,
+) -> TermId {
     match op {
         CmpOp::Eq => terms.eq(left, right),
         CmpOp::Ne => {

@@ -9,7 +9,11 @@ use super::{Encoder, Inexact};
 
 impl Encoder {
     /// The value of a floating-point expression other than a comparison.
-    pub(super) fn float_value(&mut self, terms: &mut Terms, data: &Expr) -> Result<TermId, Inexact> {
+    pub(super) fn float_value(
+        &mut self,
+        terms: &mut Terms,
+        data: &Expr,
+    ) -> Result<TermId, Inexact> {
         Ok(match data.kind {
             ExprKind::Float(op, _, left, right) => {
                 let (left, right) = (self.value(terms, left)?, self.value(terms, right)?);
@@ -54,7 +58,13 @@ impl Encoder {
 }
 
 /// A comparison of the bits of two numbers.
-pub(super) fn compare(terms: &mut Terms, op: CmpOp, _: FloatTy, left: TermId, right: TermId) -> TermId {
+pub(super) fn compare(
+    terms: &mut Terms,
+    op: CmpOp,
+    _: FloatTy,
+    left: TermId,
+    right: TermId,
+) -> TermId {
     match op {
         CmpOp::Eq => terms.fp_cmp(FpCmp::Eq, left, right),
         CmpOp::Ne => {

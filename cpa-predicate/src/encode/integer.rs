@@ -30,7 +30,12 @@ impl Ranged {
 }
 
 impl Encoder {
-    pub(super) fn integer_value(&mut self, terms: &mut Terms, expr: ExprId, data: &Expr) -> Result<TermId, Inexact> {
+    pub(super) fn integer_value(
+        &mut self,
+        terms: &mut Terms,
+        expr: ExprId,
+        data: &Expr,
+    ) -> Result<TermId, Inexact> {
         let ty = data.ty;
         let result = match data.kind {
             ExprKind::Unary(op, arg) => {
@@ -104,7 +109,13 @@ impl Encoder {
     }
 }
 
-fn binary(terms: &mut Terms, op: BinOp, left: Ranged, right: Ranged, ty: IntTy) -> Result<Ranged, Inexact> {
+fn binary(
+    terms: &mut Terms,
+    op: BinOp,
+    left: Ranged,
+    right: Ranged,
+    ty: IntTy,
+) -> Result<Ranged, Inexact> {
     let inexact = |operator| Err(Inexact { operator });
     Ok(match op {
         BinOp::Add => {
@@ -141,7 +152,9 @@ fn binary(terms: &mut Terms, op: BinOp, left: Ranged, right: Ranged, ty: IntTy) 
             _ => return inexact("remainder by a variable"),
         },
         BinOp::Shl => match right.constant() {
-            Some(amount) if (0..i128::from(ty.bits)).contains(&amount) => product(terms, 1 << amount, left, ty),
+            Some(amount) if (0..i128::from(ty.bits)).contains(&amount) => {
+                product(terms, 1 << amount, left, ty)
+            }
             _ => return inexact("a shift by a variable"),
         },
         BinOp::Shr => match right.constant() {
@@ -200,7 +213,11 @@ fn scale(terms: &mut Terms, factor: i128, value: Ranged) -> Ranged {
 
 fn shift(terms: &mut Terms, value: Ranged, offset: i128) -> Ranged {
     let constant = terms.int(offset);
-    Ranged { term: terms.int_add(value.term, constant), low: value.low + offset, high: value.high + offset }
+    Ranged {
+        term: terms.int_add(value.term, constant),
+        low: value.low + offset,
+        high: value.high + offset,
+    }
 }
 
 /// `factor * value` wrapped. The factor is replaced by its signed representative modulo 2^bits, so that the bounds of the

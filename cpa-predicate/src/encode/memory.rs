@@ -183,9 +183,13 @@ impl Encoder {
         let bytes = u64::from(region.width.filter(|_| !region.others)? / 8);
         let mut slots = Vec::new();
         for &addr in &region.objects {
-            let object = self.program.objects.binary_search_by_key(&addr, |object| object.addr).ok()?;
+            let object =
+                self.program.objects.binary_search_by_key(&addr, |object| object.addr).ok()?;
             let size = self.program.objects[object].size;
-            if size / bytes > self.cells_apart || !size.is_multiple_of(bytes) || !addr.is_multiple_of(bytes) {
+            if size / bytes > self.cells_apart
+                || !size.is_multiple_of(bytes)
+                || !addr.is_multiple_of(bytes)
+            {
                 return None;
             }
             slots.extend((0..size / bytes).map(|at| addr + at * bytes));
@@ -197,9 +201,15 @@ impl Encoder {
     pub fn read(&mut self, terms: &mut Terms, region: RegionId, addr: TermId, bits: u32) -> TermId {
         let cells = self.cells(terms, region);
         let memory = terms.var(cells.symbol, 0);
-        let parts: Vec<TermId> =
-            cells.indices(terms, addr, bits).into_iter().map(|index| terms.select(memory, index)).collect();
-        let joined = parts.into_iter().reduce(|low, high| terms.concat(high, low)).expect("values have bits");
+        let parts: Vec<TermId> = cells
+            .indices(terms, addr, bits)
+            .into_iter()
+            .map(|index| terms.select(memory, index))
+            .collect();
+        let joined = parts
+            .into_iter()
+            .reduce(|low, high| terms.concat(high, low))
+            .expect("values have bits");
         if bits < cells.element() { terms.extract(bits - 1, 0, joined) } else { joined }
     }
 
@@ -269,7 +279,14 @@ pub(super) fn fresh_zeros(program: &Program) -> FxHashSet<EdgeId> {
 /// Whether a program has operations on memory.
 pub(super) fn uses_memory(program: &Program) -> bool {
     let touches = |op: &Op| {
-        matches!(op, Op::Load { .. } | Op::Store { .. } | Op::Alloc { .. } | Op::Free { .. } | Op::Zero { .. })
+        matches!(
+            op,
+            Op::Load { .. }
+                | Op::Store { .. }
+                | Op::Alloc { .. }
+                | Op::Free { .. }
+                | Op::Zero { .. }
+        )
     };
     program.edges.iter().any(|edge| touches(&edge.op))
 }

@@ -112,7 +112,12 @@ impl Encoder {
     pub fn whole_paths(&self) -> Z3Config {
         // Circuits of floating-point operations are easier for Z3's own search.
         let eager = self.encoding == Encoding::Bitvector && !self.has_floats;
-        Z3Config { logic: Some(self.theory()), eliminate_arrays: true, eager, ..Z3Config::default() }
+        Z3Config {
+            logic: Some(self.theory()),
+            eliminate_arrays: true,
+            eager,
+            ..Z3Config::default()
+        }
     }
 
     fn theory(&self) -> Z3Logic {
@@ -133,7 +138,11 @@ impl Encoder {
         if self.encoding == Encoding::Bitvector {
             // What holds at the start is said on the first edges, which must not be taken again.
             let again = self.uses_memory && !program.node(program.entry).entering.is_empty();
-            return if again { Err(Inexact { operator: "memory before a loop at the entry" }) } else { Ok(()) };
+            return if again {
+                Err(Inexact { operator: "memory before a loop at the entry" })
+            } else {
+                Ok(())
+            };
         }
         for edge in program.edges.iter() {
             match &edge.op {
@@ -149,7 +158,11 @@ impl Encoder {
                     }
                 }
                 Op::Skip | Op::Havoc { .. } | Op::Unsupported { .. } => {}
-                Op::Load { .. } | Op::Store { .. } | Op::Alloc { .. } | Op::Free { .. } | Op::Zero { .. } => {
+                Op::Load { .. }
+                | Op::Store { .. }
+                | Op::Alloc { .. }
+                | Op::Free { .. }
+                | Op::Zero { .. } => {
                     return Err(Inexact { operator: "memory" });
                 }
             }
@@ -186,7 +199,9 @@ impl Encoder {
     pub fn integer(&self, value: Value, ty: IntTy) -> i128 {
         match value {
             Value::Bool(b) => i128::from(b),
-            Value::Bv { bits, .. } => ty.wrap(i128::try_from(bits).expect("machine integers have at most 64 bits")),
+            Value::Bv { bits, .. } => {
+                ty.wrap(i128::try_from(bits).expect("machine integers have at most 64 bits"))
+            }
             Value::Int(n) => ty.wrap(n),
             Value::Array(_) => unreachable!("variables hold numbers"),
         }
@@ -197,7 +212,10 @@ impl Encoder {
         match self.encoding {
             Encoding::Bitvector => {
                 let residue = value.rem_euclid(1i128 << ty.bits);
-                Value::Bv { width: ty.bits, bits: u128::try_from(residue).expect("a residue is not negative") }
+                Value::Bv {
+                    width: ty.bits,
+                    bits: u128::try_from(residue).expect("a residue is not negative"),
+                }
             }
             Encoding::Integer => Value::Int(value),
         }
@@ -214,7 +232,11 @@ impl Encoder {
                 let symbol = self.symbol(terms, var);
                 terms.var(symbol, 0)
             }
-            ExprKind::Cmp(..) | ExprKind::FloatCmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) => {
+            ExprKind::Cmp(..)
+            | ExprKind::FloatCmp(..)
+            | ExprKind::Not(_)
+            | ExprKind::And(..)
+            | ExprKind::Or(..) => {
                 let truth = self.truth(terms, expr)?;
                 let one = self.constant(terms, 1, data.ty);
                 let zero = self.constant(terms, 0, data.ty);
@@ -313,7 +335,10 @@ impl Encoder {
     pub fn statements(&mut self, terms: &mut Terms, step: Step) -> Result<Vec<Stmt>, Inexact> {
         let program = Arc::clone(&self.program);
         let statements = self.effect(terms, step)?;
-        if self.uses_memory && !matches!(step, Step::Leave(_)) && step.source(&program) == program.entry {
+        if self.uses_memory
+            && !matches!(step, Step::Leave(_))
+            && step.source(&program) == program.entry
+        {
             let mut all = self.start(terms);
             all.extend(statements);
             return Ok(all);
@@ -331,7 +356,9 @@ impl Encoder {
         activation: u32,
     ) -> Result<Vec<Stmt>, Inexact> {
         let program = Arc::clone(&self.program);
-        let (Op::Call { callee, args, result }, true) = (&program.edge(step.edge()).op, activation > 0) else {
+        let (Op::Call { callee, args, result }, true) =
+            (&program.edge(step.edge()).op, activation > 0)
+        else {
             return self.statements(terms, step);
         };
         let data = program.func(*callee);
@@ -340,14 +367,17 @@ impl Encoder {
             .filter(|&var| program.var(var).scope == Scope::Local(*callee))
             .map(|var| self.symbol(terms, var))
             .collect();
-        let kept: Vec<SymId> = locals.iter().map(|&local| beside(terms, local, activation)).collect();
+        let kept: Vec<SymId> =
+            locals.iter().map(|&local| beside(terms, local, activation)).collect();
         let mut statements = Vec::new();
         // Arguments and results are values in one activation that are assigned in the other one.
         match step {
             Step::Edge(_) => return self.statements(terms, step),
             Step::Enter(_) => {
-                let params: Vec<SymId> = data.params.iter().map(|&param| self.symbol(terms, param)).collect();
-                let passed: Vec<SymId> = params.iter().map(|&param| beside(terms, param, 0)).collect();
+                let params: Vec<SymId> =
+                    data.params.iter().map(|&param| self.symbol(terms, param)).collect();
+                let passed: Vec<SymId> =
+                    params.iter().map(|&param| beside(terms, param, 0)).collect();
                 for (&passed, &arg) in passed.iter().zip(args) {
                     statements.push(Stmt::Assign(passed, self.value(terms, arg)?));
                 }
@@ -385,9 +415,11 @@ impl Encoder {
                     vec![Stmt::Assign(self.symbol(terms, *var), value)]
                 }
                 Op::Havoc { var, .. } => vec![Stmt::Havoc(self.symbol(terms, *var))],
-                Op::Load { .. } | Op::Store { .. } | Op::Alloc { .. } | Op::Free { .. } | Op::Zero { .. } => {
-                    self.memory(terms, edge)?
-                }
+                Op::Load { .. }
+                | Op::Store { .. }
+                | Op::Alloc { .. }
+                | Op::Free { .. }
+                | Op::Zero { .. } => self.memory(terms, edge)?,
                 Op::Call { .. } => unreachable!("the location CPA enters calls"),
             },
             Step::Enter(edge) => {
@@ -425,7 +457,14 @@ impl Encoder {
     }
 
     /// The comparison of two values of type `ty`.
-    pub fn compare(&self, terms: &mut Terms, op: CmpOp, ty: IntTy, left: TermId, right: TermId) -> TermId {
+    pub fn compare(
+        &self,
+        terms: &mut Terms,
+        op: CmpOp,
+        ty: IntTy,
+        left: TermId,
+        right: TermId,
+    ) -> TermId {
         match self.encoding {
             Encoding::Bitvector => bitvector::compare(terms, op, ty.signed, left, right),
             Encoding::Integer => integer::compare(terms, op, left, right),
@@ -437,7 +476,8 @@ impl Encoder {
         match self.encoding {
             Encoding::Bitvector => {
                 let modulus = 1i128 << ty.bits;
-                let bits = u128::try_from(value.rem_euclid(modulus)).expect("a residue is not negative");
+                let bits =
+                    u128::try_from(value.rem_euclid(modulus)).expect("a residue is not negative");
                 terms.bv(ty.bits, bits)
             }
             Encoding::Integer => terms.int(value),

@@ -121,9 +121,12 @@ impl Run<'_> {
                 let params = self.program.func(*callee).params.clone();
                 let local = |var: &VarId| self.program.var(*var).scope == Scope::Local(*callee);
                 let kept = match self.active.iter().any(|(func, _)| func == callee) {
-                    true => {
-                        self.values.iter().filter(|(var, _)| local(var)).map(|(&var, &value)| (var, value)).collect()
-                    }
+                    true => self
+                        .values
+                        .iter()
+                        .filter(|(var, _)| local(var))
+                        .map(|(&var, &value)| (var, value))
+                        .collect(),
                     false => Vec::new(),
                 };
                 self.active.push((*callee, kept));
@@ -176,7 +179,14 @@ impl Run<'_> {
                     self.written.insert(addr.wrapping_add(i), 0);
                 }
             }
-            (_, Op::Skip | Op::Assume { .. } | Op::Free { .. } | Op::Unsupported { .. } | Op::Call { .. }) => {}
+            (
+                _,
+                Op::Skip
+                | Op::Assume { .. }
+                | Op::Free { .. }
+                | Op::Unsupported { .. }
+                | Op::Call { .. },
+            ) => {}
         }
         Some(Effect::None)
     }

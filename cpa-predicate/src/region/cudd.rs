@@ -8,9 +8,9 @@
 use std::ptr::{self, NonNull};
 
 use cudd_sys::cudd::{
-    CUDD_CACHE_SLOTS, CUDD_UNIQUE_SLOTS, Cudd_E, Cudd_Init, Cudd_IsComplement, Cudd_IsConstant, Cudd_NodeReadIndex,
-    Cudd_Not, Cudd_Quit, Cudd_ReadLogicZero, Cudd_ReadOne, Cudd_Ref, Cudd_Regular, Cudd_T, Cudd_bddAnd, Cudd_bddIthVar,
-    Cudd_bddLeq, Cudd_bddOr,
+    CUDD_CACHE_SLOTS, CUDD_UNIQUE_SLOTS, Cudd_E, Cudd_Init, Cudd_IsComplement, Cudd_IsConstant,
+    Cudd_NodeReadIndex, Cudd_Not, Cudd_Quit, Cudd_ReadLogicZero, Cudd_ReadOne, Cudd_Ref,
+    Cudd_Regular, Cudd_T, Cudd_bddAnd, Cudd_bddIthVar, Cudd_bddLeq, Cudd_bddOr,
 };
 use cudd_sys::{DdManager, DdNode};
 
@@ -36,7 +36,10 @@ impl Cudd {
     pub fn new() -> Self {
         // SAFETY: the arguments are the documented defaults; the result is checked.
         let manager = unsafe { Cudd_Init(0, 0, CUDD_UNIQUE_SLOTS, CUDD_CACHE_SLOTS, 0) };
-        Self { manager: NonNull::new(manager).expect("CUDD starts with a small table, which fits into memory") }
+        Self {
+            manager: NonNull::new(manager)
+                .expect("CUDD starts with a small table, which fits into memory"),
+        }
     }
 
     fn raw(&self) -> *mut DdManager {
@@ -74,7 +77,9 @@ impl BddLibrary for Cudd {
 
     fn constant(&self, value: bool) -> Node {
         // SAFETY: the manager is alive; constants always exist and are never freed.
-        let node = unsafe { if value { Cudd_ReadOne(self.raw()) } else { Cudd_ReadLogicZero(self.raw()) } };
+        let node = unsafe {
+            if value { Cudd_ReadOne(self.raw()) } else { Cudd_ReadLogicZero(self.raw()) }
+        };
         Node(NonNull::new(node).expect("constants exist"))
     }
 

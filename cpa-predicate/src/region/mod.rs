@@ -120,7 +120,12 @@ struct Interned<L: BddLibrary> {
 
 impl<L: BddLibrary> Interned<L> {
     fn new(library: L) -> Self {
-        Self { library, functions: Vec::new(), ids: HashMap::new(), implications: FxHashMap::default() }
+        Self {
+            library,
+            functions: Vec::new(),
+            ids: HashMap::new(),
+            implications: FxHashMap::default(),
+        }
     }
 
     fn intern(&mut self, f: L::Bdd) -> RegionId {
@@ -182,7 +187,9 @@ impl<L: BddLibrary> Regions for Interned<L> {
 
     fn node(&mut self, f: RegionId) -> RegionNode {
         match self.library.decision(self.get(f)) {
-            Some((var, high, low)) => RegionNode::Decision { var, high: self.intern(high), low: self.intern(low) },
+            Some((var, high, low)) => {
+                RegionNode::Decision { var, high: self.intern(high), low: self.intern(low) }
+            }
             None => RegionNode::Constant(*self.get(f) == self.library.constant(true)),
         }
     }
@@ -205,7 +212,9 @@ mod tests {
         loop {
             match regions.node(f) {
                 RegionNode::Constant(value) => return value,
-                RegionNode::Decision { var, high, low } => f = if valuation >> var & 1 == 1 { high } else { low },
+                RegionNode::Decision { var, high, low } => {
+                    f = if valuation >> var & 1 == 1 { high } else { low }
+                }
             }
         }
     }

@@ -46,7 +46,8 @@ impl BddLibrary for Oxidd {
     }
 
     fn constant(&self, value: bool) -> BDDFunction {
-        self.manager.with_manager_shared(|m| if value { BDDFunction::t(m) } else { BDDFunction::f(m) })
+        self.manager
+            .with_manager_shared(|m| if value { BDDFunction::t(m) } else { BDDFunction::f(m) })
     }
 
     fn var(&mut self, var: u32) -> Result<BDDFunction, OutOfNodes> {

@@ -9,7 +9,8 @@ use super::{Explored, explore, explore_with, program};
 fn safe(text: &str) -> bool {
     let program = program(text);
     let crowds = ShapeOptions { apart: 0, ..ShapeOptions::default() };
-    let [one, other] = [explore(&program), explore_with(&program, crowds)].map(|explored| explored == Explored::Safe);
+    let [one, other] = [explore(&program), explore_with(&program, crowds)]
+        .map(|explored| explored == Explored::Safe);
     assert_eq!(one, other, "{text}");
     one
 }
@@ -98,7 +99,9 @@ fn lists_of_lists() {
 fn nodes_of_crowds_have_several_names() {
     let build = "struct node *s = make(0, 1), *p = make(s, 1), *q = make(s, 1), *r = make(p, 1), *a, *b; r->prev = q;";
     let text = |bad: &str| {
-        format!("int main(void) {{ {build} s = p = q = 0; while (__VERIFIER_nondet_int()) {{}} {bad} return 0; }}")
+        format!(
+            "int main(void) {{ {build} s = p = q = 0; while (__VERIFIER_nondet_int()) {{}} {bad} return 0; }}"
+        )
     };
     let crowds = ShapeOptions { apart: 0, ..ShapeOptions::default() };
     let explored = |bad: &str| explore_with(&program(&text(bad)), crowds);
@@ -107,14 +110,24 @@ fn nodes_of_crowds_have_several_names() {
         explored("a = r->next->next; a->h = 5; b = r->prev->next; if (b->h == 5) reach_error();"),
         Explored::Safe
     );
-    assert_ne!(explored("a = r->next; a->h = 5; b = r->prev; if (b->h == 5) reach_error();"), Explored::Safe);
+    assert_ne!(
+        explored("a = r->next; a->h = 5; b = r->prev; if (b->h == 5) reach_error();"),
+        Explored::Safe
+    );
     assert_ne!(explored("a = r->next; b = r->prev; if (a != b) reach_error();"), Explored::Safe);
-    let other = "a = r->next->next; b = r->prev; if (b != r->next && b->next == a && a) reach_error();";
+    let other =
+        "a = r->next->next; b = r->prev; if (b != r->next && b->next == a && a) reach_error();";
     assert_ne!(explored(other), Explored::Safe);
-    assert_eq!(explored("a = r->next; b = r->prev; if (a->h != 1 || b->h != 1) reach_error();"), Explored::Safe);
+    assert_eq!(
+        explored("a = r->next; b = r->prev; if (a->h != 1 || b->h != 1) reach_error();"),
+        Explored::Safe
+    );
     assert_eq!(explored("a = r->next; if (a == r || !a) reach_error();"), Explored::Safe);
     // What was decided once stays as it is.
-    assert_eq!(explored("if (r->next->next) { a = r->next; if (!a->next) reach_error(); }"), Explored::Safe);
+    assert_eq!(
+        explored("if (r->next->next) { a = r->next; if (!a->next) reach_error(); }"),
+        Explored::Safe
+    );
 }
 
 /// Lists that become parts of a crowd have inner links in both directions.
@@ -132,7 +145,11 @@ fn lists_in_crowds() {
     let explored = |bad: &str| explore_with(&program(&text(bad)), crowds);
     assert_ne!(explored("b && b->next && b->next->next"), Explored::Safe);
     assert_ne!(explored("b && b->next && b->next->prev == b"), Explored::Safe);
-    assert_ne!(explored("b && b->next && b->next->prev != b"), Explored::Safe, "that is not known of a crowd");
+    assert_ne!(
+        explored("b && b->next && b->next->prev != b"),
+        Explored::Safe,
+        "that is not known of a crowd"
+    );
     assert_eq!(explored("b && b->h != 2"), Explored::Safe);
 }
 

@@ -10,7 +10,10 @@ use std::sync::Arc;
 
 use cfa::{Options, Program, Property, Source};
 use cpa_core::algorithm::at_target;
-use cpa_core::{CallstackCpa, Composite, Cx, Exploration, LocationCpa, Remerge, ReversePostOrder, Status, Stop, run};
+use cpa_core::{
+    CallstackCpa, Composite, Cx, Exploration, LocationCpa, Remerge, ReversePostOrder, Status, Stop,
+    run,
+};
 use cpa_shape::{ShapeCpa, ShapeOptions};
 
 /// A list that is linked both ways, and functions to build one of nodes of two kinds.
@@ -25,7 +28,9 @@ const HEAD: &str = "extern void reach_error(void); extern int __VERIFIER_nondet_
 
 fn program(text: &str) -> Arc<Program> {
     let source = Source { name: "test.c".to_owned(), text: format!("{HEAD}{text}") };
-    Arc::new(cfa::load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}")))
+    Arc::new(
+        cfa::load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}")),
+    )
 }
 
 /// What the exploration of a program came to.
@@ -49,7 +54,8 @@ fn explore_with(program: &Arc<Program>, options: ShapeOptions) -> Explored {
     composite.add(LocationCpa::new(Arc::clone(program), targets).towards_targets());
     composite.add(CallstackCpa::new(Arc::clone(program)));
     composite.add(ShapeCpa::new(Arc::clone(program), options));
-    let mut exploration = Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Prune);
+    let mut exploration =
+        Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Prune);
     let mut steps = 0;
     let mut abort = |arg: &cpa_core::Arg, id| {
         steps += 1;

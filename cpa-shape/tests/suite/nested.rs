@@ -25,7 +25,8 @@ fn lists(inner: &str, walk: &str) -> String {
 
 #[test]
 fn each_node_has_a_list() {
-    let inner = "p->prev = fresh(0, 2); while (__VERIFIER_nondet_int()) p->prev = fresh(p->prev, 3);";
+    let inner =
+        "p->prev = fresh(0, 2); while (__VERIFIER_nondet_int()) p->prev = fresh(p->prev, 3);";
     let all = "while (q) { if (q->h != 2 && q->h != 3) reach_error(); q = q->next; }";
     let last = "if (!q) reach_error(); while (q->next) q = q->next; if (q->h != 2) reach_error();";
     let first = "if (q->h != 3) reach_error();";
@@ -37,7 +38,10 @@ fn each_node_has_a_list() {
     ]);
     // They are different ones.
     let change = "q->h = 5; if (p->next && p->next->prev->h == 5) reach_error();";
-    only_the_first(&[lists(inner, change), lists(inner, "p->h = 5; if (q->h == 2) reach_error();")]);
+    only_the_first(&[
+        lists(inner, change),
+        lists(inner, "p->h = 5; if (q->h == 2) reach_error();"),
+    ]);
     let shared = "int main(void) { struct node *p = 0, *q = fresh(0, 2);
         while (__VERIFIER_nondet_int()) { p = make(p, 1); p->prev = q; } q = 0;
         while (p) { p->prev->h++; if (p->next && p->next->prev->h != 2) reach_error(); p = p->next; } return 0; }";
@@ -62,14 +66,20 @@ fn pointers_to_the_node_itself() {
         lists("p->prev = p;", "if (q == p) reach_error();"),
     ]);
     let some = "if (__VERIFIER_nondet_int()) p->prev = p;";
-    only_the_first(&[lists(some, "if (q && q != p) reach_error();"), lists(some, "if (!q) reach_error();")]);
+    only_the_first(&[
+        lists(some, "if (q && q != p) reach_error();"),
+        lists(some, "if (!q) reach_error();"),
+    ]);
     // From what belongs to the node.
     let back = "p->prev = fresh(0, 2); p->prev->prev = p;";
     let walk = |bad: &str| format!("if ({bad}) reach_error();");
     only_the_first(&[
         lists(back, &walk("q->prev != p || q->h != 2")),
         lists(back, &walk("q->prev == p")),
-        lists(&format!("{back} if (__VERIFIER_nondet_int()) p->prev->prev = 0;"), &walk("q->prev != p")),
+        lists(
+            &format!("{back} if (__VERIFIER_nondet_int()) p->prev->prev = 0;"),
+            &walk("q->prev != p"),
+        ),
         lists(back, "if (p->next) p->next->prev->prev = p; if (q->prev != p) reach_error();"),
     ]);
 }
@@ -88,7 +98,11 @@ fn distances_to_other_numbers() {
                 return 0; }}"
         )
     };
-    only_the_first(&[text("p->h <= base || p->h >= base + 100"), text("p->h <= base + 1"), text("p->h >= base + 99")]);
+    only_the_first(&[
+        text("p->h <= base || p->h >= base + 100"),
+        text("p->h <= base + 1"),
+        text("p->h >= base + 99"),
+    ]);
     // Two numbers of one node, of which one is not known at all.
     let text = |bad: &str| {
         format!(
@@ -99,7 +113,11 @@ fn distances_to_other_numbers() {
                 return 0; }}"
         )
     };
-    only_the_first(&[text("p->h > p->g"), text("p->h >= p->g"), text("p->next && p->h > p->next->g")]);
+    only_the_first(&[
+        text("p->h > p->g"),
+        text("p->h >= p->g"),
+        text("p->next && p->h > p->next->g"),
+    ]);
 }
 
 #[test]
@@ -114,5 +132,9 @@ fn nodes_move_to_the_list_of_less_and_greater_ones() {
                 return 0; }}"
         )
     };
-    only_the_first(&[text("less->h >= x"), text("less->h < x - 1"), text("more && less->h + 1 < more->h")]);
+    only_the_first(&[
+        text("less->h >= x"),
+        text("less->h < x - 1"),
+        text("more && less->h + 1 < more->h"),
+    ]);
 }

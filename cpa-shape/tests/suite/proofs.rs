@@ -19,10 +19,14 @@ fn gives_up(text: &str, reason: &str) {
 
 #[test]
 fn what_all_nodes_hold() {
-    let build = "int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) p = make(p, 1); ";
+    let build =
+        "int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) p = make(p, 1); ";
     let walk = "while (p != 0) { if (p->h != 1) reach_error(); p = p->next; } return 0; }";
     check(&format!("{build}{walk}"), true);
-    check(&format!("{build} if (p && p->next && p->next->next) p->next->next->h = 2; {walk}"), false);
+    check(
+        &format!("{build} if (p && p->next && p->next->next) p->next->next->h = 2; {walk}"),
+        false,
+    );
     check(
         &format!(
             "{build} struct node *q = p; while (q && __VERIFIER_nondet_int()) q = q->next; if (q) q->h = 7; {walk}"
@@ -44,13 +48,23 @@ fn the_end_of_a_list() {
         true,
     );
     check(
-        &format!("{build} while (first->next) first = first->next; if (first == last) reach_error(); return 0; }}"),
+        &format!(
+            "{build} while (first->next) first = first->next; if (first == last) reach_error(); return 0; }}"
+        ),
         false,
     );
-    check(&format!("{build} if (first->h == 2 && first != last) reach_error(); return 0; }}"), true);
+    check(
+        &format!("{build} if (first->h == 2 && first != last) reach_error(); return 0; }}"),
+        true,
+    );
     check(&format!("{build} if (first == last) reach_error(); return 0; }}"), false);
     // How many nodes there are is not known: there may be three.
-    check(&format!("{build} if (first->next && first->next->next == last) reach_error(); return 0; }}"), false);
+    check(
+        &format!(
+            "{build} if (first->next && first->next->next == last) reach_error(); return 0; }}"
+        ),
+        false,
+    );
     check(
         &format!(
             "{build} if (first->next && first->next != last && first->next->next == 0) reach_error(); return 0; }}"
@@ -101,7 +115,12 @@ fn links_in_both_directions() {
 fn circles() {
     let build = "int main(void) { struct node *head = make(0, 0); head->next = head;
        while (__VERIFIER_nondet_int()) head->next = make(head->next, 1); struct node *p = head->next; ";
-    check(&format!("{build} while (p != head) {{ if (p->h != 1) reach_error(); p = p->next; }} return 0; }}"), true);
+    check(
+        &format!(
+            "{build} while (p != head) {{ if (p->h != 1) reach_error(); p = p->next; }} return 0; }}"
+        ),
+        true,
+    );
     check(
         &format!(
             "{build} while (p != head) {{ if (p == 0) reach_error(); p = p->next; }} if (p->h) reach_error(); return 0; }}"
@@ -113,8 +132,7 @@ fn circles() {
 
 #[test]
 fn numbers_of_their_own() {
-    let build =
-        "int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) { int c = __VERIFIER_nondet_int(); ";
+    let build = "int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) { int c = __VERIFIER_nondet_int(); ";
     let walk = "while (p) { if (p->h < 0 || p->h > 3) reach_error(); p = p->next; } return 0; }";
     check(&format!("{build} if (c < 0 || c > 3) continue; p = make(p, c); }} {walk}"), true);
     check(&format!("{build} if (c < 0 || c > 4) continue; p = make(p, c); }} {walk}"), false);
@@ -128,24 +146,44 @@ fn numbers_of_their_own() {
     );
     // Numbers that grow with the list.
     let counted = "int main(void) { struct node *p = 0; int i = 0; while (__VERIFIER_nondet_int()) { p = make(p, i); if (i < 1000) i++; } ";
-    check(&format!("{counted} while (p) {{ if (p->h < 0) reach_error(); p = p->next; }} return 0; }}"), true);
-    check(&format!("{counted} while (p) {{ if (p->h == 20) reach_error(); p = p->next; }} return 0; }}"), false);
+    check(
+        &format!(
+            "{counted} while (p) {{ if (p->h < 0) reach_error(); p = p->next; }} return 0; }}"
+        ),
+        true,
+    );
+    check(
+        &format!(
+            "{counted} while (p) {{ if (p->h == 20) reach_error(); p = p->next; }} return 0; }}"
+        ),
+        false,
+    );
 }
 
 #[test]
 fn zeroed_nodes() {
     let build = "int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) {
        struct node *n = calloc(1, sizeof(struct node)); n->next = p; p = n; } ";
-    check(&format!("{build} while (p) {{ if (p->h != 0 || p->prev) reach_error(); p = p->next; }} return 0; }}"), true);
     check(
-        &format!("{build} if (p) p->h = 1; while (p) {{ if (p->h != 0) reach_error(); p = p->next; }} return 0; }}"),
+        &format!(
+            "{build} while (p) {{ if (p->h != 0 || p->prev) reach_error(); p = p->next; }} return 0; }}"
+        ),
+        true,
+    );
+    check(
+        &format!(
+            "{build} if (p) p->h = 1; while (p) {{ if (p->h != 0) reach_error(); p = p->next; }} return 0; }}"
+        ),
         false,
     );
 }
 
 #[test]
 fn what_is_not_followed() {
-    gives_up("int main(void) { int *p = (int *)99999; if (*p) reach_error(); return 0; }", "outside of all objects");
+    gives_up(
+        "int main(void) { int *p = (int *)99999; if (*p) reach_error(); return 0; }",
+        "outside of all objects",
+    );
     gives_up("int main(void) { struct node *p; if (p->h) reach_error(); return 0; }", "not known");
     gives_up(
         "int main(void) { int *a = malloc(8); if (a[2] == 7) reach_error(); return 0; }",
@@ -179,9 +217,15 @@ fn embedded_links() {
 /// What is read there is any number, and what is written there changes nothing else.
 #[test]
 fn accesses_to_no_object_that_lives() {
-    check("int main(void) { struct node *p = make(0, 1); free(p); if (p->h) reach_error(); return 0; }", false);
+    check(
+        "int main(void) { struct node *p = make(0, 1); free(p); if (p->h) reach_error(); return 0; }",
+        false,
+    );
     check("int main(void) { struct node *p = 0; if (p->h) reach_error(); return 0; }", false);
-    check("int main(void) { struct node *p = 0; p->h = 1; if (p->h != 1) reach_error(); return 0; }", false);
+    check(
+        "int main(void) { struct node *p = 0; p->h = 1; if (p->h != 1) reach_error(); return 0; }",
+        false,
+    );
     let text = "int main(void) { struct node *p = 0, *q = make(0, 1), *r = make(0, 1); free(r);
         if (__VERIFIER_nondet_int()) p = q; p->h = 3; r->h = 4; if (q->h != 1 && q->h != 3) reach_error(); return 0; }";
     check(text, true);
@@ -194,14 +238,19 @@ fn nodes_made_at_different_places() {
            struct node *n = calloc(1, sizeof(struct node)); n->next = next; n->h = h; return n; }
        int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) {
            if (__VERIFIER_nondet_int()) p = make(p, 1); else p = other(p, 2); } ";
-    let walk = |bad: &str| format!("{build} while (p) {{ if ({bad}) reach_error(); p = p->next; }} return 0; }}");
+    let walk = |bad: &str| {
+        format!("{build} while (p) {{ if ({bad}) reach_error(); p = p->next; }} return 0; }}")
+    };
     check(&walk("p->h < 1 || p->h > 2 || p->prev"), true);
     check(&walk("p->next && p->next->h == 1"), false);
     let build = "struct node *inner(void) { struct node *n = malloc(sizeof(struct node)); n->next = n->prev = 0; n->h = 3; return n; }
        int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) {
            p = make(p, 3); if (__VERIFIER_nondet_int()) p->prev = inner(); } ";
-    let walk =
-        |bad: &str| format!("{build} for (; p; p = p->next) if (p->prev && ({bad})) reach_error(); return 0; }}");
+    let walk = |bad: &str| {
+        format!(
+            "{build} for (; p; p = p->next) if (p->prev && ({bad})) reach_error(); return 0; }}"
+        )
+    };
     check(&walk("p->prev->prev || p->prev->next"), true);
     check(&walk("p->prev->h == 3"), false);
 }
@@ -211,7 +260,8 @@ fn kinds_of_nodes() {
     // Two numbers of a node belong together.
     let build = "int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) {
         int c = __VERIFIER_nondet_int(); int d = __VERIFIER_nondet_int(); if (c < 0 || c > 3) continue; ";
-    let walk = "while (p) { if (p->h == 0 && p->g >= 500) reach_error(); p = p->next; } return 0; }";
+    let walk =
+        "while (p) { if (p->h == 0 && p->g >= 500) reach_error(); p = p->next; } return 0; }";
     let node = "p = make(p, c); p->g = d; }";
     check(&format!("{build} if (c == 0 && d >= 500) continue; {node} {walk}"), true);
     check(&format!("{build} if (c == 0 && d > 500) continue; {node} {walk}"), false);
@@ -223,7 +273,8 @@ fn kinds_of_nodes() {
             if (flag) p = make(p, 1); else p = make(p, {first}); flag = !flag; }} "
         )
     };
-    let walk = "while (p && p->next) { if (p->h == p->next->h) reach_error(); p = p->next; } return 0; }";
+    let walk =
+        "while (p && p->next) { if (p->h == p->next->h) reach_error(); p = p->next; } return 0; }";
     check(&format!("{} {walk}", build("2")), true);
     check(&format!("{} {walk}", build("1")), false);
     let last = "while (p && p->next) p = p->next; if (p && p->h != 2) reach_error(); return 0; }";
@@ -303,7 +354,8 @@ fn numbers_that_are_compared() {
         check(&text.replace(when, "1"), true);
     }
     // Which numbers follow each other is not known from that.
-    let text = "int main(void) { struct node *p = 0; int last = 0; while (__VERIFIER_nondet_int()) {
+    let text =
+        "int main(void) { struct node *p = 0; int last = 0; while (__VERIFIER_nondet_int()) {
         int c = __VERIFIER_nondet_int(); if (c >= last) { p = make(p, c); last = c; } }
         while (p && p->next) { if (p->h OP p->next->h) reach_error(); p = p->next; } return 0; }";
     check(&text.replace("OP", ">"), false);

@@ -25,8 +25,17 @@ impl Inputs for Choices {
 const ROUNDS: u32 = 400;
 
 const NAMES: [&str; 3] = ["p", "q", "r"];
-const NUMBERS: [&str; 9] =
-    ["0", "1", "i", "j", "i", "i + 1", "j - 2", "j + __VERIFIER_nondet_int()", "__VERIFIER_nondet_int()"];
+const NUMBERS: [&str; 9] = [
+    "0",
+    "1",
+    "i",
+    "j",
+    "i",
+    "i + 1",
+    "j - 2",
+    "j + __VERIFIER_nondet_int()",
+    "__VERIFIER_nondet_int()",
+];
 const COUNTERS: [&str; 2] = ["i", "j"];
 
 /// Some statements; loops are at most `depth` deep.
@@ -53,18 +62,28 @@ fn statements(random: &mut Random, text: &mut String, depth: u32) {
                     "if (i) P->prev = P;",
                 ]);
                 let back = back.replace('P', a);
-                write!(text, "{a} = make({b}, {c}); {a}->prev = fresh(0, {}); {back} ", random.pick(&NUMBERS))
+                write!(
+                    text,
+                    "{a} = make({b}, {c}); {a}->prev = fresh(0, {}); {back} ",
+                    random.pick(&NUMBERS)
+                )
             }
             // A list of lists.
             6 => {
-                let (make, inner) = (random.pick(&["make", "fresh"]), random.pick(&["0", "r", "p->prev", "q->prev"]));
+                let (make, inner) = (
+                    random.pick(&["make", "fresh"]),
+                    random.pick(&["0", "r", "p->prev", "q->prev"]),
+                );
                 write!(
                     text,
                     "if (p && q) {{ {a} = make({b}, {c}); {a}->prev = {make}({inner}, {}); }} ",
                     random.pick(&NUMBERS)
                 )
             }
-            7 => write!(text, "if ({a} && {a}->{link} != {b}) {{ {a}->h = {c}; {b} = {a}->{link}; }} "),
+            7 => write!(
+                text,
+                "if ({a} && {a}->{link} != {b}) {{ {a}->h = {c}; {b} = {a}->{link}; }} "
+            ),
             8 => write!(text, "if ({a} && {a}->h == {c}) {b} = {a}; else {b} = 0; "),
             9 => write!(text, "{i} = __VERIFIER_nondet_int(); "),
             10 if random.below(2) == 0 => write!(text, "if ({i} < 9) {i}++; "),
@@ -89,11 +108,21 @@ fn statements(random: &mut Random, text: &mut String, depth: u32) {
             11 => write!(text, "if ({a}) {i} = {a}->{}; ", random.pick(&["h", "g"])),
             12 if random.below(3) == 0 => write!(text, "{a}->h = {c}; {i} = {b}->h; "),
             12 if random.below(6) == 0 => write!(text, "free({a}); "),
-            12 => write!(text, "if ({a} && {a}->h {} {c}) {b} = {a}; ", random.pick(&["<", ">=", "!="])),
+            12 => write!(
+                text,
+                "if ({a} && {a}->h {} {c}) {b} = {a}; ",
+                random.pick(&["<", ">=", "!="])
+            ),
             // What compares numbers of nodes with each other and with variables.
-            13 => write!(text, "if ({a} && {a}->h {} {i}) {i} = {a}->h; ", random.pick(&["<", ">"])),
-            14 => write!(text, "if ({a} && {a}->{} > {c}) {a}->h = {c}; ", random.pick(&["h", "g"])),
-            15 if random.below(2) == 0 => write!(text, "if (i {} j) i = j; ", random.pick(&["<", ">", ">="])),
+            13 => {
+                write!(text, "if ({a} && {a}->h {} {i}) {i} = {a}->h; ", random.pick(&["<", ">"]))
+            }
+            14 => {
+                write!(text, "if ({a} && {a}->{} > {c}) {a}->h = {c}; ", random.pick(&["h", "g"]))
+            }
+            15 if random.below(2) == 0 => {
+                write!(text, "if (i {} j) i = j; ", random.pick(&["<", ">", ">="]))
+            }
             15 => write!(text, "if ({a} && {b} && {a}->h < {b}->g) {b}->g = {a}->h; "),
             16 => {
                 let _ = write!(text, "while ({i} < 2) {{ {i}++; ");
@@ -108,7 +137,11 @@ fn statements(random: &mut Random, text: &mut String, depth: u32) {
             // Lists of lists, of which some are empty or have no more than one node.
             21 => {
                 let (make, d) = (random.pick(&["make", "fresh"]), random.pick(&NUMBERS));
-                let more = random.pick(&["while (__VERIFIER_nondet_int())", "if (__VERIFIER_nondet_int())", ""]);
+                let more = random.pick(&[
+                    "while (__VERIFIER_nondet_int())",
+                    "if (__VERIFIER_nondet_int())",
+                    "",
+                ]);
                 let first = random.pick(&["0", "make(0, 1)", "fresh(0, i)"]);
                 let _ = write!(
                     text,
@@ -122,15 +155,20 @@ fn statements(random: &mut Random, text: &mut String, depth: u32) {
             // A search, also for the number of another node or in another list.
             20 if random.below(3) > 0 => {
                 let key = random.pick(&["i", "j", "i", "i + 1", "p->g", "q->h"]);
-                let known = key.split_once("->").map(|(of, _)| format!("{of} && ")).unwrap_or_default();
-                let _ = write!(text, "{a} = {b}; while ({known}{a} && {a}->h != {key}) {{ {a} = {a}->{link}; ");
+                let known =
+                    key.split_once("->").map(|(of, _)| format!("{of} && ")).unwrap_or_default();
+                let _ = write!(
+                    text,
+                    "{a} = {b}; while ({known}{a} && {a}->h != {key}) {{ {a} = {a}->{link}; "
+                );
                 if random.below(4) == 0 {
                     statements(random, text, 0);
                 }
                 write!(text, "}} ")
             }
             19 => {
-                let _ = write!(text, "while ({a} && __VERIFIER_nondet_int()) {{ {a} = {a}->{link}; ");
+                let _ =
+                    write!(text, "while ({a} && __VERIFIER_nondet_int()) {{ {a} = {a}->{link}; ");
                 statements(random, text, 0);
                 write!(text, "}} ")
             }
@@ -152,27 +190,41 @@ fn error(random: &mut Random) -> String {
     let d = random.pick(&NUMBERS);
     let op = random.pick(&["<", ">", "<=", ">="]);
     match random.below(16) {
-        14 | 15 => format!("r = {a}; while (r && r != {b}) {{ if (r->h == i) reach_error(); r = r->next; }}"),
+        14 | 15 => format!(
+            "r = {a}; while (r && r != {b}) {{ if (r->h == i) reach_error(); r = r->next; }}"
+        ),
         12 | 13 => {
-            let inner = random.pick(&["h", "next && r->next->h", "prev && i", "prev == p && i", "next != p && r->h"]);
+            let inner = random.pick(&[
+                "h",
+                "next && r->next->h",
+                "prev && i",
+                "prev == p && i",
+                "next != p && r->h",
+            ]);
             format!(
                 "for (; p; p = p->next) {{ r = p->prev; while (r) {{ if (r->{inner} == {c}) reach_error(); r = r->next; }} }}"
             )
         }
         9 => format!("while ({a}) {{ if ({a}->h {op} {c}) reach_error(); {a} = {a}->{link}; }}"),
-        10 => format!("while ({a}) {{ if ({a}->h {op} {a}->g) reach_error(); {a} = {a}->{link}; }}"),
+        10 => {
+            format!("while ({a}) {{ if ({a}->h {op} {a}->g) reach_error(); {a} = {a}->{link}; }}")
+        }
         11 => format!("if ({a} && {b} && {a}->h {op} {b}->h) reach_error();"),
         0 => format!("if ({a} && {a}->h == {c}) reach_error();"),
         1 => format!("if ({a} && {a}->{link} == {b}) reach_error();"),
         2 => format!("if ({a} == {b}) reach_error();"),
         5 => format!("if (i {} {c}) reach_error();", random.pick(&["<", ">", "==", "!="])),
         3 => format!("if ({a} && {a}->{link} && {a}->{link}->h == {c}) reach_error();"),
-        7 => format!("while ({a}) {{ if ({a}->h == {c} && {a}->g == {d}) reach_error(); {a} = {a}->{link}; }}"),
+        7 => format!(
+            "while ({a}) {{ if ({a}->h == {c} && {a}->g == {d}) reach_error(); {a} = {a}->{link}; }}"
+        ),
         8 => format!(
             "while ({a} && {a}->{link}) {{ if ({a}->h == {c} && {a}->{link}->h == {d}) reach_error(); {a} = {a}->{link}; }}"
         ),
         4 => format!("while ({a}) {{ if ({a}->h == {c}) reach_error(); {a} = {a}->{link}; }}"),
-        _ => format!("while ({a} && {a} != {b}) {{ if ({a}->h != {c}) reach_error(); {a} = {a}->{link}; }}"),
+        _ => format!(
+            "while ({a} && {a} != {b}) {{ if ({a}->h != {c}) reach_error(); {a} = {a}->{link}; }}"
+        ),
     }
 }
 
@@ -196,7 +248,8 @@ fn executions_are_contained() {
         let coarse = [0, 3, 0, 1][round as usize / 2 % 4];
         let options = ShapeOptions { holes: round % 2 == 0, apart, coarse };
         let [i, j] = if round % 4 < 2 { ["0", "1"] } else { ["__VERIFIER_nondet_int()"; 2] };
-        let mut text = format!("int main(void) {{ struct node *p = 0, *q = 0, *r = 0; int i = {i}, j = {j}; ");
+        let mut text =
+            format!("int main(void) {{ struct node *p = 0, *q = 0, *r = 0; int i = {i}, j = {j}; ");
         statements(&mut choices.0, &mut text, 2);
         statements(&mut choices.0, &mut text, 2);
         let error = error(&mut choices.0);
@@ -209,5 +262,8 @@ fn executions_are_contained() {
         errors += u32::from(is_reached);
     }
     let enough = ROUNDS / 8;
-    assert!(proofs > enough && errors > enough, "{proofs} proofs and {errors} errors of {ROUNDS} programs");
+    assert!(
+        proofs > enough && errors > enough,
+        "{proofs} proofs and {errors} errors of {ROUNDS} programs"
+    );
 }

@@ -56,7 +56,11 @@ struct Choices(Random);
 impl Inputs for Choices {
     fn value(&mut self, _asked: Asked, _ty: IntTy) -> Option<i128> {
         let random = self.0.next();
-        Some(if random & 1 == 0 { i128::from(random >> 8 & 15) - 5 } else { i128::from(random >> 8) })
+        Some(if random & 1 == 0 {
+            i128::from(random >> 8 & 15) - 5
+        } else {
+            i128::from(random >> 8)
+        })
     }
     fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
         Some(self.0.next() as u8)
@@ -75,7 +79,10 @@ fn follow(machine: &Machine, moves: &[Move], run: &Concrete, tracked: Tracked<'_
     let mut known = 0;
     for (index, var) in program.vars.iter().enumerate() {
         let id = cfa::VarId::new(index);
-        let expr = program.exprs.ids().find(|&expr| program.exprs.get(expr).kind == cfa::ExprKind::Var(id));
+        let expr = program
+            .exprs
+            .ids()
+            .find(|&expr| program.exprs.get(expr).kind == cfa::ExprKind::Var(id));
         if let Some(value) = expr.and_then(|expr| machine.eval(&state, expr))
             && let Some(concrete) = run.variable(program, id)
         {

@@ -8,14 +8,22 @@ use std::sync::Arc;
 use cfa::Property;
 use cpa_core::algorithm::at_target;
 use cpa_core::{
-    CallstackCpa, Composite, Cx, Exploration, LocationCpa, Refinement, Refiner, Remerge, ReversePostOrder, Status, run,
+    CallstackCpa, Composite, Cx, Exploration, LocationCpa, Refinement, Refiner, Remerge,
+    ReversePostOrder, Status, run,
 };
-use cpa_value::{Machine, MergeKind, Precision, Preference, Sharing, ValueCpa, ValueRefiner, ValueTracker};
+use cpa_value::{
+    Machine, MergeKind, Precision, Preference, Sharing, ValueCpa, ValueRefiner, ValueTracker,
+};
 
 use crate::program;
 
 /// The verdict, the number of states, and the names of the tracked variables.
-fn verify(text: &str, sharing: Sharing, initial: Precision, merge: MergeKind) -> (String, usize, String) {
+fn verify(
+    text: &str,
+    sharing: Sharing,
+    initial: Precision,
+    merge: MergeKind,
+) -> (String, usize, String) {
     let program = program(text);
     let targets: BTreeSet<_> = program.targets(&Property::default_errors());
     let machine = Rc::new(Machine::new(Arc::clone(&program)));
@@ -25,7 +33,8 @@ fn verify(text: &str, sharing: Sharing, initial: Precision, merge: MergeKind) ->
     let handle = composite.add(ValueCpa::new(Rc::clone(&machine), merge, initial));
     let tracker = ValueTracker::new(handle, Rc::clone(&machine), sharing);
     let mut refiner = ValueRefiner::new(Rc::clone(&machine), Box::new(tracker), Preference::Best);
-    let mut exploration = Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Keep);
+    let mut exploration =
+        Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Keep);
     let cx = &mut Cx::unlimited();
     let mut refinements = 0;
     let verdict = loop {
@@ -37,7 +46,8 @@ fn verify(text: &str, sharing: Sharing, initial: Precision, merge: MergeKind) ->
         let Status::Target(target) = status else { break "TRUE".to_owned() };
         match refiner.refine(cx, exploration.arg(), target).unwrap() {
             Refinement::Feasible(run) => {
-                let inputs: Vec<String> = run.inputs.iter().map(|(_, value)| value.to_string()).collect();
+                let inputs: Vec<String> =
+                    run.inputs.iter().map(|(_, value)| value.to_string()).collect();
                 break format!("FALSE {}", inputs.join(" "));
             }
             Refinement::Spurious { cuts } => {
@@ -58,7 +68,8 @@ fn verify(text: &str, sharing: Sharing, initial: Precision, merge: MergeKind) ->
         }
     }
     let name = |slot| (0..program.vars.len()).find(|&v| machine.slot(cfa::VarId::new(v)) == slot);
-    let names: Vec<String> = tracked.into_iter().filter_map(name).map(|v| program.vars[v].name.to_string()).collect();
+    let names: Vec<String> =
+        tracked.into_iter().filter_map(name).map(|v| program.vars[v].name.to_string()).collect();
     (verdict, arg.len(), names.join(" "))
 }
 
@@ -163,7 +174,13 @@ fn assumptions_tell_what_is_in_memory() {
         return 0; }";
     assert_eq!(cegar(&object.replace("CHANGE", "")).0, "TRUE");
     assert_eq!(
-        cegar(&object.replace("CHANGE", "struct t *q = p->t; int x = q->phase; if (x != 4) reach_error()")).0,
+        cegar(
+            &object.replace(
+                "CHANGE",
+                "struct t *q = p->t; int x = q->phase; if (x != 4) reach_error()"
+            )
+        )
+        .0,
         "TRUE"
     );
     assert!(cegar(&object.replace("CHANGE", "n.phase = 5")).0.starts_with("FALSE 3 4"));
@@ -187,9 +204,9 @@ fn relations_are_left_to_others() {
 
 #[test]
 fn everything_tracked_unrolls_and_join_forgets() {
-    let text =
-        "int main(void) { int i = 0; int d; while (i < 50) { i = i + 1; } if (i != 50) reach_error(); return 0; }";
-    let (verdict, states, _) = verify(text, Sharing::Everywhere, Precision::Full, MergeKind::Separate);
+    let text = "int main(void) { int i = 0; int d; while (i < 50) { i = i + 1; } if (i != 50) reach_error(); return 0; }";
+    let (verdict, states, _) =
+        verify(text, Sharing::Everywhere, Precision::Full, MergeKind::Separate);
     assert_eq!(verdict, "TRUE");
     assert!(states > 100);
     let (verdict, states, _) = verify(text, Sharing::Everywhere, Precision::Full, MergeKind::Join);

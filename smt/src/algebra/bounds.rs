@@ -39,9 +39,16 @@ impl Bounds {
         let mut bounds = Bounds::default();
         for &part in parts {
             let (atom, negated) = terms.strip_not(part);
-            let Term::BvCmp(op @ (BvCmp::Ule | BvCmp::Sle), left, right) = *terms.get(atom) else { continue };
+            let Term::BvCmp(op @ (BvCmp::Ule | BvCmp::Sle), left, right) = *terms.get(atom) else {
+                continue;
+            };
             if terms.width(left) <= WIDTH {
-                bounds.comparisons.push(Comparison { signed: op == BvCmp::Sle, left, right, holds: !negated });
+                bounds.comparisons.push(Comparison {
+                    signed: op == BvCmp::Sle,
+                    left,
+                    right,
+                    holds: !negated,
+                });
             }
         }
         for at in 0..bounds.comparisons.len() {
@@ -57,7 +64,10 @@ impl Bounds {
                 _ => continue,
             };
             let range = bounds.ranges.entry((term, signed)).or_insert_with(|| all(width, signed));
-            *range = (low.map_or(range.0, |low| low.max(range.0)), high.map_or(range.1, |high| high.min(range.1)));
+            *range = (
+                low.map_or(range.0, |low| low.max(range.0)),
+                high.map_or(range.1, |high| high.min(range.1)),
+            );
         }
         bounds
     }
@@ -107,7 +117,9 @@ impl Bounds {
     /// The least and the greatest value of a term, such as a part of a sum.
     pub(crate) fn range(&self, terms: &Terms, part: TermId, signed: bool) -> (i128, i128) {
         let range = self.said(terms, part, signed);
-        let Term::BvBin(op @ (BvBin::Udiv | BvBin::Sdiv | BvBin::Lshr), dividend, by) = *terms.get(part) else {
+        let Term::BvBin(op @ (BvBin::Udiv | BvBin::Sdiv | BvBin::Lshr), dividend, by) =
+            *terms.get(part)
+        else {
             return range;
         };
         let quotient = self.quotient(terms, op, dividend, by, signed);
@@ -127,7 +139,14 @@ impl Bounds {
     }
 
     /// The values of a quotient by a positive constant of a dividend that is not negative.
-    fn quotient(&self, terms: &Terms, op: BvBin, dividend: TermId, by: TermId, signed: bool) -> Option<(i128, i128)> {
+    fn quotient(
+        &self,
+        terms: &Terms,
+        op: BvBin,
+        dividend: TermId,
+        by: TermId,
+        signed: bool,
+    ) -> Option<(i128, i128)> {
         let width = terms.width(dividend);
         let constant = terms.as_bv(by)?;
         let divisor = match op {
@@ -135,10 +154,13 @@ impl Bounds {
             BvBin::Udiv | BvBin::Sdiv if constant > 0 => i128::try_from(constant).ok()?,
             _ => return None,
         };
-        let (low, high) = natural(self.said(terms, dividend, false), self.said(terms, dividend, true));
+        let (low, high) =
+            natural(self.said(terms, dividend, false), self.said(terms, dividend, true));
         // With the highest bit clear, signed and unsigned division by a positive number are the same.
         let small = all(width, true).1;
-        if (op == BvBin::Sdiv && (high > small || divisor > small)) || (signed && high / divisor > small) {
+        if (op == BvBin::Sdiv && (high > small || divisor > small))
+            || (signed && high / divisor > small)
+        {
             return None;
         }
         Some((low / divisor, high / divisor))
@@ -186,7 +208,11 @@ impl Bounds {
                 if range.0 > range.1 {
                     return None;
                 }
-                let ends = [low.checked_mul(range.0)?, low.checked_mul(range.1)?, high.checked_mul(range.0)?];
+                let ends = [
+                    low.checked_mul(range.0)?,
+                    low.checked_mul(range.1)?,
+                    high.checked_mul(range.0)?,
+                ];
                 let last = high.checked_mul(range.1)?;
                 low = ends.iter().fold(last, |least, end| least.min(*end));
                 high = ends.iter().fold(last, |greatest, end| greatest.max(*end));
@@ -210,6 +236,7 @@ fn natural(unsigned: (i128, i128), signed: (i128, i128)) -> (i128, i128) {
 fn is_next(terms: &mut Terms, first: TermId, second: TermId) -> bool {
     terms.width(first) == terms.width(second)
         && terms.polynomial_difference(second, first).is_some_and(|difference| {
-            difference.len() == 1 && difference.first_key_value().is_some_and(|(m, c)| m.is_empty() && *c == 1)
+            difference.len() == 1
+                && difference.first_key_value().is_some_and(|(m, c)| m.is_empty() && *c == 1)
         })
 }

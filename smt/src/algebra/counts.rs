@@ -14,7 +14,11 @@ use crate::term::{Term, TermId, Terms};
 
 /// A formula with the same models, in which equations between counts are decided where these differ by a constant; none if
 /// there are no such equations. `nodes` are those of the formula in post-order.
-pub(super) fn without_counts(terms: &mut Terms, formula: TermId, nodes: &[TermId]) -> Option<TermId> {
+pub(super) fn without_counts(
+    terms: &mut Terms,
+    formula: TermId,
+    nodes: &[TermId],
+) -> Option<TermId> {
     let mut counts = Counts::default();
     let mut decided: FxHashMap<TermId, TermId> = FxHashMap::default();
     for &node in nodes {
@@ -54,7 +58,8 @@ impl Counts {
 
     /// A number as a sum of choices between one and zero; none if it is no count, or of too many conditions.
     fn sum(&mut self, terms: &mut Terms, number: TermId) -> Option<Polynomial> {
-        for t in terms.post_order(&[number], |t| self.memo.contains_key(&t) || !is_number(terms, t)) {
+        for t in terms.post_order(&[number], |t| self.memo.contains_key(&t) || !is_number(terms, t))
+        {
             let sum = match *terms.get(t) {
                 Term::Bv { bits: 0, .. } => Some(Polynomial::default()),
                 Term::Bv { bits, .. } => Some(Polynomial::new([(Vec::new(), bits)].into())),
@@ -66,7 +71,13 @@ impl Counts {
         self.memo[&number].clone()
     }
 
-    fn choice(&self, terms: &mut Terms, condition: TermId, yes: TermId, no: TermId) -> Option<Polynomial> {
+    fn choice(
+        &self,
+        terms: &mut Terms,
+        condition: TermId,
+        yes: TermId,
+        no: TermId,
+    ) -> Option<Polynomial> {
         let width = terms.width(yes);
         let ones = mask(width);
         let (yes, no) = (self.memo[&yes].as_ref()?, self.memo[&no].as_ref()?);

@@ -31,8 +31,12 @@ pub(super) struct Definitions {
 impl Definitions {
     /// The consequences of these polynomials being zero.
     pub(super) fn new(width: u32, zeros: &[Polynomial]) -> Self {
-        let mut found =
-            Definitions { width, rules: Vec::new(), left: Vec::new(), ideal: Ideal::new(width, Vec::new()) };
+        let mut found = Definitions {
+            width,
+            rules: Vec::new(),
+            left: Vec::new(),
+            ideal: Ideal::new(width, Vec::new()),
+        };
         for zero in zeros {
             let Some(zero) = found.replaced(zero) else { continue };
             found.add(zero);
@@ -67,7 +71,10 @@ impl Definitions {
         // A rule that would get too large stays what it was as an equation; it is no rule any more.
         let mut rules = Vec::with_capacity(self.rules.len() + 1);
         for (other, polynomial) in std::mem::take(&mut self.rules) {
-            rules.extend(replace(self.width, &polynomial, unknown, &value).map(|polynomial| (other, polynomial)));
+            rules.extend(
+                replace(self.width, &polynomial, unknown, &value)
+                    .map(|polynomial| (other, polynomial)),
+            );
         }
         rules.push((unknown, value));
         self.rules = rules;
@@ -84,7 +91,10 @@ impl Definitions {
         let minus_inverse = inverse_odd(self.width, c).wrapping_neg() & ones;
         let scaled = plus(ones, &Polynomial::default(), minus_inverse, zero)?;
         let value = scaled.iter().filter(|(monomial, _)| monomial[..] != [unknown]);
-        Some((unknown, Polynomial::new(value.map(|(monomial, c)| (monomial.clone(), *c)).collect())))
+        Some((
+            unknown,
+            Polynomial::new(value.map(|(monomial, c)| (monomial.clone(), *c)).collect()),
+        ))
     }
 
     fn replaced(&self, polynomial: &Polynomial) -> Option<Polynomial> {
@@ -112,7 +122,12 @@ impl Definitions {
 }
 
 /// The polynomial with a polynomial in place of an unknown.
-fn replace(width: u32, polynomial: &Polynomial, unknown: TermId, value: &Polynomial) -> Option<Polynomial> {
+fn replace(
+    width: u32,
+    polynomial: &Polynomial,
+    unknown: TermId,
+    value: &Polynomial,
+) -> Option<Polynomial> {
     if !polynomial.keys().any(|monomial| monomial.contains(&unknown)) {
         return Some(Polynomial::clone(polynomial));
     }

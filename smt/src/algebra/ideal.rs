@@ -42,7 +42,8 @@ fn order(monomial: &Monomial) -> (usize, Reverse<&Monomial>) {
 /// What `whole` has more than `part`; none if `part` does not divide it.
 fn quotient(whole: &Monomial, part: &Monomial) -> Option<Monomial> {
     let mut wanted = part.iter().peekable();
-    let rest: Monomial = whole.iter().copied().filter(|have| wanted.next_if_eq(&have).is_none()).collect();
+    let rest: Monomial =
+        whole.iter().copied().filter(|have| wanted.next_if_eq(&have).is_none()).collect();
     wanted.next().is_none().then_some(rest)
 }
 
@@ -58,7 +59,10 @@ impl Ideal {
         open.reverse();
         let mut pairs = 0;
         while let Some(polynomial) = open.pop() {
-            let Some(new) = ideal.reduce(&polynomial).and_then(|reduced| ideal.rule(&reduced)) else { continue };
+            let Some(new) = ideal.reduce(&polynomial).and_then(|reduced| ideal.rule(&reduced))
+            else {
+                continue;
+            };
             for old in &ideal.rules {
                 if pairs < PAIRS {
                     pairs += 1;
@@ -66,8 +70,10 @@ impl Ideal {
                 }
             }
             // What the new rule rewrites is no rule any more, but it stays an equation.
-            let (kept, changed): (Vec<Rule>, Vec<Rule>) =
-                ideal.rules.into_iter().partition(|rule| quotient(&rule.leading, &new.leading).is_none());
+            let (kept, changed): (Vec<Rule>, Vec<Rule>) = ideal
+                .rules
+                .into_iter()
+                .partition(|rule| quotient(&rule.leading, &new.leading).is_none());
             ideal.rules = kept;
             ideal.rules.push(new);
             open.extend(changed.into_iter().map(|rule| rule.polynomial));
@@ -86,7 +92,9 @@ impl Ideal {
         }
         let inverse = inverse_odd(self.width, *c);
         let ones = mask(self.width);
-        let monic = polynomial.iter().map(|(monomial, c)| (monomial.clone(), c.wrapping_mul(inverse) & ones));
+        let monic = polynomial
+            .iter()
+            .map(|(monomial, c)| (monomial.clone(), c.wrapping_mul(inverse) & ones));
         Some(Rule { leading: leading.clone(), polynomial: Polynomial::new(monic.collect()) })
     }
 
@@ -113,10 +121,13 @@ impl Ideal {
         let mut reduced = Polynomial::clone(polynomial);
         for _ in 0..STEPS {
             let step = reduced.iter().rev().find_map(|(monomial, c)| {
-                self.rules.iter().find_map(|rule| Some((rule, quotient(monomial, &rule.leading)?, *c)))
+                self.rules
+                    .iter()
+                    .find_map(|rule| Some((rule, quotient(monomial, &rule.leading)?, *c)))
             });
             let Some((rule, factor, c)) = step else { return Some(reduced) };
-            reduced = plus(ones, &reduced, c.wrapping_neg() & ones, &times(&rule.polynomial, &factor))?;
+            reduced =
+                plus(ones, &reduced, c.wrapping_neg() & ones, &times(&rule.polynomial, &factor))?;
         }
         None
     }

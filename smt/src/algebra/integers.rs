@@ -46,7 +46,8 @@ impl InIntegers {
     pub fn model_of_bits(&self, terms: &Terms, integers: &Model<'_>) -> Option<Model<'static>> {
         let of_numbers = self.numbers.iter().map(|&(_, _, integer)| integer);
         let of_reads = self.reads.iter().flat_map(|&(_, at, element)| [at, element]);
-        let evaluated = integers.values(terms, &of_numbers.chain(of_reads).collect::<Vec<TermId>>())?;
+        let evaluated =
+            integers.values(terms, &of_numbers.chain(of_reads).collect::<Vec<TermId>>())?;
         let mut evaluated = evaluated.into_iter().map(|value| match value {
             Value::Int(number) => Some(number.cast_unsigned()),
             Value::Bool(_) | Value::Bv { .. } | Value::Array(_) => None,
@@ -57,7 +58,9 @@ impl InIntegers {
         }
         for &(array, ..) in &self.reads {
             let (at, element) = (evaluated.next()??, evaluated.next()??);
-            let Value::Array(old) = values.remove(&array).unwrap_or_else(|| terms.default_value(array.0)) else {
+            let Value::Array(old) =
+                values.remove(&array).unwrap_or_else(|| terms.default_value(array.0))
+            else {
                 return None;
             };
             values.insert(array, Value::Array(old.with(at, element)));
@@ -72,7 +75,9 @@ impl InIntegers {
 /// The formula over integers. None if that is large or has neither sums nor reads.
 pub fn in_integers(terms: &mut Terms, formula: TermId) -> Option<InIntegers> {
     let order = terms.post_order(&[formula], |_| false);
-    let is_reason = |&t: &TermId| matches!(terms.get(t), Term::BvBin(BvBin::Add | BvBin::Mul, ..) | Term::Select(..));
+    let is_reason = |&t: &TermId| {
+        matches!(terms.get(t), Term::BvBin(BvBin::Add | BvBin::Mul, ..) | Term::Select(..))
+    };
     if order.len() > SIZE || !order.iter().any(is_reason) {
         return None;
     }
@@ -102,7 +107,9 @@ pub fn in_integers(terms: &mut Terms, formula: TermId) -> Option<InIntegers> {
     let mut reads = Vec::new();
     for (&array, of_array) in &integers.reads {
         let array = var(terms, array).expect("only reads of array variables are noted");
-        reads.extend(of_array.iter().map(|read| (array, integers.of(read.index).term, read.element.term)));
+        reads.extend(
+            of_array.iter().map(|read| (array, integers.of(read.index).term, read.element.term)),
+        );
     }
     integers.compare_reads(terms);
     let whole = integers.conditions[&formula];
@@ -181,7 +188,8 @@ impl Integers {
         if let Some(&known) = self.reduced.get(&(number.term, width, signed)) {
             return known;
         }
-        let times = if from == to { Self::constant(terms, from) } else { self.fresh(terms, from, to) };
+        let times =
+            if from == to { Self::constant(terms, from) } else { self.fresh(terms, from, to) };
         let multiple = terms.int_mul_const(power(width), times.term);
         let term = terms.int_sub(number.term, multiple);
         let (mut low, mut high) = (least, least + power(width) - 1);
@@ -223,7 +231,11 @@ impl Integers {
 
     /// The greatest integer that is not greater than the quotient by a positive number.
     fn quotient(terms: &mut Terms, a: Number, by: i128) -> Number {
-        Number { term: terms.int_div(a.term, by), low: a.low.div_euclid(by), high: a.high.div_euclid(by) }
+        Number {
+            term: terms.int_div(a.term, by),
+            low: a.low.div_euclid(by),
+            high: a.high.div_euclid(by),
+        }
     }
 
     fn number(&mut self, terms: &mut Terms, t: TermId, width: u32) -> Number {
@@ -268,7 +280,9 @@ impl Integers {
                         let negated = Self::multiple(terms, -1, known(self, b)?)?;
                         Self::sum(terms, known(self, a)?, negated)
                     }
-                    (BvBin::Mul, Some(factor)) => Self::multiple(terms, negative(factor), known(self, a)?)?,
+                    (BvBin::Mul, Some(factor)) => {
+                        Self::multiple(terms, negative(factor), known(self, a)?)?
+                    }
                     (BvBin::Shl, Some(by)) if by < u128::from(width) => {
                         Self::multiple(terms, 1 << by, known(self, a)?)?
                     }
@@ -289,7 +303,9 @@ impl Integers {
                         self.rest(terms, a, by.cast_signed())
                     }
                     // The lowest bits.
-                    (BvBin::And, Some(mask)) if mask < u128::MAX && (mask + 1).is_power_of_two() => {
+                    (BvBin::And, Some(mask))
+                        if mask < u128::MAX && (mask + 1).is_power_of_two() =>
+                    {
                         let a = self.unsigned(terms, a);
                         self.rest(terms, a, (mask + 1).cast_signed())
                     }
@@ -327,8 +343,11 @@ impl Integers {
             for (at, one) in reads.iter().enumerate() {
                 for other in &reads[..at] {
                     let width = terms.width(one.index);
-                    let distance = terms.int_sub(self.of(one.index).term, self.of(other.index).term);
-                    let apart = terms.as_int(distance).map(|distance| distance.rem_euclid(power(width)) != 0);
+                    let distance =
+                        terms.int_sub(self.of(one.index).term, self.of(other.index).term);
+                    let apart = terms
+                        .as_int(distance)
+                        .map(|distance| distance.rem_euclid(power(width)) != 0);
                     let same_index = match apart {
                         Some(true) => continue,
                         Some(false) => Terms::tru(),
@@ -380,7 +399,8 @@ impl Integers {
     }
 
     fn equal(&mut self, terms: &mut Terms, a: TermId, b: TermId, width: u32) -> TermId {
-        let fits = |number: Number, least: i128| number.low >= least && number.high < least + power(width);
+        let fits =
+            |number: Number, least: i128| number.low >= least && number.high < least + power(width);
         let (x, y) = (self.of(a), self.of(b));
         if [-power(width - 1), 0].into_iter().any(|least| fits(x, least) && fits(y, least)) {
             return terms.eq(x.term, y.term);

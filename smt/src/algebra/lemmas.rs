@@ -58,9 +58,12 @@ fn divisions(terms: &mut Terms, nodes: &[TermId]) -> Zeros {
     }
     let mut found = Zeros::new();
     for &quotient in nodes {
-        let Some(Division { dividend, divisor, rest, signed }) = division(terms, quotient) else { continue };
+        let Some(Division { dividend, divisor, rest, signed }) = division(terms, quotient) else {
+            continue;
+        };
         let own = terms.width(quotient);
-        let widths = wide.iter().filter(|entry| (entry.0, entry.2) == (own, signed)).map(|entry| entry.1);
+        let widths =
+            wide.iter().filter(|entry| (entry.0, entry.2) == (own, signed)).map(|entry| entry.1);
         for width in widths.chain([own]) {
             let [dividend, divisor, quotient, rest] =
                 [dividend, divisor, quotient, rest].map(|t| extension(terms, width, t, signed));
@@ -207,7 +210,11 @@ pub(super) fn equations(terms: &mut Terms, parts: &[TermId]) -> Zeros {
 }
 
 /// What the equations of a conjunction define, by width. Extensions of equal numbers are equal.
-pub(super) fn all_definitions(terms: &mut Terms, equations: &Zeros, nodes: &[TermId]) -> BTreeMap<u32, Definitions> {
+pub(super) fn all_definitions(
+    terms: &mut Terms,
+    equations: &Zeros,
+    nodes: &[TermId],
+) -> BTreeMap<u32, Definitions> {
     let mut zeros = divisions(terms, nodes);
     for (&width, of_width) in equations {
         zeros.entry(width).or_default().extend(of_width.iter().cloned());
@@ -216,12 +223,17 @@ pub(super) fn all_definitions(terms: &mut Terms, equations: &Zeros, nodes: &[Ter
     while let Some((width, of_width)) = zeros.pop_first() {
         let definitions = Definitions::new(width, &of_width);
         for &t in nodes {
-            let (Term::Sext { width: wide, arg } | Term::Zext { width: wide, arg }) = *terms.get(t) else { continue };
+            let (Term::Sext { width: wide, arg } | Term::Zext { width: wide, arg }) = *terms.get(t)
+            else {
+                continue;
+            };
             if terms.width(arg) != width {
                 continue;
             }
             let polynomial = terms.polynomial(arg);
-            let Some(reduced) = definitions.reduce(&polynomial).filter(|reduced| *reduced != polynomial) else {
+            let Some(reduced) =
+                definitions.reduce(&polynomial).filter(|reduced| *reduced != polynomial)
+            else {
                 continue;
             };
             let equal = terms.polynomial_term(width, &reduced);

@@ -32,7 +32,9 @@ use ideal::{Ideal, degree};
 
 pub use integers::{InIntegers, in_integers};
 pub use lemmas::{conjectures, consequences, low_bits_of_products};
-pub use opaque::{all_without_products, has_product, has_quotient, needs_circuits, without_products};
+pub use opaque::{
+    all_without_products, has_product, has_quotient, needs_circuits, without_products,
+};
 
 /// The most nodes of a formula.
 const SIZE: usize = 4_000;
@@ -118,10 +120,14 @@ impl Increments {
 
     /// Whether a number is a constant in each case.
     fn is_choice(&mut self, terms: &Terms, t: TermId) -> bool {
-        for node in terms.post_order(&[t], |node| self.memo.contains_key(&node) || !is_number(terms, node)) {
+        for node in
+            terms.post_order(&[t], |node| self.memo.contains_key(&node) || !is_number(terms, node))
+        {
             let is_choice = match *terms.get(node) {
                 Term::Ite(_, yes, no) => self.memo[&yes] && self.memo[&no],
-                Term::BvBin(BvBin::Add | BvBin::Sub | BvBin::Mul, a, b) => self.memo[&a] && self.memo[&b],
+                Term::BvBin(BvBin::Add | BvBin::Sub | BvBin::Mul, a, b) => {
+                    self.memo[&a] && self.memo[&b]
+                }
                 _ => terms.as_value(node).is_some(),
             };
             self.memo.insert(node, is_choice);
@@ -187,7 +193,8 @@ fn hard(terms: &mut Terms, node: TermId, choices: usize) -> Option<Polynomial> {
             _ => false,
         })
     };
-    let long = difference.len() >= CHOICES && difference.keys().filter(is_choice).count() >= choices;
+    let long =
+        difference.len() >= CHOICES && difference.keys().filter(is_choice).count() >= choices;
     (long || degree(&difference) > 1).then_some(difference)
 }
 
@@ -230,7 +237,8 @@ fn rewritten(terms: &mut Terms, formula: TermId) -> TermId {
     let zeros = lemmas::equations(terms, &parts);
     let nodes = terms.post_order(&[formula], |_| false);
     let definitions = lemmas::all_definitions(terms, &zeros, &nodes);
-    let ideals = zeros.into_iter().map(|(width, zeros)| (width, Ideal::new(width, zeros))).collect();
+    let ideals =
+        zeros.into_iter().map(|(width, zeros)| (width, Ideal::new(width, zeros))).collect();
     let mut rewriting = Rewriting { known, ideals, definitions, ..Rewriting::default() };
     let simpler: Vec<TermId> = parts.into_iter().map(|part| rewriting.part(terms, part)).collect();
     terms.and_all(&simpler)
@@ -276,7 +284,8 @@ impl Rewriting {
     }
 
     fn all(&mut self, terms: &mut Terms, t: TermId) -> TermId {
-        let order = terms.post_order(&[t], |t| self.memo.contains_key(&t) || self.known.contains_key(&t));
+        let order =
+            terms.post_order(&[t], |t| self.memo.contains_key(&t) || self.known.contains_key(&t));
         for t in order {
             let new = terms.rebuild(t, |child| self.value(child));
             let new = match self.bounds.extended(terms, new) {
@@ -316,10 +325,14 @@ impl Rewriting {
     /// A number, reduced where that makes it simpler.
     fn number(&self, terms: &mut Terms, t: TermId) -> TermId {
         let width = terms.width(t);
-        let Some(ideal) = self.ideals.get(&width).filter(|_| terms.is_arithmetic(t)) else { return t };
+        let Some(ideal) = self.ideals.get(&width).filter(|_| terms.is_arithmetic(t)) else {
+            return t;
+        };
         let polynomial = terms.polynomial(t);
         match ideal.reduce(&polynomial) {
-            Some(reduced) if degree(&reduced) < degree(&polynomial) => terms.polynomial_term(width, &reduced),
+            Some(reduced) if degree(&reduced) < degree(&polynomial) => {
+                terms.polynomial_term(width, &reduced)
+            }
             _ => t,
         }
     }
@@ -336,10 +349,15 @@ fn split(terms: &mut Terms, formula: TermId) -> Option<Vec<TermId>> {
         let Some(polynomial) = hard(terms, node, 1) else { continue };
         let parts: BTreeSet<TermId> = polynomial.keys().flatten().copied().collect();
         let parts: Vec<TermId> = parts.into_iter().collect();
-        let choice = terms.post_order(&parts, |_| false).into_iter().rev().find_map(|t| match *terms.get(t) {
-            Term::Ite(condition, yes, _) if matches!(terms.sort(yes), Sort::Bv(_)) => Some(condition),
-            _ => None,
-        });
+        let choice =
+            terms.post_order(&parts, |_| false).into_iter().rev().find_map(|t| {
+                match *terms.get(t) {
+                    Term::Ite(condition, yes, _) if matches!(terms.sort(yes), Sort::Bv(_)) => {
+                        Some(condition)
+                    }
+                    _ => None,
+                }
+            });
         if let Some(condition) = choice {
             let not = terms.not(condition);
             return Some([not, condition].map(|case| assume(terms, formula, case)).to_vec());

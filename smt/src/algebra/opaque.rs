@@ -32,17 +32,26 @@ const SMALL_FACTORS: u32 = 20;
 
 /// Whether a product of unknowns that are not both of few bits occurs in a term.
 pub fn has_product(terms: &Terms, t: TermId) -> bool {
-    terms.post_order(&[t], |_| false).into_iter().any(|t| is_product(terms, t) && !is_small(terms, t))
+    terms
+        .post_order(&[t], |_| false)
+        .into_iter()
+        .any(|t| is_product(terms, t) && !is_small(terms, t))
 }
 
 /// Whether a product, quotient or remainder occurs in a term whose circuit is an obstacle.
 pub fn needs_circuits(terms: &Terms, t: TermId) -> bool {
-    terms.post_order(&[t], |_| false).into_iter().any(|t| is_opaque(terms, t) && !is_small(terms, t))
+    terms
+        .post_order(&[t], |_| false)
+        .into_iter()
+        .any(|t| is_opaque(terms, t) && !is_small(terms, t))
 }
 
 /// Whether a quotient or remainder that needs a circuit occurs in a term.
 pub fn has_quotient(terms: &Terms, t: TermId) -> bool {
-    terms.post_order(&[t], |_| false).into_iter().any(|t| is_opaque(terms, t) && !is_product(terms, t))
+    terms
+        .post_order(&[t], |_| false)
+        .into_iter()
+        .any(|t| is_opaque(terms, t) && !is_product(terms, t))
 }
 
 fn is_product(terms: &Terms, t: TermId) -> bool {
@@ -57,7 +66,9 @@ fn is_product(terms: &Terms, t: TermId) -> bool {
 /// Whether a product is one of two numbers of few bits.
 fn is_small(terms: &Terms, t: TermId) -> bool {
     match *terms.get(t) {
-        Term::BvBin(BvBin::Mul, a, b) => significant_bits(terms, a) + significant_bits(terms, b) <= SMALL_FACTORS,
+        Term::BvBin(BvBin::Mul, a, b) => {
+            significant_bits(terms, a) + significant_bits(terms, b) <= SMALL_FACTORS
+        }
         _ => false,
     }
 }

@@ -8,7 +8,9 @@ use proptest::prelude::*;
 use super::opaque::{Parts, without_products};
 use super::{by_cases, conjectures, consequences, in_integers};
 use crate::solver::{CheckResult, Limits, Solver, Z3Config, Z3Logic, Z3Solver};
-use crate::term::{ArrayValue, Builder, BvBin, BvCmp, BvUn, Sort, Term, TermId, Terms, Value, config};
+use crate::term::{
+    ArrayValue, Builder, BvBin, BvCmp, BvUn, Sort, Term, TermId, Terms, Value, config,
+};
 
 /// Whether the facts and the negation of the goal are found to contradict each other.
 fn proves(n: &mut Builder, facts: &[TermId], goal: TermId) -> bool {
@@ -82,8 +84,10 @@ fn what_is_added_may_depend_on_several_conditions() {
         let other = n.terms.ite(is_d, with_d, other);
         let after = n.terms.ite(is_q, with_q, other);
         let goal = sum(&mut n, [after, q1, d1, v1]);
-        let one_at_a_time = [n.terms.and(is_q, is_d), n.terms.and(is_q, paid), n.terms.and(is_d, paid)];
-        let facts: Vec<TermId> = one_at_a_time.map(|both| n.terms.not(both)).into_iter().chain([before]).collect();
+        let one_at_a_time =
+            [n.terms.and(is_q, is_d), n.terms.and(is_q, paid), n.terms.and(is_d, paid)];
+        let facts: Vec<TermId> =
+            one_at_a_time.map(|both| n.terms.not(both)).into_iter().chain([before]).collect();
         follows(&mut n, &facts, goal)
     };
     assert!(after(25));
@@ -146,7 +150,8 @@ fn follows(n: &mut Builder, facts: &[TermId], goal: TermId) -> bool {
     let free = without_products(&mut n.terms, simpler).unwrap_or(simpler);
     let mut solver = Z3Solver::new(&Z3Config { logic: Some(Z3Logic::QfBv), ..Z3Config::default() });
     solver.assert(&n.terms, free);
-    solver.check(&n.terms, &[], &Limits::none().at_most(Duration::from_secs(20))).truth() == Some(false)
+    solver.check(&n.terms, &[], &Limits::none().at_most(Duration::from_secs(20))).truth()
+        == Some(false)
 }
 
 /// A round of a loop in which the first of some divisors of x counts, in a place of its own.
@@ -265,7 +270,8 @@ impl Maker<'_> {
         match choice {
             0 if width == NARROW && self.reads && depth > 0 => {
                 let index = self.number(NARROW, depth - 1);
-                let array = self.terms.symbol(ARRAY, Sort::Array { index: NARROW, element: NARROW });
+                let array =
+                    self.terms.symbol(ARRAY, Sort::Array { index: NARROW, element: NARROW });
                 let array = self.terms.var(array, 0);
                 self.terms.select(array, index)
             }
@@ -275,18 +281,24 @@ impl Maker<'_> {
             }
             0 | 1 => {
                 let narrow = self.number(NARROW, depth.saturating_sub(1));
-                if choice == 0 { self.terms.sext(width, narrow) } else { self.terms.zext(width, narrow) }
+                if choice == 0 {
+                    self.terms.sext(width, narrow)
+                } else {
+                    self.terms.zext(width, narrow)
+                }
             }
             2 => {
                 let bits = self.below(4) as u128;
                 self.terms.bv(width, bits)
             }
             3 => {
-                let (c, a, b) = (self.atom(0), self.number(width, depth - 1), self.number(width, depth - 1));
+                let (c, a, b) =
+                    (self.atom(0), self.number(width, depth - 1), self.number(width, depth - 1));
                 self.terms.ite(c, a, b)
             }
             9 | 10 => {
-                let op = [BvBin::Udiv, BvBin::Sdiv, BvBin::Lshr, BvBin::Urem, BvBin::Srem][self.below(5)];
+                let op = [BvBin::Udiv, BvBin::Sdiv, BvBin::Lshr, BvBin::Urem, BvBin::Srem]
+                    [self.below(5)];
                 let (a, by) = (self.number(width, depth - 1), self.below(6) as u128);
                 let by = self.terms.bv(width, by);
                 self.terms.bv_bin(op, a, by)
@@ -326,7 +338,8 @@ impl Maker<'_> {
             2 => {
                 let one = self.terms.bv(width, 1);
                 let next = self.terms.bv_bin(BvBin::Add, a, one);
-                let (low, high) = (self.terms.bv_cmp(BvCmp::Sle, a, b), self.terms.bv_cmp(BvCmp::Slt, b, next));
+                let (low, high) =
+                    (self.terms.bv_cmp(BvCmp::Sle, a, b), self.terms.bv_cmp(BvCmp::Slt, b, next));
                 self.terms.and(low, high)
             }
             _ => self.terms.eq(a, b),
@@ -344,7 +357,8 @@ impl Maker<'_> {
             }
             if self.below(3) == 0 {
                 // What is added depends on more conditions.
-                let (d, more, other) = (self.atom(0), self.terms.bv(NARROW, 2), self.terms.bv(NARROW, 5));
+                let (d, more, other) =
+                    (self.atom(0), self.terms.bv(NARROW, 2), self.terms.bv(NARROW, 5));
                 let more = self.terms.ite(d, more, other);
                 let more = self.terms.bv_bin(BvBin::Add, a, more);
                 let d = self.atom(0);
@@ -455,7 +469,8 @@ fn contradicts(terms: &mut Terms, formula: TermId) -> bool {
     let Some(integers) = in_integers(terms, formula) else { return false };
     let mut solver = Z3Solver::new(&Z3Config::default());
     solver.assert(terms, integers.formula);
-    solver.check(terms, &[], &Limits::none().at_most(Duration::from_secs(20))).truth() == Some(false)
+    solver.check(terms, &[], &Limits::none().at_most(Duration::from_secs(20))).truth()
+        == Some(false)
 }
 
 proptest! {
@@ -501,7 +516,10 @@ fn equal_indices_mean_equal_elements_over_integers() {
 fn a_model_over_integers_tells_bits() {
     let mut n = Builder::new(32);
     let [i, j, x] = ["i", "j", "x"].map(|name| n.var(name));
-    let (array, flag) = (n.terms.symbol("a", Sort::Array { index: 32, element: 32 }), n.terms.symbol("f", Sort::Bool));
+    let (array, flag) = (
+        n.terms.symbol("a", Sort::Array { index: 32, element: 32 }),
+        n.terms.symbol("f", Sort::Bool),
+    );
     let (array, flag) = (n.terms.var(array, 0), n.terms.var(flag, 2));
     let [first, second] = [i, j].map(|index| n.terms.select(array, index));
     let (sum, negative, large) = (n.add(x, first), n.k(0xffff_fff9), n.k(0xf000_0000));
@@ -519,7 +537,9 @@ fn a_model_over_integers_tells_bits() {
     let integers = in_integers(&mut n.terms, formula).expect("there are sums and reads");
     let mut solver = Z3Solver::new(&Z3Config::default());
     solver.assert(&n.terms, integers.formula);
-    let CheckResult::Sat(model) = solver.check(&n.terms, &[], &Limits::none()) else { panic!("it has a model") };
+    let CheckResult::Sat(model) = solver.check(&n.terms, &[], &Limits::none()) else {
+        panic!("it has a model")
+    };
     let bits = integers.model_of_bits(&n.terms, &model).expect("numbers are small");
     assert_eq!(bits.holds(&n.terms, formula), Some(true));
 }
@@ -572,10 +592,18 @@ fn value(terms: &Terms, parts: &Parts, bits: u128, t: TermId) -> Value {
         }
         if terms.symbol_name(symbol) == ARRAY {
             let zeros = ArrayValue::constant(NARROW, NARROW, 0);
-            return Value::Array((0..).zip(ELEMENTS).fold(zeros, |array, (index, element)| array.with(index, element)));
+            return Value::Array(
+                (0..)
+                    .zip(ELEMENTS)
+                    .fold(zeros, |array, (index, element)| array.with(index, element)),
+            );
         }
         let var = terms.find_var(symbol, index);
-        let (&part, _) = parts.opaque.iter().find(|(_, of)| Some(**of) == var).expect("a variable for a product");
+        let (&part, _) = parts
+            .opaque
+            .iter()
+            .find(|(_, of)| Some(**of) == var)
+            .expect("a variable for a product");
         value(terms, parts, bits, part)
     })
 }
@@ -584,7 +612,9 @@ fn value(terms: &Terms, parts: &Parts, bits: u128, t: TermId) -> Value {
 fn is_opaque(terms: &Terms, t: TermId) -> bool {
     match *terms.get(t) {
         Term::BvBin(BvBin::Mul, a, b) => terms.as_value(a).is_none() && terms.as_value(b).is_none(),
-        Term::BvBin(BvBin::Srem | BvBin::Urem, _, by) => terms.as_bv(by).is_none_or(|by| !by.is_power_of_two()),
+        Term::BvBin(BvBin::Srem | BvBin::Urem, _, by) => {
+            terms.as_bv(by).is_none_or(|by| !by.is_power_of_two())
+        }
         _ => false,
     }
 }

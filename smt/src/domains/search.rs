@@ -89,7 +89,9 @@ impl Search {
             }
         }
         // So that those for fewer values than a variable has are not gone through.
-        watched.iter_mut().for_each(|constraints| constraints.sort_by_key(|&(_, threshold)| Reverse(threshold)));
+        watched
+            .iter_mut()
+            .for_each(|constraints| constraints.sort_by_key(|&(_, threshold)| Reverse(threshold)));
         let count = problem.constraints.len();
         Search {
             problem,
@@ -185,10 +187,17 @@ impl Search {
                     vars.iter().filter(|&&var| domains[var].count_ones() > 1).count() > 1
                 };
                 let weight = |var: usize| -> u64 {
-                    self.watched[var].iter().filter(|(at, _)| undecided(*at)).map(|(at, _)| self.weights[*at]).sum()
+                    self.watched[var]
+                        .iter()
+                        .filter(|(at, _)| undecided(*at))
+                        .map(|(at, _)| self.weights[*at])
+                        .sum()
                 };
-                let ratio = |var: usize| f64::from(domains[var].count_ones()) / (weight(var) + 1) as f64;
-                open.map(|var| (ratio(var), var)).min_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, var)| var)
+                let ratio =
+                    |var: usize| f64::from(domains[var].count_ones()) / (weight(var) + 1) as f64;
+                open.map(|var| (ratio(var), var))
+                    .min_by(|a, b| a.0.total_cmp(&b.0))
+                    .map(|(_, var)| var)
             }
         }
     }
@@ -225,7 +234,9 @@ impl Search {
         }
         self.trail.push((var, old));
         let count = values.count_ones();
-        for &(constraint, _) in self.watched[var].iter().take_while(|&&(_, threshold)| count <= threshold) {
+        for &(constraint, _) in
+            self.watched[var].iter().take_while(|&&(_, threshold)| count <= threshold)
+        {
             if !std::mem::replace(&mut self.queued[constraint], true) {
                 self.queue.push_back(constraint);
             }
@@ -259,7 +270,9 @@ impl Search {
                     None => continue,
                 },
             }
-            for &(var, values) in kept.iter().take(count).filter(|(_, values)| *values != Domain::MAX) {
+            for &(var, values) in
+                kept.iter().take(count).filter(|(_, values)| *values != Domain::MAX)
+            {
                 if values == 0 {
                     self.weights[at] += 1;
                     for rest in self.queue.drain(..) {
@@ -284,7 +297,8 @@ impl Search {
     /// The variable of a constraint that is not decided, or the last one if all are; none if there are several.
     fn last_open(&self, constraint: usize) -> Option<usize> {
         let vars = &self.problem.constraints[constraint].vars;
-        let mut open = vars.iter().copied().filter(|&var| self.problem.domains[var].count_ones() > 1);
+        let mut open =
+            vars.iter().copied().filter(|&var| self.problem.domains[var].count_ones() > 1);
         match (open.next(), open.next()) {
             (None, _) => vars.last().copied(),
             (var, None) => var,
@@ -300,7 +314,10 @@ impl Search {
         let mut kept = 0;
         for at in ones(domains[var]) {
             let mut value = |sym, index| {
-                let found = constraint.vars.iter().find(|&&one| (vars[one].sym, vars[one].index) == (sym, index));
+                let found = constraint
+                    .vars
+                    .iter()
+                    .find(|&&one| (vars[one].sym, vars[one].index) == (sym, index));
                 match found {
                     Some(&one) if one == var => vars[var].values[at].clone(),
                     Some(&one) => vars[one].values[domains[one].trailing_zeros() as usize].clone(),

@@ -67,7 +67,11 @@ pub(super) struct Problem {
 
 impl Problem {
     /// The conjuncts of a formula as constraints; none if they are not of the kind that tables are good for.
-    pub(super) fn new(terms: &mut Terms, formula: TermId, over: &dyn Fn() -> bool) -> Option<Problem> {
+    pub(super) fn new(
+        terms: &mut Terms,
+        formula: TermId,
+        over: &dyn Fn() -> bool,
+    ) -> Option<Problem> {
         let mut symbols: Vec<Vec<(SymId, u32)>> = Vec::new();
         let mut unary: BTreeMap<(SymId, u32), Vec<TermId>> = BTreeMap::new();
         let mut several = Vec::new();
@@ -86,7 +90,8 @@ impl Problem {
                 return None;
             }
             left = usize::checked_sub(left, size)?;
-            let found: BTreeSet<(SymId, u32)> = order.into_iter().filter_map(|t| terms.as_var(t)).collect();
+            let found: BTreeSet<(SymId, u32)> =
+                order.into_iter().filter_map(|t| terms.as_var(t)).collect();
             let found = Vec::from_iter(found);
             for &instance in &found {
                 unary.entry(instance).or_default();
@@ -105,17 +110,22 @@ impl Problem {
         let mut kinds: FxHashMap<Vec<Value>, Rc<[Value]>> = FxHashMap::default();
         for ((sym, index), conditions) in unary {
             let values = values(terms, sym, index, &conditions)?;
-            let values = kinds.entry(values).or_insert_with_key(|values| values.as_slice().into()).clone();
+            let values =
+                kinds.entry(values).or_insert_with_key(|values| values.as_slice().into()).clone();
             numbers.insert((sym, index), vars.len());
             vars.push(Variable { sym, index, values });
         }
-        let mut problem =
-            Problem { domains: vars.iter().map(|var| all(var.values.len())).collect(), vars, constraints: Vec::new() };
+        let mut problem = Problem {
+            domains: vars.iter().map(|var| all(var.values.len())).collect(),
+            vars,
+            constraints: Vec::new(),
+        };
         let mut tables: FxHashMap<(TermId, Vec<*const Value>), Rc<Table>> = FxHashMap::default();
         let (mut budget, mut wide) = (ALL_CELLS, 0);
         for (conjunct, instances) in several.into_iter().zip(symbols) {
             let vars: Vec<usize> = instances.iter().map(|instance| numbers[instance]).collect();
-            let sizes: Vec<usize> = vars.iter().map(|&var| problem.vars[var].values.len()).collect();
+            let sizes: Vec<usize> =
+                vars.iter().map(|&var| problem.vars[var].values.len()).collect();
             // Of three variables there are at most as many cells as 128 to the power of three.
             let cells = if vars.len() > 3 { usize::MAX } else { sizes.iter().product() };
             if cells > CELLS {
@@ -131,7 +141,8 @@ impl Problem {
             let shape = terms.substitute(conjunct, &mut |_, sym, index| {
                 instances.iter().position(|instance| *instance == (sym, index)).map(|at| places[at])
             });
-            let domains: Vec<Rc<[Value]>> = vars.iter().map(|&var| Rc::clone(&problem.vars[var].values)).collect();
+            let domains: Vec<Rc<[Value]>> =
+                vars.iter().map(|&var| Rc::clone(&problem.vars[var].values)).collect();
             let key = (shape, domains.iter().map(|values| values.as_ptr()).collect());
             let table = match tables.get(&key) {
                 Some(table) => Rc::clone(table),
@@ -174,17 +185,22 @@ fn values(terms: &Terms, sym: SymId, index: u32, conditions: &[TermId]) -> Optio
             if high - low >= 2 * VALUES as i128 {
                 return None;
             }
-            (low..=high).map(|number| Value::Bv { width, bits: from_signed(width, number) }).collect()
+            (low..=high)
+                .map(|number| Value::Bv { width, bits: from_signed(width, number) })
+                .collect()
         }
         Sort::Bv(_) | Sort::Int | Sort::Array { .. } => return None,
     };
     let mut holding = Vec::new();
     for value in candidates {
-        if conditions.iter().all(|&c| terms.eval(c, &mut |_, _| value.clone()) == Value::Bool(true)) {
+        if conditions.iter().all(|&c| terms.eval(c, &mut |_, _| value.clone()) == Value::Bool(true))
+        {
             holding.push(value);
         }
     }
-    debug_assert!(conditions.iter().all(|&c| terms.symbols(c).into_iter().all(|found| found == (sym, index))));
+    debug_assert!(
+        conditions.iter().all(|&c| terms.symbols(c).into_iter().all(|found| found == (sym, index)))
+    );
     (holding.len() <= VALUES).then_some(holding)
 }
 
@@ -218,7 +234,8 @@ impl Table {
         domains: &[Rc<[Value]>],
         over: &dyn Fn() -> bool,
     ) -> Option<Table> {
-        let symbols: Vec<SymId> = places.iter().filter_map(|place| Some(terms.as_var(*place)?.0)).collect();
+        let symbols: Vec<SymId> =
+            places.iter().filter_map(|place| Some(terms.as_var(*place)?.0)).collect();
         let mut evaluator = Evaluator::new(terms, &[term]);
         let mut done = 0;
         let mut holds = |at: &[usize]| {
@@ -288,7 +305,9 @@ impl Table {
                     if other.count_ones() > excluded {
                         return own;
                     }
-                    ones(own).filter(|&value| rows[value] & other != 0).fold(0, |all, value| all | 1 << value)
+                    ones(own)
+                        .filter(|&value| rows[value] & other != 0)
+                        .fold(0, |all, value| all | 1 << value)
                 };
                 let first = one(&rows[0], excluded[0], first, second);
                 [first, one(&rows[1], excluded[1], second, first), 0]

@@ -10,7 +10,13 @@ use crate::term::{BvBin, BvCmp, Sort, TermId, Terms, Value};
 const WIDTH: u32 = 16;
 
 /// Variables with values in a range, and the conditions for that.
-fn variables(terms: &mut Terms, name: &str, count: usize, low: i128, high: i128) -> (Vec<TermId>, Vec<TermId>) {
+fn variables(
+    terms: &mut Terms,
+    name: &str,
+    count: usize,
+    low: i128,
+    high: i128,
+) -> (Vec<TermId>, Vec<TermId>) {
     let (mut vars, mut conditions) = (Vec::new(), Vec::new());
     for number in 0..count {
         let symbol = terms.symbol(&format!("{name}{number}"), Sort::Bv(WIDTH));
@@ -91,9 +97,14 @@ fn constraints_between_many_are_evaluated() {
     let (vars, mut conditions) = variables(terms, "x", 16, 1, 16);
     different(terms, &vars, &mut conditions);
     let wanted = number_of(terms, 34);
-    let lines = (0..4).flat_map(|at| [[0, 1, 2, 3].map(|step| 4 * at + step), [0, 1, 2, 3].map(|step| 4 * step + at)]);
+    let lines = (0..4).flat_map(|at| {
+        [[0, 1, 2, 3].map(|step| 4 * at + step), [0, 1, 2, 3].map(|step| 4 * step + at)]
+    });
     for line in lines {
-        let sum = line.into_iter().map(|at| vars[at]).reduce(|sum, var| terms.bv_bin(BvBin::Add, sum, var));
+        let sum = line
+            .into_iter()
+            .map(|at| vars[at])
+            .reduce(|sum, var| terms.bv_bin(BvBin::Add, sum, var));
         conditions.push(terms.eq(sum.expect("there are four"), wanted));
     }
     let found = found(terms, &conditions);

@@ -50,14 +50,18 @@ impl Interpolator for Candidates {
         };
         let cuts = task.path.len() - 1;
         let liveness = Liveness::new(task.terms, task.path, &slice);
-        let live: Vec<BTreeSet<SymId>> = (0..cuts).map(|cut| live_at(task, &liveness, cut)).collect();
+        let live: Vec<BTreeSet<SymId>> =
+            (0..cuts).map(|cut| live_at(task, &liveness, cut)).collect();
         let pool = pool(task, &slice);
         let mut reads = Reads::default();
         let mut candidates = Vec::with_capacity(cuts);
         let affine = affine_at_places(task, &live);
         for (cut, live) in live.iter().enumerate() {
-            let mut found: Vec<TermId> =
-                pool.iter().copied().filter(|&t| reads.of(task.terms, t).iter().all(|s| live.contains(s))).collect();
+            let mut found: Vec<TermId> = pool
+                .iter()
+                .copied()
+                .filter(|&t| reads.of(task.terms, t).iter().all(|s| live.contains(s)))
+                .collect();
             found.extend(pairs(task.terms, live, &pool));
             found.extend(&affine[&place(task, cut)]);
             let mut seen = BTreeSet::new();
@@ -82,7 +86,12 @@ impl Interpolator for Candidates {
         let atoms: Vec<Vec<TermId>> = own
             .iter()
             .map(|literals| {
-                literals.iter().map(|&l| atom(task.terms, l)).collect::<BTreeSet<_>>().into_iter().collect()
+                literals
+                    .iter()
+                    .map(|&l| atom(task.terms, l))
+                    .collect::<BTreeSet<_>>()
+                    .into_iter()
+                    .collect()
             })
             .collect();
         match minterms::boolean(task, &atoms) {
@@ -107,16 +116,26 @@ fn affine_at_places(task: &mut Task<'_>, live: &[BTreeSet<SymId>]) -> BTreeMap<u
     let mut states: BTreeMap<u32, Vec<State>> = BTreeMap::new();
     for (cut, live) in live.iter().enumerate() {
         // Variables that are live at some cuts only are left to the preconditions.
-        variables.entry(place(task, cut)).and_modify(|all| all.retain(|s| live.contains(s))).or_insert(live.clone());
+        variables
+            .entry(place(task, cut))
+            .and_modify(|all| all.retain(|s| live.contains(s)))
+            .or_insert(live.clone());
     }
     let samples = Samples::of(task);
-    samples.replay(task, |_, _, _| {}, |cut, state| states.entry(place(task, cut)).or_default().push(state.clone()));
+    samples.replay(
+        task,
+        |_, _, _| {},
+        |cut, state| states.entry(place(task, cut)).or_default().push(state.clone()),
+    );
     let mut found = BTreeMap::new();
     for (place, variables) in variables {
         let variables: Vec<SymId> = variables.into_iter().collect();
         let states = states.remove(&place).unwrap_or_default();
         let few = states.len() <= 1;
-        found.insert(place, if few { Vec::new() } else { equations(task.terms, &variables, &states) });
+        found.insert(
+            place,
+            if few { Vec::new() } else { equations(task.terms, &variables, &states) },
+        );
     }
     found
 }
@@ -124,13 +143,18 @@ fn affine_at_places(task: &mut Task<'_>, live: &[BTreeSet<SymId>]) -> BTreeMap<u
 /// The literals of the preconditions of all cuts of the same place, for each cut; empty when no engine left them.
 fn preconditions(task: &mut Task<'_>) -> Vec<Vec<TermId>> {
     let cuts = task.path.len() - 1;
-    let Some(preconditions) = task.found.preconditions.clone() else { return vec![Vec::new(); cuts] };
+    let Some(preconditions) = task.found.preconditions.clone() else {
+        return vec![Vec::new(); cuts];
+    };
     let own: Vec<Vec<TermId>> = preconditions.iter().map(|&t| literals(task.terms, t)).collect();
     (0..cuts)
         .map(|cut| {
             let mut all = own[cut].clone();
             for (other, literals) in own.iter().enumerate() {
-                if other != cut && place(task, other) == place(task, cut) && all.len() < MAX_CANDIDATES {
+                if other != cut
+                    && place(task, other) == place(task, cut)
+                    && all.len() < MAX_CANDIDATES
+                {
                     all.extend(literals);
                 }
             }
@@ -158,7 +182,8 @@ fn pool(task: &mut Task<'_>, slice: &super::slice::Slice) -> Vec<TermId> {
     let conditions = with_memory(task, conditions);
     let mut pool = Vec::new();
     let mut seen = BTreeSet::new();
-    let known: Vec<TermId> = task.hints.cuts.iter().flat_map(|hint| hint.known.iter().copied()).collect();
+    let known: Vec<TermId> =
+        task.hints.cuts.iter().flat_map(|hint| hint.known.iter().copied()).collect();
     for t in conditions.into_iter().chain(known) {
         for atom in task.terms.atoms(t) {
             if seen.insert(atom) {

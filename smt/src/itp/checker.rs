@@ -46,13 +46,18 @@ pub enum Rejection {
 }
 
 /// Checks a proposal on the task's solver; only this makes a [`Sequence`].
-pub fn check(task: &mut Task<'_>, proposal: &[TermId], engine: &'static str) -> Result<Sequence, Rejection> {
+pub fn check(
+    task: &mut Task<'_>,
+    proposal: &[TermId],
+    engine: &'static str,
+) -> Result<Sequence, Rejection> {
     let blocks = task.path.len();
     if proposal.len() + 1 != blocks {
         return Err(Rejection::Length { found: proposal.len(), cuts: blocks.saturating_sub(1) });
     }
     for (cut, &term) in proposal.iter().enumerate() {
-        if let Some(&(sym, index)) = task.terms.symbols(term).iter().find(|&&(_, index)| index != 0) {
+        if let Some(&(sym, index)) = task.terms.symbols(term).iter().find(|&&(_, index)| index != 0)
+        {
             return Err(Rejection::Vocabulary { cut, name: task.terms.instance_name(sym, index) });
         }
     }
@@ -63,7 +68,9 @@ pub fn check(task: &mut Task<'_>, proposal: &[TermId], engine: &'static str) -> 
             continue;
         }
         let formula = task.path.formulas[block].as_ref();
-        match OpenBlock::new(task.terms, task.solver, formula, task.limits).implies(&[before], after) {
+        match OpenBlock::new(task.terms, task.solver, formula, task.limits)
+            .implies(&[before], after)
+        {
             Holds::Yes(_) => {}
             Holds::No => return Err(Rejection::NotInductive { block }),
             Holds::Unknown(why) => return Err(Rejection::Unknown { block, why }),

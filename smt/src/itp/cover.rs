@@ -76,9 +76,11 @@ impl Gap<'_> {
                 continue;
             }
             let var = task.terms.var(sym, 0);
-            let equations: Vec<TermId> = leaves.into_iter().map(|leaf| task.terms.eq(var, leaf)).collect();
+            let equations: Vec<TermId> =
+                leaves.into_iter().map(|leaf| task.terms.eq(var, leaf)).collect();
             let values = task.terms.or_all(&equations);
-            let mut fewer: Vec<TermId> = kept.iter().copied().filter(|l| !literals.contains(l)).collect();
+            let mut fewer: Vec<TermId> =
+                kept.iter().copied().filter(|l| !literals.contains(l)).collect();
             fewer.push(values);
             if self.depart(task).implies(&fewer, self.goal).is_yes() {
                 kept = fewer;
@@ -109,11 +111,14 @@ impl Gap<'_> {
             for (sym, about) in about_one(open.terms, &kept) {
                 // An equation says more than many inequalities.
                 let equation = all.iter().copied().find(|&l| match *open.terms.get(l) {
-                    Term::Eq(a, b) => open.terms.as_var(a) == Some((sym, 0)) && open.terms.as_value(b).is_some(),
+                    Term::Eq(a, b) => {
+                        open.terms.as_var(a) == Some((sym, 0)) && open.terms.as_value(b).is_some()
+                    }
                     _ => false,
                 });
                 if let Some(equation) = equation.filter(|_| about.len() >= MANY_LITERALS) {
-                    let mut fewer: Vec<TermId> = kept.iter().copied().filter(|l| !about.contains(l)).collect();
+                    let mut fewer: Vec<TermId> =
+                        kept.iter().copied().filter(|l| !about.contains(l)).collect();
                     fewer.push(equation);
                     if open.implies(&fewer, self.goal).is_yes() {
                         kept = fewer;

@@ -28,7 +28,9 @@ pub(crate) fn forall(
     max_instances: usize,
     limits: &Limits,
 ) -> Option<TermId> {
-    let &Term::Var { sym, index } = terms.get(var) else { panic!("only instances of symbols are eliminated") };
+    let &Term::Var { sym, index } = terms.get(var) else {
+        panic!("only instances of symbols are eliminated")
+    };
     if !occurs(terms, (sym, index), formula) {
         return Some(formula);
     }
@@ -36,7 +38,8 @@ pub(crate) fn forall(
     let mut results = Vec::with_capacity(conjuncts.len());
     for conjunct in conjuncts {
         let disjuncts = terms.disjuncts(conjunct);
-        let (inside, outside): (Vec<_>, Vec<_>) = disjuncts.into_iter().partition(|&d| occurs(terms, (sym, index), d));
+        let (inside, outside): (Vec<_>, Vec<_>) =
+            disjuncts.into_iter().partition(|&d| occurs(terms, (sym, index), d));
         let body = terms.or_all(&inside);
         let without = if inside.is_empty() {
             TermId::FALSE
@@ -67,7 +70,8 @@ fn instances(
     limits: &Limits,
 ) -> Option<TermId> {
     if terms.symbol_sort(var.0) == Sort::Bool {
-        let (with, without) = (replace(terms, var, TermId::TRUE, body), replace(terms, var, TermId::FALSE, body));
+        let (with, without) =
+            (replace(terms, var, TermId::TRUE, body), replace(terms, var, TermId::FALSE, body));
         return Some(terms.and(with, without));
     }
     if let Sort::Array { .. } = terms.symbol_sort(var.0) {
@@ -89,7 +93,9 @@ fn instances(
             }
             CheckResult::Unknown(_) => break,
             CheckResult::Sat(model) => {
-                let value = |&(sym, index): &(SymId, u32)| Some(((sym, index), model.value(terms, sym, index)?));
+                let value = |&(sym, index): &(SymId, u32)| {
+                    Some(((sym, index), model.value(terms, sym, index)?))
+                };
                 match free.iter().map(value).collect::<Option<_>>() {
                     Some(values) => values,
                     None => break,
@@ -180,8 +186,12 @@ fn candidates(terms: &mut Terms, var: (SymId, u32), body: TermId) -> Vec<TermId>
         None => {
             if let Sort::Bv(width) = terms.symbol_sort(var.0) {
                 let top = 1u128 << (width - 1);
-                let ends =
-                    [terms.bv(width, 0), terms.bv(width, u128::MAX), terms.bv(width, top), terms.bv(width, top - 1)];
+                let ends = [
+                    terms.bv(width, 0),
+                    terms.bv(width, u128::MAX),
+                    terms.bv(width, top),
+                    terms.bv(width, top - 1),
+                ];
                 out.extend(ends);
             }
         }
@@ -229,7 +239,8 @@ fn solve(terms: &mut Terms, var: (SymId, u32), mine: TermId, other: TermId) -> O
             solve(terms, var, a, target)
         }
         Term::IntAdd(args) => {
-            let (inner, rest): (Vec<TermId>, Vec<TermId>) = args.iter().partition(|&&a| occurs(terms, var, a));
+            let (inner, rest): (Vec<TermId>, Vec<TermId>) =
+                args.iter().partition(|&&a| occurs(terms, var, a));
             let &[inner] = &inner[..] else { return None };
             let rest = terms.int_sum(&rest);
             let target = terms.int_sub(other, rest);

@@ -47,7 +47,11 @@ impl<'a> Task<'a> {
 impl Task<'_> {
     /// The predicates that the caller tracks at a cut.
     pub(crate) fn known(&self, cut: usize) -> BTreeSet<TermId> {
-        self.hints.cuts.get(cut).map(|hint| hint.known.iter().copied().collect()).unwrap_or_default()
+        self.hints
+            .cuts
+            .get(cut)
+            .map(|hint| hint.known.iter().copied().collect())
+            .unwrap_or_default()
     }
 }
 

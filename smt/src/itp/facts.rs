@@ -65,7 +65,9 @@ fn drop_weaker(terms: &Terms, facts: &mut Vec<TermId>) {
         .collect();
     facts.retain(|&f| {
         let inequality = matches!(terms.get(atom(terms, f)), Term::IntLe(..) | Term::BvCmp(..));
-        !(inequality && sides(atom(terms, f)).is_some_and(|(a, b)| equal.contains(&a) && terms.as_value(b).is_some()))
+        !(inequality
+            && sides(atom(terms, f))
+                .is_some_and(|(a, b)| equal.contains(&a) && terms.as_value(b).is_some()))
     });
 }
 
@@ -91,7 +93,9 @@ fn intersect(task: &Task<'_>, kept: &[Vec<TermId>], candidates: &mut [Vec<TermId
             std::collections::btree_map::Entry::Vacant(entry) => {
                 entry.insert(facts);
             }
-            std::collections::btree_map::Entry::Occupied(mut entry) => entry.get_mut().retain(|f| facts.contains(f)),
+            std::collections::btree_map::Entry::Occupied(mut entry) => {
+                entry.get_mut().retain(|f| facts.contains(f))
+            }
         }
     }
     let mut changed = false;

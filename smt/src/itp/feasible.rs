@@ -30,7 +30,12 @@ pub enum Feasibility {
 }
 
 /// Decides whether the path has an execution.
-pub fn feasibility(terms: &mut Terms, solver: &mut dyn Solver, path: &Path<'_>, limits: &Limits) -> Feasibility {
+pub fn feasibility(
+    terms: &mut Terms,
+    solver: &mut dyn Solver,
+    path: &Path<'_>,
+    limits: &Limits,
+) -> Feasibility {
     let composed = Composed::new(terms, path);
     if composed.conditions.len() < path.len() {
         return Feasibility::Infeasible;
@@ -42,15 +47,17 @@ pub fn feasibility(terms: &mut Terms, solver: &mut dyn Solver, path: &Path<'_>, 
     let run = match solver.check(terms, &[], limits) {
         CheckResult::Unsat(_) => Err(Feasibility::Infeasible),
         CheckResult::Unknown(why) => Err(Feasibility::Unknown(why)),
-        CheckResult::Sat(model) => composed
-            .run(terms, path, &model)
-            .ok_or_else(|| Feasibility::Unknown("a value of the model does not fit into 128 bits".to_owned())),
+        CheckResult::Sat(model) => composed.run(terms, path, &model).ok_or_else(|| {
+            Feasibility::Unknown("a value of the model does not fit into 128 bits".to_owned())
+        }),
     };
     solver.pop();
     match run.map(|run| run.walk(terms, path, path.len())) {
         Err(answer) => answer,
         Ok(Some(witness)) => Feasibility::Feasible(witness),
-        Ok(None) => Feasibility::Unknown("the model of the path formula does not lead through the path".to_owned()),
+        Ok(None) => Feasibility::Unknown(
+            "the model of the path formula does not lead through the path".to_owned(),
+        ),
     }
 }
 
@@ -68,7 +75,12 @@ pub(crate) struct Composed {
 impl Composed {
     pub(crate) fn new(terms: &mut Terms, path: &Path<'_>) -> Self {
         let symbols = path.symbols(terms);
-        let mut composed = Composed { conditions: Vec::new(), reads: BTreeMap::new(), formulas: Vec::new(), symbols };
+        let mut composed = Composed {
+            conditions: Vec::new(),
+            reads: BTreeMap::new(),
+            formulas: Vec::new(),
+            symbols,
+        };
         let mut formula = PathFormula::empty();
         for b in 0..path.len() {
             let mut inputs = Vec::new();
@@ -92,17 +104,26 @@ impl Composed {
 
     /// The instances that a run may choose: start values and inputs.
     pub(crate) fn choices(&self, terms: &mut Terms) -> Vec<TermId> {
-        self.symbols.iter().map(|&sym| terms.var(sym, 0)).chain(self.reads.values().copied()).collect()
+        self.symbols
+            .iter()
+            .map(|&sym| terms.var(sym, 0))
+            .chain(self.reads.values().copied())
+            .collect()
     }
 
     /// The choices of a model.
     pub(crate) fn run(&self, terms: &Terms, path: &Path<'_>, model: &Model<'_>) -> Option<Run> {
         let initial = self.symbols.iter().map(|&sym| Some((sym, model.value(terms, sym, 0)?)));
         let inputs = self.reads.iter().map(|(&place, &instance)| {
-            let Stmt::Havoc(_) = path.dag(place.0).edges[place.1].stmt else { unreachable!("only havocs have inputs") };
+            let Stmt::Havoc(_) = path.dag(place.0).edges[place.1].stmt else {
+                unreachable!("only havocs have inputs")
+            };
             Some((place, model.eval(terms, instance)?))
         });
-        Some(Run { initial: initial.collect::<Option<_>>()?, inputs: inputs.collect::<Option<_>>()? })
+        Some(Run {
+            initial: initial.collect::<Option<_>>()?,
+            inputs: inputs.collect::<Option<_>>()?,
+        })
     }
 }
 
@@ -139,7 +160,9 @@ impl Walk<'_> {
                 None => return false,
             },
         };
-        let old = written.map(|(sym, value)| (sym, self.state.insert(sym, value).expect("every variable has a value")));
+        let old = written.map(|(sym, value)| {
+            (sym, self.state.insert(sym, value).expect("every variable has a value"))
+        });
         self.steps.push(WitnessStep { block, edge, input });
         self.undo.push(old);
         true
@@ -172,7 +195,12 @@ impl Run {
             let outs = path.graphs[block].outs(node);
             let taken = (next..outs.len()).find(|&i| {
                 let edge = outs[i] as usize;
-                walk.take(block, edge, dag.edges[edge].stmt, self.inputs.get(&(block, edge)).cloned())
+                walk.take(
+                    block,
+                    edge,
+                    dag.edges[edge].stmt,
+                    self.inputs.get(&(block, edge)).cloned(),
+                )
             });
             match taken {
                 Some(i) => {

@@ -55,7 +55,10 @@ impl Graph {
         assert!(nodes > 0, "a block has an entry");
         let all = || dag.edges.iter().enumerate();
         for (_, edge) in all() {
-            assert!(edge.from < edge.to && edge.to < dag.nodes, "the edges of a block lead to later nodes");
+            assert!(
+                edge.from < edge.to && edge.to < dag.nodes,
+                "the edges of a block lead to later nodes"
+            );
         }
         let from_all = Lists::new(nodes, all().map(|(i, e)| (e.from, i as u32)));
         let mut reached = vec![false; nodes];
@@ -70,16 +73,21 @@ impl Graph {
         let mut reaching = vec![false; nodes];
         reaching[nodes - 1] = true;
         for n in (0..nodes).rev() {
-            reaching[n] |= from_all.of(n as u32).iter().any(|&e| reaching[dag.edges[e as usize].to as usize]);
+            reaching[n] |=
+                from_all.of(n as u32).iter().any(|&e| reaching[dag.edges[e as usize].to as usize]);
         }
-        let useful: Vec<bool> = dag.edges.iter().map(|e| reached[e.from as usize] && reaching[e.to as usize]).collect();
-        let outs = Lists::new(nodes, all().filter(|&(i, _)| useful[i]).map(|(i, e)| (e.from, i as u32)));
-        let ins = Lists::new(nodes, all().filter(|&(i, _)| useful[i]).map(|(i, e)| (e.to, i as u32)));
+        let useful: Vec<bool> =
+            dag.edges.iter().map(|e| reached[e.from as usize] && reaching[e.to as usize]).collect();
+        let outs =
+            Lists::new(nodes, all().filter(|&(i, _)| useful[i]).map(|(i, e)| (e.from, i as u32)));
+        let ins =
+            Lists::new(nodes, all().filter(|&(i, _)| useful[i]).map(|(i, e)| (e.to, i as u32)));
         let mut bottleneck = vec![false; nodes];
         let mut farthest = 0;
         for n in 0..dag.nodes {
             bottleneck[n as usize] = reached[n as usize] && reaching[n as usize] && farthest <= n;
-            farthest = outs.of(n).iter().map(|&e| dag.edges[e as usize].to).fold(farthest, u32::max);
+            farthest =
+                outs.of(n).iter().map(|&e| dag.edges[e as usize].to).fold(farthest, u32::max);
         }
         let deterministic = (0..dag.nodes).all(|n| exclusive(terms, dag, outs.of(n)));
         Graph { outs, ins, deterministic, bottleneck }
@@ -127,7 +135,9 @@ pub(crate) fn extend(
     start: PathFormula,
     inputs: &mut Vec<(usize, TermId)>,
 ) -> Option<PathFormula> {
-    extend_by(terms, dag, graph, graph.deterministic, start, inputs, &mut |e| dag.edges[e as usize].stmt)
+    extend_by(terms, dag, graph, graph.deterministic, start, inputs, &mut |e| {
+        dag.edges[e as usize].stmt
+    })
 }
 
 /// As [`extend`], with the statements given by the number of the edge; `exclusive` says that at most one of the edges that
@@ -151,7 +161,8 @@ pub(crate) fn extend_by(
         };
         let mut here = Some(here);
         for &e in others.iter().chain([last]) {
-            let mut next = if e == *last { here.take() } else { here.clone() }.expect("taken by the last edge only");
+            let mut next = if e == *last { here.take() } else { here.clone() }
+                .expect("taken by the last edge only");
             let stmt = stmt(e);
             next.apply(terms, &stmt);
             if next.pc == TermId::FALSE {
@@ -193,9 +204,9 @@ impl<'q> Path<'q> {
             .map(|(dag, graph)| extend(terms, dag, graph, PathFormula::empty(), &mut Vec::new()))
             .collect();
         let mut path = Path { query, graphs, formulas, memory: Vec::new() };
-        let is_memory =
-            |stmt| matches!(stmt, Stmt::Assign(_, value) if matches!(terms.sort(value), Sort::Array { .. }));
-        path.memory = path.edges().filter(|&(_, _, stmt)| is_memory(stmt)).map(|(b, e, _)| (b, e)).collect();
+        let is_memory = |stmt| matches!(stmt, Stmt::Assign(_, value) if matches!(terms.sort(value), Sort::Array { .. }));
+        path.memory =
+            path.edges().filter(|&(_, _, stmt)| is_memory(stmt)).map(|(b, e, _)| (b, e)).collect();
         path
     }
 
@@ -217,7 +228,9 @@ impl<'q> Path<'q> {
     pub(crate) fn edges(&self) -> impl Iterator<Item = (usize, u32, Stmt)> + '_ {
         self.graphs.iter().enumerate().flat_map(move |(b, graph)| {
             let dag = self.dag(b);
-            (0..dag.nodes).flat_map(move |n| graph.outs(n).iter().map(move |&e| (b, e, dag.edges[e as usize].stmt)))
+            (0..dag.nodes).flat_map(move |n| {
+                graph.outs(n).iter().map(move |&e| (b, e, dag.edges[e as usize].stmt))
+            })
         })
     }
 

@@ -47,7 +47,12 @@ pub(crate) fn growth(task: &mut Task<'_>, cuts: &[TermId], family: usize) -> Gro
     }
     let vocabulary = Vocabulary::new(task);
     let mut skeletons = Skeletons::default();
-    let mut growth = Growth { stuck: !known.is_empty(), diverging: 0, atoms: 0, size: task.terms.size_of_all(cuts) };
+    let mut growth = Growth {
+        stuck: !known.is_empty(),
+        diverging: 0,
+        atoms: 0,
+        size: task.terms.size_of_all(cuts),
+    };
     for (place, atoms) in &mut new {
         let old = known.remove(place).unwrap_or_default();
         atoms.retain(|atom| !old.contains(atom));
@@ -55,14 +60,18 @@ pub(crate) fn growth(task: &mut Task<'_>, cuts: &[TermId], family: usize) -> Gro
         growth.atoms += atoms.len();
         growth.diverging += atoms.iter().filter(|&&atom| !is_pretty(task.terms, atom)).count();
         let mut families: BTreeMap<usize, (usize, usize)> = BTreeMap::new();
-        for (&atom, is_new) in old.iter().map(|a| (a, false)).chain(atoms.iter().map(|a| (a, true))) {
+        for (&atom, is_new) in old.iter().map(|a| (a, false)).chain(atoms.iter().map(|a| (a, true)))
+        {
             let skeleton = skeletons.of(task.terms, atom);
             let (members, fresh) = families.entry(skeleton).or_default();
             *members += 1;
             *fresh += usize::from(is_new && !vocabulary.covers(task.terms, atom));
         }
-        growth.diverging +=
-            families.values().filter(|(members, _)| *members >= family).map(|(_, fresh)| fresh).sum::<usize>();
+        growth.diverging += families
+            .values()
+            .filter(|(members, _)| *members >= family)
+            .map(|(_, fresh)| fresh)
+            .sum::<usize>();
     }
     growth
 }
@@ -94,7 +103,10 @@ impl Vocabulary {
     fn covers(&self, terms: &Terms, atom: TermId) -> bool {
         let mut sides = Vec::new();
         terms.get(atom).for_each_child(|c| sides.push(c));
-        terms.post_order(&sides, |_| false).into_iter().all(|t| terms.as_var(t).is_some() || self.terms.contains(&t))
+        terms
+            .post_order(&sides, |_| false)
+            .into_iter()
+            .all(|t| terms.as_var(t).is_some() || self.terms.contains(&t))
     }
 }
 

@@ -67,7 +67,15 @@ impl<'a> OpenBlock<'a> {
         if let Some(formula) = formula {
             solver.assert(terms, formula.pc);
         }
-        OpenBlock { terms, solver, formula, limits, guard_sym, guards: FxHashMap::default(), next_guard: 1 }
+        OpenBlock {
+            terms,
+            solver,
+            formula,
+            limits,
+            guard_sym,
+            guards: FxHashMap::default(),
+            next_guard: 1,
+        }
     }
 
     /// A literal that implies `fact`, which speaks about the solver's variables.
@@ -94,7 +102,12 @@ impl<'a> OpenBlock<'a> {
 
     /// Looks for an execution of the block from a state with all of `before` to a state without `after`, and tells which of
     /// `probes` hold in that state.
-    pub(crate) fn violation(&mut self, before: &[TermId], after: TermId, probes: &[TermId]) -> Violation {
+    pub(crate) fn violation(
+        &mut self,
+        before: &[TermId],
+        after: TermId,
+        probes: &[TermId],
+    ) -> Violation {
         let Some(formula) = self.formula else { return Violation::None(Vec::new()) };
         let after = formula.instantiate(self.terms, after);
         if after == TermId::TRUE {
@@ -113,17 +126,20 @@ impl<'a> OpenBlock<'a> {
             .map(|(sym, _)| (sym, formula.value(self.terms, sym)))
             .collect();
         match self.solver.check(self.terms, &assumptions, self.limits) {
-            CheckResult::Unsat(core) => {
-                Violation::None(core.indices().iter().copied().filter(|&i| i < before.len()).collect())
-            }
+            CheckResult::Unsat(core) => Violation::None(
+                core.indices().iter().copied().filter(|&i| i < before.len()).collect(),
+            ),
             CheckResult::Sat(model) => {
                 let terms = &*self.terms;
-                let values: Option<FxHashMap<SymId, Value>> =
-                    reads.iter().map(|&(sym, value)| Some((sym, model.eval(terms, value)?))).collect();
+                let values: Option<FxHashMap<SymId, Value>> = reads
+                    .iter()
+                    .map(|&(sym, value)| Some((sym, model.eval(terms, value)?)))
+                    .collect();
                 match values {
                     Some(values) => {
-                        let holds =
-                            |&t: &TermId| terms.eval(t, &mut |sym, _| values[&sym].clone()) == Value::Bool(true);
+                        let holds = |&t: &TermId| {
+                            terms.eval(t, &mut |sym, _| values[&sym].clone()) == Value::Bool(true)
+                        };
                         Violation::Found(probes.iter().map(holds).collect())
                     }
                     None => Violation::Unknown("a value does not fit into 128 bits".to_owned()),
@@ -148,7 +164,12 @@ impl<'a> OpenBlock<'a> {
                 Violation::None(_) => return open,
                 Violation::Found(truth) => {
                     let count = open.len();
-                    open = open.into_iter().zip(truth).filter(|&(_, holds)| holds).map(|(i, _)| i).collect();
+                    open = open
+                        .into_iter()
+                        .zip(truth)
+                        .filter(|&(_, holds)| holds)
+                        .map(|(i, _)| i)
+                        .collect();
                     if open.len() == count {
                         // The values at the end do not show the violation; no progress can be made.
                         return Vec::new();

@@ -134,7 +134,8 @@ fn slice_of(path: &Path<'_>, labelled: &Labelled, labels: &[usize]) -> Slice {
 
 impl Search<'_> {
     fn ask(&mut self, labels: &[usize], limits: &Limits) -> Result<Vec<usize>, NoCore> {
-        let literals: Vec<TermId> = labels.iter().map(|&l| self.labelled.labels[l].literal).collect();
+        let literals: Vec<TermId> =
+            labels.iter().map(|&l| self.labelled.labels[l].literal).collect();
         match self.solver.check(self.terms, &literals, limits) {
             CheckResult::Unsat(core) => {
                 // The labels are ascending, so the core is.
@@ -202,7 +203,8 @@ impl Search<'_> {
         if users.len() < 2 {
             return;
         }
-        let mut order: Vec<(usize, SymId)> = users.iter().map(|(&sym, list)| (list.len(), sym)).collect();
+        let mut order: Vec<(usize, SymId)> =
+            users.iter().map(|(&sym, list)| (list.len(), sym)).collect();
         order.sort_unstable();
         // Half of the attempts at most, so that some are left for single statements.
         let reserve = self.attempts_left / 2;
@@ -218,7 +220,9 @@ impl Search<'_> {
     fn by_blocks(&mut self) {
         let reserve = self.attempts_left / 2;
         let mut block = 0;
-        while let Some(next) = self.core.iter().map(|&l| self.labelled.labels[l].block).find(|&b| b >= block) {
+        while let Some(next) =
+            self.core.iter().map(|&l| self.labelled.labels[l].block).find(|&b| b >= block)
+        {
             if self.attempts_left <= reserve {
                 return;
             }
@@ -233,7 +237,8 @@ impl Search<'_> {
 
     /// Halves of the rest first while the core is large, then single labels from the front.
     fn one_by_one(&mut self) {
-        let mut chunk = if self.core.len() > self.attempts_left { self.core.len().div_ceil(16) } else { 1 };
+        let mut chunk =
+            if self.core.len() > self.attempts_left { self.core.len().div_ceil(16) } else { 1 };
         loop {
             let mut at = 0;
             while at < self.core.len() && self.attempts_left > 0 {

@@ -28,7 +28,8 @@ pub(crate) fn boolean(task: &mut Task<'_>, atoms: &[Vec<TermId>]) -> Option<Vec<
                 Violation::None(_) => break,
                 Violation::Unknown(_) => return None,
                 Violation::Found(truth) => {
-                    let minterm: usize = truth.iter().enumerate().map(|(i, &holds)| usize::from(holds) << i).sum();
+                    let minterm: usize =
+                        truth.iter().enumerate().map(|(i, &holds)| usize::from(holds) << i).sum();
                     if set >> minterm & 1 == 1 {
                         return None;
                     }
@@ -79,7 +80,8 @@ fn formula_of(terms: &mut Terms, atoms: &[TermId], set: u64) -> TermId {
         Some((&atom, rest)) => {
             let half = 1u32 << rest.len();
             let low = if half >= 64 { u64::MAX } else { (1u64 << half) - 1 };
-            let (when, unless) = (formula_of(terms, rest, set >> half), formula_of(terms, rest, set & low));
+            let (when, unless) =
+                (formula_of(terms, rest, set >> half), formula_of(terms, rest, set & low));
             terms.ite(atom, when, unless)
         }
     }

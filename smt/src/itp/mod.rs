@@ -46,7 +46,9 @@ pub use frames::Frames;
 pub use graph::Path;
 pub use newton::{Assertion, Newton};
 pub use portfolio::{EngineKind, EngineStats, Portfolio, PortfolioConfig};
-pub use query::{BlockDag, CutHint, DagEdge, Hints, PathQuery, PathResult, Sequence, Witness, WitnessStep};
+pub use query::{
+    BlockDag, CutHint, DagEdge, Hints, PathQuery, PathResult, Sequence, Witness, WitnessStep,
+};
 pub use sp::Strongest;
 pub use spacer::Spacer;
 pub use stepwise::Stepwise;

@@ -39,12 +39,18 @@ pub(crate) fn slice(task: &mut Task<'_>, attempts: usize) -> Result<Slice, Strin
     };
     let slice = match local {
         Some(slice) => slice,
-        None => infeasible_slice(task.terms, task.solver, task.path, attempts, task.limits, task.attempt).map_err(
-            |no_core| match no_core {
-                NoCore::Feasible => "the labelled encoding has a model".to_owned(),
-                NoCore::Unknown(why) => format!("no core: {why}"),
-            },
-        )?,
+        None => infeasible_slice(
+            task.terms,
+            task.solver,
+            task.path,
+            attempts,
+            task.limits,
+            task.attempt,
+        )
+        .map_err(|no_core| match no_core {
+            NoCore::Feasible => "the labelled encoding has a model".to_owned(),
+            NoCore::Unknown(why) => format!("no core: {why}"),
+        })?,
     };
     task.found.slice = Some(slice.clone());
     Ok(slice)
@@ -63,7 +69,9 @@ impl Interpolator for Newton {
         let cases = Cases::new(task);
         let found = match unwrapped(task, &slice, &cases, true) {
             Some(found) => Ok(found),
-            None => preconditions(task, &slice, &Cases::default()).map(|(_, slice, cuts)| (slice, cuts)),
+            None => {
+                preconditions(task, &slice, &Cases::default()).map(|(_, slice, cuts)| (slice, cuts))
+            }
         };
         answer(task, found)
     }
@@ -140,7 +148,12 @@ fn assertion_slice(task: &Task<'_>) -> Option<Slice> {
 
 /// The preconditions with the guess that nothing wraps around, if there is something to guess and the path bears it out.
 /// `guard` allows more assumptions to show that.
-fn unwrapped(task: &mut Task<'_>, slice: &Slice, cases: &Cases, guard: bool) -> Option<(Slice, Vec<TermId>)> {
+fn unwrapped(
+    task: &mut Task<'_>,
+    slice: &Slice,
+    cases: &Cases,
+    guard: bool,
+) -> Option<(Slice, Vec<TermId>)> {
     if cases.is_empty() {
         return None;
     }
@@ -160,7 +173,11 @@ fn unwrapped(task: &mut Task<'_>, slice: &Slice, cases: &Cases, guard: bool) -> 
 }
 
 /// The weakest preconditions of a slice: at the start, and at the cuts; and the slice with what had to be put back.
-fn preconditions(task: &mut Task<'_>, slice: &Slice, cases: &Cases) -> Result<(TermId, Slice, Vec<TermId>), String> {
+fn preconditions(
+    task: &mut Task<'_>,
+    slice: &Slice,
+    cases: &Cases,
+) -> Result<(TermId, Slice, Vec<TermId>), String> {
     let mut backward = Backward::new(task.path, slice.clone(), cases, task.solver, task.attempt);
     let mut cuts = backward.sequence(task.terms)?;
     let front = cuts.remove(0);

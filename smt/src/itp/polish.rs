@@ -67,7 +67,12 @@ pub(crate) fn conjuncts(terms: &Terms, t: TermId) -> Vec<TermId> {
 }
 
 /// Drops disjuncts of the conjuncts of `goal` while it holds after the block.
-pub(crate) fn fewer_disjuncts(open: &mut OpenBlock<'_>, before: &[TermId], goal: TermId, attempts: usize) -> TermId {
+pub(crate) fn fewer_disjuncts(
+    open: &mut OpenBlock<'_>,
+    before: &[TermId],
+    goal: TermId,
+    attempts: usize,
+) -> TermId {
     let mut left = attempts;
     let mut result = Vec::new();
     for conjunct in conjuncts(open.terms, goal) {
@@ -97,7 +102,13 @@ pub(crate) fn fewer_disjuncts(open: &mut OpenBlock<'_>, before: &[TermId], goal:
 }
 
 /// Drops conjuncts of `fact` while it implies `goal` over the block.
-fn fewer_conjuncts(task: &mut Task<'_>, block: usize, fact: TermId, goal: TermId, attempts: usize) -> TermId {
+fn fewer_conjuncts(
+    task: &mut Task<'_>,
+    block: usize,
+    fact: TermId,
+    goal: TermId,
+    attempts: usize,
+) -> TermId {
     if fact == TermId::TRUE || fact == TermId::FALSE {
         return fact;
     }

@@ -102,7 +102,10 @@ pub struct PortfolioConfig {
 impl Default for PortfolioConfig {
     fn default() -> Self {
         PortfolioConfig {
-            engines: EngineKind::ALL.into_iter().filter(|&kind| kind != EngineKind::Frames).collect(),
+            engines: EngineKind::ALL
+                .into_iter()
+                .filter(|&kind| kind != EngineKind::Frames)
+                .collect(),
             core_attempts: 8,
             polish_attempts: 12,
             family: 3,
@@ -164,12 +167,17 @@ impl Portfolio {
     }
 
     fn solver(config: &PortfolioConfig) -> Z3Solver {
-        Z3Solver::new(&Z3Config { logic: config.logic, eliminate_arrays: true, ..Z3Config::default() })
+        Z3Solver::new(&Z3Config {
+            logic: config.logic,
+            eliminate_arrays: true,
+            ..Z3Config::default()
+        })
     }
 
     /// A portfolio on the given solver, which may be decorated.
     pub fn with_solver(config: PortfolioConfig, solver: Box<dyn Solver>) -> Self {
-        let engines: Vec<Box<dyn Interpolator>> = config.engines.iter().map(|&kind| engine(kind, &config)).collect();
+        let engines: Vec<Box<dyn Interpolator>> =
+            config.engines.iter().map(|&kind| engine(kind, &config)).collect();
         let stats = engines
             .iter()
             .map(|e| EngineStats {
@@ -202,7 +210,13 @@ impl Portfolio {
     }
 
     /// Decides whether the path has an execution, and explains why if not. `limits` bounds each solver call.
-    pub fn solve(&mut self, terms: &mut Terms, query: &PathQuery, hints: &Hints, limits: &Limits) -> PathResult {
+    pub fn solve(
+        &mut self,
+        terms: &mut Terms,
+        query: &PathQuery,
+        hints: &Hints,
+        limits: &Limits,
+    ) -> PathResult {
         if query.blocks.is_empty() {
             return PathResult::Feasible(Witness { steps: Vec::new(), initial: Vec::new() });
         }
@@ -210,8 +224,13 @@ impl Portfolio {
         let decisive = limits.at_most(self.config.engine_timeout);
         let attempt = limits.at_most(self.config.attempt_timeout);
         let mut task = Task::new(terms, &mut *self.solver, &path, hints, &decisive, &attempt);
-        let mut panel =
-            Panel { config: &self.config, stats: &mut self.stats, best: None, opinions: 0, complaints: Vec::new() };
+        let mut panel = Panel {
+            config: &self.config,
+            stats: &mut self.stats,
+            best: None,
+            opinions: 0,
+            complaints: Vec::new(),
+        };
         // What the program asserts may be its own reason; that is seen without a solver, so it comes before everything.
         let quick = self.config.engines.iter().position(|&kind| kind == EngineKind::Assertion);
         if let Some(engine) = quick
@@ -248,7 +267,8 @@ impl Portfolio {
                 break;
             }
             // A path that is not known to be infeasible is given only to engines that do without a core of the whole path.
-            if undecided.is_some() && !matches!(kind, EngineKind::Assertion | EngineKind::Stepwise) {
+            if undecided.is_some() && !matches!(kind, EngineKind::Assertion | EngineKind::Stepwise)
+            {
                 continue;
             }
             let is_opinion = panel.best.is_some();
@@ -271,9 +291,10 @@ impl Portfolio {
             }
             (None, Some(why)) => PathResult::Unknown(why),
             (None, None) if limits.interrupted() => PathResult::Unknown("interrupted".to_owned()),
-            (None, None) => {
-                PathResult::Unknown(format!("infeasible, but not explained: {}", panel.complaints.join("; ")))
-            }
+            (None, None) => PathResult::Unknown(format!(
+                "infeasible, but not explained: {}",
+                panel.complaints.join("; ")
+            )),
         }
     }
 }
@@ -323,7 +344,9 @@ struct Best {
 impl Panel<'_> {
     /// Whether nobody else need be asked.
     fn is_content(&self) -> bool {
-        self.best.as_ref().is_some_and(|best| is_good(best.growth) || self.opinions >= self.config.opinions)
+        self.best
+            .as_ref()
+            .is_some_and(|best| is_good(best.growth) || self.opinions >= self.config.opinions)
     }
 
     /// Checks, simplifies and compares an answer.
@@ -404,7 +427,9 @@ fn engine(kind: EngineKind, config: &PortfolioConfig) -> Box<dyn Interpolator> {
         EngineKind::Newton => Box::new(Newton { attempts: core_attempts }),
         EngineKind::Stepwise => Box::new(Stepwise { attempts }),
         EngineKind::Uniform => Box::new(Candidates { core_attempts, attempts, uniform_only: true }),
-        EngineKind::Candidates => Box::new(Candidates { core_attempts, attempts, uniform_only: false }),
+        EngineKind::Candidates => {
+            Box::new(Candidates { core_attempts, attempts, uniform_only: false })
+        }
         EngineKind::Spacer => Box::new(Spacer { core_attempts, timeout: config.spacer_timeout }),
         EngineKind::Strongest => Box::new(Strongest { core_attempts, attempts }),
     }

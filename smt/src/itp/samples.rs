@@ -129,11 +129,14 @@ fn runs(task: &mut Task<'_>, composed: &Composed, blocks: usize) -> Vec<Witness>
     for sample in 0..SAMPLES {
         let mut wishes = Vec::with_capacity(choices.len());
         for (i, &choice) in choices.iter().enumerate() {
-            seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            seed = seed
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             let number = u128::from((seed >> 33) % 64) + (i % 16) as u128 + 1;
             let Some(value) = value(task, choice, number) else { continue };
             let equal = task.terms.eq(choice, value);
-            let literal = task.terms.var(guard, u32::try_from(sample * choices.len() + i + 1).unwrap_or(0));
+            let literal =
+                task.terms.var(guard, u32::try_from(sample * choices.len() + i + 1).unwrap_or(0));
             let wish = task.terms.implies(literal, equal);
             task.solver.assert(task.terms, wish);
             wishes.push(literal);

@@ -21,7 +21,9 @@ impl Slice {
     /// The slice that keeps everything or nothing, but for assignments to memory, which every slice keeps: an arbitrary memory
     /// cannot be eliminated.
     pub(crate) fn uniform(path: &Path<'_>, keep: bool) -> Self {
-        let mut slice = Slice { keep: path.query.blocks.iter().map(|dag| vec![keep; dag.edges.len()]).collect() };
+        let mut slice = Slice {
+            keep: path.query.blocks.iter().map(|dag| vec![keep; dag.edges.len()]).collect(),
+        };
         for &(block, edge) in &path.memory {
             slice.keep(block, edge);
         }
@@ -61,7 +63,9 @@ impl Slice {
                 exclusive &= self.keeps(block, e) && self.keeps(block, f);
             }
         }
-        extend_by(terms, dag, graph, exclusive, start, &mut Vec::new(), &mut |e| self.stmt(path, block, e))
+        extend_by(terms, dag, graph, exclusive, start, &mut Vec::new(), &mut |e| {
+            self.stmt(path, block, e)
+        })
     }
 }
 
@@ -73,9 +77,9 @@ pub(crate) struct Reads {
 
 impl Reads {
     pub(crate) fn of(&mut self, terms: &Terms, term: TermId) -> &[SymId] {
-        self.memo
-            .entry(term)
-            .or_insert_with(|| terms.symbols(term).into_iter().filter(|s| s.1 == 0).map(|s| s.0).collect())
+        self.memo.entry(term).or_insert_with(|| {
+            terms.symbols(term).into_iter().filter(|s| s.1 == 0).map(|s| s.0).collect()
+        })
     }
 }
 
@@ -91,7 +95,8 @@ pub(crate) struct Liveness {
 impl Liveness {
     pub(crate) fn new(terms: &Terms, path: &Path<'_>, slice: &Slice) -> Self {
         let syms = path.symbols(terms);
-        let position: FxHashMap<SymId, usize> = syms.iter().enumerate().map(|(i, &s)| (s, i)).collect();
+        let position: FxHashMap<SymId, usize> =
+            syms.iter().enumerate().map(|(i, &s)| (s, i)).collect();
         let words = syms.len().div_ceil(64).max(1);
         let mut reads = Reads::default();
         let mut exit = vec![0u64; words];

@@ -72,7 +72,8 @@ fn facts(terms: &mut Terms, formula: &PathFormula, live: &[SymId]) -> Vec<TermId
         }
         let (var, value) = (terms.var(sym, 0), formula.value(terms, sym));
         if let Some(leaves) = constant_leaves(terms, value) {
-            let equations: Vec<TermId> = leaves.into_iter().map(|leaf| terms.eq(var, leaf)).collect();
+            let equations: Vec<TermId> =
+                leaves.into_iter().map(|leaf| terms.eq(var, leaf)).collect();
             facts.push(terms.or_all(&equations));
         }
         match first_with.get(&value) {
@@ -96,7 +97,11 @@ fn facts(terms: &mut Terms, formula: &PathFormula, live: &[SymId]) -> Vec<TermId
 }
 
 /// `x = y + k` when the values differ by the constant k.
-fn difference(terms: &mut Terms, (x, v): (TermId, TermId), (y, w): (TermId, TermId)) -> Option<TermId> {
+fn difference(
+    terms: &mut Terms,
+    (x, v): (TermId, TermId),
+    (y, w): (TermId, TermId),
+) -> Option<TermId> {
     if terms.sort(x) != terms.sort(y) || terms.as_value(v).is_some() {
         return None;
     }

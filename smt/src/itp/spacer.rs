@@ -55,7 +55,9 @@ impl Interpolator for Spacer {
         let chain = || solve_chain(task.terms, &Z3Config::default(), &steps, &limits);
         match measured(&mut task.found.outside, chain) {
             ChainResult::Unreachable(cuts) => ItpOutcome::Sequence(cuts),
-            ChainResult::Reachable => ItpOutcome::GaveUp("Spacer says that the slice has an execution".to_owned()),
+            ChainResult::Reachable => {
+                ItpOutcome::GaveUp("Spacer says that the slice has an execution".to_owned())
+            }
             ChainResult::Unknown(why) => ItpOutcome::GaveUp(why),
         }
     }

@@ -85,11 +85,18 @@ impl Labelled {
     /// The encoding of a slice of the path.
     pub(crate) fn new(terms: &mut Terms, path: &Path<'_>, slice: &Slice) -> Self {
         let liveness = Liveness::new(terms, path, slice);
-        Self::of_blocks(terms, path, slice, 0..path.len(), &|block, node, sym| liveness.is_live(block, node, sym))
+        Self::of_blocks(terms, path, slice, 0..path.len(), &|block, node, sym| {
+            liveness.is_live(block, node, sym)
+        })
     }
 
     /// The encoding of one block of a slice, which says all about the values at its end.
-    pub(crate) fn of_block(terms: &mut Terms, path: &Path<'_>, slice: &Slice, block: usize) -> Self {
+    pub(crate) fn of_block(
+        terms: &mut Terms,
+        path: &Path<'_>,
+        slice: &Slice,
+        block: usize,
+    ) -> Self {
         Self::of_blocks(terms, path, slice, block..block + 1, &|_, _, _| true)
     }
 

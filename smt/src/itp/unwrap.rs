@@ -35,7 +35,9 @@ impl Cases {
             .path
             .edges()
             .filter_map(|(b, e, stmt)| match stmt {
-                Stmt::Assume(t) | Stmt::Assign(_, t) if may_wrap(task.terms, t) => Some(((b, e), t)),
+                Stmt::Assume(t) | Stmt::Assign(_, t) if may_wrap(task.terms, t) => {
+                    Some(((b, e), t))
+                }
                 Stmt::Skip | Stmt::Assume(_) | Stmt::Assign(..) | Stmt::Havoc(_) => None,
             })
             .collect();
@@ -54,7 +56,9 @@ impl Cases {
         );
         // Where no sample comes, the states at the entry of the block are better than nothing.
         for &(block, edge) in wrapping.keys() {
-            if let (false, Some(at_entry)) = (states.contains_key(&(block, edge)), entries.get(&block)) {
+            if let (false, Some(at_entry)) =
+                (states.contains_key(&(block, edge)), entries.get(&block))
+            {
                 states.insert((block, edge), at_entry.clone());
             }
         }
@@ -79,14 +83,21 @@ impl Cases {
 
     /// The same cases, required by nothing but the check in the end.
     pub(crate) fn without_requirements(&self) -> Self {
-        Cases { chosen: self.chosen.iter().map(|(&place, &(stmt, _))| (place, (stmt, TermId::TRUE))).collect() }
+        Cases {
+            chosen: self
+                .chosen
+                .iter()
+                .map(|(&place, &(stmt, _))| (place, (stmt, TermId::TRUE)))
+                .collect(),
+        }
     }
 
     /// The slice together with the assumptions about variables that the cases speak about: the slice may have done without
     /// them because both cases were fine with it.
     pub(crate) fn guarded(&self, terms: &Terms, path: &Path<'_>, slice: &Slice) -> Slice {
         let required: Vec<TermId> = self.chosen.values().map(|&(_, required)| required).collect();
-        let relevant: BTreeSet<SymId> = terms.symbols_of_all(&required).into_iter().map(|(sym, _)| sym).collect();
+        let relevant: BTreeSet<SymId> =
+            terms.symbols_of_all(&required).into_iter().map(|(sym, _)| sym).collect();
         let mut guarded = slice.clone();
         let mut reads = Reads::default();
         for (block, edge, stmt) in path.edges() {
@@ -103,7 +114,9 @@ impl Cases {
     pub(crate) fn of(&self, block: usize, edge: u32, stmt: Stmt) -> (Stmt, TermId) {
         match (stmt, self.chosen.get(&(block, edge))) {
             (Stmt::Assume(_) | Stmt::Assign(..), Some(&case)) => case,
-            (Stmt::Skip | Stmt::Havoc(_) | Stmt::Assume(_) | Stmt::Assign(..), _) => (stmt, TermId::TRUE),
+            (Stmt::Skip | Stmt::Havoc(_) | Stmt::Assume(_) | Stmt::Assign(..), _) => {
+                (stmt, TermId::TRUE)
+            }
         }
     }
 }
@@ -127,7 +140,11 @@ fn choose(terms: &mut Terms, t: TermId, states: &[State]) -> (TermId, TermId) {
     let mut required = Vec::new();
     for s in terms.post_order(&[t], |_| false) {
         let rebuilt = terms.rebuild(s, |c| memo[&c]);
-        let chosen = if wraps(terms, rebuilt) { one_case(terms, rebuilt, states, &mut required) } else { rebuilt };
+        let chosen = if wraps(terms, rebuilt) {
+            one_case(terms, rebuilt, states, &mut required)
+        } else {
+            rebuilt
+        };
         memo.insert(s, chosen);
     }
     (memo[&t], terms.and_all(&required))
@@ -135,7 +152,8 @@ fn choose(terms: &mut Terms, t: TermId, states: &[State]) -> (TermId, TermId) {
 
 fn one_case(terms: &mut Terms, t: TermId, states: &[State], required: &mut Vec<TermId>) -> TermId {
     let common = |terms: &Terms, s: TermId| -> Option<Value> {
-        let mut values = states.iter().map(|state| terms.eval(s, &mut |sym, _| state[&sym].clone()));
+        let mut values =
+            states.iter().map(|state| terms.eval(s, &mut |sym, _| state[&sym].clone()));
         let first = values.next()?;
         values.all(|v| v == first).then_some(first)
     };
@@ -161,7 +179,10 @@ fn one_case(terms: &mut Terms, t: TermId, states: &[State], required: &mut Vec<T
         Term::IntMod(a, k) => {
             let quotient = terms.int_div(a, k);
             let Some(Value::Int(q)) = common(terms, quotient) else { return t };
-            let Some(start) = q.checked_mul(k).filter(|start| start.checked_add(k).is_some()) else { return t };
+            let Some(start) = q.checked_mul(k).filter(|start| start.checked_add(k).is_some())
+            else {
+                return t;
+            };
             let (low, high) = (terms.int(start), terms.int(start + k));
             required.extend([terms.int_le(low, a), terms.int_lt(a, high)]);
             terms.int_sub(a, low)

@@ -62,7 +62,12 @@ impl<'a, 'q> Backward<'a, 'q> {
     }
 
     /// The weakest precondition of `post` over a block of the slice.
-    pub(crate) fn block(&mut self, terms: &mut Terms, block: usize, post: TermId) -> Result<TermId, String> {
+    pub(crate) fn block(
+        &mut self,
+        terms: &mut Terms,
+        block: usize,
+        post: TermId,
+    ) -> Result<TermId, String> {
         if post == TermId::TRUE {
             return Ok(TermId::TRUE);
         }
@@ -82,7 +87,9 @@ impl<'a, 'q> Backward<'a, 'q> {
                 let mut chain = vec![first];
                 let mut end = dag.edges[first as usize].to;
                 while at[end as usize].is_none() {
-                    let &[next] = graph.outs(end) else { unreachable!("nodes with several out-edges are heads") };
+                    let &[next] = graph.outs(end) else {
+                        unreachable!("nodes with several out-edges are heads")
+                    };
                     chain.push(next);
                     end = dag.edges[next as usize].to;
                 }
@@ -100,7 +107,13 @@ impl<'a, 'q> Backward<'a, 'q> {
     }
 
     /// The precondition of `post` over edges that follow one another.
-    fn chain(&mut self, terms: &mut Terms, block: usize, chain: &[u32], post: TermId) -> Result<TermId, String> {
+    fn chain(
+        &mut self,
+        terms: &mut Terms,
+        block: usize,
+        chain: &[u32],
+        post: TermId,
+    ) -> Result<TermId, String> {
         if post == TermId::TRUE {
             return Ok(post);
         }
@@ -141,20 +154,36 @@ impl<'a, 'q> Backward<'a, 'q> {
                         self.slice.keep(block, edge);
                         put_back = true;
                     }
-                    None => return Err(format!("an input of {} could not be eliminated", terms.symbol_name(sym))),
+                    None => {
+                        return Err(format!(
+                            "an input of {} could not be eliminated",
+                            terms.symbol_name(sym)
+                        ));
+                    }
                 }
             }
             if !put_back {
                 // Reads over writes are choices by equality of addresses; taken apart, they give atoms that say something.
-                return Ok(if terms.has_array(pre) { terms.lift_ites(pre, MAX_CHOICES) } else { pre });
+                return Ok(if terms.has_array(pre) {
+                    terms.lift_ites(pre, MAX_CHOICES)
+                } else {
+                    pre
+                });
             }
         }
     }
 
     /// The statements of a chain that matter for `post` with what their case requires, last one first: assumptions of the
     /// slice, and what writes variables that are read later.
-    fn needed(&mut self, terms: &Terms, block: usize, chain: &[u32], post: TermId) -> Vec<(u32, Stmt, TermId)> {
-        let mut live: std::collections::BTreeSet<SymId> = self.reads.of(terms, post).iter().copied().collect();
+    fn needed(
+        &mut self,
+        terms: &Terms,
+        block: usize,
+        chain: &[u32],
+        post: TermId,
+    ) -> Vec<(u32, Stmt, TermId)> {
+        let mut live: std::collections::BTreeSet<SymId> =
+            self.reads.of(terms, post).iter().copied().collect();
         let mut needed = Vec::new();
         for &edge in chain.iter().rev() {
             let (stmt, case) = self.cases.of(block, edge, self.slice.stmt(self.path, block, edge));

@@ -71,8 +71,13 @@ impl<V: Copy + PartialEq> PMap<V> {
         let mut level = self.height;
         let mut place = &mut self.root;
         loop {
-            let fresh =
-                || Arc::new(if level == 0 { Node::Leaf([None; FAN]) } else { Node::Branch([const { None }; FAN]) });
+            let fresh = || {
+                Arc::new(if level == 0 {
+                    Node::Leaf([None; FAN])
+                } else {
+                    Node::Branch([const { None }; FAN])
+                })
+            };
             match Arc::make_mut(place.get_or_insert_with(fresh)) {
                 Node::Leaf(values) => {
                     values[slot(key, 0)] = value;
@@ -183,7 +188,8 @@ mod tests {
             let (other, other_model) = &versions[next(versions.len() as u64) as usize];
             let mut found = Vec::new();
             map.diff(other, |k, x, y| found.push((k, x.map(|v| v.1), y.map(|v| v.1))));
-            let keys: std::collections::BTreeSet<u32> = model.keys().chain(other_model.keys()).copied().collect();
+            let keys: std::collections::BTreeSet<u32> =
+                model.keys().chain(other_model.keys()).copied().collect();
             let expected: Vec<_> = keys
                 .into_iter()
                 .map(|k| (k, model.get(&k).copied(), other_model.get(&k).copied()))

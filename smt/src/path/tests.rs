@@ -46,7 +46,13 @@ fn condition(terms: &mut Terms, rng: &mut Rng, syms: &[SymId]) -> TermId {
     }
 }
 
-fn program(terms: &mut Terms, rng: &mut Rng, syms: &[SymId], nodes: usize, deterministic: bool) -> Program {
+fn program(
+    terms: &mut Terms,
+    rng: &mut Rng,
+    syms: &[SymId],
+    nodes: usize,
+    deterministic: bool,
+) -> Program {
     let mut havocs = 0;
     let mut out = Vec::new();
     for n in 0..nodes - 1 {
@@ -119,7 +125,8 @@ fn executions(terms: &Terms, program: &Program, syms: &[SymId], start: State) ->
                     Stmt::Assume(c) if !is_true(value(c)) => continue,
                     Stmt::Assume(_) => {}
                     Stmt::Assign(sym, t) => {
-                        next[syms.iter().position(|&s| s == sym).expect("a program variable")] = bits(value(t));
+                        next[syms.iter().position(|&s| s == sym).expect("a program variable")] =
+                            bits(value(t));
                     }
                     Stmt::Havoc(sym) => {
                         let i = syms.iter().position(|&s| s == sym).expect("a program variable");
@@ -164,7 +171,9 @@ fn check_represents(
                 let bits = inputs >> (WIDTH as usize * i) & 3;
                 let value = match terms.symbol_sort(sym) {
                     Sort::Bool => Value::Bool(bits & 1 == 1),
-                    Sort::Bv(_) | Sort::Int | Sort::Array { .. } => Value::Bv { width: WIDTH, bits },
+                    Sort::Bv(_) | Sort::Int | Sort::Array { .. } => {
+                        Value::Bv { width: WIDTH, bits }
+                    }
                 };
                 env.insert((sym, index), value);
             }
@@ -223,9 +232,10 @@ fn path_formulas_compose() {
         let mut rng = Rng(seed);
         let first = program(&mut terms, &mut rng, &syms, 4, seed % 2 == 0);
         let second = program(&mut terms, &mut rng, &syms, 4, seed % 2 == 0);
-        let (Some(one), Some(other)) =
-            (formula(&mut terms, &first, seed % 2 == 0), formula(&mut terms, &second, seed % 2 == 0))
-        else {
+        let (Some(one), Some(other)) = (
+            formula(&mut terms, &first, seed % 2 == 0),
+            formula(&mut terms, &second, seed % 2 == 0),
+        ) else {
             continue;
         };
         let both = one.then(&mut terms, &other);
@@ -269,8 +279,10 @@ fn path_branch_on_a_condition_leaves_no_condition() {
     let not_c = terms.not(c);
     let start = PathFormula::empty();
     assert!(start.is_empty());
-    let left = start.post(&mut terms, &Stmt::Assume(c)).post(&mut terms, &Stmt::Assign(syms[1], one));
-    let right = start.post(&mut terms, &Stmt::Assume(not_c)).post(&mut terms, &Stmt::Assign(syms[1], two));
+    let left =
+        start.post(&mut terms, &Stmt::Assume(c)).post(&mut terms, &Stmt::Assign(syms[1], one));
+    let right =
+        start.post(&mut terms, &Stmt::Assume(not_c)).post(&mut terms, &Stmt::Assign(syms[1], two));
     let both = left.merge(&mut terms, &right, true);
     assert_eq!(both.pc, TermId::TRUE);
     let y = both.value(&mut terms, syms[1]);

@@ -72,7 +72,12 @@ impl<S: Solver, T: Solver, F: FnMut(Finding)> Solver for Audited<S, T, F> {
         self.second.assert(terms, formula);
     }
 
-    fn check<'s>(&'s mut self, terms: &Terms, assumptions: &[TermId], limits: &Limits) -> CheckResult<'s> {
+    fn check<'s>(
+        &'s mut self,
+        terms: &Terms,
+        assumptions: &[TermId],
+        limits: &Limits,
+    ) -> CheckResult<'s> {
         let core = match self.inner.check(terms, assumptions, limits) {
             CheckResult::Unsat(core) => core,
             CheckResult::Unknown(reason) => return CheckResult::Unknown(reason),

@@ -81,7 +81,10 @@ mod tests {
     fn sleep_does_not_count_and_work_does() {
         let deadline = Deadline::after(Duration::from_millis(30)).unwrap();
         std::thread::sleep(Duration::from_millis(60));
-        assert!(!std::thread::spawn(move || deadline.is_over()).join().unwrap(), "the thread slept");
+        assert!(
+            !std::thread::spawn(move || deadline.is_over()).join().unwrap(),
+            "the thread slept"
+        );
         let mut number = 1u64;
         while !deadline.is_over() {
             number = std::hint::black_box(number.wrapping_mul(3));

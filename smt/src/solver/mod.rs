@@ -27,7 +27,9 @@ pub use recorded::Recorded;
 pub use stats::SolverStats;
 pub use timed::Timed;
 pub(crate) use timed::measured;
-pub use z3::{Z3Config, Z3Logic, Z3Solver, eliminate, set_memory_limit, spacer, tactic_apply, version};
+pub use z3::{
+    Z3Config, Z3Logic, Z3Solver, eliminate, set_memory_limit, spacer, tactic_apply, version,
+};
 
 use crate::term::{TermId, Terms};
 
@@ -108,7 +110,12 @@ pub trait Solver {
     fn assert(&mut self, terms: &Terms, formula: TermId);
 
     /// Checks the assertions together with formulas that hold for this check only.
-    fn check<'s>(&'s mut self, terms: &Terms, assumptions: &[TermId], limits: &Limits) -> CheckResult<'s>;
+    fn check<'s>(
+        &'s mut self,
+        terms: &Terms,
+        assumptions: &[TermId],
+        limits: &Limits,
+    ) -> CheckResult<'s>;
 
     /// What was done so far.
     fn stats(&self) -> SolverStats;
@@ -127,7 +134,12 @@ impl<S: Solver + ?Sized> Solver for Box<S> {
         (**self).assert(terms, formula);
     }
 
-    fn check<'s>(&'s mut self, terms: &Terms, assumptions: &[TermId], limits: &Limits) -> CheckResult<'s> {
+    fn check<'s>(
+        &'s mut self,
+        terms: &Terms,
+        assumptions: &[TermId],
+        limits: &Limits,
+    ) -> CheckResult<'s> {
         (**self).check(terms, assumptions, limits)
     }
 

@@ -67,9 +67,15 @@ impl<S: Solver, F: FnMut(&str)> Solver for Recorded<S, F> {
         self.inner.assert(terms, formula);
     }
 
-    fn check<'s>(&'s mut self, terms: &Terms, assumptions: &[TermId], limits: &Limits) -> CheckResult<'s> {
+    fn check<'s>(
+        &'s mut self,
+        terms: &Terms,
+        assumptions: &[TermId],
+        limits: &Limits,
+    ) -> CheckResult<'s> {
         let mut text = String::new();
-        let names: Vec<String> = assumptions.iter().map(|&a| self.prepare(terms, a, &mut text)).collect();
+        let names: Vec<String> =
+            assumptions.iter().map(|&a| self.prepare(terms, a, &mut text)).collect();
         if names.is_empty() {
             text.push_str("(check-sat)\n");
         } else {

@@ -7,8 +7,8 @@ use expect_test::expect;
 use proptest::prelude::*;
 
 use super::{
-    Assignment, Audited, CheckResult, Core, Finding, Limits, Model, Recorded, Solver, SolverStats, Timed, Z3Config,
-    Z3Solver, tactic_apply,
+    Assignment, Audited, CheckResult, Core, Finding, Limits, Model, Recorded, Solver, SolverStats,
+    Timed, Z3Config, Z3Solver, tactic_apply,
 };
 use crate::error::Error;
 use crate::term::reference::{Decoder, Env, VARS, env_value};
@@ -61,7 +61,8 @@ fn audit(core: Option<Vec<usize>>, negate: bool) -> (Option<bool>, Vec<Finding>)
     let (a, b) = if negate { (terms.not(a), terms.not(b)) } else { (a, b) };
     let findings = RefCell::new(Vec::new());
     let second = Z3Solver::new(&Z3Config::default());
-    let mut solver = Audited::new(Liar { core }, second, |finding| findings.borrow_mut().push(finding));
+    let mut solver =
+        Audited::new(Liar { core }, second, |finding| findings.borrow_mut().push(finding));
     solver.push();
     solver.assert(&terms, a);
     let answer = solver.check(&terms, &[b], &Limits::none()).truth();
@@ -84,14 +85,17 @@ fn an_audit_finds_lies() {
 fn an_audit_accepts_the_truth() {
     let mut terms = Terms::new();
     let [a, b] = two_booleans(&mut terms);
-    let (first, second) = (Z3Solver::new(&Z3Config::default()), Z3Solver::new(&Z3Config::default()));
+    let (first, second) =
+        (Z3Solver::new(&Z3Config::default()), Z3Solver::new(&Z3Config::default()));
     let mut solver = Audited::new(first, second, |finding| panic!("{finding:?}"));
     let either = terms.or(a, b);
     let (na, nb) = (terms.not(a), terms.not(b));
     solver.assert(&terms, either);
     let limits = Limits::none();
     assert!(solver.check(&terms, &[na], &limits).is_sat());
-    let CheckResult::Unsat(core) = solver.check(&terms, &[a, na, nb], &limits) else { panic!("unsatisfiable") };
+    let CheckResult::Unsat(core) = solver.check(&terms, &[a, na, nb], &limits) else {
+        panic!("unsatisfiable")
+    };
     assert!(core.contains(1));
     assert_eq!(solver.stats().checks, 2);
 }
@@ -149,11 +153,8 @@ fn a_record_is_a_script() {
 }
 
 fn env() -> impl Strategy<Value = Env> {
-    (any::<[bool; VARS]>(), any::<[u8; VARS]>(), prop::array::uniform3(-7i8..8)).prop_map(|(bools, bits, ints)| Env {
-        bools,
-        bits,
-        ints,
-    })
+    (any::<[bool; VARS]>(), any::<[u8; VARS]>(), prop::array::uniform3(-7i8..8))
+        .prop_map(|(bools, bits, ints)| Env { bools, bits, ints })
 }
 
 /// Equations that give all variables their values.

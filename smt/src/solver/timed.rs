@@ -47,7 +47,12 @@ impl<S: Solver> Solver for Timed<S> {
         self.time += start.elapsed();
     }
 
-    fn check<'s>(&'s mut self, terms: &Terms, assumptions: &[TermId], limits: &Limits) -> CheckResult<'s> {
+    fn check<'s>(
+        &'s mut self,
+        terms: &Terms,
+        assumptions: &[TermId],
+        limits: &Limits,
+    ) -> CheckResult<'s> {
         let start = Instant::now();
         let result = self.inner.check(terms, assumptions, limits);
         let spent = start.elapsed();

@@ -103,7 +103,11 @@ impl Terms {
     }
 
     fn traits(&self, t: TermId) -> Traits {
-        Traits { has_bounded: self.has_bounded(t), has_float: self.has_float(t), has_choice: !self.is_flat(t) }
+        Traits {
+            has_bounded: self.has_bounded(t),
+            has_float: self.has_float(t),
+            has_choice: !self.is_flat(t),
+        }
     }
 
     fn plus_constant(&mut self, base: TermId, offset: u128) -> TermId {
@@ -170,7 +174,8 @@ impl Terms {
     /// The array with another element at one index.
     pub fn store(&mut self, array: TermId, index: TermId, element: TermId) -> TermId {
         debug_assert!(
-            self.sort(array) == Sort::Array { index: self.width(index), element: self.width(element) },
+            self.sort(array)
+                == Sort::Array { index: self.width(index), element: self.width(element) },
             "an array, an index and an element that fit"
         );
         if matches!(*self.get(element), Term::Select(a, i) if a == array && i == index) {
@@ -181,10 +186,16 @@ impl Terms {
     }
 
     /// The array with other elements at `base` plus each of the offsets, which are different.
-    pub(super) fn store_all(&mut self, array: TermId, base: TermId, writes: &[(u128, TermId)]) -> TermId {
+    pub(super) fn store_all(
+        &mut self,
+        array: TermId,
+        base: TermId,
+        writes: &[(u128, TermId)],
+    ) -> TermId {
         let (base, offset) = self.split_index(base);
         let ones = mask(self.width(base));
-        let moved: Vec<(u128, TermId)> = writes.iter().map(|&(k, v)| (k.wrapping_add(offset) & ones, v)).collect();
+        let moved: Vec<(u128, TermId)> =
+            writes.iter().map(|&(k, v)| (k.wrapping_add(offset) & ones, v)).collect();
         self.write(array, base, &moved)
     }
 
@@ -205,7 +216,9 @@ impl Terms {
 
     pub(super) fn array_eq(&mut self, a: TermId, b: TermId) -> TermId {
         match (self.get(a), self.get(b)) {
-            (&Term::ConstArray { element: x, .. }, &Term::ConstArray { element: y, .. }) => self.eq(x, y),
+            (&Term::ConstArray { element: x, .. }, &Term::ConstArray { element: y, .. }) => {
+                self.eq(x, y)
+            }
             _ => self.intern(Term::Eq(a.min(b), a.max(b))),
         }
     }
@@ -214,7 +227,10 @@ impl Terms {
     pub(super) fn merge_arrays(&mut self, c: TermId, t: TermId, e: TermId) -> Option<TermId> {
         let mine = self.spine(t);
         let theirs = self.spine(e);
-        let common = *mine.iter().take(LAYERS + 1).find(|a| theirs.iter().take(LAYERS + 1).any(|b| b == *a))?;
+        let common = *mine
+            .iter()
+            .take(LAYERS + 1)
+            .find(|a| theirs.iter().take(LAYERS + 1).any(|b| b == *a))?;
         let depth = |spine: &[TermId]| spine.iter().position(|&a| a == common).unwrap_or(0);
         if depth(&mine) + depth(&theirs) > LAYERS {
             return None;

@@ -53,7 +53,8 @@ impl ArrayValue {
         if self.index <= SMALL && index == mask(self.index) && value != self.default {
             // The last element is the default.
             let old = self.default;
-            let rest: BTreeMap<u128, u128> = (0..index).map(|i| (i, self.get(i))).filter(|e| e.1 != value).collect();
+            let rest: BTreeMap<u128, u128> =
+                (0..index).map(|i| (i, self.get(i))).filter(|e| e.1 != value).collect();
             debug_assert!(self.get(index) == old, "the last element was the default");
             self.default = value;
             self.entries = Arc::new(rest);

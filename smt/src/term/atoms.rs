@@ -54,7 +54,11 @@ impl Terms {
         })
     }
 
-    fn flat_operands(&self, t: TermId, operands: impl Fn(&Term) -> Option<&[TermId]>) -> Vec<TermId> {
+    fn flat_operands(
+        &self,
+        t: TermId,
+        operands: impl Fn(&Term) -> Option<&[TermId]>,
+    ) -> Vec<TermId> {
         let mut found = Vec::new();
         let mut seen: FxHashSet<TermId> = FxHashSet::default();
         let mut stack = vec![t];

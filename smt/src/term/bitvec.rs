@@ -77,7 +77,9 @@ impl Terms {
         let unsigned = match op {
             BvBin::Sdiv => BvBin::Udiv,
             BvBin::Srem => BvBin::Urem,
-            BvBin::Ashr if self.never_negative(width, a) => return Some(self.bv_bin(BvBin::Lshr, a, b)),
+            BvBin::Ashr if self.never_negative(width, a) => {
+                return Some(self.bv_bin(BvBin::Lshr, a, b));
+            }
             _ => return None,
         };
         if self.never_negative(width, a) && self.never_negative(width, b) {
@@ -95,7 +97,14 @@ impl Terms {
         }
     }
 
-    fn bin_const_right(&mut self, op: BvBin, width: u32, a: TermId, b: TermId, k: u128) -> Option<TermId> {
+    fn bin_const_right(
+        &mut self,
+        op: BvBin,
+        width: u32,
+        a: TermId,
+        b: TermId,
+        k: u128,
+    ) -> Option<TermId> {
         let ones = mask(width);
         // The operand and constant of an inner operation of the same kind.
         let inner = match *self.get(a) {
@@ -104,14 +113,26 @@ impl Terms {
         };
         let shift = u32::try_from(k).unwrap_or(u32::MAX).min(width);
         let t = match op {
-            BvBin::Add | BvBin::Sub | BvBin::Xor | BvBin::Or | BvBin::Shl | BvBin::Lshr | BvBin::Ashr if k == 0 => a,
+            BvBin::Add
+            | BvBin::Sub
+            | BvBin::Xor
+            | BvBin::Or
+            | BvBin::Shl
+            | BvBin::Lshr
+            | BvBin::Ashr
+                if k == 0 =>
+            {
+                a
+            }
             BvBin::Add | BvBin::Sub => return None,
             BvBin::Mul if k == 0 => b,
             BvBin::Mul => self.bv_scaled(a, k),
             BvBin::Udiv => match k {
                 0 => self.bv(width, ones),
                 1 => a,
-                _ if k.is_power_of_two() => self.with_const(BvBin::Lshr, a, u128::from(k.trailing_zeros())),
+                _ if k.is_power_of_two() => {
+                    self.with_const(BvBin::Lshr, a, u128::from(k.trailing_zeros()))
+                }
                 _ => return None,
             },
             BvBin::Urem => match k {
@@ -130,11 +151,15 @@ impl Terms {
             BvBin::Shl => self.with_const(BvBin::Mul, a, 1 << shift),
             BvBin::Lshr if shift == width => self.bv(width, 0),
             BvBin::Lshr => match inner {
-                Some((BvBin::Lshr, x, c)) => self.with_shift(BvBin::Lshr, width, x, c.saturating_add(k)),
+                Some((BvBin::Lshr, x, c)) => {
+                    self.with_shift(BvBin::Lshr, width, x, c.saturating_add(k))
+                }
                 _ => return None,
             },
             BvBin::Ashr => match inner {
-                Some((BvBin::Ashr, x, c)) => self.with_shift(BvBin::Ashr, width, x, c.saturating_add(k)),
+                Some((BvBin::Ashr, x, c)) => {
+                    self.with_shift(BvBin::Ashr, width, x, c.saturating_add(k))
+                }
                 _ if k >= u128::from(width) => self.with_shift(BvBin::Ashr, width, a, k),
                 _ => return None,
             },
@@ -186,7 +211,9 @@ impl Terms {
     fn bin_const_left(&mut self, op: BvBin, width: u32, k: u128) -> Option<TermId> {
         match op {
             // A zero dividend leaves zero, also for a zero divisor in the case of the remainders.
-            BvBin::Shl | BvBin::Lshr | BvBin::Ashr | BvBin::Urem | BvBin::Srem if k == 0 => Some(self.bv(width, 0)),
+            BvBin::Shl | BvBin::Lshr | BvBin::Ashr | BvBin::Urem | BvBin::Srem if k == 0 => {
+                Some(self.bv(width, 0))
+            }
             BvBin::Ashr if k == mask(width) => Some(self.bv(width, k)),
             _ => None,
         }
@@ -201,11 +228,15 @@ impl Terms {
                 Some(self.bv(width, if op == BvBin::And { 0 } else { mask(width) }))
             }
             BvBin::And | BvBin::Or | BvBin::Xor => match (self.get(a), self.get(b)) {
-                (&Term::Zext { arg: x, .. }, &Term::Zext { arg: y, .. }) if self.width(x) == self.width(y) => {
+                (&Term::Zext { arg: x, .. }, &Term::Zext { arg: y, .. })
+                    if self.width(x) == self.width(y) =>
+                {
                     let small = self.bv_bin(op, x, y);
                     Some(self.zext(width, small))
                 }
-                (&Term::Sext { arg: x, .. }, &Term::Sext { arg: y, .. }) if self.width(x) == self.width(y) => {
+                (&Term::Sext { arg: x, .. }, &Term::Sext { arg: y, .. })
+                    if self.width(x) == self.width(y) =>
+                {
                     let small = self.bv_bin(op, x, y);
                     Some(self.sext(width, small))
                 }
@@ -256,13 +287,18 @@ impl Terms {
                 if hi < below {
                     return self.extract(hi, lo, low);
                 }
-                let (high, low) = (self.extract(hi - below, 0, high), self.extract(below - 1, lo, low));
+                let (high, low) =
+                    (self.extract(hi - below, 0, high), self.extract(below - 1, lo, low));
                 self.concat(high, low)
             }
-            Term::BvBin(BvBin::Add | BvBin::Sub | BvBin::Mul, ..) | Term::BvUn(BvUn::Neg, _) if lo > 0 => {
+            Term::BvBin(BvBin::Add | BvBin::Sub | BvBin::Mul, ..) | Term::BvUn(BvUn::Neg, _)
+                if lo > 0 =>
+            {
                 self.extract_of_sum(hi, lo, a)
             }
-            Term::BvBin(op @ (BvBin::And | BvBin::Or | BvBin::Xor), x, y) if self.as_bv(y).is_some() => {
+            Term::BvBin(op @ (BvBin::And | BvBin::Or | BvBin::Xor), x, y)
+                if self.as_bv(y).is_some() =>
+            {
                 let (x, y) = (self.extract(hi, lo, x), self.extract(hi, lo, y));
                 self.bv_bin(op, x, y)
             }
@@ -290,10 +326,16 @@ impl Terms {
         let Some(nesting) = nesting.checked_sub(1) else { return false };
         match *self.get(t) {
             Term::Bv { .. } => true,
-            Term::Zext { arg, .. } | Term::Sext { arg, .. } => hi < self.width(arg) || self.width(arg) <= hi + 1,
+            Term::Zext { arg, .. } | Term::Sext { arg, .. } => {
+                hi < self.width(arg) || self.width(arg) <= hi + 1
+            }
             Term::Concat(_, low) => hi < self.width(low),
             Term::BvUn(_, x) => self.narrows(hi, x, nesting),
-            Term::BvBin(BvBin::Add | BvBin::Sub | BvBin::Mul | BvBin::And | BvBin::Or | BvBin::Xor, x, y)
+            Term::BvBin(
+                BvBin::Add | BvBin::Sub | BvBin::Mul | BvBin::And | BvBin::Or | BvBin::Xor,
+                x,
+                y,
+            )
             | Term::Ite(_, x, y) => self.narrows(hi, x, nesting) && self.narrows(hi, y, nesting),
             _ => false,
         }
@@ -314,7 +356,9 @@ impl Terms {
             Term::BvBin(op, x, y) => match (op, self.as_bv(y)) {
                 (BvBin::Xor, Some(changed)) => ones(x) & !changed,
                 (BvBin::Lshr, Some(by)) if by < 128 => ones(x) >> by,
-                (BvBin::Mul, Some(by)) if by.is_power_of_two() => ones(x).wrapping_mul(by) & mask(self.width(t)),
+                (BvBin::Mul, Some(by)) if by.is_power_of_two() => {
+                    ones(x).wrapping_mul(by) & mask(self.width(t))
+                }
                 _ => 0,
             },
             Term::Zext { arg, .. } => ones(arg),

@@ -162,7 +162,8 @@ impl Terms {
     }
 
     fn literal_complement(&self, a: TermId, b: TermId) -> bool {
-        matches!(*self.get(a), Term::Not(x) if x == b) || matches!(*self.get(b), Term::Not(y) if y == a)
+        matches!(*self.get(a), Term::Not(x) if x == b)
+            || matches!(*self.get(b), Term::Not(y) if y == a)
     }
 
     /// If-then-else of any sort.
@@ -307,7 +308,8 @@ impl Terms {
             return xs.first().copied().unwrap_or(kind.unit());
         }
         let complement = |x: TermId| self.negated(x).or_else(|| self.complements.get(&x).copied());
-        let contradictory = |x: &TermId| complement(*x).is_some_and(|a| xs.binary_search(&a).is_ok());
+        let contradictory =
+            |x: &TermId| complement(*x).is_some_and(|a| xs.binary_search(&a).is_ok());
         if xs.iter().any(contradictory) {
             return kind.zero();
         }
@@ -328,7 +330,8 @@ impl Terms {
             [x] => return x,
             _ => {}
         }
-        let contradictory = |x: &TermId| self.negated(*x).is_some_and(|a| flat.binary_search(&a).is_ok());
+        let contradictory =
+            |x: &TermId| self.negated(*x).is_some_and(|a| flat.binary_search(&a).is_ok());
         if flat.iter().any(contradictory) {
             return kind.zero();
         }
@@ -432,7 +435,14 @@ impl Terms {
 
     /// Whether `o` equals the unit (true) or the zero (false) of `kind` next to the operands `flat`, of which
     /// `negated` are the negated ones without their negation.
-    fn decide(&self, kind: Kind, o: TermId, flat: &[TermId], negated: &[TermId], known: &[Known]) -> Option<bool> {
+    fn decide(
+        &self,
+        kind: Kind,
+        o: TermId,
+        flat: &[TermId],
+        negated: &[TermId],
+        known: &[Known],
+    ) -> Option<bool> {
         if flat.binary_search(&o).is_ok() {
             return Some(true);
         }
@@ -477,7 +487,9 @@ impl Terms {
             (Kind::Or, _) => return None,
         };
         match *self.get(atom) {
-            Term::Eq(lhs, constant) if self.as_value(constant).is_some() => Some(Known { lhs, constant }),
+            Term::Eq(lhs, constant) if self.as_value(constant).is_some() => {
+                Some(Known { lhs, constant })
+            }
             _ => None,
         }
     }
@@ -496,9 +508,12 @@ impl Terms {
             // The fact itself is not to be dropped.
             Term::Eq(..) if k == fact.constant && negated == (kind == Kind::Or) => return None,
             Term::Eq(..) => self.as_value(k)? == self.as_value(fact.constant)?,
-            Term::BvCmp(op, ..) => {
-                super::semantics::bv_cmp(op, self.width(lhs), self.as_bv(fact.constant)?, self.as_bv(k)?)
-            }
+            Term::BvCmp(op, ..) => super::semantics::bv_cmp(
+                op,
+                self.width(lhs),
+                self.as_bv(fact.constant)?,
+                self.as_bv(k)?,
+            ),
             Term::IntLe(..) => self.as_int(fact.constant)? <= self.as_int(k)?,
             _ => return None,
         };
@@ -523,7 +538,8 @@ impl Terms {
         let mut residuals = Vec::with_capacity(flat.len());
         for &x in flat {
             let inner = self.operands(kind.dual(), x)?;
-            let own: Vec<TermId> = inner.iter().copied().filter(|o| common.binary_search(o).is_err()).collect();
+            let own: Vec<TermId> =
+                inner.iter().copied().filter(|o| common.binary_search(o).is_err()).collect();
             residuals.push(self.nary(kind.dual(), &own));
         }
         common.push(self.nary(kind, &residuals));
@@ -556,7 +572,8 @@ impl Terms {
                     }
                     _ => continue,
                 };
-                let mut rest: Vec<TermId> = flat.iter().copied().filter(|&z| z != x && z != y).collect();
+                let mut rest: Vec<TermId> =
+                    flat.iter().copied().filter(|&z| z != x && z != y).collect();
                 rest.push(replaced);
                 return Some(rest);
             }

@@ -79,7 +79,9 @@ impl Terms {
 
     fn as_extension(&self, t: TermId) -> Option<Extension> {
         match *self.get(t) {
-            Term::Zext { arg, .. } => Some(Extension { arg, width: self.width(arg), signed: false }),
+            Term::Zext { arg, .. } => {
+                Some(Extension { arg, width: self.width(arg), signed: false })
+            }
             Term::Sext { arg, .. } => Some(Extension { arg, width: self.width(arg), signed: true }),
             _ => None,
         }
@@ -123,7 +125,9 @@ impl Terms {
                 (BvBin::Xor, _, None) if k == 0 => return self.eq(x, y),
                 (BvBin::And, _, Some(c)) if k & !c != 0 => return TermId::FALSE,
                 (BvBin::Urem, _, Some(c)) if c != 0 && k >= c => return TermId::FALSE,
-                (BvBin::Lshr, _, Some(c)) if c < 128 && k > mask(width) >> c => return TermId::FALSE,
+                (BvBin::Lshr, _, Some(c)) if c < 128 && k > mask(width) >> c => {
+                    return TermId::FALSE;
+                }
                 _ => None,
             },
             Term::Zext { arg, .. } => {
@@ -227,7 +231,8 @@ impl Terms {
         let width = self.width(a);
         let Some(k) = self.as_bv(b) else { unreachable!("the caller gives a constant") };
         let signed = op == BvCmp::Sle;
-        let (least, greatest) = if signed { (signed_min(width), signed_max(width)) } else { (0, mask(width)) };
+        let (least, greatest) =
+            if signed { (signed_min(width), signed_max(width)) } else { (0, mask(width)) };
         if k == greatest {
             return TermId::TRUE;
         }
@@ -242,7 +247,11 @@ impl Terms {
             return t;
         }
         if let Some(e) = self.as_extension(a) {
-            return if signed { self.extended_sle(e, width, k) } else { self.extended_ule(e, width, k) };
+            return if signed {
+                self.extended_sle(e, width, k)
+            } else {
+                self.extended_ule(e, width, k)
+            };
         }
         let (least, greatest) = (self.ones(a), self.upper_bound(a));
         // Those that are not negative are above.
@@ -273,7 +282,8 @@ impl Terms {
             return self.at_most(BvCmp::Ule, e.arg, k);
         }
         // The extended values are the two ends of the unsigned range.
-        let (low_end, high_start) = (signed_max(e.width), sext(e.width, width, signed_min(e.width)));
+        let (low_end, high_start) =
+            (signed_max(e.width), sext(e.width, width, signed_min(e.width)));
         if k > low_end && k < high_start {
             let minus_one = self.bv(e.width, ones);
             let negative = self.at_most(BvCmp::Sle, e.arg, minus_one);
@@ -310,7 +320,9 @@ impl Terms {
             Term::BvBin(op, x, y) => match (op, self.as_bv(y)) {
                 (BvBin::And, Some(c)) => c,
                 (BvBin::Or, Some(c)) => match *self.get(x) {
-                    Term::BvBin(BvBin::And, _, y) => self.as_bv(y).map_or(greatest, |others| others | c),
+                    Term::BvBin(BvBin::And, _, y) => {
+                        self.as_bv(y).map_or(greatest, |others| others | c)
+                    }
                     _ => greatest,
                 },
                 (BvBin::Urem, Some(c)) if c != 0 => c - 1,

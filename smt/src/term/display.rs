@@ -55,7 +55,13 @@ struct Printer<'a> {
 }
 
 impl Printer<'_> {
-    fn term(&self, f: &mut fmt::Formatter<'_>, t: TermId, context: Level, depth: usize) -> fmt::Result {
+    fn term(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        t: TermId,
+        context: Level,
+        depth: usize,
+    ) -> fmt::Result {
         if self.left.get() == 0 || depth > NESTING {
             return f.write_str("...");
         }
@@ -106,7 +112,13 @@ impl Printer<'_> {
         }
     }
 
-    fn list(&self, f: &mut fmt::Formatter<'_>, xs: &[TermId], separator: &str, d: usize) -> fmt::Result {
+    fn list(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        xs: &[TermId],
+        separator: &str,
+        d: usize,
+    ) -> fmt::Result {
         for (i, &x) in xs.iter().enumerate() {
             if i > 0 {
                 f.write_str(separator)?;
@@ -119,18 +131,37 @@ impl Printer<'_> {
         Ok(())
     }
 
-    fn infix(&self, f: &mut fmt::Formatter<'_>, l: Level, a: TermId, op: &str, b: TermId, d: usize) -> fmt::Result {
+    fn infix(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        l: Level,
+        a: TermId,
+        op: &str,
+        b: TermId,
+        d: usize,
+    ) -> fmt::Result {
         // Sums and products lean to the left.
         let left = match l {
             Level::Sum if self.level(a) == Level::Sum => Level::Comparison,
-            Level::Top | Level::Junction | Level::Comparison | Level::Sum | Level::Product | Level::Tight => l,
+            Level::Top
+            | Level::Junction
+            | Level::Comparison
+            | Level::Sum
+            | Level::Product
+            | Level::Tight => l,
         };
         self.term(f, a, left, d)?;
         write!(f, " {op} ")?;
         self.term(f, b, l, d)
     }
 
-    fn call(&self, f: &mut fmt::Formatter<'_>, name: &str, args: &[TermId], d: usize) -> fmt::Result {
+    fn call(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        name: &str,
+        args: &[TermId],
+        d: usize,
+    ) -> fmt::Result {
         write!(f, "{name}(")?;
         for (i, &x) in args.iter().enumerate() {
             if i > 0 {
@@ -141,7 +172,13 @@ impl Printer<'_> {
         f.write_str(")")
     }
 
-    fn comparison(&self, f: &mut fmt::Formatter<'_>, t: TermId, negated: bool, d: usize) -> fmt::Result {
+    fn comparison(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        t: TermId,
+        negated: bool,
+        d: usize,
+    ) -> fmt::Result {
         let level = Level::Comparison;
         match *self.terms.get(t) {
             Term::Eq(a, b) => {

@@ -32,16 +32,29 @@ impl Evaluator {
 
     /// The values of the terms where `f` gives the values of the instances, as in [`Terms::try_eval`]; None if some integer
     /// result does not fit into 128 bits.
-    pub fn run(&mut self, terms: &Terms, f: &mut dyn FnMut(SymId, u32) -> Value) -> Option<Vec<Value>> {
+    pub fn run(
+        &mut self,
+        terms: &Terms,
+        f: &mut dyn FnMut(SymId, u32) -> Value,
+    ) -> Option<Vec<Value>> {
         let mut exact = true;
         self.values.clear();
         for &t in &self.order {
             let (positions, values) = (&self.positions, &self.values);
-            let value = terms.eval_node(t, &|operand| &values[positions[operand.index()] as usize], f, &mut exact);
+            let value = terms.eval_node(
+                t,
+                &|operand| &values[positions[operand.index()] as usize],
+                f,
+                &mut exact,
+            );
             self.values.push(value);
         }
-        exact
-            .then(|| self.roots.iter().map(|root| self.values[self.positions[root.index()] as usize].clone()).collect())
+        exact.then(|| {
+            self.roots
+                .iter()
+                .map(|root| self.values[self.positions[root.index()] as usize].clone())
+                .collect()
+        })
     }
 }
 
@@ -78,19 +91,27 @@ impl Terms {
     ) -> Value {
         let truth = |t: &TermId| match memo(*t) {
             Value::Bool(b) => *b,
-            Value::Bv { .. } | Value::Int(_) | Value::Array(_) => panic!("constructors guarantee a Boolean operand"),
+            Value::Bv { .. } | Value::Int(_) | Value::Array(_) => {
+                panic!("constructors guarantee a Boolean operand")
+            }
         };
         let bits = |t: &TermId| match memo(*t) {
             Value::Bv { bits, .. } => *bits,
-            Value::Bool(_) | Value::Int(_) | Value::Array(_) => panic!("constructors guarantee a bit-vector operand"),
+            Value::Bool(_) | Value::Int(_) | Value::Array(_) => {
+                panic!("constructors guarantee a bit-vector operand")
+            }
         };
         let int = |t: &TermId| match memo(*t) {
             Value::Int(v) => *v,
-            Value::Bool(_) | Value::Bv { .. } | Value::Array(_) => panic!("constructors guarantee an integer operand"),
+            Value::Bool(_) | Value::Bv { .. } | Value::Array(_) => {
+                panic!("constructors guarantee an integer operand")
+            }
         };
         let array = |t: &TermId| match memo(*t) {
             Value::Array(a) => a,
-            Value::Bool(_) | Value::Bv { .. } | Value::Int(_) => panic!("constructors guarantee an array operand"),
+            Value::Bool(_) | Value::Bv { .. } | Value::Int(_) => {
+                panic!("constructors guarantee an array operand")
+            }
         };
         let mut fit = |result: Option<i128>, nearest: i128| {
             *exact &= result.is_some();
@@ -113,11 +134,19 @@ impl Terms {
             Term::Ite(c, a, b) => memo(if truth(c) { *a } else { *b }).clone(),
             Term::Eq(a, b) => Value::Bool(memo(*a) == memo(*b)),
             Term::BvUn(op, a) => bv(self.width(t), semantics::bv_un(*op, self.width(t), bits(a))),
-            Term::BvBin(op, a, b) => bv(self.width(t), semantics::bv_bin(*op, self.width(t), bits(a), bits(b))),
-            Term::BvCmp(op, a, b) => Value::Bool(semantics::bv_cmp(*op, self.width(*a), bits(a), bits(b))),
-            Term::Extract { hi, lo, arg } => bv(hi - lo + 1, semantics::extract(*hi, *lo, bits(arg))),
+            Term::BvBin(op, a, b) => {
+                bv(self.width(t), semantics::bv_bin(*op, self.width(t), bits(a), bits(b)))
+            }
+            Term::BvCmp(op, a, b) => {
+                Value::Bool(semantics::bv_cmp(*op, self.width(*a), bits(a), bits(b)))
+            }
+            Term::Extract { hi, lo, arg } => {
+                bv(hi - lo + 1, semantics::extract(*hi, *lo, bits(arg)))
+            }
             Term::Zext { width, arg } => bv(*width, bits(arg)),
-            Term::Sext { width, arg } => bv(*width, semantics::sext(self.width(*arg), *width, bits(arg))),
+            Term::Sext { width, arg } => {
+                bv(*width, semantics::sext(self.width(*arg), *width, bits(arg)))
+            }
             Term::Concat(a, b) => bv(self.width(t), bits(a) << self.width(*b) | bits(b)),
             Term::ConstArray { index, element } => {
                 Value::Array(ArrayValue::constant(*index, self.width(*element), bits(element)))
@@ -125,12 +154,18 @@ impl Terms {
             Term::Select(a, i) => bv(self.width(t), array(a).get(bits(i))),
             Term::Store { array: a, base, writes } => {
                 let (mut result, base) = (array(a).clone(), bits(base));
-                writes.for_each(|offset, v| result = result.clone().with(base.wrapping_add(offset), bits(&v)));
+                writes.for_each(|offset, v| {
+                    result = result.clone().with(base.wrapping_add(offset), bits(&v))
+                });
                 Value::Array(result)
             }
             Term::FpUn(op, a) => bv(self.width(t), float::fp_un(*op, self.width(*a), bits(a))),
-            Term::FpBin(op, a, b) => bv(self.width(t), float::fp_bin(*op, self.width(t), bits(a), bits(b))),
-            Term::FpCmp(op, a, b) => Value::Bool(float::fp_cmp(*op, self.width(*a), bits(a), bits(b))),
+            Term::FpBin(op, a, b) => {
+                bv(self.width(t), float::fp_bin(*op, self.width(t), bits(a), bits(b)))
+            }
+            Term::FpCmp(op, a, b) => {
+                Value::Bool(float::fp_cmp(*op, self.width(*a), bits(a), bits(b)))
+            }
             Term::IntAdd(xs) => xs.iter().map(int).fold(Value::Int(0), |sum, x| match sum {
                 Value::Int(s) => fit(s.checked_add(x), s.saturating_add(x)),
                 Value::Bool(_) | Value::Bv { .. } | Value::Array(_) => sum,

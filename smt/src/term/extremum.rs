@@ -70,10 +70,13 @@ impl Terms {
         let last = numbers.len() - 1;
         let longer = [t, e].into_iter().find(|side| {
             self.extrema.get(side).is_some_and(|inner| {
-                inner.compared == compared && inner.greatest == greatest && inner.numbers[..] == numbers[..last]
+                inner.compared == compared
+                    && inner.greatest == greatest
+                    && inner.numbers[..] == numbers[..last]
             })
         });
-        let (mut chain, first) = longer.filter(|_| last > 2).map_or((numbers[0], 2), |chain| (chain, last + 1));
+        let (mut chain, first) =
+            longer.filter(|_| last > 2).map_or((numbers[0], 2), |chain| (chain, last + 1));
         for known in first..=numbers.len() {
             let next = numbers[known - 1];
             // The next number, where it is not exceeded.
@@ -85,7 +88,8 @@ impl Terms {
                 Term::Not(loses) => self.intern(Term::Ite(loses, chain, next)),
                 _ => self.intern(Term::Ite(wins, next, chain)),
             };
-            self.extrema.insert(chain, Extremum { compared, greatest, numbers: numbers[..known].into() });
+            self.extrema
+                .insert(chain, Extremum { compared, greatest, numbers: numbers[..known].into() });
         }
         Some(chain)
     }
@@ -97,6 +101,8 @@ impl Terms {
             Term::Bv { width, bits } => bits >> (width - 1) == 0,
             _ => false,
         };
-        self.extrema.get(&side).map_or_else(|| plain(&side), |inner| inner.numbers.iter().all(plain))
+        self.extrema
+            .get(&side)
+            .map_or_else(|| plain(&side), |inner| inner.numbers.iter().all(plain))
     }
 }

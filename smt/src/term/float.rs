@@ -54,7 +54,11 @@ pub(crate) fn fp_bin(op: FpBin, width: u32, a: u128, b: u128) -> u128 {
 }
 
 pub(crate) fn fp_cmp(op: FpCmp, width: u32, a: u128, b: u128) -> bool {
-    let order = if width == 32 { single(a).partial_cmp(&single(b)) } else { double(a).partial_cmp(&double(b)) };
+    let order = if width == 32 {
+        single(a).partial_cmp(&single(b))
+    } else {
+        double(a).partial_cmp(&double(b))
+    };
     match op {
         FpCmp::Eq => order.is_some_and(|o| o.is_eq()),
         FpCmp::Lt => order.is_some_and(|o| o.is_lt()),
@@ -81,7 +85,11 @@ pub(crate) fn int_limits(width: u32, signed: bool, bits: u32) -> (u128, u128) {
     } else {
         (0.0, 2f64.powi(bits as i32))
     };
-    if width == 32 { (of_single(least as f32), of_single(limit as f32)) } else { (of_double(least), of_double(limit)) }
+    if width == 32 {
+        (of_single(least as f32), of_single(limit as f32))
+    } else {
+        (of_double(least), of_double(limit))
+    }
 }
 
 /// The pattern that a conversion to an integer has where the number does not fit: that of the x86 instructions.
@@ -94,7 +102,9 @@ pub(crate) fn fp_un(op: FpUn, width: u32, a: u128) -> u128 {
         FpUn::Sqrt if width == 32 => of_single(single(a).sqrt()),
         FpUn::Sqrt => of_double(double(a).sqrt()),
         // Rounding a number with 32 bits gives one, so the larger format changes nothing.
-        FpUn::Round(rounding) if width == 32 => of_single(rounded(rounding, f64::from(single(a))) as f32),
+        FpUn::Round(rounding) if width == 32 => {
+            of_single(rounded(rounding, f64::from(single(a))) as f32)
+        }
         FpUn::Round(rounding) => of_double(rounded(rounding, double(a))),
         FpUn::ToFloat { bits } => match (width, bits) {
             (32, 64) => of_double(f64::from(single(a))),
@@ -107,10 +117,15 @@ pub(crate) fn fp_un(op: FpUn, width: u32, a: u128) -> u128 {
             if bits == 32 { of_single(v as f32) } else { of_double(v as f64) }
         }
         FpUn::ToInt { signed, bits } => {
-            let number = |bits: u128| if width == 32 { f64::from(single(bits)) } else { double(bits) };
+            let number =
+                |bits: u128| if width == 32 { f64::from(single(bits)) } else { double(bits) };
             let (least, limit) = int_limits(width, signed, bits);
             let v = number(a).trunc();
-            if v >= number(least) && v < number(limit) { from_signed(bits, v as i128) } else { unfit(bits) }
+            if v >= number(least) && v < number(limit) {
+                from_signed(bits, v as i128)
+            } else {
+                unfit(bits)
+            }
         }
     }
 }
@@ -129,8 +144,13 @@ impl Terms {
     /// A unary floating-point operation or a conversion.
     pub fn fp_un(&mut self, op: FpUn, a: TermId) -> TermId {
         let width = self.width(a);
-        debug_assert!(matches!(op, FpUn::FromInt { .. }) || matches!(width, 32 | 64), "a number of 32 or 64 bits");
-        debug_assert!(matches!(op, FpUn::ToInt { .. }) || matches!(op.result_width(width), 32 | 64));
+        debug_assert!(
+            matches!(op, FpUn::FromInt { .. }) || matches!(width, 32 | 64),
+            "a number of 32 or 64 bits"
+        );
+        debug_assert!(
+            matches!(op, FpUn::ToInt { .. }) || matches!(op.result_width(width), 32 | 64)
+        );
         if let Some(k) = self.as_bv(a) {
             return self.bv(op.result_width(width), fp_un(op, width, k));
         }
@@ -152,10 +172,12 @@ impl Terms {
             }
             // There and back without loss.
             (FpUn::ToInt { signed, bits }, &Term::FpUn(FpUn::FromInt { signed: from, .. }, x))
-                if self.width(x) <= bits && (signed == from || !from && self.width(x) < bits) && {
-                    let precision = if width == 32 { 24 } else { 53 };
-                    self.width(x) <= precision
-                } =>
+                if self.width(x) <= bits
+                    && (signed == from || !from && self.width(x) < bits)
+                    && {
+                        let precision = if width == 32 { 24 } else { 53 };
+                        self.width(x) <= precision
+                    } =>
             {
                 if from {
                     self.sext(bits, x)
@@ -210,7 +232,9 @@ impl Terms {
             // Whether it is a number.
             FpCmp::Le if a == b => self.fp_cmp(FpCmp::Eq, a, a),
             // Numbers that come from integers are numbers.
-            FpCmp::Eq if a == b && matches!(self.get(a), Term::FpUn(FpUn::FromInt { .. }, _)) => TermId::TRUE,
+            FpCmp::Eq if a == b && matches!(self.get(a), Term::FpUn(FpUn::FromInt { .. }, _)) => {
+                TermId::TRUE
+            }
             _ => self.intern(Term::FpCmp(op, a, b)),
         }
     }

@@ -99,7 +99,9 @@ impl Value {
             Value::Bool(_) => Sort::Bool,
             Value::Bv { width, .. } => Sort::Bv(width),
             Value::Int(_) => Sort::Int,
-            Value::Array(ref a) => Sort::Array { index: a.index_width(), element: a.element_width() },
+            Value::Array(ref a) => {
+                Sort::Array { index: a.index_width(), element: a.element_width() }
+            }
         }
     }
 

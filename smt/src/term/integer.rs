@@ -91,9 +91,10 @@ impl Terms {
         };
         xs.len() <= MONOMIALS + 1
             && xs.iter().all(|&x| !matches!(self.get(base(x)), Term::IntAdd(_)))
-            && xs
-                .windows(2)
-                .all(|w| self.as_int(w[1]).is_some() || (self.as_int(w[0]).is_none() && base(w[0]) < base(w[1])))
+            && xs.windows(2).all(|w| {
+                self.as_int(w[1]).is_some()
+                    || (self.as_int(w[0]).is_none() && base(w[0]) < base(w[1]))
+            })
     }
 
     fn linear_term(&mut self, linear: &Linear) -> TermId {
@@ -201,7 +202,8 @@ impl Terms {
         }
         let zero = Linear { monomials: Vec::new(), constant: 0 };
         let mut sum = zero.plus(right.constant, &left)?;
-        sum = sum.plus(left.constant, &Linear { monomials: right.monomials.clone(), constant: 0 })?;
+        sum =
+            sum.plus(left.constant, &Linear { monomials: right.monomials.clone(), constant: 0 })?;
         for &(x, c) in &left.monomials {
             for &(y, d) in &right.monomials {
                 let base = self.base_product(x, y)?;
@@ -286,7 +288,11 @@ impl Terms {
         if let (Some(x), Some(y)) = (self.as_int(a), self.as_int(b)) {
             return self.bool(x <= y);
         }
-        match self.linear(a).plus(-1, &self.linear(b)).and_then(|difference| self.le_zero(&difference)) {
+        match self
+            .linear(a)
+            .plus(-1, &self.linear(b))
+            .and_then(|difference| self.le_zero(&difference))
+        {
             Some(t) => t,
             None => self.intern(Term::IntLe(a, b)),
         }
@@ -317,8 +323,11 @@ impl Terms {
     }
 
     fn divided(linear: &Linear, g: i128) -> Option<Linear> {
-        let monomials =
-            linear.monomials.iter().map(|&(x, c)| Some((x, c.checked_div(g)?))).collect::<Option<Vec<_>>>()?;
+        let monomials = linear
+            .monomials
+            .iter()
+            .map(|&(x, c)| Some((x, c.checked_div(g)?)))
+            .collect::<Option<Vec<_>>>()?;
         Some(Linear { monomials, constant: 0 })
     }
 
@@ -355,7 +364,11 @@ impl Terms {
         if let Some(t) = self.on_same_condition(Comparison::Eq, a, b) {
             return t;
         }
-        match self.linear(a).plus(-1, &self.linear(b)).and_then(|difference| self.eq_zero(&difference)) {
+        match self
+            .linear(a)
+            .plus(-1, &self.linear(b))
+            .and_then(|difference| self.eq_zero(&difference))
+        {
             Some(t) => t,
             None => self.intern(Term::Eq(a, b)),
         }

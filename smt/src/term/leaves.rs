@@ -166,14 +166,21 @@ impl Terms {
     /// The parts of `ite(c, k1, k2)` with constants k1, k2.
     pub(super) fn as_const_choice(&self, t: TermId) -> Option<(TermId, TermId, TermId)> {
         match *self.get(t) {
-            Term::Ite(c, a, b) if self.as_value(a).is_some() && self.as_value(b).is_some() => Some((c, a, b)),
+            Term::Ite(c, a, b) if self.as_value(a).is_some() && self.as_value(b).is_some() => {
+                Some((c, a, b))
+            }
             _ => None,
         }
     }
 
     /// A comparison of two trees over the same condition, branch by branch: `ite(c, x, y) = ite(c, v, w)` is
     /// `ite(c, x = v, y = w)`. Trees share branches, so each pair is compared once.
-    pub(super) fn on_same_condition(&mut self, op: Comparison, a: TermId, b: TermId) -> Option<TermId> {
+    pub(super) fn on_same_condition(
+        &mut self,
+        op: Comparison,
+        a: TermId,
+        b: TermId,
+    ) -> Option<TermId> {
         let (c, [x, y], [v, w]) = match (self.get(a), self.get(b)) {
             (&Term::Ite(c, x, y), &Term::Ite(d, v, w)) if c == d => (c, [x, y], [v, w]),
             _ => return None,

@@ -270,7 +270,9 @@ impl Term {
                 f(base);
                 writes.for_each(|_, value| f(value));
             }
-            Term::And(ref xs) | Term::Or(ref xs) | Term::IntAdd(ref xs) => xs.iter().copied().for_each(f),
+            Term::And(ref xs) | Term::Or(ref xs) | Term::IntAdd(ref xs) => {
+                xs.iter().copied().for_each(f)
+            }
         }
     }
 }

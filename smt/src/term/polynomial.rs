@@ -74,7 +74,8 @@ impl Terms {
     pub(crate) fn is_arithmetic(&self, t: TermId) -> bool {
         matches!(
             *self.get(t),
-            Term::BvBin(BvBin::Add | BvBin::Sub | BvBin::Mul, ..) | Term::BvUn(BvUn::Neg | BvUn::Not, _)
+            Term::BvBin(BvBin::Add | BvBin::Sub | BvBin::Mul, ..)
+                | Term::BvUn(BvUn::Neg | BvUn::Not, _)
         )
     }
 
@@ -86,7 +87,8 @@ impl Terms {
         let ones = mask(self.width(root));
         for t in order {
             // A part that is too large as a polynomial is one variable.
-            let polynomial = self.expand(ones, t).unwrap_or_else(|| Arc::new(BTreeMap::from([(vec![t], 1)])));
+            let polynomial =
+                self.expand(ones, t).unwrap_or_else(|| Arc::new(BTreeMap::from([(vec![t], 1)])));
             self.polynomials.insert(t, polynomial);
         }
         self.known_polynomial(root)
@@ -145,7 +147,8 @@ impl Terms {
         let ones = mask(width);
         let difference = self.polynomial_difference(a, b)?;
         let constant = difference.get(&Vec::new()).copied().unwrap_or(0);
-        let twos = difference.iter().filter(|(m, _)| !m.is_empty()).map(|(_, c)| c.trailing_zeros()).min();
+        let twos =
+            difference.iter().filter(|(m, _)| !m.is_empty()).map(|(_, c)| c.trailing_zeros()).min();
         let Some(twos) = twos else { return Some(self.bool(constant == 0)) };
         if constant & mask(twos) != 0 {
             return Some(TermId::FALSE);
@@ -159,14 +162,17 @@ impl Terms {
         for (monomial, c) in difference.iter() {
             let c = c.wrapping_mul(inverse) & ones;
             let positive = *monomial == leading.monomial
-                || (!leading.alone && !monomial.is_empty() && (c <= signed_max(width) || c == c.wrapping_neg() & ones));
+                || (!leading.alone
+                    && !monomial.is_empty()
+                    && (c <= signed_max(width) || c == c.wrapping_neg() & ones));
             if positive {
                 left.insert(monomial.clone(), c);
             } else {
                 right.insert(monomial.clone(), c.wrapping_neg() & ones);
             }
         }
-        let (left, right) = (self.polynomial_term(width, &left), self.polynomial_term(width, &right));
+        let (left, right) =
+            (self.polynomial_term(width, &left), self.polynomial_term(width, &right));
         if (left, right) == (a, b) || (left, right) == (b, a) {
             return None;
         }
@@ -174,7 +180,8 @@ impl Terms {
             let equation = if left == right { TermId::TRUE } else { self.ordered_eq(left, right) };
             let linear = |p: &Polynomial| p.keys().all(|monomial| monomial.len() <= 1);
             // A side that contains the equation would be no way to write it.
-            if a.max(b) < equation && [a, b].into_iter().all(|side| linear(&self.polynomial(side))) {
+            if a.max(b) < equation && [a, b].into_iter().all(|side| linear(&self.polynomial(side)))
+            {
                 self.written.entry(equation).or_insert((a, b));
             }
             return Some(equation);
@@ -203,9 +210,12 @@ impl Terms {
     /// The monomial of an equation of so many bits that gets a positive coefficient: if possible a variable that occurs nowhere
     /// else and that the equation defines.
     fn leading(&self, width: u32, difference: &Polynomial, twos: u32) -> Leading {
-        let candidates = || difference.iter().filter(|(m, c)| !m.is_empty() && c.trailing_zeros() == twos);
+        let candidates =
+            || difference.iter().filter(|(m, c)| !m.is_empty() && c.trailing_zeros() == twos);
         let isolated = candidates().filter(|(m, _)| {
-            twos == 0 && m.len() == 1 && difference.keys().filter(|other| other.contains(&m[0])).count() == 1
+            twos == 0
+                && m.len() == 1
+                && difference.keys().filter(|other| other.contains(&m[0])).count() == 1
         });
         // What keeps the other coefficients small: x = 3k + 1 instead of k = (x - 1) / 3. That is the same for all multiples.
         let few = isolated.clone().count() <= COMPARED;
@@ -228,7 +238,11 @@ impl Terms {
     }
 
     /// The sum of products that a polynomial stands for.
-    pub(crate) fn polynomial_term(&mut self, width: u32, polynomial: &BTreeMap<Monomial, u128>) -> TermId {
+    pub(crate) fn polynomial_term(
+        &mut self,
+        width: u32,
+        polynomial: &BTreeMap<Monomial, u128>,
+    ) -> TermId {
         let mut sum = self.bv(width, 0);
         for (monomial, &c) in polynomial {
             let mut product = self.bv(width, 1);

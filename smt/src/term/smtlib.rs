@@ -105,7 +105,10 @@ impl SmtLib {
                 let (base, width) = (&self.names[&base], terms.width(base));
                 let mut text = self.names[&array].clone();
                 writes.for_each(|offset, v| {
-                    text = format!("(store {text} (bvadd {base} (_ bv{offset} {width})) {})", self.names[&v]);
+                    text = format!(
+                        "(store {text} (bvadd {base} (_ bv{offset} {width})) {})",
+                        self.names[&v]
+                    );
                 });
                 return text;
             }
@@ -177,7 +180,9 @@ fn sort_name(sort: Sort) -> String {
         Sort::Bool => "Bool".to_owned(),
         Sort::Bv(width) => format!("(_ BitVec {width})"),
         Sort::Int => "Int".to_owned(),
-        Sort::Array { index, element } => format!("(Array (_ BitVec {index}) (_ BitVec {element}))"),
+        Sort::Array { index, element } => {
+            format!("(Array (_ BitVec {index}) (_ BitVec {element}))")
+        }
     }
 }
 
@@ -211,14 +216,18 @@ fn float_unary(op: FpUn, width: u32, bits: &str) -> String {
             number_bits(width, &format!("(fp.roundToIntegral {mode} {x})"))
         }
         FpUn::ToFloat { bits: to } => number_bits(to, &format!("({} RNE {x})", to_fp(to))),
-        FpUn::FromInt { signed: true, bits: to } => number_bits(to, &format!("({} RNE {bits})", to_fp(to))),
-        FpUn::FromInt { signed: false, bits: to } => {
-            number_bits(to, &format!("({} RNE {bits})", to_fp(to).replace("to_fp", "to_fp_unsigned")))
+        FpUn::FromInt { signed: true, bits: to } => {
+            number_bits(to, &format!("({} RNE {bits})", to_fp(to)))
         }
+        FpUn::FromInt { signed: false, bits: to } => number_bits(
+            to,
+            &format!("({} RNE {bits})", to_fp(to).replace("to_fp", "to_fp_unsigned")),
+        ),
         FpUn::ToInt { signed, bits: to } => {
             let whole = format!("(fp.roundToIntegral RTZ {x})");
             let (least, limit) = int_limits(width, signed, to);
-            let (least, limit) = (number(width, &bits_text(width, least)), number(width, &bits_text(width, limit)));
+            let (least, limit) =
+                (number(width, &bits_text(width, least)), number(width, &bits_text(width, limit)));
             let name = if signed { "fp.to_sbv" } else { "fp.to_ubv" };
             let unfit = bits_text(to, unfit(to));
             format!(

@@ -96,7 +96,11 @@ impl Terms {
     /// An integer symbol of which every instance lies in `lo..=hi`: every solver enforces that for the instances in
     /// what it is given. The constructors and [`Terms::eval`] make no use of the bounds.
     pub fn bounded_symbol(&mut self, name: &str, lo: i128, hi: i128) -> SymId {
-        self.intern_symbol(Symbol { name: name.to_owned(), sort: Sort::Int, bounds: Some((lo, hi)) })
+        self.intern_symbol(Symbol {
+            name: name.to_owned(),
+            sort: Sort::Int,
+            bounds: Some((lo, hi)),
+        })
     }
 
     /// A symbol with a name that no symbol has so far: the prefix, `!` and a number.
@@ -304,7 +308,8 @@ impl Terms {
 
     fn compute_info(&self, t: TermId) -> Info {
         let node = self.get(t);
-        let mut has_bounded = matches!(*node, Term::Var { sym, .. } if self.symbol_bounds(sym).is_some());
+        let mut has_bounded =
+            matches!(*node, Term::Var { sym, .. } if self.symbol_bounds(sym).is_some());
         let mut has_float = matches!(*node, Term::FpUn(..) | Term::FpBin(..) | Term::FpCmp(..));
         let mut has_array = false;
         let mut operands_flat = true;
@@ -334,10 +339,14 @@ impl Terms {
             | Term::BvCmp(..)
             | Term::FpCmp(..)
             | Term::IntLe(..) => Sort::Bool,
-            Term::Bv { width, .. } | Term::Zext { width, .. } | Term::Sext { width, .. } => Sort::Bv(width),
+            Term::Bv { width, .. } | Term::Zext { width, .. } | Term::Sext { width, .. } => {
+                Sort::Bv(width)
+            }
             Term::Extract { hi, lo, .. } => Sort::Bv(hi - lo + 1),
             Term::Concat(a, b) => Sort::Bv(self.width(a) + self.width(b)),
-            Term::ConstArray { index, element } => Sort::Array { index, element: self.width(element) },
+            Term::ConstArray { index, element } => {
+                Sort::Array { index, element: self.width(element) }
+            }
             Term::Select(a, _) => match self.sort(a) {
                 Sort::Array { element, .. } => Sort::Bv(element),
                 sort @ (Sort::Bool | Sort::Int | Sort::Bv(_)) => {

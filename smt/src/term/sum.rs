@@ -113,8 +113,12 @@ impl Terms {
                 _ => (None, rest, 1),
             };
             match *self.get(part) {
-                Term::Bv { bits, .. } => sum.constant = sum.constant.wrapping_add(factor.wrapping_mul(bits)),
-                Term::BvUn(BvUn::Neg, x) => sum.monomials.push((x, factor.wrapping_neg() & mask(width))),
+                Term::Bv { bits, .. } => {
+                    sum.constant = sum.constant.wrapping_add(factor.wrapping_mul(bits))
+                }
+                Term::BvUn(BvUn::Neg, x) => {
+                    sum.monomials.push((x, factor.wrapping_neg() & mask(width)))
+                }
                 Term::BvBin(BvBin::Mul, x, k) => match self.as_bv(k) {
                     Some(k) => sum.monomials.push((x, factor.wrapping_mul(k) & mask(width))),
                     None => sum.monomials.push((part, factor & mask(width))),
@@ -150,7 +154,8 @@ impl Terms {
         let width = hi - lo + 1;
         let mut moved = self.bv(width, 0);
         let is_divisible = |c: u128| c.trailing_zeros() >= lo;
-        let divisible: Vec<(TermId, u128)> = rest.monomials.iter().copied().filter(|&(_, c)| is_divisible(c)).collect();
+        let divisible: Vec<(TermId, u128)> =
+            rest.monomials.iter().copied().filter(|&(_, c)| is_divisible(c)).collect();
         if divisible.is_empty() && rest.constant >> lo == 0 {
             return self.intern(Term::Extract { hi, lo, arg: t });
         }
@@ -181,7 +186,9 @@ impl Terms {
         // A sum that was multiplied as a whole comes apart when its coefficient becomes 1.
         if sum.monomials.len() > 1
             && let Some(i) = sum.monomials.iter().position(|&(base, c)| {
-                self.is_sum(base) && sum.magnitude(c).0 == 1 && self.sum_of(base).monomials[..] != [(base, 1)]
+                self.is_sum(base)
+                    && sum.magnitude(c).0 == 1
+                    && self.sum_of(base).monomials[..] != [(base, 1)]
             })
         {
             let mut others = sum;
@@ -190,7 +197,8 @@ impl Terms {
             if merged.monomials.len() <= MONOMIALS {
                 return self.sum_term(merged);
             }
-            return self.written(&others.plus(c, &Sum { width, monomials: vec![(base, 1)], constant: 0 }));
+            return self
+                .written(&others.plus(c, &Sum { width, monomials: vec![(base, 1)], constant: 0 }));
         }
         match sum.monomials[..] {
             [] => self.bv(width, constant),
@@ -220,7 +228,8 @@ impl Terms {
                 return t;
             }
             if self.is_sum(base) {
-                let negated = Sum { width, monomials: Vec::new(), constant }.plus(c, &self.sum_of(base));
+                let negated =
+                    Sum { width, monomials: Vec::new(), constant }.plus(c, &self.sum_of(base));
                 if negated.monomials[..] != [(base, c)] {
                     return self.sum_term(negated);
                 }

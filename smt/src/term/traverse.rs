@@ -12,7 +12,11 @@ use super::store::Terms;
 impl Terms {
     /// Every subterm once, operands before the terms that use them. Subterms for which `skip` holds are left out
     /// together with what only they reach.
-    pub(crate) fn post_order(&self, roots: &[TermId], skip: impl FnMut(TermId) -> bool) -> Vec<TermId> {
+    pub(crate) fn post_order(
+        &self,
+        roots: &[TermId],
+        skip: impl FnMut(TermId) -> bool,
+    ) -> Vec<TermId> {
         self.post_order_by(roots, skip, |t, push| self.get(t).for_each_child(push))
     }
 
@@ -95,7 +99,11 @@ impl Terms {
 
     /// Replaces instances of symbols; `f` gives the replacement, None to keep the instance. Replacements are not
     /// looked into again.
-    pub fn substitute(&mut self, t: TermId, f: &mut impl FnMut(&mut Terms, SymId, u32) -> Option<TermId>) -> TermId {
+    pub fn substitute(
+        &mut self,
+        t: TermId,
+        f: &mut impl FnMut(&mut Terms, SymId, u32) -> Option<TermId>,
+    ) -> TermId {
         Substitution::new().apply(self, t, f)
     }
 
@@ -139,7 +147,8 @@ impl Terms {
             Term::ConstArray { index, element } => self.const_array(index, map(element)),
             Term::Select(a, b) => self.select(map(a), map(b)),
             Term::Store { array, base, ref writes } => {
-                let writes: Vec<(u128, TermId)> = writes.to_vec().into_iter().map(|(k, v)| (k, map(v))).collect();
+                let writes: Vec<(u128, TermId)> =
+                    writes.to_vec().into_iter().map(|(k, v)| (k, map(v))).collect();
                 self.store_all(map(array), map(base), &writes)
             }
             Term::FpUn(op, a) => self.fp_un(op, map(a)),

@@ -79,7 +79,12 @@ impl Node {
         (bit, parts[0].hash, parts[1].hash).hash(&mut hasher);
         let len = parts[0].len + parts[1].len;
         let traits = parts[0].traits.or(parts[1].traits);
-        Arc::new(Node { hash: hasher.finish(), len, traits, kind: Kind::Branch { bit, parts, prefix } })
+        Arc::new(Node {
+            hash: hasher.finish(),
+            len,
+            traits,
+            kind: Kind::Branch { bit, parts, prefix },
+        })
     }
 
     /// Some key in the part.
@@ -140,7 +145,9 @@ fn insert(node: &Arc<Node>, key: u128, value: TermId, traits: Traits) -> Arc<Nod
             let other = Arc::clone(&parts[1 - i]);
             Node::branch(bit, prefix, if i == 0 { [part, other] } else { [other, part] })
         }
-        Kind::Leaf { .. } | Kind::Branch { .. } => join(Arc::clone(node), Node::leaf(key, value, traits)),
+        Kind::Leaf { .. } | Kind::Branch { .. } => {
+            join(Arc::clone(node), Node::leaf(key, value, traits))
+        }
     }
 }
 
@@ -152,11 +159,16 @@ fn same(a: &Arc<Node>, b: &Arc<Node>) -> bool {
         return false;
     }
     match (&a.kind, &b.kind) {
-        (Kind::Leaf { key, value }, Kind::Leaf { key: other, value: theirs }) => key == other && value == theirs,
-        (Kind::Branch { bit, parts, prefix }, Kind::Branch { bit: b, parts: theirs, prefix: p }) => {
-            bit == b && prefix == p && same(&parts[0], &theirs[0]) && same(&parts[1], &theirs[1])
+        (Kind::Leaf { key, value }, Kind::Leaf { key: other, value: theirs }) => {
+            key == other && value == theirs
         }
-        (Kind::Leaf { .. }, Kind::Branch { .. }) | (Kind::Branch { .. }, Kind::Leaf { .. }) => false,
+        (
+            Kind::Branch { bit, parts, prefix },
+            Kind::Branch { bit: b, parts: theirs, prefix: p },
+        ) => bit == b && prefix == p && same(&parts[0], &theirs[0]) && same(&parts[1], &theirs[1]),
+        (Kind::Leaf { .. }, Kind::Branch { .. }) | (Kind::Branch { .. }, Kind::Leaf { .. }) => {
+            false
+        }
     }
 }
 
@@ -177,9 +189,10 @@ fn diff(a: &Arc<Node>, b: &Arc<Node>, out: &mut Vec<Difference>) {
         (&Kind::Leaf { key, value }, &Kind::Leaf { key: other, value: theirs }) if key == other => {
             out.push((key, Some(value), Some(theirs)));
         }
-        (Kind::Branch { bit, parts, prefix }, Kind::Branch { bit: b, parts: theirs, prefix: p })
-            if bit == b && prefix == p =>
-        {
+        (
+            Kind::Branch { bit, parts, prefix },
+            Kind::Branch { bit: b, parts: theirs, prefix: p },
+        ) if bit == b && prefix == p => {
             diff(&parts[0], &theirs[0], out);
             diff(&parts[1], &theirs[1], out);
         }
@@ -304,10 +317,15 @@ mod tests {
     fn writes_agree_with_btreemap() {
         let mut seed = 11u64;
         let mut next = move |bound: u64| {
-            seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            seed = seed
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             (seed >> 33) % bound
         };
-        let mut versions = vec![(Writes::one(5, TermId(1), Traits::default()), BTreeMap::from([(5u128, TermId(1))]))];
+        let mut versions = vec![(
+            Writes::one(5, TermId(1), Traits::default()),
+            BTreeMap::from([(5u128, TermId(1))]),
+        )];
         for _ in 0..3000 {
             let (writes, model) = versions[next(versions.len() as u64) as usize].clone();
             let small = u128::from(next(40));
@@ -321,7 +339,8 @@ mod tests {
             let probe = [small, small << 60, u128::MAX - small, small << 120][next(4) as usize];
             assert_eq!(writes.get(probe), model.get(&probe).copied());
             let (other, other_model) = &versions[next(versions.len() as u64) as usize];
-            let keys: std::collections::BTreeSet<u128> = model.keys().chain(other_model.keys()).copied().collect();
+            let keys: std::collections::BTreeSet<u128> =
+                model.keys().chain(other_model.keys()).copied().collect();
             let expected: Vec<Difference> = keys
                 .into_iter()
                 .map(|k| (k, model.get(&k).copied(), other_model.get(&k).copied()))

@@ -89,10 +89,15 @@ impl Search<'_> {
         // A variable that is also stored somewhere is no element where others certainly are. One that was loaded from somewhere
         // else and has a name is something that elements are compared with.
         let is_temporary = |var: &&VarId| program.var(**var).temporary;
-        let first = vars.iter().filter(is_temporary).find_map(loaded).or_else(|| vars.iter().find_map(loaded));
+        let first = vars
+            .iter()
+            .filter(is_temporary)
+            .find_map(loaded)
+            .or_else(|| vars.iter().find_map(loaded));
         let is_inside = |var: &VarId| match first {
-            Some((base, index)) => loaded(var)
-                .is_some_and(|(of, other)| of == base && other.is_parallel(index) || program.var(*var).temporary),
+            Some((base, index)) => loaded(var).is_some_and(|(of, other)| {
+                of == base && other.is_parallel(index) || program.var(*var).temporary
+            }),
             None => origins.contains_key(var),
         };
         let (inside, others): (Vec<VarId>, Vec<VarId>) = vars.into_iter().partition(is_inside);
@@ -135,7 +140,9 @@ impl Search<'_> {
     /// Whether the program compares two elements with each other.
     pub(super) fn compares_elements(&self, origins: &Origins) -> bool {
         let is_element = |var: &VarId| matches!(origins.get(var), Some(Origin::Element(..)));
-        tested(self.program).any(|cond| self.program.exprs.vars(cond).iter().filter(|var| is_element(var)).count() > 1)
+        tested(self.program).any(|cond| {
+            self.program.exprs.vars(cond).iter().filter(|var| is_element(var)).count() > 1
+        })
     }
 
     /// The variables that hold elements of arrays.
@@ -151,12 +158,15 @@ impl Search<'_> {
             match edge.op {
                 Op::Load { var, addr, region } => {
                     let Some(place) = pointers.place(program, region, addr) else { continue };
-                    let origin = Origin::Element(place.base, place.index.without_conversions(program));
+                    let origin =
+                        Origin::Element(place.base, place.index.without_conversions(program));
                     // A variable that is also something else is no certain element.
                     let certain = written[&var] == 1;
                     origins.insert(var, if certain { origin } else { Origin::Somewhere });
                 }
-                Op::Store { value, addr, region } if pointers.place(program, region, addr).is_some() => {
+                Op::Store { value, addr, region }
+                    if pointers.place(program, region, addr).is_some() =>
+                {
                     if let Some(var) = program.exprs.converted_var(value) {
                         origins.entry(var).or_insert(Origin::Somewhere);
                     }
@@ -179,7 +189,13 @@ impl Search<'_> {
 
     /// Whether a condition holds from each index on; nothing where an element is not known, or not in the range, in which also
     /// the last one that is looked at has to be. None if it has no truth somewhere.
-    pub(super) fn truths(&self, at: usize, shape: &Shape, rows: &[Row], high: &Scalar) -> Option<Vec<Option<bool>>> {
+    pub(super) fn truths(
+        &self,
+        at: usize,
+        shape: &Shape,
+        rows: &[Row],
+        high: &Scalar,
+    ) -> Option<Vec<Option<bool>>> {
         if self.layout.arrays[at].ty != shape.ty {
             return None;
         }
@@ -193,7 +209,12 @@ impl Search<'_> {
     }
 
     /// The condition of a shape or its negation, if the elements in a range agree about it.
-    pub(super) fn condition(&mut self, at: usize, shape: &Shape, truths: &[Option<bool>]) -> Option<TermId> {
+    pub(super) fn condition(
+        &mut self,
+        at: usize,
+        shape: &Shape,
+        truths: &[Option<bool>],
+    ) -> Option<TermId> {
         let truth = truths.iter().find_map(|&truth| truth)?;
         if known(truths) < 3 || truths.contains(&Some(!truth)) {
             return None;
@@ -208,7 +229,10 @@ impl Search<'_> {
             let mut both = one.truths.iter().zip(&other.truths);
             let holds = both.all(|pair| *pair.0 != Some(!first) || *pair.1 != Some(!second));
             if holds && self.says_something((one, first), (other, second), rows) {
-                let terms = (self.about_all(one.at, one.shape, first), self.about_all(other.at, other.shape, second));
+                let terms = (
+                    self.about_all(one.at, one.shape, first),
+                    self.about_all(other.at, other.shape, second),
+                );
                 if let (Some(first), Some(second)) = terms {
                     found.push(self.manager.terms.or(first, second));
                 }
@@ -218,19 +242,41 @@ impl Search<'_> {
     }
 
     /// Whether one or the other one of two conditions does not hold whatever the elements are.
-    fn says_something(&self, one: (&Open<'_>, bool), other: (&Open<'_>, bool), rows: &[Row]) -> bool {
-        let fails = |(open, truth): (&Open<'_>, bool), sample: usize, index: i128, element: &dyn Fn(i128) -> i128| {
+    fn says_something(
+        &self,
+        one: (&Open<'_>, bool),
+        other: (&Open<'_>, bool),
+        rows: &[Row],
+    ) -> bool {
+        let fails = |(open, truth): (&Open<'_>, bool),
+                     sample: usize,
+                     index: i128,
+                     element: &dyn Fn(i128) -> i128| {
             let of = |more| Some(open.shape.ty.wrap(element(more)));
             self.truth_with(open.shape, sample, index, &of) == Some(Some(!truth))
         };
         rows.iter().step_by(rows.len().div_ceil(OTHERS)).any(|&(sample, index, value)| {
             let ty = one.0.shape.ty;
-            let firsts = [ty.min(), ty.max(), -1, 0, 1, index - 1, index, index + 1, value - 1, value, value + 1];
+            let firsts = [
+                ty.min(),
+                ty.max(),
+                -1,
+                0,
+                1,
+                index - 1,
+                index,
+                index + 1,
+                value - 1,
+                value,
+                value + 1,
+            ];
             let steps = [-1, 0, 1].into_iter();
-            let mut elements = steps.flat_map(|step| firsts.map(|first| move |more| first + more * step));
+            let mut elements =
+                steps.flat_map(|step| firsts.map(|first| move |more| first + more * step));
             if one.0.at == other.0.at {
-                return elements
-                    .any(|element| fails(one, sample, index, &element) && fails(other, sample, index, &element));
+                return elements.any(|element| {
+                    fails(one, sample, index, &element) && fails(other, sample, index, &element)
+                });
             }
             let mut others = elements.clone();
             elements.any(|element| fails(one, sample, index, &element))
@@ -261,7 +307,9 @@ impl Search<'_> {
 
     /// Whether the condition holds from an index on; nothing if an element is not known there, and no truth if it has none.
     fn truth(&self, at: usize, shape: &Shape, sample: usize, index: i128) -> Option<Option<bool>> {
-        self.truth_with(shape, sample, index, &|more| self.samples[sample].element(at, index + more))
+        self.truth_with(shape, sample, index, &|more| {
+            self.samples[sample].element(at, index + more)
+        })
     }
 
     /// The same if the elements are these, by how far they are behind the index.
@@ -284,7 +332,8 @@ impl Search<'_> {
         if let Some((var, more)) = shape.index {
             known.push((var, self.program.var(var).ty.wrap(index - more)));
         }
-        let mut value_of = |var| known.iter().find(|entry| entry.0 == var).map_or(0, |entry| entry.1);
+        let mut value_of =
+            |var| known.iter().find(|entry| entry.0 == var).map_or(0, |entry| entry.1);
         Some(eval(&self.program.exprs, shape.cond, &mut value_of).ok().map(|value| value != 0))
     }
 }

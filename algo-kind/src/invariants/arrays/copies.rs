@@ -5,7 +5,12 @@ use super::*;
 
 impl Search<'_> {
     /// Equality with elements of other arrays at indices that depend linearly on k, as long as these are below a bound.
-    pub(super) fn copies(&mut self, at: usize, arrays: &[usize], ranges: &[(Scalar, Scalar)]) -> Vec<TermId> {
+    pub(super) fn copies(
+        &mut self,
+        at: usize,
+        arrays: &[usize],
+        ranges: &[(Scalar, Scalar)],
+    ) -> Vec<TermId> {
         let mut found = Vec::new();
         let bits = self.layout.arrays[at].ty.bits;
         let mut seen = BTreeSet::new();
@@ -14,13 +19,19 @@ impl Search<'_> {
                 if self.layout.arrays[other].ty.bits != bits {
                     continue;
                 }
-                for (factor, offset) in [1, 2, 3, 4, 5].into_iter().flat_map(|a| (-2..=2).map(move |b| (a, b))) {
+                for (factor, offset) in
+                    [1, 2, 3, 4, 5].into_iter().flat_map(|a| (-2..=2).map(move |b| (a, b)))
+                {
                     for own in [true, false] {
                         // Whether the index k itself is below the bound, or the other one.
-                        if (factor, offset) != (1, 0) && self.is_copy(at, other, (factor, offset), high, own) {
-                            let (mine, theirs) = (self.element(at), self.element_at(other, factor, offset));
+                        if (factor, offset) != (1, 0)
+                            && self.is_copy(at, other, (factor, offset), high, own)
+                        {
+                            let (mine, theirs) =
+                                (self.element(at), self.element_at(other, factor, offset));
                             let same = self.manager.terms.eq(mine, theirs);
-                            let guard = self.guard_of(high, if own { (1, 0) } else { (factor, offset) });
+                            let guard =
+                                self.guard_of(high, if own { (1, 0) } else { (factor, offset) });
                             found.push(self.manager.terms.implies(guard, same));
                         }
                     }
@@ -30,7 +41,14 @@ impl Search<'_> {
         found
     }
 
-    fn is_copy(&self, at: usize, other: usize, (factor, offset): (i128, i128), high: &Scalar, own: bool) -> bool {
+    fn is_copy(
+        &self,
+        at: usize,
+        other: usize,
+        (factor, offset): (i128, i128),
+        high: &Scalar,
+        own: bool,
+    ) -> bool {
         let mut same = BTreeSet::new();
         for (number, sample) in self.samples.iter().enumerate() {
             let Some(high) = high.values[number] else { continue };

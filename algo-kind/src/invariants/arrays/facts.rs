@@ -36,14 +36,19 @@ pub(super) struct Singles {
 /// What an operation computes, but for addresses.
 fn told(op: &Op) -> Vec<ExprId> {
     match op {
-        Op::Assume { cond: id, .. } | Op::Assign { value: id, .. } | Op::Store { value: id, .. } => vec![*id],
+        Op::Assume { cond: id, .. }
+        | Op::Assign { value: id, .. }
+        | Op::Store { value: id, .. } => vec![*id],
         Op::Call { args, .. } => args.clone(),
         _ => Vec::new(),
     }
 }
 
 /// Two terms, the lesser one first, for each order in which they are for all of their values.
-fn ordered(both: &[(i128, i128)], (a, b): (TermId, TermId)) -> impl Iterator<Item = (TermId, TermId)> {
+fn ordered(
+    both: &[(i128, i128)],
+    (a, b): (TermId, TermId),
+) -> impl Iterator<Item = (TermId, TermId)> {
     let (below, above) = (both.iter().all(|(x, y)| x <= y), both.iter().all(|(x, y)| y <= x));
     below.then_some((a, b)).into_iter().chain(above.then_some((b, a)))
 }
@@ -60,7 +65,8 @@ impl Search<'_> {
         let ty = self.layout.arrays[at].ty;
         let mut facts = Vec::new();
         let element = self.element(at);
-        let (least, greatest) = rows.iter().fold((i128::MAX, i128::MIN), |(a, b), row| (a.min(row.2), b.max(row.2)));
+        let (least, greatest) =
+            rows.iter().fold((i128::MAX, i128::MIN), |(a, b), row| (a.min(row.2), b.max(row.2)));
         if least == greatest {
             let value = number(&mut self.manager.terms, least, ty.bits);
             facts.push(self.manager.terms.eq(element, value));
@@ -99,7 +105,13 @@ impl Search<'_> {
         let mut facts = Vec::new();
         for (left, right) in ordered(&both, (element, next)) {
             for &op in if is_strict { &[CmpOp::Lt, CmpOp::Le][..] } else { &[CmpOp::Le] } {
-                facts.push(self.manager.encoder.compare(&mut self.manager.terms, op, ty, left, right));
+                facts.push(self.manager.encoder.compare(
+                    &mut self.manager.terms,
+                    op,
+                    ty,
+                    left,
+                    right,
+                ));
             }
         }
         facts
@@ -114,7 +126,9 @@ impl Search<'_> {
         let mut seen = BTreeSet::new();
         let mut singles = Vec::new();
         for (index, more) in array.uses.iter().flat_map(|index| [(index, 0), (index, -1)]) {
-            let Some(index) = self.computed(index, more).filter(|index| seen.insert(index.values.clone())) else {
+            let Some(index) =
+                self.computed(index, more).filter(|index| seen.insert(index.values.clone()))
+            else {
                 continue;
             };
             if seen.len() > SINGLE {
@@ -136,8 +150,10 @@ impl Search<'_> {
         let (program, layout) = (self.program, self.layout);
         let array = &layout.arrays[at];
         let base = base_of(self.manager, program, array);
-        let vars: Vec<Scalar> = self.bounding(array).into_iter().map(|var| self.variable(var)).collect();
-        let lengths: Vec<Scalar> = array.lengths.iter().map(|&length| self.constant(length)).collect();
+        let vars: Vec<Scalar> =
+            self.bounding(array).into_iter().map(|var| self.variable(var)).collect();
+        let lengths: Vec<Scalar> =
+            array.lengths.iter().map(|&length| self.constant(length)).collect();
         let mut singles: Vec<Single> = Vec::new();
         for (own, var) in vars.iter().enumerate() {
             for more in [0, 1] {
@@ -148,19 +164,29 @@ impl Search<'_> {
                 }
                 // It is never behind the end, and in front of it in some samples.
                 let is_end = |end: &&Scalar| {
-                    let order = |(index, end): (&Option<i128>, &Option<i128>)| Some((*index)?.cmp(&(*end)?));
-                    let orders: Vec<Ordering> = indices.iter().zip(&end.values).filter_map(order).collect();
+                    let order = |(index, end): (&Option<i128>, &Option<i128>)| {
+                        Some((*index)?.cmp(&(*end)?))
+                    };
+                    let orders: Vec<Ordering> =
+                        indices.iter().zip(&end.values).filter_map(order).collect();
                     let inside = orders.contains(&Ordering::Less);
                     inside && orders.iter().all(|&order| order != Ordering::Greater)
                 };
-                let others = vars.iter().enumerate().filter(|&(other, _)| other != own).map(|(_, end)| end);
+                let others =
+                    vars.iter().enumerate().filter(|&(other, _)| other != own).map(|(_, end)| end);
                 for end in others.chain(&lengths).filter(is_end).take(ENDS) {
                     let terms = &mut self.manager.terms;
-                    let both = (widened(terms, var.term, var.ty, INDEX), widened(terms, end.term, end.ty, INDEX));
+                    let both = (
+                        widened(terms, var.term, var.ty, INDEX),
+                        widened(terms, end.term, end.ty, INDEX),
+                    );
                     let (Some(term), Some(last)) = both else { continue };
                     let (zero, more) = (number(terms, 0, INDEX), number(terms, more, INDEX));
                     let term = terms.bv_bin(BvBin::Add, term, more);
-                    let (below, above) = (terms.bv_cmp(BvCmp::Sle, zero, term), terms.bv_cmp(BvCmp::Slt, term, last));
+                    let (below, above) = (
+                        terms.bv_cmp(BvCmp::Sle, zero, term),
+                        terms.bv_cmp(BvCmp::Slt, term, last),
+                    );
                     let exists = terms.and(below, above);
                     let element = element_of(self.manager, program, array, base, (1, 0), term);
                     let ends = Some(end.values.clone());
@@ -175,7 +201,12 @@ impl Search<'_> {
     }
 
     /// Comparisons with single elements of the array, or with one or the other one of two.
-    fn comparisons_with_elements(&mut self, at: usize, singles: &Singles, rows: &[Row]) -> Vec<TermId> {
+    fn comparisons_with_elements(
+        &mut self,
+        at: usize,
+        singles: &Singles,
+        rows: &[Row],
+    ) -> Vec<TermId> {
         let mut facts = Vec::new();
         if rows.windows(2).all(|pair| pair[0].0 != pair[1].0) {
             // A single element is compared with itself.
@@ -202,15 +233,20 @@ impl Search<'_> {
             }
         }
         for never in [Ordering::Less, Ordering::Greater] {
-            let (simple, rest): (Vec<_>, Vec<_>) =
-                orders.iter().partition(|(_, order)| order.iter().all(|order| *order != Some(never)));
+            let (simple, rest): (Vec<_>, Vec<_>) = orders
+                .iter()
+                .partition(|(_, order)| order.iter().all(|order| *order != Some(never)));
             facts.extend(simple.iter().map(|(single, _)| self.beside(at, single, never)));
-            let rest: Vec<_> =
-                rest.into_iter().filter(|(single, _)| singles.in_pairs && single.ends.is_none()).collect();
+            let rest: Vec<_> = rest
+                .into_iter()
+                .filter(|(single, _)| singles.in_pairs && single.ends.is_none())
+                .collect();
             for (number, (one, first)) in rest.iter().enumerate() {
                 for (other, second) in &rest[number + 1..] {
-                    if first.iter().zip(second).all(|(a, b)| *a != Some(never) || *b != Some(never)) {
-                        let (one, other) = (self.beside(at, one, never), self.beside(at, other, never));
+                    if first.iter().zip(second).all(|(a, b)| *a != Some(never) || *b != Some(never))
+                    {
+                        let (one, other) =
+                            (self.beside(at, one, never), self.beside(at, other, never));
                         facts.push(self.manager.terms.or(one, other));
                     }
                 }
@@ -223,13 +259,24 @@ impl Search<'_> {
     fn beside(&mut self, at: usize, single: &Single, never: Ordering) -> TermId {
         let ty = self.layout.arrays[at].ty;
         let element = self.element(at);
-        let (left, right) = if never == Ordering::Less { (single.element, element) } else { (element, single.element) };
-        let fact = self.manager.encoder.compare(&mut self.manager.terms, CmpOp::Le, ty, left, right);
+        let (left, right) = if never == Ordering::Less {
+            (single.element, element)
+        } else {
+            (element, single.element)
+        };
+        let fact =
+            self.manager.encoder.compare(&mut self.manager.terms, CmpOp::Le, ty, left, right);
         self.manager.terms.implies(single.exists, fact)
     }
 
     /// Equality with scalars and with the same elements of other arrays.
-    fn equalities(&mut self, at: usize, arrays: &[usize], scalars: &[Scalar], rows: &[Row]) -> Vec<TermId> {
+    fn equalities(
+        &mut self,
+        at: usize,
+        arrays: &[usize],
+        scalars: &[Scalar],
+        rows: &[Row],
+    ) -> Vec<TermId> {
         let bits = self.layout.arrays[at].ty.bits;
         let element = self.element(at);
         let mut same = Vec::new();
@@ -238,8 +285,13 @@ impl Search<'_> {
                 same.extend(widened(&mut self.manager.terms, scalar.term, scalar.ty, bits));
             }
         }
-        for &other in arrays.iter().filter(|&&other| other != at && self.layout.arrays[other].ty.bits == bits) {
-            if self.with_element(other, rows).is_some_and(|both| both.iter().all(|(mine, theirs)| mine == theirs)) {
+        for &other in
+            arrays.iter().filter(|&&other| other != at && self.layout.arrays[other].ty.bits == bits)
+        {
+            if self
+                .with_element(other, rows)
+                .is_some_and(|both| both.iter().all(|(mine, theirs)| mine == theirs))
+            {
                 same.push(self.element(other));
             }
         }
@@ -259,7 +311,8 @@ impl Search<'_> {
         if !self.divides_by(modulus) {
             return Vec::new();
         }
-        let some: Vec<_> = rows.iter().copied().filter(|row| row.1.rem_euclid(modulus) == rest).collect();
+        let some: Vec<_> =
+            rows.iter().copied().filter(|row| row.1.rem_euclid(modulus) == rest).collect();
         if some.len() < 3 {
             return Vec::new();
         }
@@ -302,14 +355,18 @@ impl Search<'_> {
             });
         }
         let mut pairs = Vec::new();
-        if let Some(&low) = constants.iter().rev().find(|&&value| value <= least && value > ty.min()) {
+        if let Some(&low) =
+            constants.iter().rev().find(|&&value| value <= least && value > ty.min())
+        {
             pairs.push((number(&mut self.manager.terms, low, ty.bits), element));
         }
-        if let Some(&high) = constants.iter().find(|&&value| value >= greatest && value < ty.max()) {
+        if let Some(&high) = constants.iter().find(|&&value| value >= greatest && value < ty.max())
+        {
             pairs.push((element, number(&mut self.manager.terms, high, ty.bits)));
         }
         // Sums of as many numbers as the index says.
-        let is_bound = |&&factor: &&i128| rows.iter().all(|row| row.2 <= factor.saturating_mul(row.1));
+        let is_bound =
+            |&&factor: &&i128| rows.iter().all(|row| row.2 <= factor.saturating_mul(row.1));
         if let Some(&factor) = factors.iter().find(is_bound) {
             let k = self.any_index_of(ty.bits);
             let terms = &mut self.manager.terms;
@@ -322,30 +379,47 @@ impl Search<'_> {
             let Some(both) = both else { continue };
             pairs.extend(ordered(&both, (scalar.term, element)));
         }
-        for &other in arrays.iter().filter(|&&other| other != at && self.layout.arrays[other].ty == ty) {
+        for &other in
+            arrays.iter().filter(|&&other| other != at && self.layout.arrays[other].ty == ty)
+        {
             let Some(both) = self.with_element(other, rows) else { continue };
-            let both: Vec<(i128, i128)> = both.into_iter().map(|(value, other)| (other, value)).collect();
+            let both: Vec<(i128, i128)> =
+                both.into_iter().map(|(value, other)| (other, value)).collect();
             let term = self.element(other);
             pairs.extend(ordered(&both, (term, element)));
         }
         pairs
             .into_iter()
-            .map(|(left, right)| self.manager.encoder.compare(&mut self.manager.terms, CmpOp::Le, ty, left, right))
+            .map(|(left, right)| {
+                self.manager.encoder.compare(&mut self.manager.terms, CmpOp::Le, ty, left, right)
+            })
             .collect()
     }
 
     /// For each row its value and that of another array's element; none if one is missing.
     fn with_element(&self, other: usize, rows: &[Row]) -> Option<Vec<(i128, i128)>> {
-        rows.iter().map(|&(sample, index, value)| Some((value, self.samples[sample].element(other, index)?))).collect()
+        rows.iter()
+            .map(|&(sample, index, value)| {
+                Some((value, self.samples[sample].element(other, index)?))
+            })
+            .collect()
     }
 
     /// Equations between an element, its index with exponents up to `degree`, scalars and elements of other arrays.
-    fn equations(&mut self, at: usize, arrays: &[usize], scalars: &[Scalar], rows: &[Row], degree: u32) -> Vec<TermId> {
+    fn equations(
+        &mut self,
+        at: usize,
+        arrays: &[usize],
+        scalars: &[Scalar],
+        rows: &[Row],
+        degree: u32,
+    ) -> Vec<TermId> {
         let ty = self.layout.arrays[at].ty;
         let k = self.any_index_of(ty.bits);
         // Columns after the constant: terms with their values in the rows.
         let mut columns: Vec<(TermId, Vec<i128>)> = Vec::new();
-        let (mut power, mut term) = (vec![1i128; rows.len()], number(&mut self.manager.terms, 1, ty.bits));
+        let (mut power, mut term) =
+            (vec![1i128; rows.len()], number(&mut self.manager.terms, 1, ty.bits));
         for _ in 0..degree {
             for (value, row) in power.iter_mut().zip(rows) {
                 *value = value.saturating_mul(row.1);
@@ -363,13 +437,16 @@ impl Search<'_> {
         for &other in arrays.iter().filter(|&&other| other != at) {
             let Some(both) = self.with_element(other, rows) else { continue };
             let term = self.element(other);
-            if let Some(term) = widened(&mut self.manager.terms, term, self.layout.arrays[other].ty, ty.bits) {
+            if let Some(term) =
+                widened(&mut self.manager.terms, term, self.layout.arrays[other].ty, ty.bits)
+            {
                 columns.push((term, both.into_iter().map(|(_, value)| value).collect()));
             }
         }
         // What depends on other columns would give the same equation in many forms.
-        let vectors: Vec<Vec<i128>> =
-            std::iter::once(vec![1; rows.len()]).chain(columns.iter().map(|column| column.1.clone())).collect();
+        let vectors: Vec<Vec<i128>> = std::iter::once(vec![1; rows.len()])
+            .chain(columns.iter().map(|column| column.1.clone()))
+            .collect();
         let kept = independent(&vectors);
         let mut columns: Vec<(TermId, Vec<i128>)> =
             kept.into_iter().filter(|&at| at > 0).map(|at| columns[at - 1].clone()).collect();
@@ -377,7 +454,8 @@ impl Search<'_> {
         let own = columns.len();
         let mut matrix: BTreeSet<Vec<i128>> = BTreeSet::new();
         for row in 0..rows.len() {
-            let values: Vec<i128> = std::iter::once(1).chain(columns.iter().map(|column| column.1[row])).collect();
+            let values: Vec<i128> =
+                std::iter::once(1).chain(columns.iter().map(|column| column.1[row])).collect();
             if values.iter().all(|value| value.abs() < 1 << 40) {
                 matrix.insert(values);
             }

@@ -48,8 +48,11 @@ impl Search<'_> {
         let mut found = Vec::new();
         for flag in flags {
             for &value in &flag.values {
-                let some: Vec<Row> =
-                    rows.iter().copied().filter(|row| flag.scalar.values[row.0] == Some(value)).collect();
+                let some: Vec<Row> = rows
+                    .iter()
+                    .copied()
+                    .filter(|row| flag.scalar.values[row.0] == Some(value))
+                    .collect();
                 if some.len() < 3 || some.len() == rows.len() {
                     continue;
                 }

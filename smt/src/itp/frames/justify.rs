@@ -73,7 +73,9 @@ impl Justification<'_> {
                 if holds == is_and {
                     self.open.extend(args);
                 } else {
-                    self.open.extend(self.cheapest(args.into_iter().filter(|&a| self.holds(a) == holds)));
+                    self.open.extend(
+                        self.cheapest(args.into_iter().filter(|&a| self.holds(a) == holds)),
+                    );
                 }
             }
             Term::Ite(c, a, b) => {
@@ -123,7 +125,9 @@ impl Justification<'_> {
                 }
                 Term::Var { index: 0, .. } => Some(t),
                 Term::Var { sym, index } => Some(match self.state.get(&(sym, index)) {
-                    Some(value) if !matches!(value, Value::Array(_)) => self.terms.value(value.clone()),
+                    Some(value) if !matches!(value, Value::Array(_)) => {
+                        self.terms.value(value.clone())
+                    }
                     _ => t,
                 }),
                 ref node => {
@@ -181,8 +185,11 @@ mod tests {
     #[test]
     fn a_cube_describes_one_way_through_a_block() {
         let mut terms = Terms::new();
-        let (x, y, i) =
-            (terms.symbol("x", Sort::Bv(8)), terms.symbol("y", Sort::Bv(8)), terms.symbol("i", Sort::Bv(8)));
+        let (x, y, i) = (
+            terms.symbol("x", Sort::Bv(8)),
+            terms.symbol("y", Sort::Bv(8)),
+            terms.symbol("i", Sort::Bv(8)),
+        );
         let (vx, vy, vi) = (terms.var(x, 0), terms.var(y, 0), terms.var(i, 0));
         let (one, five) = (terms.bv(8, 1), terms.bv(8, 5));
         let choice = terms.eq(vy, one);
@@ -200,14 +207,17 @@ mod tests {
         let goals = [block.pc, block.instantiate(&mut terms, wanted)];
         for constraint in [choice, other] {
             let mut solver = Z3Solver::new(&Z3Config::default());
-            let CheckResult::Sat(model) = solver.check(&terms, &[goals[0], goals[1], constraint], &Limits::none())
+            let CheckResult::Sat(model) =
+                solver.check(&terms, &[goals[0], goals[1], constraint], &Limits::none())
             else {
                 panic!("both ways can be gone")
             };
             let state: State = terms
                 .symbols_of_all(&goals)
                 .into_iter()
-                .map(|(sym, index)| ((sym, index), model.value(&terms, sym, index).expect("a small number")))
+                .map(|(sym, index)| {
+                    ((sym, index), model.value(&terms, sym, index).expect("a small number"))
+                })
                 .collect();
             let literals = cube(&mut terms, &goals, &state).expect("small numbers");
             assert_eq!(literals.len(), 1);
@@ -220,7 +230,11 @@ mod tests {
             }
             let goal = terms.and_all(&goals);
             premises.push(terms.not(goal));
-            assert!(Z3Solver::new(&Z3Config::default()).check(&terms, &premises, &Limits::none()).is_unsat());
+            assert!(
+                Z3Solver::new(&Z3Config::default())
+                    .check(&terms, &premises, &Limits::none())
+                    .is_unsat()
+            );
         }
     }
 }

@@ -74,11 +74,13 @@ impl Frames {
 
     /// The name of the solver of a block, which is made if there is none.
     fn relation(&mut self, task: &mut Task<'_>, block: usize) -> TermId {
-        let formula = task.path.formulas[block].as_ref().expect("asked for blocks that can be passed only");
+        let formula =
+            task.path.formulas[block].as_ref().expect("asked for blocks that can be passed only");
         // The condition alone is the name: where blocks with other values share it, the younger one stays.
         let name = formula.pc;
         if self.relations.get(&name).is_none_or(|known| known.formula != *formula) {
-            let config = Z3Config { logic: self.logic, eliminate_arrays: true, ..Z3Config::default() };
+            let config =
+                Z3Config { logic: self.logic, eliminate_arrays: true, ..Z3Config::default() };
             self.relations.insert(name, Relation::new(task.terms, formula.clone(), &config));
         }
         name
@@ -104,7 +106,8 @@ impl Interpolator for Frames {
             self.wait -= 1;
             return ItpOutcome::GaveUp("it was in vain before".to_owned());
         }
-        let blocks: BTreeSet<TermId> = task.path.formulas.iter().flatten().map(|formula| formula.pc).collect();
+        let blocks: BTreeSet<TermId> =
+            task.path.formulas.iter().flatten().map(|formula| formula.pc).collect();
         if blocks.len() > MAX_RELATIONS / 2 {
             return ItpOutcome::GaveUp("there are too many different blocks".to_owned());
         }
@@ -113,7 +116,11 @@ impl Interpolator for Frames {
         }
         let frames = (0..cuts).map(|cut| {
             let holds = task.hints.cuts.get(cut).map_or(TermId::TRUE, |hint| hint.holds);
-            if holds == TermId::TRUE { Clauses::default() } else { task.terms.conjuncts(holds).into_iter().collect() }
+            if holds == TermId::TRUE {
+                Clauses::default()
+            } else {
+                task.terms.conjuncts(holds).into_iter().collect()
+            }
         });
         let frames: Vec<Clauses> = frames.collect();
         let places = (0..cuts).map(|cut| place(task, cut)).collect();
@@ -197,7 +204,9 @@ impl Search<'_, '_> {
                     Blocked::Yes => {
                         open.pop();
                     }
-                    Blocked::From(_) if cut == 0 => return Err("the path has an execution".to_owned()),
+                    Blocked::From(_) if cut == 0 => {
+                        return Err("the path has an execution".to_owned());
+                    }
                     Blocked::From(states) => open.push((states, cut - 1)),
                 }
             }
@@ -215,7 +224,12 @@ impl Search<'_, '_> {
         block.checked_sub(1).map(|cut| self.frame(cut)).unwrap_or_default()
     }
 
-    fn pass(&mut self, block: usize, before: &[TermId], after: &[TermId]) -> Result<Passage, String> {
+    fn pass(
+        &mut self,
+        block: usize,
+        before: &[TermId],
+        after: &[TermId],
+    ) -> Result<Passage, String> {
         if self.questions == 0 || self.task.limits.interrupted() {
             return Err("it takes too many questions".to_owned());
         }
@@ -240,7 +254,12 @@ impl Search<'_, '_> {
     }
 
     /// The states from which the block leads to `after` in the way in which it does from one state.
-    fn describe(&mut self, block: usize, after: &[TermId], state: &justify::State) -> Result<Vec<TermId>, String> {
+    fn describe(
+        &mut self,
+        block: usize,
+        after: &[TermId],
+        state: &justify::State,
+    ) -> Result<Vec<TermId>, String> {
         let formula = self.task.path.formulas[block].as_ref().expect("it was passed");
         let mut goals = vec![formula.pc];
         goals.extend(after.iter().map(|&t| formula.instantiate(self.task.terms, t)));
@@ -290,7 +309,13 @@ impl Search<'_, '_> {
                 }
                 None => {
                     let before = self.before(earlier);
-                    groups.push(Group { block: earlier, name, from, before, is_loop: from == Some(place) });
+                    groups.push(Group {
+                        block: earlier,
+                        name,
+                        from,
+                        before,
+                        is_loop: from == Some(place),
+                    });
                 }
             }
         }
@@ -334,8 +359,12 @@ impl Search<'_, '_> {
                 }
             }
         }
-        let needed: Vec<TermId> = states.iter().zip(needed).filter(|&(_, n)| n).map(|(&l, _)| l).collect();
-        if needed.len() < states.len() && scope == Scope::Place && groups.iter().any(|group| group.is_loop) {
+        let needed: Vec<TermId> =
+            states.iter().zip(needed).filter(|&(_, n)| n).map(|(&l, _)| l).collect();
+        if needed.len() < states.len()
+            && scope == Scope::Place
+            && groups.iter().any(|group| group.is_loop)
+        {
             // The clause that was assumed was weaker than the one that is left.
             return match self.excluded_again(&needed, groups)? {
                 true => Ok(Some(needed)),
@@ -407,7 +436,8 @@ impl Search<'_, '_> {
                 continue;
             }
             let relation = &mut self.engine.relations[&name];
-            let holding = relation.implied(self.task.terms, &before, &candidates, self.task.attempt);
+            let holding =
+                relation.implied(self.task.terms, &before, &candidates, self.task.attempt);
             let mut holds = vec![false; candidates.len()];
             holding.into_iter().for_each(|i| holds[i] = true);
             for (clause, holds) in candidates.into_iter().zip(holds) {

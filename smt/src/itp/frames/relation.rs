@@ -72,7 +72,13 @@ impl Relation {
         guard
     }
 
-    fn ask(&mut self, terms: &mut Terms, before: &[TermId], after: &[TermId], limits: &Limits) -> Passage {
+    fn ask(
+        &mut self,
+        terms: &mut Terms,
+        before: &[TermId],
+        after: &[TermId],
+        limits: &Limits,
+    ) -> Passage {
         if self.next_guard > MAX_GUARDS {
             self.solver = Z3Solver::new(&self.config);
             self.solver.assert(terms, self.formula.pc);
@@ -80,16 +86,19 @@ impl Relation {
             self.next_guard = 1;
         }
         // What is asked for comes first, because cores tend to consist of the first assumptions.
-        let assumptions: Vec<TermId> = after.iter().chain(before).map(|&fact| self.guard(terms, fact)).collect();
+        let assumptions: Vec<TermId> =
+            after.iter().chain(before).map(|&fact| self.guard(terms, fact)).collect();
         let mut reads = self.reads.clone();
         reads.extend(terms.symbols_of_all(after));
         match self.solver.check(terms, &assumptions, limits) {
-            CheckResult::Unsat(core) => {
-                Passage::Blocked(core.indices().iter().copied().filter(|&i| i < after.len()).collect())
-            }
+            CheckResult::Unsat(core) => Passage::Blocked(
+                core.indices().iter().copied().filter(|&i| i < after.len()).collect(),
+            ),
             CheckResult::Sat(model) => {
-                let values: Option<State> =
-                    reads.into_iter().map(|(sym, i)| Some(((sym, i), model.value(terms, sym, i)?))).collect();
+                let values: Option<State> = reads
+                    .into_iter()
+                    .map(|(sym, i)| Some(((sym, i), model.value(terms, sym, i)?)))
+                    .collect();
                 match values {
                     Some(values) => Passage::Open(values),
                     None => Passage::Unknown("a value does not fit into 128 bits".to_owned()),
@@ -101,8 +110,15 @@ impl Relation {
 
     /// Looks for an execution of the block from a state with all of `before` to one with all of `after`, which speak about the
     /// variables there.
-    pub(crate) fn pass(&mut self, terms: &mut Terms, before: &[TermId], after: &[TermId], limits: &Limits) -> Passage {
-        let after: Vec<TermId> = after.iter().map(|&t| self.formula.instantiate(terms, t)).collect();
+    pub(crate) fn pass(
+        &mut self,
+        terms: &mut Terms,
+        before: &[TermId],
+        after: &[TermId],
+        limits: &Limits,
+    ) -> Passage {
+        let after: Vec<TermId> =
+            after.iter().map(|&t| self.formula.instantiate(terms, t)).collect();
         if let Some(i) = after.iter().position(|&t| t == TermId::FALSE) {
             return Passage::Blocked(vec![i]);
         }
@@ -124,8 +140,10 @@ impl Relation {
         facts: &[TermId],
         limits: &Limits,
     ) -> Vec<usize> {
-        let after: Vec<TermId> = facts.iter().map(|&t| self.formula.instantiate(terms, t)).collect();
-        let mut open: Vec<usize> = (0..facts.len()).filter(|&i| after[i] != TermId::FALSE).collect();
+        let after: Vec<TermId> =
+            facts.iter().map(|&t| self.formula.instantiate(terms, t)).collect();
+        let mut open: Vec<usize> =
+            (0..facts.len()).filter(|&i| after[i] != TermId::FALSE).collect();
         while !open.is_empty() {
             let all: Vec<TermId> = open.iter().map(|&i| facts[i]).collect();
             let conjunction = terms.and_all(&all);

@@ -22,7 +22,11 @@ fn check(mode: Mode, name: &str, n: usize, expected: Expect) {
     let (result, _) = solve(&mut problem, PortfolioConfig::default().engines);
     match result {
         PathResult::Infeasible(sequence) => {
-            expected.assert_eq(&format!("{}\n{}", sequence.engine, problem.ctx.show(&sequence.interpolants)));
+            expected.assert_eq(&format!(
+                "{}\n{}",
+                sequence.engine,
+                problem.ctx.show(&sequence.interpolants)
+            ));
         }
         other => panic!("{other:?}"),
     }
@@ -80,7 +84,9 @@ fn itp_golden_problems_are_explained_or_left_open() {
         match solve(&mut problem, PortfolioConfig::default().engines).0 {
             PathResult::Infeasible(_) => explained += 1,
             PathResult::Unknown(_) => {}
-            PathResult::Feasible(witness) => panic!("{} has no execution, but: {witness:?}", problem.name),
+            PathResult::Feasible(witness) => {
+                panic!("{} has no execution, but: {witness:?}", problem.name)
+            }
         }
     }
     assert!(2 * explained > count, "only {explained} of {count} paths are explained");
@@ -93,7 +99,8 @@ fn itp_frames_repeat_their_clauses() {
     for mode in [Mode::Signed(32), Mode::Int] {
         let mut problem = one(mode, "states", 30);
         let blocks = problem.query.blocks.clone();
-        let config = PortfolioConfig { engines: vec![EngineKind::Frames], ..PortfolioConfig::default() };
+        let config =
+            PortfolioConfig { engines: vec![EngineKind::Frames], ..PortfolioConfig::default() };
         let mut portfolio = Portfolio::new(config);
         let mut known: Vec<TermId> = Vec::new();
         let covered_after = (2..30).find(|&rounds| {
@@ -106,12 +113,19 @@ fn itp_frames_repeat_their_clauses() {
             let result = portfolio.solve(&mut problem.ctx.terms, &query, &hints, &Limits::none());
             let PathResult::Infeasible(sequence) = result else { panic!("{result:?}") };
             known = sequence.interpolants;
-            let clauses: Vec<Vec<TermId>> = known.iter().map(|&cut| problem.ctx.terms.conjuncts(cut)).collect();
-            let covered =
-                |later: usize| (0..later).any(|earlier| clauses[earlier].iter().all(|c| clauses[later].contains(c)));
+            let clauses: Vec<Vec<TermId>> =
+                known.iter().map(|&cut| problem.ctx.terms.conjuncts(cut)).collect();
+            let covered = |later: usize| {
+                (0..later)
+                    .any(|earlier| clauses[earlier].iter().all(|c| clauses[later].contains(c)))
+            };
             (1..clauses.len()).any(covered)
         });
-        assert!(covered_after.is_some_and(|rounds| rounds < 20), "{covered_after:?}: {}", problem.ctx.show(&known));
+        assert!(
+            covered_after.is_some_and(|rounds| rounds < 20),
+            "{covered_after:?}: {}",
+            problem.ctx.show(&known)
+        );
         assert_eq!(portfolio.stats()[0].rejected + portfolio.stats()[0].given_up, 0);
     }
 }
@@ -120,8 +134,10 @@ fn itp_frames_repeat_their_clauses() {
 #[test]
 fn itp_frames_start_from_what_is_known() {
     let mut problem = one(Mode::Signed(32), "counters", 4);
-    let mut portfolio =
-        Portfolio::new(PortfolioConfig { engines: vec![EngineKind::Frames], ..PortfolioConfig::default() });
+    let mut portfolio = Portfolio::new(PortfolioConfig {
+        engines: vec![EngineKind::Frames],
+        ..PortfolioConfig::default()
+    });
     let mut hints = one_place(&problem.query);
     let mut answers = Vec::new();
     for _ in 0..2 {
@@ -145,11 +161,15 @@ fn itp_frames_start_from_what_is_known() {
 fn itp_frames_that_give_up_are_asked_less() {
     let mut problem = one(Mode::Signed(32), "counters", 0);
     problem.query.blocks.truncate(1);
-    let query = PathQuery { blocks: vec![problem.query.blocks[0].clone(), problem.query.blocks[0].clone()] };
-    let config = PortfolioConfig { engines: vec![EngineKind::Frames], ..PortfolioConfig::default() };
+    let query = PathQuery {
+        blocks: vec![problem.query.blocks[0].clone(), problem.query.blocks[0].clone()],
+    };
+    let config =
+        PortfolioConfig { engines: vec![EngineKind::Frames], ..PortfolioConfig::default() };
     let mut portfolio = Portfolio::new(config);
     for _ in 0..20 {
-        let result = portfolio.solve(&mut problem.ctx.terms, &query, &one_place(&query), &Limits::none());
+        let result =
+            portfolio.solve(&mut problem.ctx.terms, &query, &one_place(&query), &Limits::none());
         assert!(matches!(result, PathResult::Feasible(_)));
     }
     assert_eq!(portfolio.stats()[0].given_up, 20);

@@ -107,7 +107,9 @@ impl Ctx {
             Sort::Bool => Value::Bool(v % 2 == 1),
             Sort::Bv(width) => Value::Bv { width, bits: v as u128 & ((1 << width) - 1) },
             Sort::Int => Value::Int(v),
-            Sort::Array { index, element } => Value::Array(ArrayValue::constant(index, element, v as u128)),
+            Sort::Array { index, element } => {
+                Value::Array(ArrayValue::constant(index, element, v as u128))
+            }
         }
     }
 
@@ -167,7 +169,11 @@ impl Ctx {
                         ends.push(self.emit(dag, to, branch));
                     }
                     let to = fresh(dag);
-                    dag.edges.extend(ends.into_iter().map(|from| DagEdge { from, to, stmt: Stmt::Skip }));
+                    dag.edges.extend(ends.into_iter().map(|from| DagEdge {
+                        from,
+                        to,
+                        stmt: Stmt::Skip,
+                    }));
                     at = to;
                 }
             }

@@ -11,8 +11,10 @@ fn itp_graph_drops_dead_ends_and_finds_bottlenecks() {
     let mut terms = Terms::new();
     let skip = |from, to| DagEdge { from, to, stmt: Stmt::Skip };
     // 0 -> {1, 2} -> 3 -> 5, with the dead end 4.
-    let dag =
-        BlockDag { nodes: 6, edges: vec![skip(0, 1), skip(0, 2), skip(1, 3), skip(2, 3), skip(3, 4), skip(3, 5)] };
+    let dag = BlockDag {
+        nodes: 6,
+        edges: vec![skip(0, 1), skip(0, 2), skip(1, 3), skip(2, 3), skip(3, 4), skip(3, 5)],
+    };
     let graph = Graph::new(&mut terms, &dag);
     assert_eq!(graph.outs(3), [5]);
     assert_eq!(graph.ins(3), [2, 3]);
@@ -21,11 +23,20 @@ fn itp_graph_drops_dead_ends_and_finds_bottlenecks() {
 }
 
 /// Whether `forall var. formula` equals `result` for all values of the other variables.
-fn equivalent(ctx: &Ctx, var: TermId, formula: TermId, result: TermId, range: std::ops::Range<i128>) -> bool {
+fn equivalent(
+    ctx: &Ctx,
+    var: TermId,
+    formula: TermId,
+    result: TermId,
+    range: std::ops::Range<i128>,
+) -> bool {
     let terms = &ctx.terms;
     let (sym, index) = terms.as_var(var).expect("a variable");
-    let others: Vec<(SymId, u32)> =
-        terms.symbols_of_all(&[formula, result]).into_iter().filter(|&v| v != (sym, index)).collect();
+    let others: Vec<(SymId, u32)> = terms
+        .symbols_of_all(&[formula, result])
+        .into_iter()
+        .filter(|&v| v != (sym, index))
+        .collect();
     assert!(!terms.symbols(result).contains(&(sym, index)));
     let count = range.end - range.start;
     (0..count.pow(others.len() as u32)).all(|code| {
@@ -52,7 +63,8 @@ fn itp_elimination_is_an_equivalence() {
         let (x, y, z) = (ctx.var("x"), ctx.var("y"), ctx.var("z"));
         let one = ctx.num(1);
         let five = ctx.num(5);
-        let (x_le_y, z_le_x, x_is_5, x_is_y) = (ctx.le(x, y), ctx.le(z, x), ctx.eq(x, five), ctx.eq(x, y));
+        let (x_le_y, z_le_x, x_is_5, x_is_y) =
+            (ctx.le(x, y), ctx.le(z, x), ctx.eq(x, five), ctx.eq(x, y));
         let sum = ctx.add(x, one);
         let sum_le_z = ctx.le(sum, z);
         let t = &mut ctx.terms;
@@ -67,7 +79,8 @@ fn itp_elimination_is_an_equivalence() {
             t.iff(x_le_y, z_le_x),
         ];
         for formula in formulas {
-            let result = forall(&mut ctx.terms, &mut solver, x, formula, 10, &Limits::none()).expect("easy enough");
+            let result = forall(&mut ctx.terms, &mut solver, x, formula, 10, &Limits::none())
+                .expect("easy enough");
             assert!(
                 equivalent(&ctx, x, formula, result, 0..16),
                 "{mode:?} {} -> {}",
@@ -120,11 +133,20 @@ fn itp_checker_rejects_what_is_not_inductive() {
     use checker::{Rejection, check};
     assert!(check(&mut task, &[zero, positive], "test").is_ok());
     assert!(check(&mut task, &[nonnegative, nonnegative], "test").is_ok());
-    assert_eq!(check(&mut task, &[TermId::TRUE, positive], "test"), Err(Rejection::NotInductive { block: 1 }));
+    assert_eq!(
+        check(&mut task, &[TermId::TRUE, positive], "test"),
+        Err(Rejection::NotInductive { block: 1 })
+    );
     assert_eq!(check(&mut task, &[zero, zero], "test"), Err(Rejection::NotInductive { block: 1 }));
-    assert_eq!(check(&mut task, &[zero, TermId::TRUE], "test"), Err(Rejection::NotInductive { block: 2 }));
+    assert_eq!(
+        check(&mut task, &[zero, TermId::TRUE], "test"),
+        Err(Rejection::NotInductive { block: 2 })
+    );
     assert_eq!(check(&mut task, &[zero], "test"), Err(Rejection::Length { found: 1, cuts: 2 }));
-    assert!(matches!(check(&mut task, &[zero, foreign], "test"), Err(Rejection::Vocabulary { cut: 1, .. })));
+    assert!(matches!(
+        check(&mut task, &[zero, foreign], "test"),
+        Err(Rejection::Vocabulary { cut: 1, .. })
+    ));
 }
 
 #[test]

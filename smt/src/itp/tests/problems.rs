@@ -35,20 +35,29 @@ const PROGRAMS: &[(&str, Build, &[usize])] = &[
 ];
 
 /// The programs about machine arithmetic.
-const BIT_PROGRAMS: &[(&str, Build, &[usize])] =
-    &[("even", even, &[2, 8]), ("mask", mask, &[2, 5]), ("nowrap", nowrap, &[2, 6]), ("shift", shift, &[2, 4])];
+const BIT_PROGRAMS: &[(&str, Build, &[usize])] = &[
+    ("even", even, &[2, 8]),
+    ("mask", mask, &[2, 5]),
+    ("nowrap", nowrap, &[2, 6]),
+    ("shift", shift, &[2, 4]),
+];
 
 /// All problems of a mode.
 pub(super) fn all(mode: Mode) -> Vec<Problem> {
     let bits = matches!(mode, Mode::Signed(_) | Mode::Unsigned(_));
     let programs = PROGRAMS.iter().chain(if bits { BIT_PROGRAMS } else { &[] });
-    programs.flat_map(|&(name, build, counts)| counts.iter().map(move |&n| make(mode, name, build, n))).collect()
+    programs
+        .flat_map(|&(name, build, counts)| counts.iter().map(move |&n| make(mode, name, build, n)))
+        .collect()
 }
 
 /// One problem by name.
 pub(super) fn one(mode: Mode, name: &str, n: usize) -> Problem {
-    let (_, build, _) =
-        PROGRAMS.iter().chain(BIT_PROGRAMS).find(|(other, ..)| *other == name).expect("a program of this name");
+    let (_, build, _) = PROGRAMS
+        .iter()
+        .chain(BIT_PROGRAMS)
+        .find(|(other, ..)| *other == name)
+        .expect("a program of this name");
     make(mode, name, *build, n)
 }
 
@@ -144,7 +153,11 @@ fn states(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
         step.push(Code::If(
             busy,
             vec![ctx.set_num("state", next)],
-            vec![Code::If(hit, vec![ctx.set_num("state", skip_to)], vec![ctx.set_num("state", next)])],
+            vec![Code::If(
+                hit,
+                vec![ctx.set_num("state", skip_to)],
+                vec![ctx.set_num("state", next)],
+            )],
         ));
         body = vec![Code::If(here, step, body)];
     }
@@ -205,7 +218,8 @@ fn jm2006(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
 /// A branch that is taken twice with the same outcome, some iterations apart.
 fn carry(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     let (p, q, unset) = (ne(ctx, "p", 0), ne(ctx, "q", 0), ne(ctx, "a", 1));
-    let init = vec![ctx.havoc("p"), ctx.set_num("a", 0), Code::If(p, vec![ctx.set_num("a", 1)], vec![])];
+    let init =
+        vec![ctx.havoc("p"), ctx.set_num("a", 0), Code::If(p, vec![ctx.set_num("a", 1)], vec![])];
     let body = vec![ctx.havoc("q"), Code::If(q, vec![ctx.inc("b", 1)], vec![ctx.inc("c", 1)])];
     unrolled(init, body, n, vec![ctx.assume(p), ctx.assume(unset)])
 }
@@ -231,7 +245,11 @@ fn states2(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     for block in &mut blocks[1..last] {
         let input = ne(ctx, "input", 0);
         let step = vec![ctx.inc("count", 1)];
-        block.push(Code::If(input, step.clone(), vec![Code::If(init, vec![ctx.inc("count", 2)], vec![])]));
+        block.push(Code::If(
+            input,
+            step.clone(),
+            vec![Code::If(init, vec![ctx.inc("count", 2)], vec![])],
+        ));
     }
     blocks[last] = vec![ctx.assume(end), ctx.assume(wrong)];
     blocks

@@ -72,7 +72,8 @@ fn code(ctx: &mut Ctx, choices: &mut Choices<'_>, depth: usize) -> Vec<Code> {
 
 fn query(ctx: &mut Ctx, choices: &[u8]) -> PathQuery {
     let mut choices = Choices(choices.iter());
-    let blocks: Vec<Vec<Code>> = (0..2 + choices.below(3)).map(|_| code(ctx, &mut choices, 2)).collect();
+    let blocks: Vec<Vec<Code>> =
+        (0..2 + choices.below(3)).map(|_| code(ctx, &mut choices, 2)).collect();
     ctx.query(&blocks)
 }
 
@@ -87,13 +88,17 @@ fn runs(ctx: &mut Ctx, dag: &BlockDag, starts: &BTreeSet<State>) -> BTreeSet<Sta
     for node in 0..dag.nodes {
         for edge in dag.edges.iter().filter(|e| e.from == node) {
             for state in at[node as usize].clone() {
-                let value = |t: TermId| ctx.terms.eval(t, &mut |sym, _| ctx.value(sym, state[position(sym)]));
+                let value = |t: TermId| {
+                    ctx.terms.eval(t, &mut |sym, _| ctx.value(sym, state[position(sym)]))
+                };
                 let mut next = state;
                 match edge.stmt {
                     Stmt::Skip => {}
                     Stmt::Assume(cond) if value(cond) == Value::Bool(true) => {}
                     Stmt::Assume(_) => continue,
-                    Stmt::Assign(sym, t) => next[position(sym)] = value(t).as_unsigned().expect("a number"),
+                    Stmt::Assign(sym, t) => {
+                        next[position(sym)] = value(t).as_unsigned().expect("a number")
+                    }
                     Stmt::Havoc(sym) => {
                         for v in 0..4 {
                             next[position(sym)] = v;
@@ -156,7 +161,10 @@ fn engines() -> Vec<Vec<EngineKind>> {
     use EngineKind::*;
     let mut all = vec![PortfolioConfig::default().engines];
     all.push(vec![Frames, Newton]);
-    all.extend([Assertion, Frames, Newton, Stepwise, Uniform, Spacer, Candidates, Strongest].map(|kind| vec![kind]));
+    all.extend(
+        [Assertion, Frames, Newton, Stepwise, Uniform, Spacer, Candidates, Strongest]
+            .map(|kind| vec![kind]),
+    );
     all
 }
 

@@ -40,7 +40,12 @@ impl Cells {
 
 impl Context {
     /// The value of a read over cells; all operands are translated.
-    fn read(&mut self, terms: &Terms, array: TermId, index: TermId) -> Result<(Z3_ast, Vec<usize>), Error> {
+    fn read(
+        &mut self,
+        terms: &Terms,
+        array: TermId,
+        index: TermId,
+    ) -> Result<(Z3_ast, Vec<usize>), Error> {
         if let Some(known) = self.cells.reads.get(&(array, index)) {
             return Ok(known.clone());
         }
@@ -122,7 +127,9 @@ impl Context {
     fn place(&self, terms: &Terms, base: TermId, offset: u128) -> Result<Z3_ast, Error> {
         let width = terms.width(base);
         match *terms.get(base) {
-            Term::Bv { bits, .. } => self.numeral_of(&bits.wrapping_add(offset).to_string(), Sort::Bv(width)),
+            Term::Bv { bits, .. } => {
+                self.numeral_of(&bits.wrapping_add(offset).to_string(), Sort::Bv(width))
+            }
             _ if offset == 0 => Ok(self.memo[&base]),
             _ => {
                 let offset = self.numeral_of(&offset.to_string(), Sort::Bv(width))?;
@@ -154,12 +161,15 @@ impl Context {
                 let domain = self.sort(Sort::Bv(index))?;
                 self.keep(unsafe { Z3_mk_const_array(c, domain, self.memo[&element]) })
             }
-            Term::Select(a, i) => self.keep(unsafe { Z3_mk_select(c, self.memo[&a], self.memo[&i]) }),
+            Term::Select(a, i) => {
+                self.keep(unsafe { Z3_mk_select(c, self.memo[&a], self.memo[&i]) })
+            }
             Term::Store { array, base, ref writes } => {
                 let mut result = self.memo[&array];
                 for (offset, element) in writes.to_vec() {
                     let index = self.place(terms, base, offset)?;
-                    result = self.keep(unsafe { Z3_mk_store(c, result, index, self.memo[&element]) })?;
+                    result =
+                        self.keep(unsafe { Z3_mk_store(c, result, index, self.memo[&element]) })?;
                 }
                 Ok(result)
             }
@@ -196,7 +206,9 @@ impl Context {
                         stores.push((self.bits(index, arg(1)?)?, self.bits(element, arg(2)?)?));
                         rest = arg(0)?;
                     }
-                    DeclKind::ConstArray => break ArrayValue::constant(index, element, self.bits(element, arg(0)?)?),
+                    DeclKind::ConstArray => {
+                        break ArrayValue::constant(index, element, self.bits(element, arg(0)?)?);
+                    }
                     _ => return Err(Error::Inexpressible),
                 }
             }
@@ -220,7 +232,13 @@ impl Context {
     }
 
     /// The array that agrees with a function of the model.
-    fn table(&self, model: Z3_model, function: Z3_func_decl, index: u32, element: u32) -> Result<ArrayValue, Error> {
+    fn table(
+        &self,
+        model: Z3_model,
+        function: Z3_func_decl,
+        index: u32,
+        element: u32,
+    ) -> Result<ArrayValue, Error> {
         let c = self.raw();
         // SAFETY: the model is alive; interpretation and entries are referenced while they are read.
         unsafe {

@@ -22,7 +22,12 @@ pub(super) struct Names {
 
 impl Context {
     /// The term for `root`, which is referenced by the caller.
-    pub(super) fn back(&self, terms: &mut Terms, root: Z3_ast, names: &Names) -> Result<TermId, Error> {
+    pub(super) fn back(
+        &self,
+        terms: &mut Terms,
+        root: Z3_ast,
+        names: &Names,
+    ) -> Result<TermId, Error> {
         let c = self.raw();
         let mut memo: FxHashMap<Z3_ast, TermId> = FxHashMap::default();
         let mut stack = vec![root];
@@ -32,7 +37,8 @@ impl Context {
                 continue;
             }
             let operands = self.operands(ast)?;
-            let missing: Vec<Z3_ast> = operands.iter().copied().filter(|x| !memo.contains_key(x)).collect();
+            let missing: Vec<Z3_ast> =
+                operands.iter().copied().filter(|x| !memo.contains_key(x)).collect();
             if !missing.is_empty() {
                 stack.extend(missing);
                 continue;
@@ -49,10 +55,14 @@ impl Context {
                     // SAFETY: as above.
                     let index = unsafe { Z3_get_index_value(c, ast) };
                     let bound = names.bound.get(index as usize).copied();
-                    bound.ok_or_else(|| Error::Untranslatable("a foreign bound variable".to_owned()))?
+                    bound.ok_or_else(|| {
+                        Error::Untranslatable("a foreign bound variable".to_owned())
+                    })?
                 }
                 AstKind::App => self.application(terms, ast, &xs, names)?,
-                AstKind::Quantifier => return Err(Error::Untranslatable("a quantifier".to_owned())),
+                AstKind::Quantifier => {
+                    return Err(Error::Untranslatable("a quantifier".to_owned()));
+                }
                 AstKind::Sort | AstKind::FuncDecl | AstKind::Unknown => {
                     return Err(Error::Untranslatable("no term".to_owned()));
                 }
@@ -95,7 +105,9 @@ impl Context {
                         {
                             return Ok(width);
                         }
-                        Err(Error::Untranslatable("an array of other things than small bit-vectors".to_owned()))
+                        Err(Error::Untranslatable(
+                            "an array of other things than small bit-vectors".to_owned(),
+                        ))
                     };
                     let index = width(Z3_get_array_sort_domain(c, sort))?;
                     Ok(Sort::Array { index, element: width(Z3_get_array_sort_range(c, sort))? })
@@ -105,7 +117,13 @@ impl Context {
         }
     }
 
-    fn application(&self, terms: &mut Terms, ast: Z3_ast, xs: &[TermId], names: &Names) -> Result<TermId, Error> {
+    fn application(
+        &self,
+        terms: &mut Terms,
+        ast: Z3_ast,
+        xs: &[TermId],
+        names: &Names,
+    ) -> Result<TermId, Error> {
         let c = self.raw();
         // SAFETY: `ast` is alive, and so is its declaration.
         let (decl, kind) = unsafe {
@@ -121,8 +139,13 @@ impl Context {
                 return Ok(terms.var(sym, index));
             }
             // SAFETY: as above.
-            let name = unsafe { Z3_get_decl_name(c, decl).map(|name| text(Z3_get_symbol_string(c, name))) };
-            return Err(Error::Untranslatable(format!("the function {}", name.unwrap_or_default())));
+            let name = unsafe {
+                Z3_get_decl_name(c, decl).map(|name| text(Z3_get_symbol_string(c, name)))
+            };
+            return Err(Error::Untranslatable(format!(
+                "the function {}",
+                name.unwrap_or_default()
+            )));
         }
         // SAFETY: as above; Z3 reports an error for a parameter that does not exist.
         let parameter = |i: u32| unsafe { Z3_get_decl_int_parameter(c, decl, i) } as u32;
@@ -288,9 +311,13 @@ fn arithmetic(terms: &mut Terms, kind: DeclKind, xs: &[TermId]) -> Result<TermId
         (DeclKind::Ge, &[a, b]) => terms.int_ge(a, b),
         (DeclKind::Gt, &[a, b]) => terms.int_gt(a, b),
         (DeclKind::Add, _) => terms.int_sum(xs),
-        (DeclKind::Sub, &[first, ref rest @ ..]) => rest.iter().fold(first, |x, &y| terms.int_sub(x, y)),
+        (DeclKind::Sub, &[first, ref rest @ ..]) => {
+            rest.iter().fold(first, |x, &y| terms.int_sub(x, y))
+        }
         (DeclKind::Uminus, &[a]) => terms.int_neg(a),
-        (DeclKind::Mul, &[first, ref rest @ ..]) => rest.iter().fold(first, |x, &y| terms.int_mul(x, y)),
+        (DeclKind::Mul, &[first, ref rest @ ..]) => {
+            rest.iter().fold(first, |x, &y| terms.int_mul(x, y))
+        }
         (DeclKind::Idiv, &[a, k]) => {
             let k = divisor(terms, k)?;
             terms.int_div(a, k)

@@ -7,10 +7,11 @@ use std::sync::Mutex;
 
 use rustc_hash::FxHashMap;
 use z3_sys::{
-    ErrorCode, Z3_ast, Z3_context, Z3_dec_ref, Z3_del_config, Z3_del_context, Z3_get_error_code, Z3_get_error_msg,
-    Z3_global_param_set, Z3_inc_ref, Z3_mk_config, Z3_mk_context_rc, Z3_mk_params, Z3_mk_string_symbol, Z3_params,
-    Z3_params_dec_ref, Z3_params_inc_ref, Z3_params_set_bool, Z3_params_set_symbol, Z3_params_set_uint,
-    Z3_set_error_handler, Z3_set_param_value, Z3_sort, Z3_string, Z3_symbol,
+    ErrorCode, Z3_ast, Z3_context, Z3_dec_ref, Z3_del_config, Z3_del_context, Z3_get_error_code,
+    Z3_get_error_msg, Z3_global_param_set, Z3_inc_ref, Z3_mk_config, Z3_mk_context_rc,
+    Z3_mk_params, Z3_mk_string_symbol, Z3_params, Z3_params_dec_ref, Z3_params_inc_ref,
+    Z3_params_set_bool, Z3_params_set_symbol, Z3_params_set_uint, Z3_set_error_handler,
+    Z3_set_param_value, Z3_sort, Z3_string, Z3_symbol,
 };
 
 use super::arrays::Cells;
@@ -154,7 +155,9 @@ impl Context {
     /// Binds the context to the store whose term ids its memo uses.
     pub(super) fn bind(&mut self, terms: &Terms) {
         match &self.store {
-            Some(store) => assert!(store.same(terms.id()), "the caller uses one term store with one solver"),
+            Some(store) => {
+                assert!(store.same(terms.id()), "the caller uses one term store with one solver")
+            }
             None => self.store = Some(terms.id().handle()),
         }
     }
@@ -189,7 +192,11 @@ impl Context {
     }
 
     /// A sort made by `make` unless it was made before, referenced so that it lives as long as the context.
-    pub(super) fn kept_sort(&self, key: (u32, u32), make: impl FnOnce() -> Option<Z3_sort>) -> Result<Z3_sort, Error> {
+    pub(super) fn kept_sort(
+        &self,
+        key: (u32, u32),
+        make: impl FnOnce() -> Option<Z3_sort>,
+    ) -> Result<Z3_sort, Error> {
         if let Some(&sort) = self.sorts.borrow().get(&key) {
             return Ok(sort);
         }
@@ -219,11 +226,15 @@ impl Context {
             let mut result = Ok(());
             for param in params {
                 result = match *param {
-                    Param::Bool(name, v) => self.symbol(name).map(|n| Z3_params_set_bool(self.raw, set, n, v)),
-                    Param::Uint(name, v) => self.symbol(name).map(|n| Z3_params_set_uint(self.raw, set, n, v)),
-                    Param::Symbol(name, v) => self
-                        .symbol(name)
-                        .and_then(|n| self.symbol(v).map(|v| Z3_params_set_symbol(self.raw, set, n, v))),
+                    Param::Bool(name, v) => {
+                        self.symbol(name).map(|n| Z3_params_set_bool(self.raw, set, n, v))
+                    }
+                    Param::Uint(name, v) => {
+                        self.symbol(name).map(|n| Z3_params_set_uint(self.raw, set, n, v))
+                    }
+                    Param::Symbol(name, v) => self.symbol(name).and_then(|n| {
+                        self.symbol(v).map(|v| Z3_params_set_symbol(self.raw, set, n, v))
+                    }),
                 };
                 if result.is_err() {
                     break;
@@ -239,7 +250,8 @@ impl Context {
 /// Z3 reports some conditions as exceptions with a text only.
 pub(super) fn classify(message: String) -> Error {
     let lower = message.to_lowercase();
-    if lower.contains("out of memory") || lower.contains("memout") || lower.contains("max. memory") {
+    if lower.contains("out of memory") || lower.contains("memout") || lower.contains("max. memory")
+    {
         Error::OutOfMemory
     } else if ["cancel", "interrupt", "timeout", "rlimit"].iter().any(|w| lower.contains(w)) {
         Error::GaveUp(message)

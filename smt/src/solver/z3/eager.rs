@@ -22,8 +22,15 @@ use crate::solver::{Limits, measured};
 use crate::term::Sort;
 
 /// What turns a formula about bit vectors into one about their bits.
-const TACTICS: [&str; 7] =
-    ["simplify", "propagate-values", "solve-eqs", "elim-uncnstr", "simplify", "max-bv-sharing", "bit-blast"];
+const TACTICS: [&str; 7] = [
+    "simplify",
+    "propagate-values",
+    "solve-eqs",
+    "elim-uncnstr",
+    "simplify",
+    "max-bv-sharing",
+    "bit-blast",
+];
 
 /// The answer to an eager check.
 pub(super) enum Decision {
@@ -35,7 +42,11 @@ pub(super) enum Decision {
 }
 
 /// Whether the formulas, which the caller keeps alive, are satisfiable together.
-pub(super) fn decide(context: &Context, formulas: &[Z3_ast], limits: &Limits) -> Result<Decision, Error> {
+pub(super) fn decide(
+    context: &Context,
+    formulas: &[Z3_ast],
+    limits: &Limits,
+) -> Result<Decision, Error> {
     let mut spent = Duration::ZERO;
     let prepared = measured(&mut spent, || {
         let goal = Goal::blasted(context, formulas, limits)?;
@@ -77,7 +88,10 @@ impl<'c> Goal<'c> {
         // SAFETY: the result is alive while it is read.
         context.apply_to(given.raw, &TACTICS, limits, |applied| unsafe {
             match Z3_apply_result_get_num_subgoals(c, applied) {
-                1 => Ok(Goal::new(context, context.made(Z3_apply_result_get_subgoal(c, applied, 0))?)),
+                1 => Ok(Goal::new(
+                    context,
+                    context.made(Z3_apply_result_get_subgoal(c, applied, 0))?,
+                )),
                 _ => Err(Error::Solver("a tactic splits the formula".to_owned())),
             }
         })
@@ -133,9 +147,15 @@ impl<'c> Clauses<'c> {
         let mut sat = Sat::new();
         let truth = sat.variable();
         sat.clause([truth]);
-        let mut clauses =
-            Clauses { context: goal.context, sat, literals: FxHashMap::default(), variables: Vec::new(), truth };
-        let mut formulas = (0..goal.size()).map(|i| goal.formula(i)).collect::<Result<Vec<Z3_ast>, Error>>()?;
+        let mut clauses = Clauses {
+            context: goal.context,
+            sat,
+            literals: FxHashMap::default(),
+            variables: Vec::new(),
+            truth,
+        };
+        let mut formulas =
+            (0..goal.size()).map(|i| goal.formula(i)).collect::<Result<Vec<Z3_ast>, Error>>()?;
         while let Some(formula) = formulas.pop() {
             let disjuncts = match clauses.context.connective(formula)? {
                 (DeclKind::And, parts) => {
@@ -145,8 +165,10 @@ impl<'c> Clauses<'c> {
                 (DeclKind::Or, parts) => parts,
                 _ => vec![formula],
             };
-            let literals: Option<Vec<Literal>> =
-                disjuncts.into_iter().map(|part| clauses.literal(part)).collect::<Result<_, Error>>()?;
+            let literals: Option<Vec<Literal>> = disjuncts
+                .into_iter()
+                .map(|part| clauses.literal(part))
+                .collect::<Result<_, Error>>()?;
             let Some(literals) = literals else { return Ok(None) };
             clauses.sat.clause(literals);
         }
@@ -167,7 +189,8 @@ impl<'c> Clauses<'c> {
             if open.len() > missing {
                 continue;
             }
-            let operands: Vec<Literal> = operands.iter().map(|operand| self.literals[operand]).collect();
+            let operands: Vec<Literal> =
+                operands.iter().map(|operand| self.literals[operand]).collect();
             let Some(literal) = self.gate(next, operator, &operands) else { return Ok(None) };
             self.literals.insert(next, literal);
             open.pop();
@@ -176,7 +199,12 @@ impl<'c> Clauses<'c> {
     }
 
     /// The literal of a formula with the literals of its operands.
-    fn gate(&mut self, formula: Z3_ast, operator: DeclKind, operands: &[Literal]) -> Option<Literal> {
+    fn gate(
+        &mut self,
+        formula: Z3_ast,
+        operator: DeclKind,
+        operands: &[Literal],
+    ) -> Option<Literal> {
         Some(match (operator, operands) {
             (DeclKind::True, _) => self.truth,
             (DeclKind::False, _) => -self.truth,
@@ -196,8 +224,12 @@ impl<'c> Clauses<'c> {
                 result
             }
             (DeclKind::Eq | DeclKind::Iff, &[x, y]) => -self.difference(x, y),
-            (DeclKind::Xor, &[x, ref rest @ ..]) => rest.iter().fold(x, |x, &y| self.difference(x, y)),
-            (DeclKind::Uninterpreted, []) if matches!(self.context.sort_of(formula), Ok(Sort::Bool)) => {
+            (DeclKind::Xor, &[x, ref rest @ ..]) => {
+                rest.iter().fold(x, |x, &y| self.difference(x, y))
+            }
+            (DeclKind::Uninterpreted, [])
+                if matches!(self.context.sort_of(formula), Ok(Sort::Bool)) =>
+            {
                 let literal = self.sat.variable();
                 self.variables.push((formula, literal));
                 literal
@@ -233,7 +265,8 @@ impl<'c> Clauses<'c> {
             let model = context.made(Z3_mk_model(c))?;
             Z3_model_inc_ref(c, model);
             for &(variable, literal) in &self.variables {
-                let decl = context.made(Z3_get_app_decl(c, context.made(Z3_to_app(c, variable))?))?;
+                let decl =
+                    context.made(Z3_get_app_decl(c, context.made(Z3_to_app(c, variable))?))?;
                 Z3_add_const_interp(c, model, decl, if self.sat.value(literal) { yes } else { no });
             }
             context.error().map(|()| model)

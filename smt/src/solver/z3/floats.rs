@@ -16,7 +16,10 @@ use z3_sys::*;
 use super::context::{Context, c_string};
 use crate::error::Error;
 use crate::solver::Limits;
-use crate::term::{BvBin, FpBin, FpCmp, FpUn, Rounding, Sort, Term, TermId, Terms, canonical_nan, int_limits, unfit};
+use crate::term::{
+    BvBin, FpBin, FpCmp, FpUn, Rounding, Sort, Term, TermId, Terms, canonical_nan, int_limits,
+    unfit,
+};
 
 type Rounded = unsafe extern "C" fn(Z3_context, Z3_ast, Z3_ast, Z3_ast) -> Option<Z3_ast>;
 
@@ -72,7 +75,9 @@ impl Context {
         let c = self.raw();
         let order = {
             let numbers = &self.numbers;
-            terms.post_order(&[t], |s| numbers.contains_key(&s) || (s != t && !passes_numbers(terms, s)))
+            terms.post_order(&[t], |s| {
+                numbers.contains_key(&s) || (s != t && !passes_numbers(terms, s))
+            })
         };
         for s in order {
             let width = terms.width(s);
@@ -114,12 +119,17 @@ impl Context {
         };
         let width = terms.width(a);
         if self.circuits {
-            let operands: Vec<Z3_ast> = [Some(a), b].into_iter().flatten().map(|x| self.memo[&x]).collect();
+            let operands: Vec<Z3_ast> =
+                [Some(a), b].into_iter().flatten().map(|x| self.memo[&x]).collect();
             return self.circuit(operation, width, &operands);
         }
         let mut operands = Vec::with_capacity(2);
         for x in [Some(a), b].into_iter().flatten() {
-            operands.push(if operation.takes_bits() { self.memo[&x] } else { self.number(terms, x)? });
+            operands.push(if operation.takes_bits() {
+                self.memo[&x]
+            } else {
+                self.number(terms, x)?
+            });
         }
         let result = self.operation(operation, width, &operands)?;
         match operation.number_width(width) {
@@ -132,7 +142,12 @@ impl Context {
     }
 
     /// An operation on numbers (or for conversions from integers, bits) that are kept: a number, bits or a truth value.
-    fn operation(&mut self, operation: Operation, width: u32, operands: &[Z3_ast]) -> Result<Z3_ast, Error> {
+    fn operation(
+        &mut self,
+        operation: Operation,
+        width: u32,
+        operands: &[Z3_ast],
+    ) -> Result<Z3_ast, Error> {
         let c = self.raw();
         let nearest = self.rounding(Rounding::NearestEven)?;
         // SAFETY: the operands are kept, here and below.
@@ -166,7 +181,8 @@ impl Context {
                 }
                 FpUn::FromInt { signed, bits } => {
                     let sort = self.number_sort(bits)?;
-                    let make = if signed { Z3_mk_fpa_to_fp_signed } else { Z3_mk_fpa_to_fp_unsigned };
+                    let make =
+                        if signed { Z3_mk_fpa_to_fp_signed } else { Z3_mk_fpa_to_fp_unsigned };
                     unsafe { make(c, nearest, a, sort) }
                 }
                 FpUn::ToInt { signed, bits } => return self.integral(width, a, signed, bits),
@@ -178,7 +194,12 @@ impl Context {
 
     /// An operation as a circuit over the bits of its operands: Z3 is asked once what the operation means for variables, and
     /// the operands are put in their places.
-    fn circuit(&mut self, operation: Operation, width: u32, operands: &[Z3_ast]) -> Result<Z3_ast, Error> {
+    fn circuit(
+        &mut self,
+        operation: Operation,
+        width: u32,
+        operands: &[Z3_ast],
+    ) -> Result<Z3_ast, Error> {
         let c = self.raw();
         if !self.templates.contains_key(&(operation, width)) {
             let template = self.template(operation, width, operands.len())?;
@@ -186,11 +207,18 @@ impl Context {
         }
         let (variables, body) = &self.templates[&(operation, width)];
         // SAFETY: template and operands are kept.
-        self.keep(unsafe { Z3_substitute(c, *body, operands.len() as u32, variables.as_ptr(), operands.as_ptr()) })
+        self.keep(unsafe {
+            Z3_substitute(c, *body, operands.len() as u32, variables.as_ptr(), operands.as_ptr())
+        })
     }
 
     /// Variables for the operands and the result as a term over them, without floating-point numbers.
-    fn template(&mut self, operation: Operation, width: u32, count: usize) -> Result<(Vec<Z3_ast>, Z3_ast), Error> {
+    fn template(
+        &mut self,
+        operation: Operation,
+        width: u32,
+        count: usize,
+    ) -> Result<(Vec<Z3_ast>, Z3_ast), Error> {
         let c = self.raw();
         let mut variables = Vec::with_capacity(count);
         for _ in 0..count {
@@ -198,7 +226,11 @@ impl Context {
         }
         let mut operands = Vec::with_capacity(count);
         for &x in &variables {
-            operands.push(if operation.takes_bits() { x } else { self.number_from_bits(width, x)? });
+            operands.push(if operation.takes_bits() {
+                x
+            } else {
+                self.number_from_bits(width, x)?
+            });
         }
         let value = self.operation(operation, width, &operands)?;
         let (value, sort) = match (operation, operation.number_width(width)) {
@@ -216,7 +248,9 @@ impl Context {
         };
         for part in parts {
             match self.connective(part)? {
-                (DeclKind::Eq | DeclKind::Iff, sides) if sides.len() == 2 && sides.contains(&result) => {
+                (DeclKind::Eq | DeclKind::Iff, sides)
+                    if sides.len() == 2 && sides.contains(&result) =>
+                {
                     let body = if sides[0] == result { sides[1] } else { sides[0] };
                     return Ok((variables, self.keep(Some(body))?));
                 }
@@ -242,17 +276,25 @@ impl Context {
             }
             let app = self.made(Z3_to_app(c, ast))?;
             let decl = self.made(Z3_get_app_decl(c, app))?;
-            let args: Result<Vec<Z3_ast>, Error> =
-                (0..Z3_get_app_num_args(c, app)).map(|i| self.made(Z3_get_app_arg(c, app, i))).collect();
+            let args: Result<Vec<Z3_ast>, Error> = (0..Z3_get_app_num_args(c, app))
+                .map(|i| self.made(Z3_get_app_arg(c, app, i)))
+                .collect();
             Ok((Z3_get_decl_kind(c, decl), args?))
         }
     }
 
-    fn integral(&mut self, width: u32, number: Z3_ast, signed: bool, bits: u32) -> Result<Z3_ast, Error> {
+    fn integral(
+        &mut self,
+        width: u32,
+        number: Z3_ast,
+        signed: bool,
+        bits: u32,
+    ) -> Result<Z3_ast, Error> {
         let c = self.raw();
         let (least, limit) = int_limits(width, signed, bits);
         let (least, limit) = (self.bits_constant(width, least)?, self.bits_constant(width, limit)?);
-        let (least, limit) = (self.number_from_bits(width, least)?, self.number_from_bits(width, limit)?);
+        let (least, limit) =
+            (self.number_from_bits(width, least)?, self.number_from_bits(width, limit)?);
         let unfit = self.bits_constant(bits, unfit(bits))?;
         let truncating = self.rounding(Rounding::TowardZero)?;
         // SAFETY: all operands are kept.
@@ -300,8 +342,12 @@ fn passes_numbers(terms: &Terms, t: TermId) -> bool {
     };
     match *terms.get(t) {
         Term::Ite(_, a, _) => matches!(terms.sort(a), Sort::Bv(_)),
-        Term::BvBin(BvBin::Xor, _, k) => constant(k).is_some_and(|(width, bits)| bits == 1 << (width - 1)),
-        Term::BvBin(BvBin::And, _, k) => constant(k).is_some_and(|(width, bits)| bits == (1 << (width - 1)) - 1),
+        Term::BvBin(BvBin::Xor, _, k) => {
+            constant(k).is_some_and(|(width, bits)| bits == 1 << (width - 1))
+        }
+        Term::BvBin(BvBin::And, _, k) => {
+            constant(k).is_some_and(|(width, bits)| bits == (1 << (width - 1)) - 1)
+        }
         _ => false,
     }
 }

@@ -89,7 +89,10 @@ impl Stale {
         match error {
             Error::OutOfMemory => Stale::Context,
             Error::Incomplete(_) => Stale::No,
-            Error::GaveUp(_) | Error::Solver(_) | Error::Inexpressible | Error::Untranslatable(_) => Stale::Solver,
+            Error::GaveUp(_)
+            | Error::Solver(_)
+            | Error::Inexpressible
+            | Error::Untranslatable(_) => Stale::Solver,
         }
     }
 }
@@ -310,13 +313,16 @@ impl State {
     /// The core of the last check, as positions in the assumptions.
     fn core(&self, assumptions: &[(usize, Z3_ast)]) -> Result<Core, Error> {
         let c = self.context.raw();
-        let positions: FxHashMap<Z3_ast, usize> = assumptions.iter().rev().map(|&(i, ast)| (ast, i)).collect();
+        let positions: FxHashMap<Z3_ast, usize> =
+            assumptions.iter().rev().map(|&(i, ast)| (ast, i)).collect();
         // SAFETY: the vector is referenced while it is read.
         unsafe {
             let vector = self.context.made(Z3_solver_get_unsat_core(c, self.solver))?;
             Z3_ast_vector_inc_ref(c, vector);
             let core: Option<Vec<usize>> = (0..Z3_ast_vector_size(c, vector))
-                .map(|i| Z3_ast_vector_get(c, vector, i).and_then(|ast| positions.get(&ast).copied()))
+                .map(|i| {
+                    Z3_ast_vector_get(c, vector, i).and_then(|ast| positions.get(&ast).copied())
+                })
                 .collect();
             Z3_ast_vector_dec_ref(c, vector);
             // A core with foreign members is not used: all assumptions together suffice as well.
@@ -325,14 +331,19 @@ impl State {
     }
 
     /// The answer of an eager check; none if there is more in the formulas than bits. The core is all assumptions.
-    fn decide(&mut self, assumptions: &[(usize, Z3_ast)], limits: &Limits) -> Result<Option<Answer>, Error> {
+    fn decide(
+        &mut self,
+        assumptions: &[(usize, Z3_ast)],
+        limits: &Limits,
+    ) -> Result<Option<Answer>, Error> {
         let c = self.context.raw();
         // SAFETY: the vector is referenced while its formulas are used, of which the solver holds a reference, too.
         let decision = unsafe {
             let vector = self.context.made(Z3_solver_get_assertions(c, self.solver))?;
             Z3_ast_vector_inc_ref(c, vector);
-            let asserted: Option<Vec<Z3_ast>> =
-                (0..Z3_ast_vector_size(c, vector)).map(|i| Z3_ast_vector_get(c, vector, i)).collect();
+            let asserted: Option<Vec<Z3_ast>> = (0..Z3_ast_vector_size(c, vector))
+                .map(|i| Z3_ast_vector_get(c, vector, i))
+                .collect();
             let decision = self.context.made(asserted).and_then(|mut formulas| {
                 formulas.extend(assumptions.iter().map(|&(_, ast)| ast));
                 eager::decide(&self.context, &formulas, limits)
@@ -345,7 +356,9 @@ impl State {
                 self.found = Some(model);
                 Some(Answer::Sat)
             }
-            Decision::Unsat => Some(Answer::Unsat(Core::new(assumptions.iter().map(|&(i, _)| i).collect()))),
+            Decision::Unsat => {
+                Some(Answer::Unsat(Core::new(assumptions.iter().map(|&(i, _)| i).collect())))
+            }
             Decision::Inapplicable => None,
         })
     }
@@ -368,7 +381,11 @@ impl State {
             Z3_model_inc_ref(c, model);
             let cells = if self.context.eliminate_arrays {
                 Some(
-                    self.celled.iter().flat_map(|(_, cells)| cells).map(|&cell| self.context.cells.all[cell]).collect(),
+                    self.celled
+                        .iter()
+                        .flat_map(|(_, cells)| cells)
+                        .map(|&cell| self.context.cells.all[cell])
+                        .collect(),
                 )
             } else {
                 None
@@ -476,7 +493,12 @@ impl Z3Solver {
         Ok(())
     }
 
-    fn check_inner(&mut self, terms: &Terms, assumptions: &[TermId], limits: &Limits) -> Result<Answer, Error> {
+    fn check_inner(
+        &mut self,
+        terms: &Terms,
+        assumptions: &[TermId],
+        limits: &Limits,
+    ) -> Result<Answer, Error> {
         if self.stale != Stale::No {
             self.rebuild(terms)?;
         }
@@ -521,7 +543,9 @@ impl Z3Solver {
                 // SAFETY: the solver is alive.
                 let reason = text(unsafe { Z3_solver_get_reason_unknown(c, solver) });
                 match classify(reason) {
-                    Error::Solver(reason) if reason.contains(NOT_TRANSLATED) => Err(Error::Solver(reason)),
+                    Error::Solver(reason) if reason.contains(NOT_TRANSLATED) => {
+                        Err(Error::Solver(reason))
+                    }
                     Error::Solver(reason) => Err(Error::Incomplete(reason)),
                     error => Err(error),
                 }
@@ -556,7 +580,12 @@ impl Solver for Z3Solver {
         self.act(|state| state.assert(terms, formula));
     }
 
-    fn check<'s>(&'s mut self, terms: &Terms, assumptions: &[TermId], limits: &Limits) -> CheckResult<'s> {
+    fn check<'s>(
+        &'s mut self,
+        terms: &Terms,
+        assumptions: &[TermId],
+        limits: &Limits,
+    ) -> CheckResult<'s> {
         self.stats.checks += 1;
         let mut answer = self.check_inner(terms, assumptions, limits);
         if matches!(&answer, Err(Error::GaveUp(reason)) if reason.contains("cancel")) {
@@ -577,13 +606,15 @@ impl Solver for Z3Solver {
                 self.stats.unsat += 1;
                 return CheckResult::Unsat(core);
             }
-            Ok(Answer::Sat) => match self.state.as_ref().map_or(Err(Error::OutOfMemory), State::model) {
-                Ok(model) => {
-                    self.stats.sat += 1;
-                    return CheckResult::Sat(Model::new(model));
+            Ok(Answer::Sat) => {
+                match self.state.as_ref().map_or(Err(Error::OutOfMemory), State::model) {
+                    Ok(model) => {
+                        self.stats.sat += 1;
+                        return CheckResult::Sat(Model::new(model));
+                    }
+                    Err(error) => error,
                 }
-                Err(error) => error,
-            },
+            }
             Err(error) => error,
         };
         self.stats.unknown += 1;
@@ -606,10 +637,15 @@ struct Z3Model<'s> {
 
 impl Assignment for Z3Model<'_> {
     fn value(&self, terms: &Terms, sym: SymId, index: u32) -> Result<Option<Value>, Error> {
-        if let (Sort::Array { index: width, element }, Some(cells)) = (terms.symbol_sort(sym), &self.cells) {
+        if let (Sort::Array { index: width, element }, Some(cells)) =
+            (terms.symbol_sort(sym), &self.cells)
+        {
             let Some(array) = terms.find_var(sym, index) else { return Ok(None) };
             let own = cells.iter().copied().filter(|cell| cell.array == array);
-            return self.context.array_of_cells(self.model, (width, element), own).map(|a| Some(Value::Array(a)));
+            return self
+                .context
+                .array_of_cells(self.model, (width, element), own)
+                .map(|a| Some(Value::Array(a)));
         }
         let Some(constant) = self.context.instance(terms, sym, index) else { return Ok(None) };
         let c = self.context.raw();
@@ -623,10 +659,13 @@ impl Assignment for Z3Model<'_> {
         match value {
             None => Ok(None),
             Some(ast) => match terms.symbol_sort(sym) {
-                Sort::Array { index, element } => {
-                    self.context.array_value(self.model, index, element, ast).map(|array| Some(Value::Array(array)))
+                Sort::Array { index, element } => self
+                    .context
+                    .array_value(self.model, index, element, ast)
+                    .map(|array| Some(Value::Array(array))),
+                sort @ (Sort::Bool | Sort::Bv(_) | Sort::Int) => {
+                    self.context.value_of(sort, ast).map(Some)
                 }
-                sort @ (Sort::Bool | Sort::Bv(_) | Sort::Int) => self.context.value_of(sort, ast).map(Some),
             },
         }
     }

@@ -44,7 +44,12 @@ pub enum ChainResult {
 /// Asks Spacer whether a chain can be walked.
 ///
 /// Instances of bounded symbols in a step, `pre` included, are within their bounds; the values in `post` need not be.
-pub fn solve_chain(terms: &mut Terms, config: &Z3Config, steps: &[ChainStep], limits: &Limits) -> ChainResult {
+pub fn solve_chain(
+    terms: &mut Terms,
+    config: &Z3Config,
+    steps: &[ChainStep],
+    limits: &Limits,
+) -> ChainResult {
     let mut chain = match Chain::new(config) {
         Ok(chain) => chain,
         Err(error) => return ChainResult::Unknown(error.to_string()),
@@ -87,7 +92,12 @@ impl Chain {
         Ok(chain)
     }
 
-    fn solve(&mut self, terms: &mut Terms, steps: &[ChainStep], limits: &Limits) -> Result<ChainResult, Error> {
+    fn solve(
+        &mut self,
+        terms: &mut Terms,
+        steps: &[ChainStep],
+        limits: &Limits,
+    ) -> Result<ChainResult, Error> {
         let (c, engine) = (self.context.raw(), self.engine);
         let mut predicates: Vec<Z3_func_decl> = Vec::with_capacity(steps.len());
         for (i, step) in steps.iter().enumerate() {
@@ -124,7 +134,9 @@ impl Chain {
                 }
                 error?;
                 // SAFETY: the engine is alive.
-                Ok(ChainResult::Unknown(text(unsafe { Z3_fixedpoint_get_reason_unknown(c, engine) })))
+                Ok(ChainResult::Unknown(text(unsafe {
+                    Z3_fixedpoint_get_reason_unknown(c, engine)
+                })))
             }
         }
     }
@@ -162,8 +174,11 @@ impl Chain {
         let mut roots = pre.clone();
         roots.push(step.relation);
         roots.extend(step.post.iter().map(|&(_, value)| value));
-        let variables: Vec<TermId> =
-            terms.symbols_of_all(&roots).into_iter().map(|(sym, index)| terms.var(sym, index)).collect();
+        let variables: Vec<TermId> = terms
+            .symbols_of_all(&roots)
+            .into_iter()
+            .map(|(sym, index)| terms.var(sym, index))
+            .collect();
 
         let mut body = vec![self.context.translate(terms, step.relation)?];
         let mut bounded: Vec<(TermId, (i128, i128))> = Vec::new();
@@ -189,23 +204,45 @@ impl Chain {
             if bound.is_empty() {
                 return Ok(clause);
             }
-            let rule = Z3_mk_forall_const(c, 0, bound.len() as u32, bound.as_ptr(), 0, std::ptr::null(), clause);
+            let rule = Z3_mk_forall_const(
+                c,
+                0,
+                bound.len() as u32,
+                bound.as_ptr(),
+                0,
+                std::ptr::null(),
+                clause,
+            );
             self.context.keep(rule)
         }
     }
 
-    fn applied(&mut self, terms: &Terms, predicate: Z3_func_decl, args: &[TermId]) -> Result<Z3_ast, Error> {
+    fn applied(
+        &mut self,
+        terms: &Terms,
+        predicate: Z3_func_decl,
+        args: &[TermId],
+    ) -> Result<Z3_ast, Error> {
         let mut asts = Vec::with_capacity(args.len());
         for &x in args {
             asts.push(self.context.translate(terms, x)?);
         }
         // SAFETY: predicate and arguments are referenced for the life of the context.
-        self.context.keep(unsafe { Z3_mk_app(self.context.raw(), predicate, asts.len() as u32, asts.as_ptr()) })
+        self.context.keep(unsafe {
+            Z3_mk_app(self.context.raw(), predicate, asts.len() as u32, asts.as_ptr())
+        })
     }
 
-    fn cover(&self, terms: &mut Terms, step: &ChainStep, predicate: Z3_func_decl) -> Result<TermId, Error> {
+    fn cover(
+        &self,
+        terms: &mut Terms,
+        step: &ChainStep,
+        predicate: Z3_func_decl,
+    ) -> Result<TermId, Error> {
         // SAFETY: engine and predicate are alive. Level -1 stands for the solution.
-        let cover = unsafe { Z3_fixedpoint_get_cover_delta(self.context.raw(), self.engine, -1, predicate) };
+        let cover = unsafe {
+            Z3_fixedpoint_get_cover_delta(self.context.raw(), self.engine, -1, predicate)
+        };
         let cover = self.context.keep(cover)?;
         let bound = step.post.iter().map(|&(sym, _)| terms.var(sym, 0)).collect();
         self.context.back(terms, cover, &Names { bound, ..Names::default() })

@@ -25,7 +25,12 @@ const FEW: f64 = 300.0;
 /// look whether the formula is in theirs: `bv1-blast` of Z3 5.3 ends the process by a memory fault otherwise.
 ///
 /// The bounds of bounded symbols are not made use of.
-pub fn tactic_apply(terms: &mut Terms, tactics: &[&str], t: TermId, limits: &Limits) -> Option<TermId> {
+pub fn tactic_apply(
+    terms: &mut Terms,
+    tactics: &[&str],
+    t: TermId,
+    limits: &Limits,
+) -> Option<TermId> {
     let mut context = Context::new().ok()?;
     context.translate(terms, t).and_then(|ast| context.apply(terms, tactics, ast, limits)).ok()
 }
@@ -72,7 +77,9 @@ impl Context {
         }
         let bound = self.apps(terms, vars)?;
         // SAFETY: all parts are referenced by the memo; there are no patterns.
-        let exists = unsafe { Z3_mk_exists_const(c, 0, bound.len() as u32, bound.as_ptr(), 0, std::ptr::null(), body) };
+        let exists = unsafe {
+            Z3_mk_exists_const(c, 0, bound.len() as u32, bound.as_ptr(), 0, std::ptr::null(), body)
+        };
         let exists = self.keep(exists)?;
         self.apply(terms, tactics, exists, limits)
     }
@@ -88,13 +95,24 @@ impl Context {
             .collect()
     }
 
-    fn apply(&self, terms: &mut Terms, tactics: &[&str], ast: Z3_ast, limits: &Limits) -> Result<TermId, Error> {
+    fn apply(
+        &self,
+        terms: &mut Terms,
+        tactics: &[&str],
+        ast: Z3_ast,
+        limits: &Limits,
+    ) -> Result<TermId, Error> {
         let result = self.after(tactics, ast, limits)?;
         self.back(terms, result, &Names::default())
     }
 
     /// The formula after a sequence of tactics, referenced.
-    pub(super) fn after(&self, tactics: &[&str], ast: Z3_ast, limits: &Limits) -> Result<Z3_ast, Error> {
+    pub(super) fn after(
+        &self,
+        tactics: &[&str],
+        ast: Z3_ast,
+        limits: &Limits,
+    ) -> Result<Z3_ast, Error> {
         let c = self.raw();
         // SAFETY: the goal is referenced while it is used.
         unsafe {
@@ -120,7 +138,8 @@ impl Context {
         let sequence = self.sequence(tactics)?;
         // SAFETY: the goal is alive, and the result of the tactic is referenced while it is read.
         unsafe {
-            let (applied, cause) = self.watchdog().guard(limits, || Z3_tactic_apply(c, sequence, goal));
+            let (applied, cause) =
+                self.watchdog().guard(limits, || Z3_tactic_apply(c, sequence, goal));
             let applied = match (self.made(applied.flatten()), cause) {
                 (Err(Error::OutOfMemory), _) => Err(Error::OutOfMemory),
                 (_, Some(cause)) => Err(Error::GaveUp(cause.reason())),
@@ -146,7 +165,11 @@ impl Context {
                 Z3_tactic_inc_ref(c, tactic);
                 tactic
             };
-            if name.as_c_str() == FOR_FEW { self.for_few(tactic) } else { Ok::<Z3_tactic, Error>(tactic) }
+            if name.as_c_str() == FOR_FEW {
+                self.for_few(tactic)
+            } else {
+                Ok::<Z3_tactic, Error>(tactic)
+            }
         };
         tactics.iter().try_fold(named("skip")?, |first, name| {
             let second = named(name);

@@ -50,7 +50,9 @@ fn scopes_and_assumptions() {
         solver.pop();
         assert!(solver.check(&terms, &[], &limits).is_sat());
         solver.pop();
-        let CheckResult::Sat(model) = solver.check(&terms, &[ge], &limits) else { panic!("satisfiable") };
+        let CheckResult::Sat(model) = solver.check(&terms, &[ge], &limits) else {
+            panic!("satisfiable")
+        };
         assert_eq!(model.holds(&terms, ge), Some(true));
         assert!(model.eval(&terms, x).unwrap().as_unsigned().unwrap() >= 5);
         drop(model);
@@ -64,7 +66,11 @@ fn sums_stay_as_they_were_written() {
         let mut terms = Terms::new();
         let [x, y, z, u, v] = ["x", "y", "z", "u", "v"].map(|name| bv_var(&mut terms, name, 8));
         let mut sum = |parts: &[TermId]| {
-            parts.iter().copied().reduce(|a, b| terms.bv_bin(BvBin::Add, a, b)).expect("there are parts")
+            parts
+                .iter()
+                .copied()
+                .reduce(|a, b| terms.bv_bin(BvBin::Add, a, b))
+                .expect("there are parts")
         };
         let (left, right, rest) = (sum(&[x, y, z]), sum(&[x, y, u, v]), sum(&[u, v]));
         let equation = terms.eq(left, right);
@@ -72,7 +78,8 @@ fn sums_stay_as_they_were_written() {
         assert_eq!(terms.sides_as_written(equation), Some((left, right)));
         let mut solver = Z3Solver::new(&Z3Config { keep_sums, logic, ..Z3Config::default() });
         solver.assert(&terms, equation);
-        for (of_u, of_v, of_z, expected) in [(2, 3, 5, true), (2, 3, 4, false), (2, 3, 133, false), (200, 57, 1, true)]
+        for (of_u, of_v, of_z, expected) in
+            [(2, 3, 5, true), (2, 3, 4, false), (2, 3, 133, false), (200, 57, 1, true)]
         {
             let fixed = [(u, of_u), (v, of_v), (z, of_z)].map(|(x, value)| {
                 let value = terms.bv(8, value);
@@ -90,7 +97,8 @@ fn equations_are_not_written_by_means_of_themselves() {
     let rest = terms.bv_bin(BvBin::Add, u, v);
     let equation = terms.eq(z, rest);
     let choice = terms.ite(equation, x, y);
-    let (left, right) = (terms.bv_bin(BvBin::Add, choice, z), terms.bv_bin(BvBin::Add, choice, rest));
+    let (left, right) =
+        (terms.bv_bin(BvBin::Add, choice, z), terms.bv_bin(BvBin::Add, choice, rest));
     assert_eq!(terms.eq(left, right), equation);
     let (a, b) = terms.sides_as_written(equation).expect("it is one of sums");
     assert!(![a, b].contains(&left) && ![a, b].contains(&right));
@@ -103,7 +111,8 @@ fn equations_are_not_written_by_means_of_themselves() {
 fn cores_name_compound_assumptions() {
     for config in configs(Z3Logic::QfBv) {
         let mut terms = Terms::new();
-        let vars: Vec<TermId> = ["a", "b", "c", "d"].iter().map(|n| bv_var(&mut terms, n, 8)).collect();
+        let vars: Vec<TermId> =
+            ["a", "b", "c", "d"].iter().map(|n| bv_var(&mut terms, n, 8)).collect();
         let zero = terms.bv(8, 0);
         let one = terms.bv(8, 1);
         let zeros: Vec<TermId> = vars.iter().map(|&v| terms.eq(v, zero)).collect();
@@ -119,11 +128,15 @@ fn cores_name_compound_assumptions() {
         assumptions.push(neither);
         assumptions.push(TermId::TRUE);
         let mut solver = Z3Solver::new(&config);
-        let CheckResult::Unsat(core) = solver.check(&terms, &assumptions, &Limits::none()) else { panic!("unsat") };
+        let CheckResult::Unsat(core) = solver.check(&terms, &assumptions, &Limits::none()) else {
+            panic!("unsat")
+        };
         assert!(core.contains(0) && core.contains(3), "{core:?}");
         assert!(!config.core_minimize || core.indices() == [0, 3], "{core:?}");
         let with_false = [assumptions[1], TermId::FALSE];
-        let CheckResult::Unsat(core) = solver.check(&terms, &with_false, &Limits::none()) else { panic!("unsat") };
+        let CheckResult::Unsat(core) = solver.check(&terms, &with_false, &Limits::none()) else {
+            panic!("unsat")
+        };
         assert_eq!(core.indices(), [1]);
     }
 }
@@ -171,13 +184,17 @@ fn large_numbers() {
     let huge = terms.int(i128::MAX - 1);
     let s = terms.eq(i, huge);
     let mut solver = Z3Solver::new(&Z3Config::default());
-    let CheckResult::Sat(model) = solver.check(&terms, &[t, s], &Limits::none()) else { panic!("sat") };
+    let CheckResult::Sat(model) = solver.check(&terms, &[t, s], &Limits::none()) else {
+        panic!("sat")
+    };
     assert_eq!(model.eval(&terms, x), Some(Value::Bv { width: 128, bits: u128::MAX - 12 }));
     assert_eq!(model.eval(&terms, i), Some(Value::Int(i128::MAX - 1)));
     drop(model);
     let max = terms.int(i128::MAX);
     let (above, other) = (terms.int_gt(i, huge), terms.ne(i, max));
-    let CheckResult::Sat(model) = solver.check(&terms, &[above, other], &Limits::none()) else { panic!("sat") };
+    let CheckResult::Sat(model) = solver.check(&terms, &[above, other], &Limits::none()) else {
+        panic!("sat")
+    };
     assert_eq!(model.eval(&terms, i), None);
 }
 
@@ -203,7 +220,11 @@ fn hard(terms: &mut Terms) -> TermId {
 fn conversions_of_floats_are_decided_under_assumptions() {
     for config in configs(Z3Logic::QfBv) {
         let mut terms = Terms::new();
-        let (s, r, label) = (bv_var(&mut terms, "s", 64), bv_var(&mut terms, "r", 32), bv_var(&mut terms, "label", 1));
+        let (s, r, label) = (
+            bv_var(&mut terms, "s", 64),
+            bv_var(&mut terms, "r", 32),
+            bv_var(&mut terms, "label", 1),
+        );
         let start = terms.bv(64, u128::from(3.25f64.to_bits()));
         let factor = terms.bv(64, u128::from(4f64.to_bits()));
         let product = terms.fp_bin(FpBin::Mul, factor, s);
@@ -221,8 +242,14 @@ fn conversions_of_floats_are_decided_under_assumptions() {
             let labelled = terms.or(fact, off);
             solver.assert(&terms, labelled);
         }
-        assert!(matches!(solver.check(&terms, &[assumption], &Limits::none()), CheckResult::Unsat(_)), "{config:?}");
-        assert!(matches!(solver.check(&terms, &[off], &Limits::none()), CheckResult::Sat(_)), "{config:?}");
+        assert!(
+            matches!(solver.check(&terms, &[assumption], &Limits::none()), CheckResult::Unsat(_)),
+            "{config:?}"
+        );
+        assert!(
+            matches!(solver.check(&terms, &[off], &Limits::none()), CheckResult::Sat(_)),
+            "{config:?}"
+        );
     }
 }
 
@@ -235,7 +262,9 @@ fn limits_end_a_call_and_the_solver_stays_usable() {
         solver.push();
         solver.assert(&terms, t);
         let start = Instant::now();
-        let CheckResult::Unknown(reason) = solver.check(&terms, &[], &Limits::time(Duration::from_millis(100))) else {
+        let CheckResult::Unknown(reason) =
+            solver.check(&terms, &[], &Limits::time(Duration::from_millis(100)))
+        else {
             panic!("no answer in time")
         };
         assert_eq!(reason, "timeout");
@@ -244,10 +273,14 @@ fn limits_end_a_call_and_the_solver_stays_usable() {
 
         // What several calls have together is asked for before each one.
         let start = Instant::now();
-        let left = TimeLeft::new(move || Duration::from_millis(300).saturating_sub(start.elapsed()));
+        let left =
+            TimeLeft::new(move || Duration::from_millis(300).saturating_sub(start.elapsed()));
         let limits = Limits { left: Some(left), ..Limits::none() };
         for _ in 0..2 {
-            assert!(matches!(solver.check(&terms, &[], &limits), CheckResult::Unknown(_)), "no answer in time");
+            assert!(
+                matches!(solver.check(&terms, &[], &limits), CheckResult::Unknown(_)),
+                "no answer in time"
+            );
         }
         assert!(limits.interrupted());
 
@@ -257,15 +290,22 @@ fn limits_end_a_call_and_the_solver_stays_usable() {
             std::thread::sleep(Duration::from_millis(100));
             flag.store(true, Ordering::Relaxed);
         });
-        let CheckResult::Unknown(reason) = solver.check(&terms, &[], &limits) else { panic!("no answer in time") };
+        let CheckResult::Unknown(reason) = solver.check(&terms, &[], &limits) else {
+            panic!("no answer in time")
+        };
         assert_eq!(reason, "interrupted");
         other.join().unwrap();
-        assert!(matches!(solver.check(&terms, &[], &limits), CheckResult::Unknown(_)), "the flag is still set");
+        assert!(
+            matches!(solver.check(&terms, &[], &limits), CheckResult::Unknown(_)),
+            "the flag is still set"
+        );
         solver.pop();
         let x = bv_var(&mut terms, "p", 128);
         let k = terms.bv(128, 17);
         let t = terms.eq(x, k);
-        let CheckResult::Sat(model) = solver.check(&terms, &[t], &Limits::none()) else { panic!("sat") };
+        let CheckResult::Sat(model) = solver.check(&terms, &[t], &Limits::none()) else {
+            panic!("sat")
+        };
         assert_eq!(model.eval(&terms, x), Some(Value::Bv { width: 128, bits: 17 }));
     }
 }
@@ -278,9 +318,12 @@ fn counters(terms: &mut Terms, sort: Sort, steps: usize) -> (Vec<ChainStep>, [Te
         Sort::Bv(width) => (terms.bv(width, 0), terms.bv(width, 1)),
         Sort::Int | Sort::Bool | Sort::Array { .. } => (terms.int(0), terms.int(1)),
     };
-    let mut plus = |t: TermId| if sort == Sort::Int { terms.int_add(t, one) } else { terms.bv_bin(BvBin::Add, t, one) };
+    let mut plus = |t: TermId| {
+        if sort == Sort::Int { terms.int_add(t, one) } else { terms.bv_bin(BvBin::Add, t, one) }
+    };
     let (next_x, next_y) = (plus(x), plus(y));
-    let mut chain = vec![ChainStep { pre: vec![], relation: TermId::TRUE, post: vec![(sx, zero), (sy, zero)] }];
+    let mut chain =
+        vec![ChainStep { pre: vec![], relation: TermId::TRUE, post: vec![(sx, zero), (sy, zero)] }];
     for _ in 0..steps {
         let post = vec![(sx, next_x), (sy, next_y)];
         chain.push(ChainStep { pre: vec![sx, sy], relation: TermId::TRUE, post });
@@ -302,7 +345,11 @@ fn spacer_finds_the_invariant_of_a_chain() {
         let mut solver = Z3Solver::new(&Z3Config::default());
         for cut in cuts {
             let wrong = terms.ne(cut, equal);
-            assert!(solver.check(&terms, &[wrong], &Limits::none()).is_unsat(), "{}", terms.display(cut));
+            assert!(
+                solver.check(&terms, &[wrong], &Limits::none()).is_unsat(),
+                "{}",
+                terms.display(cut)
+            );
         }
         let (mut chain, _) = counters(&mut terms, sort, 3);
         chain[2].post.pop();
@@ -373,7 +420,9 @@ fn deep_formulas_are_no_problem() {
     let equal = terms.eq(tree, zero);
     let mut solver = Z3Solver::new(&Z3Config::default());
     let limits = Limits::time(Duration::from_secs(120));
-    let CheckResult::Sat(model) = solver.check(&terms, &[equal], &limits) else { panic!("satisfiable") };
+    let CheckResult::Sat(model) = solver.check(&terms, &[equal], &limits) else {
+        panic!("satisfiable")
+    };
     assert_eq!(model.holds(&terms, equal), Some(true));
 }
 
@@ -433,9 +482,12 @@ fn a_read_over_many_choices_depends_on_one_cell() {
     let read = terms.select(now, at);
     let wanted = terms.eq(read, nine);
     for eager in [false, true] {
-        let mut solver = Z3Solver::new(&Z3Config { eliminate_arrays: true, eager, ..Z3Config::default() });
+        let mut solver =
+            Z3Solver::new(&Z3Config { eliminate_arrays: true, eager, ..Z3Config::default() });
         solver.assert(&terms, wanted);
-        let CheckResult::Sat(model) = solver.check(&terms, &[], &Limits::none()) else { panic!("sat") };
+        let CheckResult::Sat(model) = solver.check(&terms, &[], &Limits::none()) else {
+            panic!("sat")
+        };
         assert_eq!(model.eval(&terms, read), Some(Value::Bv { width: 8, bits: 9 }));
     }
 }

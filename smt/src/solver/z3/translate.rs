@@ -92,7 +92,9 @@ impl Context {
     fn node(&mut self, terms: &Terms, t: TermId) -> Result<Z3_ast, Error> {
         match terms.get(t) {
             Term::FpUn(..) | Term::FpBin(..) | Term::FpCmp(..) => return self.float_node(terms, t),
-            Term::ConstArray { .. } | Term::Select(..) | Term::Store { .. } => return self.array_node(terms, t),
+            Term::ConstArray { .. } | Term::Select(..) | Term::Store { .. } => {
+                return self.array_node(terms, t);
+            }
             Term::Var { .. } | Term::Ite(..) if self.eliminate_arrays && is_array(terms, t) => {
                 return self.array_node(terms, t);
             }
@@ -138,8 +140,12 @@ impl Context {
                 Term::BvBin(op, a, b) => binary(op)(c, self.memo[&a], self.memo[&b]),
                 Term::BvCmp(op, a, b) => comparison(op)(c, self.memo[&a], self.memo[&b]),
                 Term::Extract { hi, lo, arg } => Z3_mk_extract(c, hi, lo, self.memo[&arg]),
-                Term::Zext { width, arg } => Z3_mk_zero_ext(c, width - terms.width(arg), self.memo[&arg]),
-                Term::Sext { width, arg } => Z3_mk_sign_ext(c, width - terms.width(arg), self.memo[&arg]),
+                Term::Zext { width, arg } => {
+                    Z3_mk_zero_ext(c, width - terms.width(arg), self.memo[&arg])
+                }
+                Term::Sext { width, arg } => {
+                    Z3_mk_sign_ext(c, width - terms.width(arg), self.memo[&arg])
+                }
                 Term::Concat(a, b) => Z3_mk_concat(c, self.memo[&a], self.memo[&b]),
                 Term::FpUn(..)
                 | Term::FpBin(..)

@@ -80,7 +80,11 @@ impl Watchdog {
 
     /// Runs a call under limits. Returns its result and whether it was interrupted; without a result if there was no
     /// time to begin with.
-    pub(super) fn guard<T>(&self, limits: &Limits, call: impl FnOnce() -> T) -> (Option<T>, Option<Cause>) {
+    pub(super) fn guard<T>(
+        &self,
+        limits: &Limits,
+        call: impl FnOnce() -> T,
+    ) -> (Option<T>, Option<Cause>) {
         if limits.interrupted() {
             return (None, Some(Cause::Flag));
         }
@@ -154,7 +158,8 @@ fn watch(context: &Handle, shared: &Shared) {
             state = shared.wake.wait(state).unwrap_or_else(PoisonError::into_inner);
             idle = 0;
         } else {
-            state = shared.wake.wait_timeout(state, PERIOD).unwrap_or_else(PoisonError::into_inner).0;
+            state =
+                shared.wake.wait_timeout(state, PERIOD).unwrap_or_else(PoisonError::into_inner).0;
         }
     }
 }

@@ -60,7 +60,8 @@ fn reads_see_the_last_write() {
     assert_eq!(m.terms.store(start, q, old), start);
     // Even and odd cells.
     let two_k = m.k(32, 2);
-    let (even_p, even_q) = (m.terms.bv_bin(BvBin::Mul, p, two_k), m.terms.bv_bin(BvBin::Mul, q, two_k));
+    let (even_p, even_q) =
+        (m.terms.bv_bin(BvBin::Mul, p, two_k), m.terms.bv_bin(BvBin::Mul, q, two_k));
     let odd = m.at(even_q, 1);
     let written = m.terms.store(start, odd, x);
     assert_eq!(m.terms.select(written, even_p), m.terms.select(start, even_p));

@@ -67,14 +67,23 @@ pub(super) fn float_unary(op: FpUn, width: u32, a: u128) -> Value {
         }
         FpUn::ToFloat { bits } => bv(bits, number_bits(bits, number(width, a))),
         FpUn::FromInt { signed, bits } => {
-            let v = if signed && a >> (width - 1) == 1 { a as i128 - (1 << width) } else { a as i128 };
+            let v =
+                if signed && a >> (width - 1) == 1 { a as i128 - (1 << width) } else { a as i128 };
             // Once rounded only.
-            bv(bits, if bits == 32 { u128::from((v as f32).to_bits()) } else { u128::from((v as f64).to_bits()) })
+            bv(
+                bits,
+                if bits == 32 {
+                    u128::from((v as f32).to_bits())
+                } else {
+                    u128::from((v as f64).to_bits())
+                },
+            )
         }
         FpUn::ToInt { signed, bits } => {
             let v = number(width, a);
             let whole = v.trunc() as i128;
-            let (low, high) = if signed { (-(1 << (bits - 1)), 1 << (bits - 1)) } else { (0, 1i128 << bits) };
+            let (low, high) =
+                if signed { (-(1 << (bits - 1)), 1 << (bits - 1)) } else { (0, 1i128 << bits) };
             let fits = v.is_finite() && v.abs() < 1e30 && low <= whole && whole < high;
             bv(bits, if fits { whole as u128 & ((1 << bits) - 1) } else { 1 << (bits - 1) })
         }

@@ -40,14 +40,24 @@ fn check_shape(terms: &Terms, t: TermId) {
     for s in terms.post_order(&[t], |_| false) {
         match terms.get(s) {
             Term::And(xs) | Term::Or(xs) => {
-                assert!(xs.len() >= 2 && xs.windows(2).all(|w| w[0] < w[1]), "{}", terms.display(s));
+                assert!(
+                    xs.len() >= 2 && xs.windows(2).all(|w| w[0] < w[1]),
+                    "{}",
+                    terms.display(s)
+                );
                 assert!(!xs.iter().any(|&x| constant(x)), "{}", terms.display(s));
             }
-            Term::Not(a) => assert!(!matches!(terms.get(*a), Term::Not(_) | Term::True | Term::False)),
+            Term::Not(a) => {
+                assert!(!matches!(terms.get(*a), Term::Not(_) | Term::True | Term::False))
+            }
             Term::Eq(a, b) => assert!(a != b && !constant(*a), "{}", terms.display(s)),
-            Term::BvCmp(_, a, b) | Term::IntLe(a, b) => assert!(a != b && !constant(*a), "{}", terms.display(s)),
+            Term::BvCmp(_, a, b) | Term::IntLe(a, b) => {
+                assert!(a != b && !constant(*a), "{}", terms.display(s))
+            }
             Term::Ite(c, a, b) => {
-                assert!(a != b && !matches!(terms.get(*c), Term::Not(_) | Term::True | Term::False));
+                assert!(
+                    a != b && !matches!(terms.get(*c), Term::Not(_) | Term::True | Term::False)
+                );
             }
             _ => {}
         }

@@ -16,7 +16,11 @@ fn check(build: impl FnOnce(&mut Terms) -> Vec<TermId>, expected: &Expect) {
 fn infix() {
     check(
         |t| {
-            let (b, x, y) = (t.symbol("b", Sort::Bool), t.symbol("x", Sort::Bv(32)), t.symbol("y", Sort::Bv(32)));
+            let (b, x, y) = (
+                t.symbol("b", Sort::Bool),
+                t.symbol("x", Sort::Bv(32)),
+                t.symbol("y", Sort::Bv(32)),
+            );
             let (b, x, y) = (t.var(b, 0), t.var(x, 1), t.var(y, 0));
             let (one, minus, zero) = (t.bv(32, 1), t.bv(32, u128::MAX), t.bv(32, 0));
             let up = t.bv_bin(BvBin::Add, x, one);

@@ -5,7 +5,9 @@
 use std::rc::Rc;
 
 use super::floats::{float_binary, float_unary, number};
-use crate::term::{ArrayValue, BvBin, BvCmp, BvUn, FpBin, FpCmp, FpUn, Rounding, Sort, TermId, Terms, Value};
+use crate::term::{
+    ArrayValue, BvBin, BvCmp, BvUn, FpBin, FpCmp, FpUn, Rounding, Sort, TermId, Terms, Value,
+};
 
 /// Number of variables of each sort.
 pub(crate) const VARS: usize = 3;
@@ -80,7 +82,14 @@ pub(crate) struct Decoder<'a> {
 
 impl<'a> Decoder<'a> {
     pub(crate) fn new(bytes: &'a [u8], with_int: bool) -> Self {
-        Decoder { bytes: bytes.iter(), pool: Vec::new(), with_int, unit: 1, control: false, floats: false }
+        Decoder {
+            bytes: bytes.iter(),
+            pool: Vec::new(),
+            with_int,
+            unit: 1,
+            control: false,
+            floats: false,
+        }
     }
 
     /// The same with widths from 8 to 64.
@@ -129,7 +138,9 @@ impl<'a> Decoder<'a> {
             return Rc::new(Expr::Const(match sort {
                 Sort::Bool => Value::Bool(k % 2 == 1),
                 // The extreme constants come up often enough at these widths.
-                Sort::Bv(width) => Value::Bv { width, bits: k as u8 as i8 as u128 & ((1 << width) - 1) },
+                Sort::Bv(width) => {
+                    Value::Bv { width, bits: k as u8 as i8 as u128 & ((1 << width) - 1) }
+                }
                 Sort::Int => Value::Int(k as i128 % 11 - 5),
                 Sort::Array { index, element } => {
                     Value::Array(ArrayValue::constant(index, element, k as u128).with(1, 2))
@@ -145,7 +156,8 @@ impl<'a> Decoder<'a> {
             return self.leaf(sort);
         }
         if self.below(4) == 0 {
-            let same: Vec<Rc<Expr>> = self.pool.iter().filter(|(s, _)| *s == sort).map(|(_, e)| Rc::clone(e)).collect();
+            let same: Vec<Rc<Expr>> =
+                self.pool.iter().filter(|(s, _)| *s == sort).map(|(_, e)| Rc::clone(e)).collect();
             if !same.is_empty() {
                 return Rc::clone(&same[self.below(same.len())]);
             }
@@ -205,9 +217,13 @@ impl<'a> Decoder<'a> {
             }),
             7 => Expr::FpUn(FpUn::ToFloat { bits: width }, self.expr(Sort::Bv(96 - width), d)),
             8 => {
-                let rounding =
-                    [Rounding::NearestEven, Rounding::NearestAway, Rounding::TowardZero, Rounding::Up, Rounding::Down]
-                        [self.below(5)];
+                let rounding = [
+                    Rounding::NearestEven,
+                    Rounding::NearestAway,
+                    Rounding::TowardZero,
+                    Rounding::Up,
+                    Rounding::Down,
+                ][self.below(5)];
                 Expr::FpUn(FpUn::Round(rounding), self.expr(sort, d))
             }
             _ => Expr::FpUn(FpUn::Sqrt, self.expr(sort, d)),
@@ -270,7 +286,10 @@ impl<'a> Decoder<'a> {
             }
             15 if self.floats => {
                 let from = [Sort::Bv(32), Sort::Bv(64)][self.below(2)];
-                Expr::FpUn(FpUn::ToInt { signed: self.below(2) == 0, bits: width }, self.expr(from, d))
+                Expr::FpUn(
+                    FpUn::ToInt { signed: self.below(2) == 0, bits: width },
+                    self.expr(from, d),
+                )
             }
             14..17 if unit == 1 => {
                 let index = [1, 3, 8][self.below(3)];
@@ -278,7 +297,9 @@ impl<'a> Decoder<'a> {
                 Expr::Select(array, self.expr(Sort::Bv(index), d.min(2)))
             }
             0..3 => Expr::Ite(self.expr(Sort::Bool, d), self.expr(sort, d), self.expr(sort, d)),
-            3 => Expr::Un(if self.below(2) == 0 { BvUn::Neg } else { BvUn::Not }, self.expr(sort, d)),
+            3 => {
+                Expr::Un(if self.below(2) == 0 { BvUn::Neg } else { BvUn::Not }, self.expr(sort, d))
+            }
             4 if units < 8 => {
                 let from = unit * (units + 1 + self.below((8 - units) as usize) as u32);
                 let lo = self.below((from - width + 1) as usize) as u32;
@@ -323,14 +344,17 @@ impl Env {
         match sort {
             Sort::Bool => Value::Bool(self.bools[i]),
             // The byte in all bytes, so that the extremes are extreme at each width.
-            Sort::Bv(width) => {
-                Value::Bv { width, bits: (u128::from(self.bits[i]) * 0x0101_0101_0101_0101) & ((1 << width) - 1) }
-            }
+            Sort::Bv(width) => Value::Bv {
+                width,
+                bits: (u128::from(self.bits[i]) * 0x0101_0101_0101_0101) & ((1 << width) - 1),
+            },
             Sort::Int => Value::Int(i128::from(self.ints[i])),
             Sort::Array { index, element } => {
                 let cell = |at: u128| u128::from(self.bits[i]).wrapping_mul(at + 1) >> (at % 3);
                 let array = ArrayValue::constant(index, element, cell(7));
-                Value::Array((0..1 << index.min(4)).fold(array, |array, at| array.with(at, cell(at))))
+                Value::Array(
+                    (0..1 << index.min(4)).fold(array, |array, at| array.with(at, cell(at))),
+                )
             }
         }
     }
@@ -343,7 +367,9 @@ pub(crate) fn var_name(sort: Sort, i: usize) -> String {
 /// The value of an instance named by [`var_name`].
 pub(crate) fn env_value(terms: &Terms, env: &Env, sym: crate::term::SymId) -> Value {
     let sort = terms.symbol_sort(sym);
-    let i = (0..VARS).find(|&i| var_name(sort, i) == terms.symbol_name(sym)).expect("names come from var_name");
+    let i = (0..VARS)
+        .find(|&i| var_name(sort, i) == terms.symbol_name(sym))
+        .expect("names come from var_name");
     env.get(sort, i)
 }
 
@@ -494,7 +520,9 @@ impl Expr {
                 let ((high, x), (low, y)) = (bits(a), bits(b));
                 bv(high + low, from_bits(&[to_bits(low, y), to_bits(high, x)].concat()))
             }
-            Expr::ConstArray(index, a) => Value::Array(ArrayValue::constant(*index, bits(a).0, bits(a).1)),
+            Expr::ConstArray(index, a) => {
+                Value::Array(ArrayValue::constant(*index, bits(a).0, bits(a).1))
+            }
             Expr::Select(a, i) => match a.eval(env) {
                 Value::Array(a) => bv(a.element_width(), a.get(bits(i).1)),
                 other => panic!("{other}"),
@@ -550,7 +578,9 @@ impl Expr {
                 let (a, i, v) = (a.build(t), i.build(t), v.build(t));
                 t.store(a, i, v)
             }
-            Expr::ConstArray(..) | Expr::FpUn(..) | Expr::FpNeg(_) | Expr::FpAbs(_) => self.build_unary(t),
+            Expr::ConstArray(..) | Expr::FpUn(..) | Expr::FpNeg(_) | Expr::FpAbs(_) => {
+                self.build_unary(t)
+            }
             Expr::Not(a)
             | Expr::Un(_, a)
             | Expr::Extract(_, _, a)

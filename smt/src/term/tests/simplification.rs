@@ -199,7 +199,8 @@ fn polynomial_identities_need_no_solver() {
         Term::Eq(l, r) if r == v => l,
         _ => panic!("{}", b.terms.display(eq)),
     };
-    let (dx, dy, dz) = (define(&b, before[0], vx), define(&b, before[1], vy), define(&b, before[2], vz));
+    let (dx, dy, dz) =
+        (define(&b, before[0], vx), define(&b, before[1], vy), define(&b, before[2], vz));
     for t in after {
         let t = b.terms.substitute(t, &mut |terms, sym, _| match terms.symbol_name(sym) {
             "a" => Some(dx),
