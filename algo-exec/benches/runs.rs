@@ -7,9 +7,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::sync::Arc;
 
-use algo_exec::{
-    Execution, Exhaustive, Options, Ranges, Rounds, States, StatesOptions, Subdivision,
-};
+use algo_exec::{Execution, Exhaustive, Options, Ranges, States, StatesOptions};
 use cfa::ir::Op;
 use cfa::{NodeId, Program, Property, Source};
 use cpa_core::{Cx, Verdict};
@@ -38,31 +36,6 @@ fn pairs(values: usize) -> String {
         "int main(void) {{ int x = input(); int y = input(); if (x < 0 || x >= {values} || y < 0 || y >= {values}) return 0;
          int a = x, b = y; while (b) {{ int t = a % b; a = b; b = t; }} if (a > {values}) reach_error(); return 0; }}"
     )
-}
-
-/// A polynomial that is positive, but only a little.
-fn polynomial(gap: f64) -> String {
-    format!(
-        "int main(void) {{ double x = real(); if (!(x >= -2.0 && x <= 2.0)) return 0;
-         double y = x * x * x * x - 2.0 * x * x + 1.0 + {gap}; if (y < 0.0) reach_error(); return 0; }}"
-    )
-}
-
-/// Filters of second order, each of which gets what the one before it gives.
-fn filters(count: usize) -> String {
-    let mut text = String::from("int main(void) { double x");
-    for at in 0..count {
-        write!(text, ", y{at} = 0.0, z{at} = 0.0, t{at}").expect("strings take everything");
-    }
-    text += "; while (1) { x = real(); if (!(x >= -1.0 && x <= 1.0)) return 0; ";
-    for at in 0..count {
-        write!(
-            text,
-            "t{at} = x + 0.9 * y{at} - 0.4 * z{at}; z{at} = y{at}; y{at} = t{at}; x = 0.2 * y{at}; "
-        )
-        .expect("strings take everything");
-    }
-    text + "if (!(y0 <= 10.0)) reach_error(); } }"
 }
 
 /// A machine with many states in which inputs are compared with constants.
@@ -96,15 +69,6 @@ fn main() {
             });
         });
     }
-    for count in [1, 4] {
-        let (program, targets) = load(&filters(count));
-        group.bench_function(BenchmarkId::new("combinations of values", count), |bench| {
-            bench.iter(|| {
-                let mut rounds = Rounds::new(Arc::clone(&program), targets.clone());
-                assert!(matches!(rounds.run(&mut Cx::unlimited()).verdict(), Verdict::True));
-            });
-        });
-    }
     for values in [30, 100] {
         let (program, targets) = load(&pairs(values));
         let inputs =
@@ -116,15 +80,6 @@ fn main() {
                     Exhaustive::new(Arc::clone(&program), targets.clone(), ranges.clone(), MEMORY);
                 assert_eq!(*exhaustive.run(&mut Cx::unlimited()).verdict(), Verdict::True);
             });
-        });
-    }
-    for gap in [0.1, 0.001] {
-        let (program, targets) = load(&polynomial(gap));
-        let analysis = || Subdivision::new(Arc::clone(&program), targets.clone(), MEMORY);
-        let mut first = analysis();
-        assert_eq!(*first.run(&mut Cx::unlimited()).verdict(), Verdict::True);
-        group.bench_function(BenchmarkId::new("ranges", first.runs()), |bench| {
-            bench.iter(|| analysis().run(&mut Cx::unlimited()));
         });
     }
     for states in [20, 200] {

@@ -15,13 +15,13 @@ use cpa_predicate::{Encoding, Manager};
 use smt::{BvBin, BvCmp, TermId, Value};
 
 use super::arrays::{Search, Weaker, cell_term, cells, number, widened};
-use super::env::Env;
 use super::instances::INDEX;
 use super::memory::{Base, Layout};
 use super::nullspace::{MAX_COEFFICIENT, independent, null_space};
 use super::sample::Sample;
 use super::sums;
 use crate::cutpoints::{Cutpoint, Cutpoints};
+use cpa_interval::Env;
 
 /// How many variables are compared with each other.
 const COMPARED: usize = 10;

@@ -16,8 +16,8 @@ use smt::{BvBin, BvCmp, TermId};
 
 use super::arrays::{number, widened};
 use super::candidates::{Atom, Guesser, compare, constants_in};
+use super::nullspace::gcd;
 use super::nullspace::{independent, null_space};
-use super::value::gcd;
 
 /// Between how many variables inequalities of two, three and four are looked for.
 const AMONG: [usize; 3] = [8, 6, 5];

@@ -8,8 +8,6 @@ mod arrays;
 mod candidates;
 mod conditional;
 mod control;
-mod dataflow;
-mod env;
 mod induction;
 mod inequalities;
 mod instances;
@@ -22,7 +20,6 @@ mod preconditions;
 mod proposed;
 mod sample;
 mod sums;
-mod value;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -44,7 +41,7 @@ use crate::step::StepUnrolling;
 
 use arrays::Weaker;
 use candidates::Guesser;
-use dataflow::{PRECISIONS, Precision};
+use cpa_interval::dataflow::{self, PRECISIONS, Precision};
 use induction::Induction;
 pub(crate) use instances::with_instances;
 use memory::Layout;
@@ -338,13 +335,16 @@ impl Generator {
     }
 
     fn data_flow(&self, cx: &Cx, precision: Precision) -> Result<Option<Vec<Vec<TermId>>>, Stop> {
-        let found =
-            dataflow::analyse(cx, &self.program, &self.targets, &self.cutpoints, precision)?;
+        let found = dataflow::analyse(cx, &self.program, &self.targets, precision)?;
         let manager = &mut *self.manager.borrow_mut();
         Ok(found.map(|environments| {
-            let environments = environments.iter();
+            let environments = self
+                .cutpoints
+                .points()
+                .iter()
+                .map(|point| environments.get(&(point.calls.clone(), point.head)));
             environments
-                .map(|env| candidates::from_environment(manager, &self.program, env.as_ref()))
+                .map(|env| candidates::from_environment(manager, &self.program, env))
                 .collect()
         }))
     }

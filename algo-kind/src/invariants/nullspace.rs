@@ -4,7 +4,14 @@
 //! Elimination without fractions; rows that become too large are left out, which may give too many equations, never too few.
 //! Whoever uses an equation proves it anyway.
 
-use super::value::gcd;
+/// The greatest common divisor; 1 where it has no representation.
+pub(super) fn gcd(a: i128, b: i128) -> i128 {
+    let (mut a, mut b) = (a.unsigned_abs(), b.unsigned_abs());
+    while b != 0 {
+        (a, b) = (b, a % b);
+    }
+    i128::try_from(a).unwrap_or(1)
+}
 
 /// Coefficients beyond this do not occur in useful equations.
 pub(super) const MAX_COEFFICIENT: i128 = 1 << 20;

@@ -11,7 +11,7 @@ use cfa::ir::{Object, Op};
 use rustc_hash::FxHashMap;
 
 use super::memory::{Address, Array, Base, Index, Part, Walk, object_at, split, steady_variables};
-use super::value::gcd;
+use super::nullspace::gcd;
 
 /// An address as an element of an array.
 pub(crate) struct Place {

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use algo_exec::{Fixpoint, Rounds};
 use cfa::Program;
 use cfa::ids::NodeId;
 use cpa_core::{Cx, Outcome, Reason, Stop, Verdict};
+use cpa_interval::{Fixpoint, Rounds};
 
 use super::Analysis;
 

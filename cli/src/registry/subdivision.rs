@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use algo_exec::Subdivision;
 use cfa::Program;
 use cfa::ids::NodeId;
 use cpa_core::{Cx, Outcome};
+use cpa_interval::Subdivision;
 
 use super::Analysis;
 use crate::options::Config;

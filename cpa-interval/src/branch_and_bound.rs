@@ -6,21 +6,6 @@
 //! programs that compute with floating-point numbers in short loops or none, where formulas about single bits are hopeless.
 //! Where all executions of a part reach a target, one of them is replayed.
 
-mod affine;
-mod boxes;
-mod fixpoint;
-mod forms;
-mod relate;
-mod rounds;
-mod run;
-mod segment;
-mod state;
-mod value;
-mod widening;
-
-pub use fixpoint::Fixpoint;
-pub use rounds::Rounds;
-
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
@@ -29,11 +14,10 @@ use cfa::ids::{NodeId, VarId};
 use cfa::{EdgeId, Program};
 use cpa_core::{Cx, Outcome, Reason, Stop, Verdict};
 
-use crate::looks::report_runs;
-use crate::playback::{GUESSED_STEPS, counterexample};
+use crate::boxes::InputBox;
+use crate::run::{Asked, Beginning, Found, Runner};
 use crate::settled;
-use boxes::InputBox;
-use run::{Asked, Beginning, Found, Runner};
+use algo_exec::counterexample;
 
 /// From this number of open parts on the smallest ones come first.
 const MANY: usize = 2048;
@@ -96,7 +80,13 @@ impl Subdivision {
             cx.check()?;
             let (part, from_back) = (first.clone(), self.open.len() >= MANY);
             self.runs += 1;
-            report_runs(cx, self.runs);
+            if self.runs.is_multiple_of(256) {
+                cx.report(&cpa_core::Progress::Executed {
+                    runs: self.runs,
+                    jumps: 0,
+                    loops: Vec::new(),
+                });
+            }
             let thorough = self.runs.is_power_of_two() || part.divisions() >= THOROUGH;
             let divided = match runner.run(beginning, &part, thorough) {
                 Found::Nothing => None,
@@ -162,8 +152,7 @@ fn found(
         .iter()
         .map(|&(input, var)| (input.0, part.sample(program, input, var)))
         .collect();
-    let found =
-        counterexample(cx, program, target, &values, BTreeMap::new(), max_bytes, GUESSED_STEPS)?;
+    let found = counterexample(cx, program, target, &values, BTreeMap::new(), max_bytes, 1 << 22)?;
     let Some(cex) = found else { return Ok(None) };
     Ok(replay(program, &cex, target).is_ok().then_some(Verdict::False(cex)))
 }

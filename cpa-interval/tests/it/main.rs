@@ -6,10 +6,10 @@ use std::fmt::Write;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_exec::{Fixpoint, Rounds};
 use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
 use cfa::{IntTy, Options, Program, Property, Source};
 use cpa_core::Cx;
+use cpa_interval::{Fixpoint, Rounds};
 
 fn load(text: &str) -> Arc<Program> {
     let head = "void abort(void); void reach_error(void); int __VERIFIER_nondet_int(void);

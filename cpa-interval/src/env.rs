@@ -8,7 +8,7 @@ use cfa::Program;
 use cfa::ids::{ExprId, VarId};
 use cfa::ir::{BinOp, CmpOp, ExprKind, IntTy, UnOp};
 
-use super::value::Value;
+use super::set::Value;
 
 /// A type in which sums of machine integers do not overflow.
 const WIDE: IntTy = IntTy { bits: 96, signed: true };
@@ -18,7 +18,7 @@ const ORDERS: usize = 16;
 
 /// What is known about each variable; nothing about those that are absent.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Env {
+pub struct Env {
     values: BTreeMap<VarId, Rc<Value>>,
     /// Variables of which the first is at most the second, and less than it if so noted: differences of them do not wrap around.
     orders: BTreeSet<(VarId, VarId, Strict)>,
@@ -77,7 +77,8 @@ impl Env {
         known(true).then_some(1).or_else(|| known(false).then_some(0))
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (VarId, &Value)> + '_ {
+    /// The constrained variables.
+    pub fn iter(&self) -> impl Iterator<Item = (VarId, &Value)> + '_ {
         self.values.iter().map(|(&var, value)| (var, &**value))
     }
 

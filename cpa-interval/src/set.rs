@@ -8,7 +8,7 @@ use cfa::ir::IntTy;
 
 /// A non-empty set of integers: those that are in one of the ranges and congruent to the residue.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Value {
+pub struct Value {
     /// Disjoint, ascending, not adjacent.
     ranges: Vec<(i128, i128)>,
     /// 0 for a single number, 1 if nothing is known.
@@ -73,16 +73,16 @@ impl Value {
         Some(Self { ranges: kept, modulus, residue })
     }
 
-    pub(crate) fn ranges(&self) -> &[(i128, i128)] {
+    pub fn ranges(&self) -> &[(i128, i128)] {
         &self.ranges
     }
 
     /// Modulus and residue, if something is known beyond a single number.
-    pub(crate) fn congruence(&self) -> Option<(i128, i128)> {
+    pub fn congruence(&self) -> Option<(i128, i128)> {
         (self.modulus > 1).then_some((self.modulus, self.residue))
     }
 
-    pub(crate) fn low(&self) -> i128 {
+    pub fn low(&self) -> i128 {
         self.ranges[0].0
     }
 

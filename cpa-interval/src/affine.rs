@@ -358,7 +358,7 @@ impl Form {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ranges::value::{bits, number};
+    use crate::value::{bits, number};
     use cfa::floats;
     use cfa::ir::{FloatFn, FloatOp};
     use cfa::machine::Random;

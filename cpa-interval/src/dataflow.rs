@@ -9,7 +9,6 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
-use std::rc::Rc;
 
 use cfa::Program;
 use cfa::ids::NodeId;
@@ -17,67 +16,59 @@ use cfa::ir::{ExprKind, Op, Scope};
 use cpa_core::{Cx, Stop};
 
 use super::env::{Env, Rules};
-use super::value::Value;
-use crate::cutpoints::Cutpoints;
+use super::set::Value;
 
 /// How precise an analysis is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Precision {
+pub struct Precision {
     /// The greatest number of ranges of a value.
-    pub(crate) pieces: usize,
+    pub pieces: usize,
     /// How often states are joined at a loop head before they are widened.
-    pub(crate) delay: u32,
+    pub delay: u32,
 }
 
 /// The precisions that are tried one after the other.
-pub(crate) const PRECISIONS: [Precision; 2] =
+pub const PRECISIONS: [Precision; 2] =
     [Precision { pieces: 1, delay: 2 }, Precision { pieces: 12, delay: 30 }];
 
 /// How many environments are propagated before the analysis gives up.
 const MAX_WORK: u64 = 400_000;
 
 /// A location in a context.
-type Place = (usize, NodeId);
+type Place = (Vec<cfa::EdgeId>, NodeId);
 
 /// Environments at loop heads and other places where paths meet.
 type States = BTreeMap<Place, Env>;
 
 struct Analysis<'a> {
     program: &'a Program,
-    cutpoints: &'a Cutpoints,
+    relevant: BTreeSet<NodeId>,
     targets: &'a BTreeSet<NodeId>,
     rules: Rules<'a>,
     precision: Precision,
     thresholds: Vec<i128>,
-    /// The order of the contexts: the positions of their call sites.
-    prefixes: Vec<Rc<[u32]>>,
     work: u64,
 }
 
 /// The environments at the cut points, in their order; none for those that are not reached. `None` if the analysis took too
 /// long.
-pub(crate) fn analyse(
+pub fn analyse(
     cx: &Cx,
     program: &Program,
     targets: &BTreeSet<NodeId>,
-    cutpoints: &Cutpoints,
     precision: Precision,
-) -> Result<Option<Vec<Option<Env>>>, Stop> {
+) -> Result<Option<States>, Stop> {
     let rules = Rules { program, pieces: precision.pieces };
-    let mut prefixes: Vec<Rc<[u32]>> = Vec::new();
-    for context in &cutpoints.contexts {
-        let prefix = match (context.parent, context.calls.last()) {
-            (Some(parent), Some(&call)) => {
-                let site = program.node(program.edge(call).src).rpo;
-                prefixes[parent].iter().copied().chain([site]).collect()
-            }
-            _ => Rc::from([]),
-        };
-        prefixes.push(prefix);
-    }
     let thresholds = thresholds(program);
-    let mut analysis =
-        Analysis { program, cutpoints, targets, rules, precision, thresholds, prefixes, work: 0 };
+    let mut analysis = Analysis {
+        program,
+        relevant: program.leading_to(targets),
+        targets,
+        rules,
+        precision,
+        thresholds,
+        work: 0,
+    };
     let Some(mut states) = analysis.ascend(cx)? else { return Ok(None) };
     for _ in 0..2 {
         let Some(next) = analysis.descend(cx, &states)? else { break };
@@ -87,12 +78,7 @@ pub(crate) fn analyse(
             break;
         }
     }
-    let numbers: BTreeMap<&[cfa::EdgeId], usize> =
-        cutpoints.contexts.iter().enumerate().map(|(at, context)| (&*context.calls, at)).collect();
-    let at = |point: &crate::cutpoints::Cutpoint| {
-        states.get(&(numbers[&*point.calls], point.head)).cloned()
-    };
-    Ok(Some(cutpoints.points().iter().map(at).collect()))
+    Ok(Some(states))
 }
 
 /// Constants of the program and their neighbours.
@@ -120,7 +106,7 @@ impl Analysis<'_> {
     }
 
     fn start(&self) -> States {
-        BTreeMap::from([((0, self.program.entry), Env::default())])
+        BTreeMap::from([((Vec::new(), self.program.entry), Env::default())])
     }
 
     /// Iterates with widening until nothing changes.
@@ -130,14 +116,17 @@ impl Analysis<'_> {
         let mut waiting: BTreeSet<Place> = BTreeSet::new();
         let mut queue = BinaryHeap::new();
         let key = |analysis: &Self, place: Place| {
-            let prefix = analysis.prefixes[place.0].iter().copied();
+            let prefix = place
+                .0
+                .iter()
+                .map(|&call| analysis.program.node(analysis.program.edge(call).src).rpo);
             Reverse((
                 prefix.chain([analysis.program.node(place.1).rpo]).collect::<Vec<u32>>(),
                 place,
             ))
         };
-        for &place in states.keys() {
-            waiting.insert(place);
+        for place in states.keys().cloned() {
+            waiting.insert(place.clone());
             queue.push(key(self, place));
         }
         while let Some(Reverse((_, place))) = queue.pop() {
@@ -149,16 +138,18 @@ impl Analysis<'_> {
                 return Ok(None);
             }
             let mut arrived = Vec::new();
-            self.flow(place, states[&place].clone(), &mut |to, env| arrived.push((to, env)));
+            self.flow(place.clone(), states[&place].clone(), &mut |to, env| {
+                arrived.push((to, env))
+            });
             for (to, env) in arrived {
                 let new = match states.get(&to) {
                     None => Some(env),
                     Some(old) if env.leq(old) => None,
-                    Some(old) => Some(self.grown(old, &env, to, &mut visits)),
+                    Some(old) => Some(self.grown(old, &env, to.clone(), &mut visits)),
                 };
                 if let Some(new) = new {
-                    states.insert(to, new);
-                    if waiting.insert(to) {
+                    states.insert(to.clone(), new);
+                    if waiting.insert(to.clone()) {
                         queue.push(key(self, to));
                     }
                 }
@@ -184,10 +175,10 @@ impl Analysis<'_> {
     /// One step of the descending iteration; none if that does not lead to smaller environments.
     fn descend(&mut self, cx: &Cx, states: &States) -> Result<Option<States>, Stop> {
         let mut next = self.start();
-        for (&place, env) in states {
+        for (place, env) in states {
             cx.check()?;
             let rules = self.rules;
-            self.flow(place, env.clone(), &mut |to, env| {
+            self.flow(place.clone(), env.clone(), &mut |to, env| {
                 let joined = match next.get(&to) {
                     Some(known) => rules.join(known, &env),
                     None => env,
@@ -210,19 +201,19 @@ impl Analysis<'_> {
                 continue;
             }
             self.work += 1;
-            if self.targets.contains(&node) || !self.cutpoints.relevant.contains(&node) {
+            if self.targets.contains(&node) || !self.relevant.contains(&node) {
                 continue;
             }
-            let data = &self.cutpoints.contexts[context];
-            if let (Some(parent), Some(&call)) = (data.parent, data.calls.last())
+            let data = self.program.node(node);
+            if let Some((&call, parent)) = context.split_last()
                 && self.program.func(data.func).body.is_some_and(|body| body.exit == node)
             {
-                let env = self.returned(env, context);
-                stack.push(((parent, self.program.edge(call).dst), env));
+                let env = self.returned(env, node, call);
+                stack.push(((parent.to_vec(), self.program.edge(call).dst), env));
                 continue;
             }
             for &edge in &self.program.node(node).leaving {
-                if let Some((context, env)) = self.step(&env, context, edge) {
+                if let Some((context, env)) = self.step(&env, context.clone(), edge) {
                     let to = match self.program.edge(edge).op {
                         Op::Call { callee, .. } => {
                             self.program.func(callee).body.map(|body| body.entry)
@@ -236,7 +227,12 @@ impl Analysis<'_> {
     }
 
     /// What an edge does; for a call the environment at the entry of the callee.
-    fn step(&self, env: &Env, context: usize, edge: cfa::EdgeId) -> Option<(usize, Env)> {
+    fn step(
+        &self,
+        env: &Env,
+        context: Vec<cfa::EdgeId>,
+        edge: cfa::EdgeId,
+    ) -> Option<(Vec<cfa::EdgeId>, Env)> {
         let (program, rules) = (self.program, &self.rules);
         let mut next = match &program.edge(edge).op {
             Op::Assume { cond, truth } => {
@@ -251,7 +247,7 @@ impl Analysis<'_> {
                 next.forget(*var)
             }
             Op::Call { callee, args, .. } => {
-                let child = *self.cutpoints.contexts[context].children.get(&edge)?;
+                let child = [context, vec![edge]].concat();
                 for (&param, &arg) in program.func(*callee).params.iter().zip(args) {
                     next.set(program, param, rules.eval(env, arg));
                 }
@@ -263,10 +259,10 @@ impl Analysis<'_> {
     }
 
     /// The environment behind a call.
-    fn returned(&self, mut env: Env, context: usize) -> Env {
+    fn returned(&self, mut env: Env, exit: NodeId, call: cfa::EdgeId) -> Env {
         let program = self.program;
-        let data = &self.cutpoints.contexts[context];
-        let call = data.calls.last().map(|&call| &program.edge(call).op);
+        let data = program.node(exit);
+        let call = Some(&program.edge(call).op);
         let value: Option<Value> = program.func(data.func).ret.map(|ret| env.get(program, ret));
         let locals: Vec<_> = env
             .iter()
