@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast results of many runs are read, put side by side and shown, and how fast the output of one run is understood. The
-//! size is the number of tasks, each with two configurations, or of lines.
+//! Throughput of reading, joining and rendering results (size: tasks, with two configurations each)
+//! and of parsing tool output (size: lines).
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -9,13 +9,13 @@ use std::hint::black_box;
 use std::path::Path;
 
 use bench_harness::answer::{Answer, Patterns, Verdict};
-use bench_harness::matrix::{Matrix, Metric, Source};
-use bench_harness::result::{Record, Status};
+use bench_harness::matrix::{Matrix, Metric};
+use bench_harness::result::{Record, ResultFile, Status};
 use bench_harness::table::{Rows, Style, table};
 use bench_harness::{compare, html};
 use criterion::{BenchmarkId, Criterion, Throughput};
 
-/// What a configuration did with some tasks.
+/// Synthetic results of one configuration.
 fn records(tasks: usize, seed: usize) -> Vec<Record> {
     let record = |at: usize| {
         let verdict = [Verdict::False, Verdict::True, Verdict::True][at % 3];
@@ -51,8 +51,8 @@ fn records(tasks: usize, seed: usize) -> Vec<Record> {
     (0..tasks).map(record).collect()
 }
 
-fn source(name: &str, records: Vec<Record>) -> Source {
-    Source { name: name.into(), folder: ".".into(), records, cut_off: false }
+fn source(name: &str, records: Vec<Record>) -> ResultFile {
+    ResultFile { name: name.into(), folder: ".".into(), records }
 }
 
 fn main() {
@@ -66,7 +66,7 @@ fn main() {
             old.iter().map(|record| serde_json::to_string(record).expect("it is a record") + "\n");
         fs::write(&path, lines.collect::<String>()).expect("the target folder can be written");
         group.bench_function(BenchmarkId::new("reading", tasks), |bench| {
-            bench.iter(|| black_box(Source::read(&path).expect("it was written above")));
+            bench.iter(|| black_box(ResultFile::read(&path).expect("it was written above")));
         });
         group.bench_function(BenchmarkId::new("comparison", tasks), |bench| {
             bench.iter(|| black_box(compare::compare(&old, &new).report(&new)));
@@ -86,7 +86,7 @@ fn main() {
     for lines in [100, 100_000] {
         let mut output = String::new();
         for at in 0..lines {
-            writeln!(output, "step {at}: x = {}", at * 7).expect("strings take everything");
+            writeln!(output, "step {at}: x = {}", at * 7).expect("writing to a string");
         }
         output.push_str("Verification result: TRUE\n");
         group.throughput(Throughput::Bytes(output.len() as u64));

@@ -1,112 +1,83 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Numbers about a configuration as a whole, by names: those that summaries in papers have, and sums, averages and
-//! maxima of what the tool printed. Published tables and claims use the same names.
+//! Named aggregates over the results of one configuration, used by claims and published tables.
 
-use crate::{
-    matrix::{Matrix, Metric, Only},
-    result::{Record, Status},
-    summary::Counts,
-};
+use anyhow::{Result, bail};
+use itertools::Itertools;
 
-/// A number about a configuration.
+use crate::matrix::{Matrix, Metric, VerdictFilter};
+use crate::result::Status;
+use crate::summary::Counts;
+
+/// A function from a column of results to a number.
 #[derive(Clone, Debug)]
-pub struct Aggregate {
-    name: String,
-    kind: Kind,
-}
-
-#[derive(Clone, Debug)]
-enum Kind {
-    /// Of the counts.
+pub(crate) enum Aggregate {
     Count(fn(&Counts) -> usize),
-    /// How many tasks nobody else solves.
-    OnlyOne,
-    /// A number of each correct result, put together.
-    Fold(Fold, Only, Metric),
-    /// A number of every result, solved or not, put together.
-    FoldAll(Fold, Metric),
-    /// Used CPU time over wall time of the correct results.
+    UniquelySolved,
+    /// Reduces a metric over the selected correct results, or over all results if `None`.
+    Reduce(fn(&[f64]) -> f64, Option<VerdictFilter>, Metric),
+    /// CPU time divided by wall time, over correct results.
     CpuPerWall,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fold {
-    Sum,
-    Average,
-    Max,
+pub(crate) fn sum(values: &[f64]) -> f64 {
+    values.iter().sum()
+}
+
+pub(crate) fn mean(values: &[f64]) -> f64 {
+    sum(values) / values.len() as f64
 }
 
 impl Aggregate {
-    /// `correct`, `proofs`, `alarms`, `wrong`, `wrong_proofs`, `wrong_alarms`, `timeouts`, `oom`, `other`,
-    /// `solved_by_only_one`, `cpu_per_wall`; `sum`, `avg` or `max`, then optionally `proofs`, `alarms` or `all`, then `cpu`,
-    /// `wall`, `memory` or a label of a statistic: `avg proofs cpu`, `avg Number of CEGAR refinements`.
-    pub fn parse(name: &str) -> Result<Aggregate, String> {
-        let kind = match name {
-            "tasks" => Kind::Count(|c| c.tasks),
-            "correct" => Kind::Count(Counts::solved),
-            "proofs" => Kind::Count(|c| c.proofs),
-            "alarms" => Kind::Count(|c| c.alarms),
-            "wrong" => Kind::Count(|c| c.of(Status::Wrong)),
-            "wrong_proofs" => Kind::Count(|c| c.wrong_proofs),
-            "wrong_alarms" => Kind::Count(|c| c.wrong_alarms),
-            "timeouts" => Kind::Count(|c| c.of(Status::Timeout)),
-            "oom" => Kind::Count(|c| c.of(Status::Memory)),
-            "other" => Kind::Count(Counts::other),
-            "solved_by_only_one" => Kind::OnlyOne,
-            "cpu_per_wall" => Kind::CpuPerWall,
+    /// Parses a fixed name such as `correct`, or `(sum|avg|max) [proofs|alarms|all] METRIC`, such
+    /// as `avg proofs cpu` or `sum Number of CEGAR refinements`.
+    pub(crate) fn parse(name: &str) -> Result<Self> {
+        Ok(match name {
+            "tasks" => Self::Count(|c| c.tasks),
+            "correct" => Self::Count(Counts::solved),
+            "proofs" => Self::Count(|c| c.proofs),
+            "alarms" => Self::Count(|c| c.alarms),
+            "wrong" => Self::Count(|c| c.of(Status::Wrong)),
+            "wrong_proofs" => Self::Count(|c| c.wrong_proofs),
+            "wrong_alarms" => Self::Count(|c| c.wrong_alarms),
+            "timeouts" => Self::Count(|c| c.of(Status::Timeout)),
+            "oom" => Self::Count(|c| c.of(Status::Memory)),
+            "other" => Self::Count(Counts::other),
+            "solved_by_only_one" => Self::UniquelySolved,
+            "cpu_per_wall" => Self::CpuPerWall,
             _ => {
-                let (fold, rest) =
-                    name.split_once(' ').ok_or_else(|| format!("'{name}' is not known"))?;
-                let fold = match fold {
-                    "sum" => Fold::Sum,
-                    "avg" => Fold::Average,
-                    "max" => Fold::Max,
-                    _ => return Err(format!("'{name}' is not known")),
+                let (function, rest) = name.split_once(' ').unwrap_or_default();
+                let function = match function {
+                    "sum" => sum,
+                    "avg" => mean,
+                    "max" => |values: &[f64]| values.iter().copied().fold(f64::MIN, f64::max),
+                    _ => bail!("unknown aggregate '{name}'"),
                 };
-                match rest.split_once(' ') {
-                    Some(("proofs", rest)) => Kind::Fold(fold, Only::Proofs, Metric::parse(rest)),
-                    Some(("alarms", rest)) => Kind::Fold(fold, Only::Alarms, Metric::parse(rest)),
-                    Some(("all", rest)) => Kind::FoldAll(fold, Metric::parse(rest)),
-                    _ => Kind::Fold(fold, Only::All, Metric::parse(rest)),
-                }
+                let (only, metric) = match rest.split_once(' ') {
+                    Some(("proofs", metric)) => (Some(VerdictFilter::Proofs), metric),
+                    Some(("alarms", metric)) => (Some(VerdictFilter::Alarms), metric),
+                    Some(("all", metric)) => (None, metric),
+                    _ => (Some(VerdictFilter::All), rest),
+                };
+                Self::Reduce(function, only, metric.into())
             }
-        };
-        Ok(Aggregate { name: name.into(), kind })
+        })
     }
 
-    /// Its name.
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
-    /// Its value for a column; none if nothing was measured that it could be computed from.
-    pub fn of(&self, matrix: &Matrix, column: usize) -> Option<f64> {
+    /// The value for a column, or `None` if there is no data.
+    pub(crate) fn of(&self, matrix: &Matrix, column: usize) -> Option<f64> {
         matrix.records(column).next()?;
-        let correct = |only: Only| matrix.records(column).filter(move |record| only.counts(record));
-        match &self.kind {
-            Kind::Count(get) => Some(get(&matrix.counts(column)) as f64),
-            Kind::OnlyOne => Some(matrix.solved_by_only_one()[column].len() as f64),
-            Kind::Fold(fold, only, metric) => fold.over(correct(*only), metric),
-            Kind::FoldAll(fold, metric) => fold.over(matrix.records(column), metric),
-            Kind::CpuPerWall => {
-                let (cpu, wall) = correct(Only::All).fold((0.0, 0.0), |(cpu, wall), record| {
-                    (cpu + record.cpu_s, wall + record.wall_s)
-                });
-                (wall > 0.0).then(|| cpu / wall)
-            }
-        }
-    }
-}
-
-impl Fold {
-    fn over<'a>(self, records: impl Iterator<Item = &'a Record>, metric: &Metric) -> Option<f64> {
-        let values: Vec<f64> = records.filter_map(|record| metric.of(record)).collect();
-        let sum = values.iter().sum::<f64>();
+        let total = |metric| Self::Reduce(sum, Some(VerdictFilter::All), metric).of(matrix, column);
         match self {
-            _ if values.is_empty() => None,
-            Fold::Sum => Some(sum),
-            Fold::Average => Some(sum / values.len() as f64),
-            Fold::Max => values.into_iter().reduce(f64::max),
+            Self::Count(get) => Some(get(&matrix.counts(column)) as f64),
+            Self::UniquelySolved => Some(matrix.uniquely_solved(column) as f64),
+            Self::Reduce(function, only, metric) => {
+                let records = matrix.records(column).filter(|r| only.is_none_or(|o| o.counts(r)));
+                let values = records.filter_map(|record| metric.of(record)).collect_vec();
+                (!values.is_empty()).then(|| function(&values))
+            }
+            Self::CpuPerWall => {
+                Some(total(Metric::Cpu)? / total(Metric::Wall).filter(|wall| *wall > 0.0)?)
+            }
         }
     }
 }
@@ -116,20 +87,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names() {
-        let kind = |name| format!("{:?}", Aggregate::parse(name).unwrap().kind);
-        let expected = |kind: Kind| format!("{kind:?}");
-        assert_eq!(
-            kind("avg proofs cpu"),
-            expected(Kind::Fold(Fold::Average, Only::Proofs, Metric::Cpu))
-        );
-        let label = Metric::Statistic("Number of CEGAR refinements".into());
-        let sum = Kind::Fold(Fold::Sum, Only::All, label.clone());
-        assert_eq!(kind("sum Number of CEGAR refinements"), expected(sum));
-        assert_eq!(
-            kind("max all Number of CEGAR refinements"),
-            expected(Kind::FoldAll(Fold::Max, label))
-        );
+    fn names_are_parsed() {
+        let parts = |name| match Aggregate::parse(name).unwrap() {
+            Aggregate::Reduce(function, only, metric) => (function(&[1.0, 3.0]), only, metric),
+            other => panic!("{other:?}"),
+        };
+        assert_eq!(parts("avg proofs cpu"), (2.0, Some(VerdictFilter::Proofs), Metric::Cpu));
+        assert_eq!(parts("sum SMT calls"), (4.0, Some(VerdictFilter::All), "SMT calls".into()));
+        assert_eq!(parts("max all wall"), (3.0, None, Metric::Wall));
         assert!(Aggregate::parse("corect").is_err() && Aggregate::parse("mean cpu").is_err());
     }
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a tool said: the verdict line and the reason it gives for not knowing.
+//! Parses a tool's output into a verdict, a reason and statistics.
 
-use std::{
-    collections::BTreeMap,
-    io::{self, BufRead},
-};
+use std::collections::BTreeMap;
+use std::io;
+use std::io::BufRead;
 
+use anyhow::Result;
 use regex::Regex;
 use report::verdict::VerdictLine;
 use serde::{Deserialize, Serialize};
@@ -23,7 +23,7 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// As it stands in result files and reports.
+    /// The spelling in result files and reports.
     pub fn name(self) -> &'static str {
         match self {
             Verdict::True => "true",
@@ -33,18 +33,18 @@ impl Verdict {
     }
 }
 
-/// How the output of a tool is read.
+/// Patterns for parsing a tool's output.
 #[derive(Clone, Debug, Default)]
 pub struct Patterns {
-    /// Lines that are verdicts; without any, `cpa-verify`'s.
+    /// Verdict lines; if empty, those of `cpa-verify`.
     pub verdicts: Vec<(Regex, Verdict)>,
-    /// Numbers: the first group of each expression.
+    /// Statistics by label; the first capture group is the value.
     pub statistics: Vec<(String, Regex)>,
     /// Labels of numbers that are printed as `LABEL: NUMBER`.
     pub labels: Vec<String>,
 }
 
-/// The output of one run, reduced to what matters for its judgement.
+/// The parsed output of one run.
 #[derive(Debug, Default, PartialEq)]
 pub struct Answer {
     /// The verdict of the last `Verification result:` line.
@@ -55,25 +55,30 @@ pub struct Answer {
     pub contradictory: bool,
     /// The text of the last `Reason:` line.
     pub reason: Option<String>,
-    /// Whether the tool executed the counterexample: that it reached the error, or why it did not.
+    /// The result of executing the counterexample, if the tool did so.
     pub executed: Option<Result<(), String>>,
-    /// The message of a panic, in Rust's words or in those of `cpa-verify`.
+    /// The message of a Rust panic or an internal error.
     pub panic: Option<String>,
-    /// The last line of an error: one that begins with `Error:` or `error:`.
+    /// The last line starting with `Error:` or `error:`.
     pub error: Option<String>,
-    /// The first line that is nothing of the above, and not empty.
+    /// The first non-empty unrecognised line.
     pub first_line: Option<String>,
     /// The last such line.
     pub last_line: Option<String>,
-    /// The numbers that were asked for; the last of several.
+    /// The last value printed for each requested statistic.
     pub statistics: BTreeMap<String, f64>,
 }
 
-/// Longer lines are cut: they are reasons for people to read.
-const LONGEST_LINE: usize = 300;
+/// Reasons are truncated to this many characters.
+const MAX_LINE: usize = 300;
+const LOG_LEVELS: [&str; 3] = [", INFO)", ", WARNING)", ", SEVERE)"];
 
 impl Answer {
-    /// Reads the whole output; anything may be in it.
+    /// Parses arbitrary bytes; invalid UTF-8 is replaced.
+    ///
+    /// # Errors
+    ///
+    /// Propagates read errors.
     pub fn read(mut output: impl BufRead, patterns: &Patterns) -> io::Result<Answer> {
         let mut answer = Answer::default();
         let mut bytes = Vec::new();
@@ -101,11 +106,8 @@ impl Answer {
 
     fn line(&mut self, line: &str, patterns: &Patterns) {
         let own = || VerdictLine::parse(line).filter(|_| patterns.verdicts.is_empty());
-        if let Some((groups, verdict)) = patterns
-            .verdicts
-            .iter()
-            .find_map(|(pattern, verdict)| Some((pattern.captures(line)?, verdict)))
-        {
+        let matched = patterns.verdicts.iter().find_map(|(re, v)| Some((re.captures(line)?, v)));
+        if let Some((groups, verdict)) = matched {
             let group = groups.get(1).map(|group| group.as_str().to_string());
             if *verdict == Verdict::Unknown {
                 self.reason = group.clone().or(Some(shortened(line)));
@@ -123,8 +125,8 @@ impl Answer {
             self.executed = Some(Ok(()));
         } else if let Some(why) = line.strip_prefix("Not confirmed by execution: ") {
             self.executed = Some(Err(shortened(why)));
-        } else if let Some((_, place)) = line.split_once("panicked at ") {
-            self.panic = Some(format!("panic at {}", shortened(place.trim_end_matches(':'))));
+        } else if let Some((_, position)) = line.split_once("panicked at ") {
+            self.panic = Some(format!("panic at {}", shortened(position.trim_end_matches(':'))));
         } else if let Some(message) = line.strip_prefix("Error: internal error:") {
             self.panic = Some(format!("internal error: {}", shortened(message.trim())));
         } else if line.starts_with("Error:") || line.starts_with("error:") {
@@ -153,25 +155,17 @@ impl Answer {
 /// The number at the beginning of a text; a unit may follow.
 fn number(text: &str) -> Option<f64> {
     let text = text.trim();
-    let end = text
-        .find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | '-' | '+'))
-        .unwrap_or(text.len());
-    text[..end].parse().ok().filter(|value: &f64| value.is_finite())
+    let number = text.split(|c| !matches!(c, '0'..='9' | '.' | '-' | '+')).next()?;
+    number.parse().ok().filter(|value: &f64| value.is_finite())
 }
 
 fn shortened(line: &str) -> String {
-    // Log lines end in the place that wrote them, such as `(Cegar.run, INFO)`.
+    // Strip the origin of a log line, such as `(Cegar.run, INFO)`.
     let line = match line.rsplit_once(" (") {
-        Some((text, place))
-            if place.ends_with(", INFO)")
-                || place.ends_with(", WARNING)")
-                || place.ends_with(", SEVERE)") =>
-        {
-            text
-        }
+        Some((text, position)) if LOG_LEVELS.iter().any(|level| position.ends_with(level)) => text,
         _ => line,
     };
-    match line.char_indices().nth(LONGEST_LINE) {
+    match line.char_indices().nth(MAX_LINE) {
         Some((end, _)) => format!("{}...", &line[..end]),
         None => line.to_string(),
     }
@@ -270,7 +264,7 @@ mod tests {
             (Some(Verdict::False), Some("overflow"))
         );
         assert_eq!(read("ERROR: out of memory\n").explanation(), Some("out of memory"));
-        // The lines of cpa-verify mean nothing then.
+        // Custom patterns replace those of cpa-verify.
         assert_eq!(read("Verification result: TRUE.\n").verdict, None);
     }
 
@@ -280,6 +274,6 @@ mod tests {
         bytes.extend(b"\nVerification result: TRUE.");
         let answer = Answer::read(&bytes[..], &Patterns::default()).unwrap();
         assert_eq!(answer.verdict, Some(Verdict::True));
-        assert!(answer.last_line.unwrap().chars().count() <= LONGEST_LINE + 3);
+        assert!(answer.last_line.unwrap().chars().count() <= MAX_LINE + 3);
     }
 }

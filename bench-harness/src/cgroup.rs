@@ -1,64 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Control groups of version 2: the kernel sums up CPU time and memory of a run, ends it when it needs too much memory,
-//! and kills all of it at once. They can be used where this program may create groups beside its own and has the
-//! controllers `cpu` and `memory` there, for instance under `systemd-run --user --scope -p Delegate=yes cpa-bench ...`;
-//! elsewhere processes are polled.
+//! Resource accounting and limits with cgroup v2.
+//!
+//! Requires a delegated cgroup with the `cpu` and `memory` controllers, for instance under
+//! `systemd-run --user --scope -p Delegate=yes`. Otherwise processes are polled.
 
-use std::{
-    fs, io,
-    path::{Path, PathBuf},
-    process::{self, Command},
-    thread,
-    time::Duration,
-};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+use std::{fs, io, process, thread};
 
-/// Where groups are created, if anywhere.
+use anyhow::Result;
+use itertools::Itertools;
+
+/// The parent of the runs' cgroups, or the reason why cgroups are unavailable.
 #[derive(Debug)]
-pub struct Cgroups {
+pub(crate) struct Cgroups {
     base: Result<PathBuf, String>,
 }
 
-/// The group of one run; removed in the end.
+/// The cgroup of one run; removed on drop.
 #[derive(Debug)]
-pub struct Cgroup {
+pub(crate) struct Cgroup {
     folder: PathBuf,
 }
 
-/// What a group has used so far.
+/// Resource usage so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct CgroupUsage {
-    /// CPU time.
+pub(crate) struct CgroupUsage {
     pub cpu: Duration,
-    /// Memory at present.
+    /// Current memory in bytes.
     pub current: u64,
-    /// The peak of memory; kernels before 5.19 do not tell.
+    /// Peak memory in bytes; requires Linux 5.19.
     pub peak: Option<u64>,
 }
 
 impl Cgroups {
-    /// Prepares a place for groups. Why there is none can be asked for.
-    pub fn find() -> Cgroups {
+    /// Sets up the parent cgroup, falling back to polling.
+    pub(crate) fn find() -> Cgroups {
         let mounts = fs::read_to_string("/proc/self/mounts").unwrap_or_default();
         let own = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
         Cgroups { base: own_folder(&mounts, &own).and_then(|folder| prepare(&folder)) }
     }
 
-    /// Polling, whether or not there is something better.
-    pub fn none() -> Cgroups {
-        Cgroups { base: Err("not asked for".into()) }
+    /// Forces polling.
+    pub(crate) fn none() -> Cgroups {
+        Cgroups { base: Err("disabled".into()) }
     }
 
-    /// `cgroup` or `polling`, as it stands in results.
-    pub fn name(&self) -> &'static str {
+    /// The value of `measured_by` in result files.
+    pub(crate) fn name(&self) -> &'static str {
         if self.base.is_ok() { "cgroup" } else { "polling" }
     }
 
-    /// Why there are no groups.
-    pub fn reason(&self) -> Option<&str> {
+    /// Why cgroups are not used.
+    pub(crate) fn reason(&self) -> Option<&str> {
         self.base.as_ref().err().map(String::as_str)
     }
 
-    /// A group for a run; none where runs are polled.
+    /// Creates a cgroup limited to `memory` bytes; `None` when polling.
     pub(crate) fn group(&self, number: u64, memory: u64) -> io::Result<Option<Cgroup>> {
         let Ok(base) = &self.base else { return Ok(None) };
         let folder = base.join(format!("run-{number}"));
@@ -75,30 +74,23 @@ impl Cgroups {
 impl Drop for Cgroups {
     fn drop(&mut self) {
         if let Ok(base) = &self.base {
-            // It fails while a group is left, which then stays for the user to see.
+            // This fails if a child cgroup remains, which leaves it for inspection.
             let _ = fs::remove_dir(base);
         }
     }
 }
 
-/// The folder of this process's own group.
+/// The directory of this process's cgroup.
 fn own_folder(mounts: &str, own: &str) -> Result<PathBuf, String> {
-    let mount = mounts
-        .lines()
-        .map(|line| line.split(' ').collect::<Vec<_>>())
-        .find(|f| f.get(2) == Some(&"cgroup2"));
-    let mount = mount
-        .and_then(|fields| fields.get(1).map(PathBuf::from))
-        .ok_or("control groups of version 2 are not mounted")?;
-    let path = own
-        .lines()
-        .find_map(|line| line.strip_prefix("0::/"))
-        .ok_or("this process is in no group of version 2")?;
-    Ok(mount.join(path))
+    let mut mounts = mounts.lines().filter_map(|line| line.split(' ').next_tuple());
+    let mount = mounts.find(|&(_, _, file_system)| file_system == "cgroup2");
+    let (_, mount, _) = mount.ok_or("cgroup v2 is not mounted")?;
+    let path = own.lines().find_map(|line| line.strip_prefix("0::/"));
+    Ok(Path::new(mount).join(path.ok_or("this process is in no v2 cgroup")?))
 }
 
-/// Moves this process to a group of its own below, because a group that passes on controllers must have no processes,
-/// and makes the folder in which the runs' groups are created.
+/// Creates the parent cgroup for runs. This process first moves to a leaf, because a cgroup that
+/// delegates controllers must not contain processes.
 fn prepare(own: &Path) -> Result<PathBuf, String> {
     let read =
         |folder: &Path, name: &str| fs::read_to_string(folder.join(name)).unwrap_or_default();
@@ -111,14 +103,12 @@ fn prepare(own: &Path) -> Result<PathBuf, String> {
     let failed = |what: &str, e: io::Error| format!("cannot {what} in {}: {e}", own.display());
     let (main, base) =
         (own.join("cpa-bench"), own.join(format!("cpa-bench-runs.{}", process::id())));
-    fs::create_dir(&main)
-        .or_else(|e| if main.is_dir() { Ok(()) } else { Err(e) })
-        .map_err(|e| failed("create a group", e))?;
+    fs::create_dir_all(&main).map_err(|e| failed("create a group", e))?;
     fs::write(main.join("cgroup.procs"), "0").map_err(|e| failed("move this process", e))?;
     let enable = |folder: &Path| fs::write(folder.join("cgroup.subtree_control"), "+cpu +memory");
-    enable(own).map_err(|e| failed("pass on controllers", e))?;
+    enable(own).map_err(|e| failed("delegate controllers", e))?;
     fs::create_dir(&base).map_err(|e| failed("create a group", e))?;
-    enable(&base).map_err(|e| failed("pass on controllers", e))?;
+    enable(&base).map_err(|e| failed("delegate controllers", e))?;
     Ok(base)
 }
 
@@ -135,7 +125,7 @@ impl Cgroup {
         shell
     }
 
-    /// What it has used; nothing if it cannot be read.
+    /// `None` if the accounting files are unreadable.
     pub(crate) fn usage(&self) -> Option<CgroupUsage> {
         let read = |name: &str| fs::read_to_string(self.folder.join(name)).ok();
         let cpu = read("cpu.stat")?
@@ -146,7 +136,7 @@ impl Cgroup {
         Some(CgroupUsage { cpu: Duration::from_micros(cpu), current, peak })
     }
 
-    /// Whether the kernel ended a process for its memory.
+    /// Whether the OOM killer terminated a member.
     pub(crate) fn ran_out_of_memory(&self) -> bool {
         let events = fs::read_to_string(self.folder.join("memory.events")).unwrap_or_default();
         events
@@ -154,7 +144,7 @@ impl Cgroup {
             .any(|line| line.strip_prefix("oom_kill ").is_some_and(|count| count.trim() != "0"))
     }
 
-    /// Kills everything in it. Kernels before 5.14 cannot; the caller kills the processes it knows in any case.
+    /// Kills all members. Requires Linux 5.14, so the caller also kills them individually.
     pub(crate) fn kill(&self) {
         let _ = fs::write(self.folder.join("cgroup.kill"), "1");
     }
@@ -189,9 +179,9 @@ mod tests {
     }
 
     #[test]
-    fn what_the_kernel_writes_is_read() {
-        let folder = std::env::temp_dir().join(format!("cpa-bench-cgroup-test.{}", process::id()));
-        fs::create_dir_all(&folder).unwrap();
+    fn accounting_files_are_parsed() {
+        let scratch = tempfile::tempdir().unwrap();
+        let folder = scratch.path().to_path_buf();
         assert!(prepare(&folder).unwrap_err().contains("the controller 'cpu' is not available"));
         let group = Cgroup { folder: folder.clone() };
         assert_eq!(group.usage(), None);
@@ -202,6 +192,5 @@ mod tests {
         assert_eq!((group.usage(), group.ran_out_of_memory()), (Some(used), false));
         fs::write(folder.join("memory.events"), "oom_kill 2\n").unwrap();
         assert!(group.ran_out_of_memory());
-        fs::remove_dir_all(&folder).unwrap();
     }
 }

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Two result files side by side: what was lost, what was gained, what became slower.
+//! Regression comparison of two result files.
 
-use std::{collections::BTreeMap, fmt::Write};
+use std::collections::BTreeMap;
+use std::fmt::Write;
 
-use crate::{
-    answer::Verdict,
-    result::{Record, Status},
-    summary,
-    units::show_seconds,
-};
+use itertools::Itertools;
 
-/// Slow-downs and speed-ups that are listed.
-const MOST_CHANGES: usize = 10;
-/// A CPU time must differ by this factor and by so many seconds to be listed.
+use crate::aggregate::sum;
+use crate::answer::Verdict;
+use crate::result::{Record, Status};
+use crate::summary;
+use crate::units::show_seconds;
+
+/// The maximum number of slowdowns, and of speedups, to list.
+const MAX_CHANGES: usize = 10;
+/// A change in CPU time is listed if it reaches both this factor and `SECONDS`.
 const FACTOR: f64 = 2.0;
 const SECONDS: f64 = 1.0;
 
@@ -23,7 +25,7 @@ pub struct Comparison<'a> {
     pub lost: Vec<Pair<'a>>,
     /// Solved now, not before.
     pub gained: Vec<Pair<'a>>,
-    /// Not solved in either, but for different causes.
+    /// Unsolved in both, with different statuses.
     pub changed: Vec<Pair<'a>>,
     /// Solved in both.
     pub both: Vec<Pair<'a>>,
@@ -38,9 +40,9 @@ pub struct Comparison<'a> {
 /// The same task in both files.
 #[derive(Clone, Copy, Debug)]
 pub struct Pair<'a> {
-    /// Before.
+    /// The baseline result.
     pub old: &'a Record,
-    /// Now.
+    /// The new result.
     pub new: &'a Record,
 }
 
@@ -56,7 +58,7 @@ impl Pair<'_> {
     }
 
     fn ratio(&self) -> f64 {
-        // A clock tick at least: below that a ratio is noise, and it must not be a division by zero.
+        // Times below one clock tick are noise.
         self.new.cpu_s.max(0.01) / self.old.cpu_s.max(0.01)
     }
 }
@@ -66,12 +68,10 @@ fn name(record: &Record) -> String {
     record.column().map_or(record.task.clone(), |column| format!("{column}: {}", record.task))
 }
 
-/// Compares task by task, in the order of the new file. Configurations of the same name are compared; if each file has
-/// only one, these are, whatever they are called.
+/// Compares task by task, in the order of `new`. Configurations are matched by name unless each
+/// file has only one.
 pub fn compare<'a>(old: &'a [Record], new: &'a [Record]) -> Comparison<'a> {
-    let single = [old, new]
-        .iter()
-        .all(|records| records.windows(2).all(|pair| pair[0].column() == pair[1].column()));
+    let single = [old, new].iter().all(|records| records.iter().map(Record::column).all_equal());
     let key = |record: &Record| {
         let (column, task, property) = record.key();
         (if single { String::new() } else { column }, task, property)
@@ -87,7 +87,7 @@ pub fn compare<'a>(old: &'a [Record], new: &'a [Record]) -> Comparison<'a> {
             continue;
         };
         let pair = Pair { old, new };
-        match (old.status == Status::Correct, new.status == Status::Correct) {
+        match (old.is_solved(), new.is_solved()) {
             (true, false) => comparison.lost.push(pair),
             (false, true) => comparison.gained.push(pair),
             (true, true) => comparison.both.push(pair),
@@ -100,21 +100,20 @@ pub fn compare<'a>(old: &'a [Record], new: &'a [Record]) -> Comparison<'a> {
 }
 
 impl Comparison<'_> {
-    /// Whether the new results are worse in a way that must not pass unnoticed: a wrong verdict, a lost task, or together
-    /// slower by more than the factor.
-    pub fn is_bad(&self, slower: Option<f64>) -> bool {
+    /// Whether there is a wrong verdict, a lost task, or a total slowdown above `slower`.
+    pub fn is_regression(&self, slower: Option<f64>) -> bool {
         let too_slow = slower.is_some_and(|factor| self.ratio() > factor);
         !self.wrong.is_empty() || !self.lost.is_empty() || too_slow
     }
 
-    /// CPU time of what both solve, new to old.
+    /// New divided by old CPU time, on tasks solved in both.
     fn ratio(&self) -> f64 {
         let sum = |which: fn(&Pair) -> f64| self.both.iter().map(which).sum::<f64>();
         let (old, new) = (sum(|pair| pair.old.cpu_s), sum(|pair| pair.new.cpu_s));
         if old > 0.0 { new / old } else { 1.0 }
     }
 
-    /// The whole report.
+    /// Renders the comparison as text.
     pub fn report(&self, new: &[Record]) -> String {
         let mut text = summary::wrong(new);
         for (title, pairs) in
@@ -122,32 +121,22 @@ impl Comparison<'_> {
         {
             if !pairs.is_empty() {
                 let _ = writeln!(text, "{title}: {}", pairs.len());
-                for pair in pairs {
-                    let _ = writeln!(text, "  {}", pair.show());
-                }
-                text.push('\n');
+                let _ = writeln!(text, "  {}\n", pairs.iter().map(Pair::show).join("\n  "));
             }
         }
         for (title, records) in
             [("only in the old results", &self.dropped), ("only in the new results", &self.added)]
         {
             if !records.is_empty() {
-                let solved =
-                    records.iter().filter(|record| record.status == Status::Correct).count();
+                let solved = records.iter().filter(|record| record.is_solved()).count();
                 let _ = writeln!(text, "{title}: {} tasks, {solved} of them solved", records.len());
             }
         }
         self.times(&mut text);
-        let _ = writeln!(
-            text,
-            "wrong {}, lost {}, gained {}, changed {}, solved in both {}",
-            self.wrong.len(),
-            self.lost.len(),
-            self.gained.len(),
-            self.changed.len(),
-            self.both.len()
-        );
-        text
+        let [lost, gained, changed, both] =
+            [&self.lost, &self.gained, &self.changed, &self.both].map(Vec::len);
+        text += &format!("wrong {}, lost {lost}, gained {gained}, ", self.wrong.len());
+        text + &format!("changed {changed}, solved in both {both}\n")
     }
 
     fn times(&self, text: &mut String) {
@@ -157,31 +146,17 @@ impl Comparison<'_> {
         let old: f64 = self.both.iter().map(|pair| pair.old.cpu_s).sum();
         let new: f64 = self.both.iter().map(|pair| pair.new.cpu_s).sum();
         let mut ratios: Vec<f64> = self.both.iter().map(Pair::ratio).collect();
-        let ratio = self.ratio();
-        let _ = writeln!(
-            text,
-            "CPU time of what both solve: {} s -> {} s, ratio {ratio:.2}, median ratio {:.2}",
-            show_seconds(old),
-            show_seconds(new),
-            summary::median(&mut ratios).unwrap_or(1.0)
-        );
-        let mut sorted: Vec<&Pair> = self.both.iter().collect();
-        sorted.sort_by(|a, b| b.ratio().total_cmp(&a.ratio()));
-        let notable = |pair: &&&Pair| (pair.new.cpu_s - pair.old.cpu_s).abs() >= SECONDS;
-        let slower = sorted
-            .iter()
-            .filter(notable)
-            .take_while(|pair| pair.ratio() >= FACTOR)
-            .take(MOST_CHANGES);
-        let faster = sorted
-            .iter()
-            .rev()
-            .filter(notable)
-            .take_while(|pair| pair.ratio() <= 1.0 / FACTOR)
-            .take(MOST_CHANGES);
-        for (title, pairs) in [("slower", slower.collect::<Vec<_>>()), ("faster", faster.collect())]
-        {
-            for pair in pairs {
+        let (ratio, median) = (self.ratio(), summary::median(&mut ratios).unwrap_or(1.0));
+        let [old, new] = [old, new].map(show_seconds);
+        *text += &format!("CPU time on tasks solved in both: {old} s -> {new} s, ");
+        *text += &format!("ratio {ratio:.2}, median ratio {median:.2}\n");
+        for (title, exponent) in [("slower", 1), ("faster", -1)] {
+            let factor = |pair: &Pair| pair.ratio().powi(exponent);
+            let notable = self.both.iter().filter(|pair| {
+                (pair.new.cpu_s - pair.old.cpu_s).abs() >= SECONDS && factor(pair) >= FACTOR
+            });
+            for pair in notable.sorted_by(|a, b| factor(b).total_cmp(&factor(a))).take(MAX_CHANGES)
+            {
                 let [old, new] = [pair.old, pair.new].map(|record| show_seconds(record.cpu_s));
                 let _ = writeln!(text, "  {title}: {}  {old} s -> {new} s", name(pair.new));
             }

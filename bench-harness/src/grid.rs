@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A table of texts, and the formats it can be written in: aligned text, Markdown, LaTeX and CSV.
+//! Table rendering as aligned text, Markdown, LaTeX and CSV.
+
+use std::iter::once;
 
 use clap::ValueEnum;
+use itertools::Itertools;
 
-/// How a grid is written.
+/// An output format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Format {
     /// Aligned columns for a terminal.
@@ -19,10 +22,10 @@ pub enum Format {
     Html,
 }
 
-/// A heading, rows, and rows below a line.
+/// A table of strings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Grid {
-    /// What stands above.
+    /// The column headings.
     pub header: Vec<String>,
     /// The body.
     pub rows: Vec<Vec<String>>,
@@ -30,95 +33,68 @@ pub struct Grid {
     pub footer: Vec<Vec<String>>,
 }
 
+/// A row consisting of a heading and cells.
+pub(crate) fn row(name: &str, cells: impl IntoIterator<Item: ToString>) -> Vec<String> {
+    once(name.to_string()).chain(cells.into_iter().map(|cell| cell.to_string())).collect()
+}
+
 impl Grid {
-    /// Writes the grid; the first column is aligned to the left, the others to the right. HTML is not a grid's matter and
-    /// gives text.
+    /// A table with only a header.
+    pub fn new(header: Vec<String>) -> Self {
+        Grid { header, rows: Vec::new(), footer: Vec::new() }
+    }
+
+    /// Renders the table, with all columns but the first right-aligned. HTML falls back to text.
     pub fn render(&self, format: Format) -> String {
+        let right = self.header.len().saturating_sub(1);
         match format {
             Format::Text | Format::Html => self.text(),
-            Format::Markdown => self.markdown(),
-            Format::Latex => self.latex(),
+            Format::Markdown => {
+                let rows =
+                    self.all().map(|row| row.iter().map(|c| c.replace('|', "\\|")).join(" | "));
+                let mut lines = rows.map(|row| format!("| {row} |\n")).collect_vec();
+                lines.insert(1, format!("| :-- |{}\n", " --: |".repeat(right)));
+                lines.concat()
+            }
+            Format::Latex => {
+                let rows = self.all().map(|row| row.iter().map(|c| latex(c)).join(" & ") + r" \\");
+                let body = self.with_rules(rows.collect(), r"\midrule");
+                let begin = format!("\\begin{{tabular}}{{l{}}}", "r".repeat(right));
+                format!("{begin}\n\\toprule\n{body}\\bottomrule\n\\end{{tabular}}\n")
+            }
             Format::Csv => {
-                self.lines(|row| row.iter().map(|c| csv(c)).collect::<Vec<_>>().join(","))
+                let mut csv = csv::WriterBuilder::new().flexible(true).from_writer(Vec::new());
+                self.all().try_for_each(|row| csv.write_record(row)).expect("writing to memory");
+                String::from_utf8_lossy(&csv.into_inner().expect("writing to memory")).into()
             }
         }
     }
 
     fn all(&self) -> impl Iterator<Item = &Vec<String>> {
-        [&self.header].into_iter().chain(&self.rows).chain(&self.footer)
-    }
-
-    fn lines(&self, show: impl Fn(&Vec<String>) -> String) -> String {
-        self.all().map(|row| show(row) + "\n").collect()
-    }
-
-    fn widths(&self) -> Vec<usize> {
-        let mut widths = vec![0; self.header.len()];
-        for row in self.all() {
-            for (width, cell) in widths.iter_mut().zip(row) {
-                *width = (*width).max(cell.chars().count());
-            }
-        }
-        widths
+        once(&self.header).chain(&self.rows).chain(&self.footer)
     }
 
     fn text(&self) -> String {
-        let widths = self.widths();
-        let show = |row: &Vec<String>| {
-            let cells =
-                row.iter().zip(&widths).enumerate().map(|(index, (cell, &width))| match index {
-                    0 => format!("{cell:width$}"),
-                    _ => format!("{cell:>width$}"),
-                });
-            cells.collect::<Vec<_>>().join("  ").trim_end().to_string() + "\n"
-        };
-        let rule =
-            "-".repeat(widths.iter().sum::<usize>() + 2 * widths.len().saturating_sub(1)) + "\n";
-        let mut text = show(&self.header) + &rule;
-        text.extend(self.rows.iter().map(show));
-        if !self.footer.is_empty() && !self.rows.is_empty() {
-            text.push_str(&rule);
+        let mut table = comfy_table::Table::new();
+        table.add_rows(self.all()).load_style(comfy_table::presets::NOTHING);
+        for column in table.column_iter_mut() {
+            column.set_padding((0, 0));
+            if column.index > 0 {
+                column.set_padding((2, 0)).set_cell_alignment(comfy_table::CellAlignment::Right);
+            }
         }
-        text.extend(self.footer.iter().map(show));
-        text
+        let lines = table.lines().collect_vec();
+        let rule = "-".repeat(lines[0].chars().count());
+        self.with_rules(lines, &rule)
     }
 
-    fn markdown(&self) -> String {
-        let show = |row: &Vec<String>| {
-            let cells: Vec<String> = row.iter().map(|cell| cell.replace('|', "\\|")).collect();
-            format!("| {} |\n", cells.join(" | "))
-        };
-        let rules = (0..self.header.len()).map(|index| if index == 0 { ":--" } else { "--:" });
-        let mut text =
-            show(&self.header) + &format!("| {} |\n", rules.collect::<Vec<_>>().join(" | "));
-        text.extend(self.rows.iter().chain(&self.footer).map(show));
-        text
-    }
-
-    fn latex(&self) -> String {
-        let show = |row: &Vec<String>| {
-            row.iter().map(|cell| latex(cell)).collect::<Vec<_>>().join(" & ") + " \\\\\n"
-        };
-        let mut text = format!(
-            "\\begin{{tabular}}{{l{}}}\n\\toprule\n",
-            "r".repeat(self.header.len().saturating_sub(1))
-        );
-        text += &show(&self.header);
-        text += "\\midrule\n";
-        text.extend(self.rows.iter().map(show));
+    /// Joins the rendered rows, with rules between header, body and footer.
+    fn with_rules(&self, mut lines: Vec<String>, rule: &str) -> String {
         if !self.footer.is_empty() && !self.rows.is_empty() {
-            text += "\\midrule\n";
+            lines.insert(1 + self.rows.len(), rule.into());
         }
-        text.extend(self.footer.iter().map(show));
-        text + "\\bottomrule\n\\end{tabular}\n"
-    }
-}
-
-fn csv(cell: &str) -> String {
-    if cell.contains([',', '"', '\n', '\r']) {
-        format!("\"{}\"", cell.replace('"', "\"\""))
-    } else {
-        cell.to_string()
+        lines.insert(1, rule.into());
+        lines.iter().map(|line| line.trim_end()).join("\n") + "\n"
     }
 }
 
@@ -136,30 +112,6 @@ fn latex(cell: &str) -> String {
         }
     }
     text
-}
-
-/// Reads comma-separated values as [`Format::Csv`] writes them; empty lines are left out.
-pub fn read_csv(text: &str) -> Vec<Vec<String>> {
-    let mut rows = Vec::new();
-    let mut row: Vec<String> = Vec::new();
-    let mut cell = String::new();
-    let mut quoted = false;
-    let mut characters = text.chars().filter(|c| *c != '\r').chain(['\n']).peekable();
-    while let Some(character) = characters.next() {
-        match character {
-            '"' if quoted && characters.peek() == Some(&'"') => cell.extend(characters.next()),
-            '"' => quoted = !quoted,
-            ',' if !quoted => row.push(std::mem::take(&mut cell)),
-            '\n' if !quoted => {
-                if !row.is_empty() || !cell.is_empty() {
-                    row.push(std::mem::take(&mut cell));
-                    rows.push(std::mem::take(&mut row));
-                }
-            }
-            _ => cell.push(character),
-        }
-    }
-    rows
 }
 
 #[cfg(test)]
@@ -212,10 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn csv_reads_back() {
-        let mut grid = grid();
-        grid.rows.push(vec!["a \"quoted\"\nword".into(), String::new()]);
-        let all: Vec<Vec<String>> = grid.all().cloned().collect();
-        assert_eq!(read_csv(&grid.render(Format::Csv)), all);
+    fn csv_is_quoted() {
+        assert_eq!(grid().render(Format::Csv), "task,a_1\nx|y,>20\nz,\"1,5\"\nall,2\n");
     }
 }

@@ -1,150 +1,100 @@
 // SPDX-License-Identifier: Apache-2.0
-//! One page with everything: table, summary, plots and logs. It needs no network and no other file.
+//! A self-contained HTML report with table, summary, plots and logs.
 
-use std::{
-    collections::BTreeMap,
-    fs::File,
-    io::{Read, Seek, SeekFrom},
-    path::Path,
-};
+use std::fs::File;
+use std::io::{Read, Seek, SeekFrom};
+use std::path::Path;
 
-use serde_json::{Map, Value, json};
+use anyhow::Result;
+use indexmap::IndexSet;
+use itertools::Itertools;
+use quick_xml::escape::escape;
+use serde_json::{Value, json};
 
-use crate::{
-    matrix::{Matrix, Source},
-    plot::{self, scene::escape},
-    result::Record,
-    table::common_statistics,
-};
+use crate::matrix::{Column, Matrix};
+use crate::plot;
+use crate::result::{Record, ResultFile};
 
-/// The most of one log that goes into the page: its end, where the verdict is.
-const LONGEST_LOG: u64 = 16_000;
-/// The most of all logs together; later ones are left out.
-const ALL_LOGS: usize = 40_000_000;
+/// Only this many trailing bytes of each log are embedded.
+const MAX_LOG_BYTES: u64 = 16_000;
+/// The total size of embedded logs in bytes; further logs are omitted.
+const MAX_TOTAL_LOG_BYTES: usize = 40_000_000;
 
-/// The page. Logs are looked up beside the files that the results come from.
-pub fn page(matrix: &Matrix, sources: &[Source], title: &str) -> String {
+/// Renders the report. Unreadable logs are omitted.
+///
+/// # Errors
+///
+/// Fails if a plot cannot be rendered.
+pub fn page(matrix: &Matrix, sources: &[ResultFile], title: &str) -> Result<String> {
     let mut logs = Logs::default();
-    let rows: Vec<Value> = matrix
-        .rows
-        .iter()
-        .zip(&matrix.cells)
-        .map(|(row, cells)| {
-            let cells: Vec<Value> = cells
-                .iter()
-                .zip(&matrix.columns)
-                .map(|(record, column)| {
-                    record.as_ref().map_or(Value::Null, |r| cell(r, &sources[column.source].folder, &mut logs))
-                })
-                .collect();
-            json!({
-                "task": row.task, "category": row.category, "property": row.property, "expected": row.expected,
-                "cells": cells,
-            })
+    let rows = matrix.rows.iter().map(|row| {
+        let cells = row.cells.iter().zip(&matrix.columns).map(|(record, column)| {
+            let (record, folder) = (record.as_ref()?, &sources[column.source].folder);
+            Some(cell(record, record.log.as_ref().and_then(|log| logs.add(&folder.join(log)))))
+        });
+        json!({
+            "task": row.task, "category": row.category, "property": row.property,
+            "expected": row.expected, "cells": cells.collect_vec(),
         })
-        .collect();
-    let columns: Vec<Value> = matrix
-        .columns
-        .iter()
-        .map(|c| json!({ "label": c.label, "tool": c.tool, "options": c.options, "timelimit": c.timelimit_s }))
-        .collect();
-    let mut properties: Vec<&str> = matrix.rows.iter().map(|row| row.property.as_str()).collect();
-    properties.sort_unstable();
-    properties.dedup();
-    let data = json!({
-        "columns": columns, "rows": rows, "statistics": common_statistics(matrix), "logs": logs.texts,
-        "properties": properties.len(),
     });
-    // Inside a script element only `<` can do harm; in JSON it can always be written as an escape.
-    let data = data.to_string().replace('<', "\\u003c");
-    let plots: String = plot::for_page(matrix)
-        .into_iter()
-        .map(|(name, svg)| format!("<figure aria-label=\"{}\">{svg}</figure>\n", escape(&name)))
-        .collect();
-    let (style, script) = (include_str!("page/page.css"), include_str!("page/page.js"));
-    let title = escape(title);
-    format!(
-        r#"<!DOCTYPE html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width">
-<title>{title}</title>
-<style>
-{style}</style>
-</head>
-<body>
-<h1>{title}</h1>
-<h2>Summary</h2>
-<table><thead><tr id="summaryhead"></tr></thead><tbody id="summary"></tbody></table>
-<h2>Plots</h2>
-{plots}
-<h2>Results</h2>
-<p><input id="text" type="search" placeholder="words in the name of the task" aria-label="filter">
-<select id="category" aria-label="category"></select> <select id="metric" aria-label="what to show"></select>
-<span id="count"></span></p>
-<table id="table"><thead><tr id="head"></tr><tr id="filters"></tr></thead><tbody id="rows"></tbody></table>
-<div id="detail" hidden><button id="close">close</button><pre id="facts"></pre><pre id="log"></pre></div>
-<script id="data" type="application/json">{data}</script>
-<script>
-{script}</script>
-</body>
-</html>
-"#
-    )
+    let rows = rows.collect_vec();
+    let columns = matrix.columns.iter().map(|Column { label, first: r, .. }| { json!({ "label": label, "tool": r.tool, "options": r.options, "timelimit": r.timelimit_s }) });
+    let data = json!({
+        "columns": columns.collect_vec(), "rows": rows, "statistics": matrix.statistics(),
+        "logs": logs.texts.iter().collect_vec(),
+        "properties": matrix.rows.iter().unique_by(|row| &row.property).count(),
+    });
+    let mut plots = String::new();
+    for chart in plot::for_page(matrix) {
+        let (name, svg) = (escape(&chart.title), chart.svg()?);
+        plots += &format!("<figure aria-label=\"{name}\">{svg}</figure>\n");
+    }
+    Ok(format!(
+        include_str!("page/page.html"),
+        title = escape(title),
+        style = include_str!("page/page.css"),
+        script = include_str!("page/page.js"),
+        plots = plots,
+        // Escaping `<` keeps the data from closing its script element.
+        data = data.to_string().replace('<', "\\u003c"),
+    ))
 }
 
-fn cell(record: &Record, folder: &Path, logs: &mut Logs) -> Value {
-    let mut cell = Map::new();
-    cell.insert("s".into(), json!(record.status));
-    cell.insert("v".into(), json!(record.verdict));
-    cell.insert("c".into(), json!(record.cpu_s));
-    cell.insert("w".into(), json!(record.wall_s));
-    cell.insert("m".into(), json!(record.memory_bytes));
-    if let Some(reason) = &record.reason {
-        cell.insert("r".into(), json!(reason));
-    }
-    if !record.statistics.is_empty() {
-        cell.insert("n".into(), json!(record.statistics));
-    }
-    if let Some(index) = record.log.as_ref().and_then(|log| logs.add(&folder.join(log))) {
-        cell.insert("l".into(), json!(index));
-    }
-    Value::Object(cell)
+fn cell(record: &Record, log: Option<usize>) -> Value {
+    let mut cell = json!({
+        "s": record.status, "v": record.verdict, "c": record.cpu_s, "w": record.wall_s,
+        "m": record.memory_bytes, "r": record.reason, "n": record.statistics, "l": log,
+    });
+    cell.as_object_mut().expect("built above").retain(|key, value| key == "v" || !value.is_null());
+    cell
 }
 
-/// The logs of the page; equal ones only once.
+/// Interned log texts.
 #[derive(Default)]
 struct Logs {
-    texts: Vec<String>,
-    places: BTreeMap<String, usize>,
+    texts: IndexSet<String>,
     size: usize,
 }
 
 impl Logs {
-    /// Its number, or nothing if it cannot be read or there is no room.
+    /// Returns the log's index, or `None` if it is unreadable or does not fit.
     fn add(&mut self, path: &Path) -> Option<usize> {
         let text = end_of(path).ok()?;
-        if let Some(place) = self.places.get(&text) {
-            return Some(*place);
-        }
-        if self.size + text.len() > ALL_LOGS {
-            return None;
+        if self.texts.contains(&text) || self.size + text.len() > MAX_TOTAL_LOG_BYTES {
+            return self.texts.get_index_of(&text);
         }
         self.size += text.len();
-        self.places.insert(text.clone(), self.texts.len());
-        self.texts.push(text);
-        Some(self.texts.len() - 1)
+        Some(self.texts.insert_full(text).0)
     }
 }
 
 fn end_of(path: &Path) -> std::io::Result<String> {
     let mut file = File::open(path)?;
     let length = file.metadata()?.len();
-    let skipped = length.saturating_sub(LONGEST_LOG);
+    let skipped = length.saturating_sub(MAX_LOG_BYTES);
     file.seek(SeekFrom::Start(skipped))?;
     let mut bytes = Vec::new();
-    file.take(LONGEST_LOG).read_to_end(&mut bytes)?;
+    file.take(MAX_LOG_BYTES).read_to_end(&mut bytes)?;
     let text = String::from_utf8_lossy(&bytes);
-    Ok(if skipped > 0 { format!("[{skipped} bytes left out]\n{text}") } else { text.into_owned() })
+    Ok(if skipped > 0 { format!("[{skipped} bytes omitted]\n{text}") } else { text.into_owned() })
 }

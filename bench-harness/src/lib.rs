@@ -1,42 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
-//! `cpa-bench`: runs a verifier on sets of verification tasks under resource limits, records one JSON line per task
-//! and says what came out. It knows of the verifier only the command line and the lines it prints.
+//! The implementation of `cpa-bench`: runs verifiers on task sets under resource limits, records
+//! one JSON line per run, and reports on the results. Verifiers are black boxes: the harness uses
+//! only their command line and output.
 //!
-//! The way of a task: [`task`] reads its definition, [`tool`] makes a command line of it, [`limits`] runs that,
-//! [`answer`] reads what the tool said, [`result`] judges and records it, [`validation`] judges its evidence; [`run`] does this for many at once, and an
-//! [`experiment`] says for which. [`summary`] and [`compare`] report on
-//! result files; [`matrix`] puts the configurations of several files side by side, for [`table`], [`plot`] and [`html`],
-//! and for the [`claims`] and [`published`] numbers of an experiment that is reproduced.
+//! ```
+//! use bench_harness::answer::{Answer, Patterns, Verdict};
+//!
+//! let output = "Reason: recursion\nVerification result: UNKNOWN, incomplete analysis.\n";
+//! let answer = Answer::read(output.as_bytes(), &Patterns::default())?;
+//! assert_eq!(answer.verdict, Some(Verdict::Unknown));
+//! assert_eq!(answer.explanation(), Some("recursion"));
+//! # Ok::<(), std::io::Error>(())
+//! ```
+//!
+//! | Stage | Modules |
+//! |---|---|
+//! | Command line | [`commands`] |
+//! | Inputs | `task`, `tool`, `configuration`, [`experiment`], `benchexec` |
+//! | Execution | `runner`, `limits`, `cgroup`, `sys`, `time_budget`, `provenance` |
+//! | Classification | [`answer`], [`result`], [`validation`] |
+//! | Reports | [`summary`], [`compare`], [`matrix`], [`table`], [`grid`], [`html`], `plot` |
+//! | Reproduction | [`claims`], [`published`], `aggregate` |
+//!
+//! This is application code: every error ends in a message and exit code 1, so errors are untyped.
+//! The failure of a single run is not an error but a [`result::Status`].
 
-pub mod aggregate;
+mod aggregate;
 pub mod answer;
-pub mod args;
-pub mod benchexec;
-pub mod cgroup;
+mod benchexec;
+mod cgroup;
 pub mod claims;
+pub mod commands;
 pub mod compare;
-pub mod error;
+mod configuration;
+mod console;
 pub mod experiment;
+mod files;
 pub mod grid;
 pub mod html;
-mod launch;
-pub mod limits;
+mod limits;
 pub mod matrix;
-mod pace;
-mod paths;
-pub mod plot;
-pub mod progress;
+mod plot;
+mod provenance;
 pub mod published;
-pub mod report;
-mod reproduce;
 pub mod result;
-pub mod run;
-mod setup;
-mod submit;
+mod runner;
 pub mod summary;
 mod sys;
 pub mod table;
-pub mod task;
-pub mod tool;
-pub mod units;
+mod task;
+mod time_budget;
+mod tool;
+mod units;
 pub mod validation;

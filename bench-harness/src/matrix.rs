@@ -1,64 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Results of several configurations side by side: a column for each, a row for each task and property. Tables, plots,
-//! scores and claims are all read off this.
+//! The result matrix: one column per configuration, one row per task and property.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::{Path, PathBuf},
-};
+use std::collections::BTreeSet;
+use std::iter::once;
 
-use crate::{
-    error::Error,
-    result::{self, Parameter, Record, Status},
-    summary::Counts,
-};
+use anyhow::{Result, bail};
+use indexmap::IndexMap;
+use itertools::Itertools;
+use serde::Deserialize;
 
-/// The content of a result file.
-#[derive(Clone, Debug)]
-pub struct Source {
-    /// The file's name without ending, which names its results if they do not name themselves.
-    pub name: String,
-    /// The folder of the file, from which logs are found.
-    pub folder: PathBuf,
-    /// Its lines.
-    pub records: Vec<Record>,
-    /// Whether its last line was cut off.
-    pub cut_off: bool,
-}
-
-impl Source {
-    /// Reads a result file.
-    pub fn read(path: &Path) -> Result<Source, Error> {
-        let results = result::read(path)?;
-        let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let folder = path.parent().unwrap_or(Path::new("")).to_path_buf();
-        Ok(Source { name, folder, records: results.records, cut_off: results.cut_off })
-    }
-}
+use crate::result::{Record, ResultFile};
+use crate::summary;
+use crate::summary::Counts;
 
 /// A configuration.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Column {
-    /// What it is called, unique in the matrix.
+    /// The heading, unique in the matrix.
     pub label: String,
-    /// Its name without the parameter.
+    /// The configuration name without its parameter.
     pub config: String,
-    /// The parameter that is varied.
-    pub parameter: Option<Parameter>,
-    /// What the tool calls itself.
-    pub tool: String,
-    /// Its options.
-    pub options: Vec<String>,
-    /// The limit of CPU time in seconds.
-    pub timelimit_s: f64,
-    /// The limit of memory in bytes.
-    pub memlimit_bytes: u64,
-    /// Which file it comes from.
+    /// Index of the result file.
     pub source: usize,
+    /// The first record, which supplies the tool, options, parameter and limits.
+    pub first: Record,
 }
 
 /// A task with one property.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Row {
     /// `CATEGORY/NAME`.
     pub task: String,
@@ -68,12 +37,29 @@ pub struct Row {
     pub property: String,
     /// The expected verdict.
     pub expected: Option<String>,
+    /// One entry per column.
+    pub cells: Vec<Option<Record>>,
 }
 
-/// What is looked at in a record.
-#[derive(Clone, Debug, PartialEq, Eq)]
+impl Row {
+    /// The values of the named metric in all columns that have it.
+    pub fn values(&self, metric: &str) -> impl Iterator<Item = f64> {
+        let metric = Metric::from(metric);
+        self.cells.iter().flatten().filter_map(move |record| metric.of(record))
+    }
+
+    /// Whether the configurations differ in status or verdict.
+    pub fn differs(&self) -> bool {
+        !self.cells.iter().map(|cell| cell.as_ref().map(|r| (r.status, r.verdict))).all_equal()
+    }
+}
+
+/// A measured quantity.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(from = "String")]
 pub enum Metric {
     /// CPU seconds.
+    #[default]
     Cpu,
     /// Wall seconds.
     Wall,
@@ -83,17 +69,20 @@ pub enum Metric {
     Statistic(String),
 }
 
-impl Metric {
+impl<T: AsRef<str>> From<T> for Metric {
+    /// Parses `cpu`, `wall`, `memory`, or the label of a statistic.
     /// `cpu`, `wall`, `memory`, or the label of a statistic.
-    pub fn parse(text: &str) -> Metric {
-        match text {
+    fn from(text: T) -> Metric {
+        match text.as_ref() {
             "cpu" => Metric::Cpu,
             "wall" => Metric::Wall,
             "memory" => Metric::Memory,
             label => Metric::Statistic(label.into()),
         }
     }
+}
 
+impl Metric {
     /// Its value; a statistic may be missing.
     pub fn of(&self, record: &Record) -> Option<f64> {
         match self {
@@ -104,7 +93,7 @@ impl Metric {
         }
     }
 
-    /// For the axis of a plot.
+    /// The axis label.
     pub fn title(&self) -> String {
         match self {
             Metric::Cpu => "CPU time (s)".into(),
@@ -115,10 +104,10 @@ impl Metric {
     }
 }
 
-/// Which correct results count.
+/// A filter on correct results.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Only {
+pub enum VerdictFilter {
     /// All.
     #[default]
     All,
@@ -128,194 +117,129 @@ pub enum Only {
     Alarms,
 }
 
-impl Only {
-    /// Whether a record is correct and counts.
+impl VerdictFilter {
+    /// Whether a record is correct and passes the filter.
     pub fn counts(self, record: &Record) -> bool {
-        record.status == Status::Correct
-            && match self {
-                Only::All => true,
-                Only::Proofs => record.is_proof(),
-                Only::Alarms => !record.is_proof(),
-            }
+        record.is_solved()
+            && (self == VerdictFilter::All || record.is_proof() == (self == VerdictFilter::Proofs))
     }
 }
 
-/// The results.
+/// Joined results, from which tables, plots and claims are computed.
 #[derive(Clone, Debug, Default)]
 pub struct Matrix {
     /// Configurations in the order of the files.
     pub columns: Vec<Column>,
     /// Tasks in the order in which they first appear.
     pub rows: Vec<Row>,
-    /// For each row the records of the columns.
-    pub cells: Vec<Vec<Option<Record>>>,
 }
 
 impl Matrix {
-    /// Puts the files side by side. A name that occurs in several files is preceded by the file's.
-    pub fn new(sources: &[Source]) -> Matrix {
-        let mut matrix = Matrix::default();
-        let mut columns: BTreeMap<(usize, Option<String>), usize> = BTreeMap::new();
-        let mut rows: BTreeMap<(String, String), usize> = BTreeMap::new();
-        let mut entries = Vec::new();
-        for (index, source) in sources.iter().enumerate() {
-            for record in &source.records {
-                let column = *columns.entry((index, record.column())).or_insert_with(|| {
-                    matrix.columns.push(Column::of(record, index, &source.name));
-                    matrix.columns.len() - 1
+    /// Joins result files by task. Ambiguous labels are prefixed with the file name.
+    pub fn new(sources: &[ResultFile]) -> Matrix {
+        let mut columns = IndexMap::new();
+        for (source, ResultFile { name, records, .. }) in sources.iter().enumerate() {
+            for record in records {
+                columns.entry((source, record.column())).or_insert_with(|| Column {
+                    label: record.column().unwrap_or_else(|| name.clone()),
+                    config: record.config.clone().unwrap_or_else(|| name.clone()),
+                    source,
+                    first: record.clone(),
                 });
-                let row = *rows
-                    .entry((record.task.clone(), record.property.clone()))
-                    .or_insert_with(|| {
-                        matrix.rows.push(Row {
-                            task: record.task.clone(),
-                            category: record.category.clone(),
-                            property: record.property.clone(),
-                            expected: record.expected.clone(),
-                        });
-                        matrix.rows.len() - 1
-                    });
-                entries.push((row, column, record));
             }
         }
-        matrix.cells = vec![vec![None; matrix.columns.len()]; matrix.rows.len()];
-        for (row, column, record) in entries {
-            matrix.cells[row][column] = Some(record.clone());
+        let mut rows = IndexMap::new();
+        for (source, ResultFile { records, .. }) in sources.iter().enumerate() {
+            for record in records {
+                let row = rows.entry((&record.task, &record.property)).or_insert_with(|| Row {
+                    task: record.task.clone(),
+                    category: record.category.clone(),
+                    property: record.property.clone(),
+                    expected: record.expected.clone(),
+                    cells: vec![None; columns.len()],
+                });
+                let column = columns.get_index_of(&(source, record.column())).expect("added above");
+                row.cells[column] = Some(record.clone());
+            }
         }
-        matrix.make_labels_unique(sources);
-        matrix
+        let mut columns = columns.into_values().collect_vec();
+        disambiguate(&mut columns, sources);
+        Matrix { columns, rows: rows.into_values().collect() }
     }
 
-    fn make_labels_unique(&mut self, sources: &[Source]) {
-        let mut seen: BTreeMap<String, usize> = BTreeMap::new();
-        for column in &self.columns {
-            *seen.entry(column.label.clone()).or_default() += 1;
-        }
-        let mut used = BTreeSet::new();
-        for column in &mut self.columns {
-            if seen[&column.label] > 1 {
-                let name = &sources[column.source].name;
-                if *name != column.label {
-                    column.label = format!("{name}: {}", column.label);
-                }
-            }
-            let plain = column.label.clone();
-            for number in 2.. {
-                if used.insert(column.label.clone()) {
-                    break;
-                }
-                column.label = format!("{plain} ({number})");
-            }
-        }
+    /// The column labels.
+    pub fn labels(&self) -> impl Iterator<Item = &String> {
+        self.columns.iter().map(|column| &column.label)
     }
 
-    /// The number of the column with this label, or of the only one of the configuration.
+    /// The column with this label, or else the only column of this configuration.
     pub fn column(&self, name: &str) -> Option<usize> {
-        self.columns.iter().position(|column| column.label == name).or_else(|| {
-            let mut found =
-                self.columns.iter().enumerate().filter(|(_, column)| column.config == name);
-            let first = found.next()?;
-            found.next().is_none().then_some(first.0)
-        })
+        let by_config = self.columns.iter().positions(|column| column.config == name);
+        self.labels().position(|label| label == name).or_else(|| by_config.exactly_one().ok())
     }
 
-    /// The columns of a series: the same configuration with different values of its parameter, in their order.
+    /// The (parameter value, column) pairs of a parameter sweep, in ascending order.
     pub fn series(&self, config: &str) -> Vec<(f64, usize)> {
-        let mut found: Vec<(f64, usize)> = self
-            .columns
-            .iter()
-            .enumerate()
-            .filter(|(_, column)| column.config == config)
-            .filter_map(|(index, column)| Some((column.parameter.as_ref()?.value, index)))
-            .collect();
-        found.sort_by(|a, b| a.0.total_cmp(&b.0));
-        found
+        let columns = self.columns.iter().positions(|column| column.config == config);
+        let point = |at: usize| Some((self.columns[at].first.parameter.as_ref()?.value, at));
+        columns.filter_map(point).sorted_by(|a, b| a.0.total_cmp(&b.0)).collect()
     }
 
     /// The records of a column.
     pub fn records(&self, column: usize) -> impl Iterator<Item = &Record> {
-        self.cells.iter().filter_map(move |row| row[column].as_ref())
+        self.rows.iter().filter_map(move |row| row.cells[column].as_ref())
     }
 
-    /// Counts over a column.
+    /// The records of two columns for each task that both ran.
+    pub fn pairs(&self, [a, b]: [usize; 2]) -> impl Iterator<Item = [&Record; 2]> {
+        self.rows.iter().filter_map(move |r| Some([r.cells[a].as_ref()?, r.cells[b].as_ref()?]))
+    }
+
+    /// The totals of a column.
     pub fn counts(&self, column: usize) -> Counts {
-        crate::summary::count(self.records(column))
+        summary::count(self.records(column))
     }
 
-    /// Keeps the rows for which the function says so.
-    pub fn retain_rows(&mut self, keep: impl Fn(&Row, &[Option<Record>]) -> bool) {
-        let flags: Vec<bool> =
-            self.rows.iter().zip(&self.cells).map(|(row, cells)| keep(row, cells)).collect();
-        let mut flag = flags.iter();
-        self.rows.retain(|_| *flag.next().unwrap_or(&true));
-        let mut flag = flags.iter();
-        self.cells.retain(|_| *flag.next().unwrap_or(&true));
+    /// The sorted labels of all statistics.
+    pub fn statistics(&self) -> BTreeSet<&str> {
+        let records = self.rows.iter().flat_map(|row| row.cells.iter().flatten());
+        records.flat_map(|record| record.statistics.keys()).map(String::as_str).collect()
     }
 
-    /// Keeps these columns, in this order. An error names one that does not exist.
-    pub fn select_columns(&mut self, names: &[String]) -> Result<(), Error> {
-        let known =
-            || self.columns.iter().map(|c| format!("'{}'", c.label)).collect::<Vec<_>>().join(", ");
+    /// Keeps the named columns or sweeps, in the given order. Fails on an unknown name.
+    pub(crate) fn select_columns(&mut self, names: &[String]) -> Result<()> {
         let mut chosen = Vec::new();
         for name in names {
             let series = self.series(name);
             match self.column(name) {
                 Some(column) => chosen.push(column),
-                None if !series.is_empty() => {
-                    chosen.extend(series.into_iter().map(|(_, column)| column))
-                }
-                None => {
-                    return Err(Error::Usage(format!(
-                        "no configuration '{name}'; there are {}",
-                        known()
-                    )));
-                }
+                None if !series.is_empty() => chosen.extend(series.iter().map(|point| point.1)),
+                None => bail!("no configuration '{name}'; there are {}", self.labels().join(", ")),
             }
         }
         self.columns = chosen.iter().map(|&column| self.columns[column].clone()).collect();
-        for row in &mut self.cells {
-            *row = chosen.iter().map(|&column| row[column].clone()).collect();
+        for row in &mut self.rows {
+            row.cells = chosen.iter().map(|&column| row.cells[column].clone()).collect();
         }
         Ok(())
     }
 
-    /// For each column the rows that it alone solves.
-    pub fn solved_by_only_one(&self) -> Vec<Vec<usize>> {
-        let mut alone = vec![Vec::new(); self.columns.len()];
-        for (index, row) in self.cells.iter().enumerate() {
-            let mut solvers = row.iter().enumerate().filter(|(_, cell)| is_solved(cell.as_ref()));
-            if let (Some((column, _)), None) = (solvers.next(), solvers.next()) {
-                alone[column].push(index);
-            }
-        }
-        alone
-    }
-
-    /// Whether the columns differ in what they make of a row.
-    pub fn differs(cells: &[Option<Record>]) -> bool {
-        cells.windows(2).any(|pair| {
-            let [a, b] =
-                [&pair[0], &pair[1]].map(|cell| cell.as_ref().map(|r| (r.status, r.verdict)));
-            a != b
-        })
+    /// The number of tasks that only this column solves.
+    pub fn uniquely_solved(&self, column: usize) -> usize {
+        let solved = |cell: &Option<Record>| cell.as_ref().is_some_and(Record::is_solved);
+        self.rows.iter().filter(|row| row.cells.iter().positions(solved).eq([column])).count()
     }
 }
 
-fn is_solved(cell: Option<&Record>) -> bool {
-    cell.is_some_and(|record| record.status == Status::Correct)
-}
-
-impl Column {
-    fn of(record: &Record, source: usize, name: &str) -> Column {
-        Column {
-            label: record.column().unwrap_or_else(|| name.to_string()),
-            config: record.config.clone().unwrap_or_else(|| name.to_string()),
-            parameter: record.parameter.clone(),
-            tool: record.tool.clone(),
-            options: record.options.clone(),
-            timelimit_s: record.timelimit_s,
-            memlimit_bytes: record.memlimit_bytes,
-            source,
+fn disambiguate(columns: &mut [Column], sources: &[ResultFile]) {
+    let counts = columns.iter().counts_by(|column| column.label.clone());
+    let mut used = BTreeSet::new();
+    for Column { label, source, .. } in columns {
+        let name = &sources[*source].name;
+        if counts[label] > 1 && name != label {
+            *label = format!("{name}: {label}");
         }
+        let mut candidates = once(label.clone()).chain((2..).map(|n| format!("{label} ({n})")));
+        *label = candidates.find(|text| used.insert(text.clone())).expect("they are unbounded");
     }
 }

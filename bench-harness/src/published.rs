@@ -1,134 +1,92 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Published numbers beside our own. A published table is a CSV file whose heading names configurations as the
-//! experiment does. Its rows are tasks, with times as in a thesis, or numbers about whole configurations.
+//! Comparison with published tables: CSV files with one column per configuration and one row per
+//! task or aggregate.
 
-use std::{fs, path::Path};
+use std::path::Path;
 
+use anyhow::{Context, Result};
+use itertools::Itertools;
 use serde::Deserialize;
 
-use crate::{
-    aggregate::Aggregate,
-    error::Error,
-    grid::{Grid, read_csv},
-    matrix::{Matrix, Metric},
-    table::{self, Style},
-    units::significant,
-};
+use crate::aggregate::Aggregate;
+use crate::grid::{Grid, row};
+use crate::matrix::{Matrix, Metric, Row};
+use crate::table::Style;
+use crate::units::show_number;
+use crate::{files, table};
 
 /// A table of a publication.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Published {
-    /// What it is called there.
+    /// Its title in the publication.
     pub title: String,
-    /// The CSV file, relative to the experiment. Its first column is `task` or `number`; a column `program` is the name of
-    /// the task in the publication.
+    /// The CSV file, relative to the experiment. Its first column is `task` or `number`; a column
+    /// `program` is the name of the task in the publication.
     pub file: String,
-    /// What the cells of a table of tasks are: `cpu`, or the label of a statistic.
-    #[serde(default = "cpu")]
-    pub metric: String,
-    /// What is to be known about the numbers, such as their unit where it is not ours.
+    /// The quantity in the cells of a per-task table.
+    #[serde(default)]
+    pub metric: Metric,
+    /// Remarks, for instance on units.
     #[serde(default)]
     pub notes: String,
 }
 
-fn cpu() -> String {
-    "cpu".into()
-}
-
-/// The file of a published table, read.
-struct Table {
-    header: Vec<String>,
-    rows: Vec<Vec<String>>,
-}
-
 impl Published {
-    fn read(&self, folder: &Path) -> Result<Table, Error> {
-        let path = folder.join(&self.file);
-        let text = fs::read_to_string(&path).map_err(Error::file("read", &path))?;
-        let mut rows = read_csv(&text);
-        let bad = |message: &str| Error::Experiment { path: path.clone(), message: message.into() };
-        if rows.is_empty() {
-            return Err(bad("is empty"));
-        }
-        let header = rows.remove(0);
-        if rows.iter().any(|row| row.len() != header.len()) {
-            return Err(bad("has rows of different lengths"));
-        }
-        Ok(Table { header, rows })
+    /// A table with cells `ours | published`, with a dash for missing results. Tasks that the
+    /// publication lacks are appended. Fails if the CSV file is unreadable or malformed.
+    pub(crate) fn compare(&self, folder: &Path, matrix: &Matrix) -> Result<Grid> {
+        files::parse(&folder.join(&self.file), |text| {
+            let mut csv = csv::Reader::from_reader(text.as_bytes());
+            let mut table = Grid::new(csv.headers()?.deserialize(None)?);
+            table.rows = csv.deserialize().try_collect()?;
+            match table.header.first().context("is empty")?.as_str() {
+                "number" => aggregates(table, matrix),
+                _ => Ok(self.tasks(&table, matrix)),
+            }
+        })
     }
 
-    /// Our numbers and the published ones, `ours | theirs`; a dash for what is not there. Tasks of ours that are not in the
-    /// publication are in the table, too.
-    pub fn beside(&self, folder: &Path, matrix: &Matrix) -> Result<Grid, Error> {
-        let published = self.read(folder)?;
-        match published.header[0].as_str() {
-            "number" => self.numbers(&published, matrix, folder),
-            _ => Ok(self.tasks(&published, matrix)),
-        }
-    }
-
-    fn tasks(&self, published: &Table, matrix: &Matrix) -> Grid {
-        let metric = Metric::parse(&self.metric);
-        let first =
-            if published.header.get(1).is_some_and(|name| name == "program") { 2 } else { 1 };
+    fn tasks(&self, published: &Grid, matrix: &Matrix) -> Grid {
+        let first = 1 + usize::from(published.header.get(1).is_some_and(|name| name == "program"));
         let labels = &published.header[first..];
-        let mut grid = Grid { header: vec!["task".into()], ..Grid::default() };
-        grid.header.extend(labels.iter().cloned());
+        let mut grid = Grid::new(row("task", labels));
         let ours = |task: &str, label: &str| {
-            let row = matrix.rows.iter().position(|row| row.task == task)?;
-            let record = matrix.cells[row][matrix.column(label)?].as_ref()?;
-            Some(table::show(record, Style::Thesis, &metric))
+            let record =
+                matrix.column(label).and_then(|c| matrix.records(c).find(|r| r.task == task));
+            record.map_or("-".into(), |record| table::show(record, Style::Thesis, &self.metric))
         };
-        let dash = || "-".to_string();
-        for row in &published.rows {
-            let name = if row[0].is_empty() { &row[1] } else { &row[0] };
-            let cells = labels.iter().zip(&row[first..]);
-            let cells = cells.map(|(label, theirs)| {
-                format!("{} | {theirs}", ours(&row[0], label).unwrap_or_else(dash))
-            });
-            grid.rows.push([name.clone()].into_iter().chain(cells).collect());
+        for cells in &published.rows {
+            let name = if cells[0].is_empty() { &cells[1] } else { &cells[0] };
+            let cell =
+                |(label, theirs): (&String, _)| format!("{} | {theirs}", ours(&cells[0], label));
+            grid.rows.push(row(name, labels.iter().zip(&cells[first..]).map(cell)));
         }
-        for row in
-            matrix.rows.iter().filter(|row| published.rows.iter().all(|known| known[0] != row.task))
-        {
-            let cells = labels
-                .iter()
-                .map(|label| format!("{} |", ours(&row.task, label).unwrap_or_else(dash)));
-            grid.rows.push([row.task.clone()].into_iter().chain(cells).collect());
+        for Row { task, .. } in &matrix.rows {
+            if published.rows.iter().all(|cells| cells[0] != *task) {
+                grid.rows.push(row(task, labels.iter().map(|label| ours(task, label) + " |")));
+            }
         }
-        let solved = labels.iter().enumerate().map(|(index, label)| {
-            let ours = matrix
-                .column(label)
-                .map(|column| matrix.counts(column))
-                .filter(|counts| counts.tasks > 0);
-            let ours =
-                ours.map_or_else(dash, |counts| format!("{}/{}", counts.solved(), counts.tasks));
-            let theirs: Vec<&str> =
-                published.rows.iter().map(|row| row[first + index].as_str()).collect();
-            let theirs_solved =
-                theirs.iter().filter(|cell| !cell.starts_with('>') && **cell != "MO").count();
-            format!("{ours} | {theirs_solved}/{}", theirs.len())
+        let solved = labels.iter().zip(first..).map(|(label, index)| {
+            let ours = matrix.column(label).map(|c| matrix.counts(c)).filter(|c| c.tasks > 0);
+            let ours = ours.map_or("-".into(), |c| format!("{}/{}", c.solved(), c.tasks));
+            let theirs = published.rows.iter().map(|cells| &cells[index]);
+            let theirs = theirs.filter(|cell| !cell.starts_with('>') && *cell != "MO").count();
+            format!("{ours} | {theirs}/{}", published.rows.len())
         });
-        grid.footer.push(["solved".to_string()].into_iter().chain(solved).collect());
+        grid.footer.push(row("solved", solved));
         grid
     }
+}
 
-    fn numbers(&self, published: &Table, matrix: &Matrix, folder: &Path) -> Result<Grid, Error> {
-        let mut grid = Grid { header: published.header.clone(), ..Grid::default() };
-        grid.header[0] = String::new();
-        for row in &published.rows {
-            let aggregate = Aggregate::parse(&row[0])
-                .map_err(|message| Error::Experiment { path: folder.join(&self.file), message })?;
-            let cells = published.header[1..].iter().zip(&row[1..]).map(|(label, theirs)| {
-                let value = matrix.column(label).and_then(|column| aggregate.of(matrix, column));
-                let ours = value.map_or("-".into(), |value| {
-                    if value.fract() == 0.0 { format!("{value}") } else { significant(value, 3) }
-                });
-                format!("{ours} | {theirs}")
-            });
-            grid.rows.push([row[0].clone()].into_iter().chain(cells).collect());
+fn aggregates(mut table: Grid, matrix: &Matrix) -> Result<Grid> {
+    table.header[0].clear();
+    for cells in &mut table.rows {
+        let aggregate = Aggregate::parse(&cells[0])?;
+        for (label, cell) in table.header.iter().zip(cells).skip(1) {
+            let ours = matrix.column(label).and_then(|column| aggregate.of(matrix, column));
+            *cell = format!("{} | {cell}", ours.map_or("-".into(), show_number));
         }
-        Ok(grid)
     }
+    Ok(table)
 }

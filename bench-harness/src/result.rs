@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The judgement of one run, and result files: one JSON object a line, complete as soon as the run has ended.
+//! Classification of runs, and result files in JSON Lines format.
 
-use std::{
-    collections::BTreeMap,
-    fs,
-    fs::{File, OpenOptions, TryLockError},
-    io::{self, Write},
-    path::{Path, PathBuf},
-};
+use std::collections::BTreeMap;
+use std::fs::{File, TryLockError};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
 
+use anyhow::{Context, Error, Result, bail};
+use indexmap::IndexMap;
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    answer::{Answer, Verdict},
-    error::Error,
-    limits::{End, Limits, Outcome},
-    task::Expected,
-    validation::Checked,
-};
+use crate::answer::{Answer, Verdict};
+use crate::console::note;
+use crate::files::{cannot, parent, stem};
+use crate::limits::{Limits, Outcome, Termination};
+use crate::task::Expected;
+use crate::validation::ValidationResult;
 
-/// What came out of a run.
+/// The classification of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Status {
@@ -27,7 +27,7 @@ pub enum Status {
     Correct,
     /// TRUE or FALSE, and the opposite was expected (or another subproperty).
     Wrong,
-    /// TRUE or FALSE, and the definition says nothing about the property.
+    /// TRUE or FALSE, with no expected verdict.
     Unjudged,
     /// The tool gave up.
     Unknown,
@@ -35,14 +35,14 @@ pub enum Status {
     Timeout,
     /// Out of memory, likewise.
     Memory,
-    /// No verdict for another reason: bad input, an error message, silence.
+    /// No verdict, for instance because of invalid input.
     Error,
-    /// A panic or another internal error, or the end by a signal.
+    /// A panic, an internal error, or a fatal signal.
     Crash,
 }
 
 impl Status {
-    /// All of them in the order of reports.
+    /// All statuses, in report order.
     pub const ALL: [Status; 8] = [
         Status::Correct,
         Status::Wrong,
@@ -54,7 +54,7 @@ impl Status {
         Status::Crash,
     ];
 
-    /// As it stands in result files and reports.
+    /// The spelling in result files and reports.
     pub fn name(self) -> &'static str {
         match self {
             Status::Correct => "correct",
@@ -80,9 +80,9 @@ pub struct Record {
     pub property: String,
     /// `true`, `false`, `false(subproperty)`.
     pub expected: Option<String>,
-    /// What the tool printed.
+    /// The verdict that the tool printed.
     pub verdict: Option<Verdict>,
-    /// The judgement.
+    /// The classification.
     pub status: Status,
     /// Why there is no verdict, or what is wrong with it.
     pub reason: Option<String>,
@@ -94,9 +94,9 @@ pub struct Record {
     pub memory_bytes: u64,
     /// The exit code, unless a signal ended the tool.
     pub exit_code: Option<i32>,
-    /// What the tool calls itself.
+    /// Tool name and version.
     pub tool: String,
-    /// The options given to it beside those of the task and the limits.
+    /// The options of the configuration.
     pub options: Vec<String>,
     /// The limit of CPU time in seconds.
     pub timelimit_s: f64,
@@ -114,9 +114,9 @@ pub struct Record {
     /// Numbers that the tool printed, by their labels.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub statistics: BTreeMap<String, f64>,
-    /// What the check of its evidence said, if there was one.
+    /// The validation result, with `--validate`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub validation: Option<Checked>,
+    pub validation: Option<ValidationResult>,
     /// The output of the run, relative to the folder of the result file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log: Option<PathBuf>,
@@ -131,7 +131,7 @@ pub struct Parameter {
     pub value: f64,
 }
 
-/// Name and parameter of a configuration in one text.
+/// The label of a configuration, such as `lbe k=10`.
 pub fn column(config: Option<&str>, parameter: Option<&Parameter>) -> Option<String> {
     match (config, parameter) {
         (config, None) => config.map(String::from),
@@ -141,11 +141,26 @@ pub fn column(config: Option<&str>, parameter: Option<&Parameter>) -> Option<Str
     }
 }
 
-/// What tells the lines of a file apart: configuration, task and property.
+/// Identifies a run: configuration, task and property.
 pub type Key = (String, String, String);
 
 impl Record {
-    /// What tells the lines of a file apart.
+    /// Whether the run gave the expected verdict within its limits.
+    pub fn is_solved(&self) -> bool {
+        self.status == Status::Correct
+    }
+
+    /// SV-COMP points: 2 for a proof, 1 for an alarm, and -16 times that if the verdict is wrong.
+    pub fn score(&self) -> i64 {
+        let points = if self.is_proof() { 2 } else { 1 };
+        match self.status {
+            Status::Correct => points,
+            Status::Wrong => -16 * points,
+            _ => 0,
+        }
+    }
+
+    /// The identity of this run.
     pub fn key(&self) -> Key {
         (self.column().unwrap_or_default(), self.task.clone(), self.property.clone())
     }
@@ -155,15 +170,15 @@ impl Record {
         column(self.config.as_deref(), self.parameter.as_ref())
     }
 
-    /// Whether the tool said that the property holds, rightly or not.
+    /// Whether the verdict is TRUE, correct or not.
     pub fn is_proof(&self) -> bool {
         self.verdict == Some(Verdict::True)
     }
 }
 
-/// Status and reason of a run. A verdict that is wrong counts as wrong however the run ended; one that is right counts
-/// only if the tool kept the limits and ended in order.
-pub fn judge(
+/// Classifies a run. A wrong verdict always counts; a correct one only if the tool exited normally
+/// within its limits.
+pub(crate) fn judge(
     expected: Option<&Expected>,
     answer: &Answer,
     outcome: &Outcome,
@@ -176,29 +191,26 @@ pub fn judge(
         Some(Verdict::Unknown) | None => None,
     };
     if let (Some(expected), Some(holds)) = (expected, holds) {
-        if expected.holds != holds {
-            return (Status::Wrong, Some(format!("expected {}, got {holds}", expected.text())));
-        }
-        if let (Some(known), Some(violated)) = (&expected.subproperty, &answer.violated)
-            && known != violated
-        {
-            return (
-                Status::Wrong,
-                Some(format!("expected {}, got false({violated})", expected.text())),
-            );
+        let wrong = |got| (Status::Wrong, Some(format!("expected {}, got {got}", expected.text())));
+        match (&expected.subproperty, &answer.violated) {
+            _ if expected.holds != holds => return wrong(holds.to_string()),
+            (Some(known), Some(found)) if known != found => {
+                return wrong(format!("false({found})"));
+            }
+            _ => {}
         }
     }
     if let Some(panic) = &answer.panic {
         return (Status::Crash, Some(panic.clone()));
     }
     match outcome.end {
-        End::Signal(signal) => {
+        Termination::Signal(signal) => {
             return (Status::Crash, Some(format!("killed by {}", signal_name(signal))));
         }
-        End::Time => return (Status::Timeout, None),
-        End::Memory => return (Status::Memory, None),
-        End::Output => return (Status::Error, Some("printed too much".into())),
-        End::Exited(_) | End::Interrupted => {}
+        Termination::Time => return (Status::Timeout, None),
+        Termination::Memory => return (Status::Memory, None),
+        Termination::Output => return (Status::Error, Some("output limit exceeded".into())),
+        Termination::Exited(_) | Termination::Interrupted => {}
     }
     if outcome.cpu > limits.cpu || outcome.wall > limits.wall {
         return (Status::Timeout, None);
@@ -231,162 +243,147 @@ pub fn judge(
         }
         None => {
             let code = match outcome.end {
-                End::Exited(code) if code != 0 => format!("exit code {code}"),
+                Termination::Exited(code) if code != 0 => format!("exit code {code}"),
                 _ => "no verdict".into(),
             };
-            (
-                Status::Error,
-                Some(explanation().map_or(code.clone(), |text| format!("{code}: {text}"))),
-            )
+            (Status::Error, Some([code].into_iter().chain(explanation()).join(": ")))
         }
     }
 }
 
 fn signal_name(signal: i32) -> String {
-    let name = match signal {
-        libc::SIGILL => "SIGILL",
-        libc::SIGABRT => "SIGABRT",
-        libc::SIGBUS => "SIGBUS",
-        libc::SIGFPE => "SIGFPE",
-        // Nobody but the system's own memory killer would send it.
-        libc::SIGKILL => "SIGKILL (is the machine out of memory?)",
-        libc::SIGSEGV => "SIGSEGV",
-        libc::SIGTERM => "SIGTERM",
-        _ => return format!("signal {signal}"),
-    };
-    name.into()
-}
-
-/// The lines of a result file, in the order in which the tasks first appear; the last of several for a task counts.
-#[derive(Debug, Default)]
-pub struct Results {
-    /// The records, one for each task and property.
-    pub records: Vec<Record>,
-    /// Bytes of complete lines; what follows was cut off when its writer died.
-    complete: u64,
-    /// Whether something follows.
-    pub cut_off: bool,
-}
-
-/// Reads a result file. Only the last line may be incomplete.
-pub fn read(path: &Path) -> Result<Results, Error> {
-    let bytes = fs::read(path).map_err(Error::file("read", path))?;
-    let complete = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
-    let mut results = Results {
-        complete: complete as u64,
-        cut_off: complete < bytes.len(),
-        ..Results::default()
-    };
-    let mut places = BTreeMap::new();
-    for (index, line) in bytes[..complete].split(|byte| *byte == b'\n').enumerate() {
-        if line.is_empty() {
-            continue;
-        }
-        let record: Record = serde_json::from_slice(line).map_err(|e| Error::Results {
-            path: path.into(),
-            line: index + 1,
-            message: e.to_string(),
-        })?;
-        let place = *places.entry(record.key()).or_insert(results.records.len());
-        if place < results.records.len() {
-            results.records[place] = record;
-        } else {
-            results.records.push(record);
-        }
+    match signal_hook::low_level::signal_name(signal) {
+        Some("SIGKILL") => "SIGKILL (is the machine out of memory?)".into(),
+        Some(name) => name.into(),
+        None => format!("signal {signal}"),
     }
-    Ok(results)
 }
 
-/// What to do with a result file that is there already.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Existing {
-    /// Refuse.
+/// The contents of a result file.
+#[derive(Clone, Debug, Default)]
+pub struct ResultFile {
+    /// The file stem, which labels records without a configuration name.
+    pub name: String,
+    /// The directory that log paths are relative to.
+    pub folder: PathBuf,
+    /// One record per run, in order of first appearance.
+    pub records: Vec<Record>,
+}
+
+impl ResultFile {
+    /// Reads a result file. An incomplete last line is skipped with a warning.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the file is unreadable or a complete line is malformed.
+    pub fn read(path: &Path) -> Result<ResultFile> {
+        let (records, complete) = read_records(path)?;
+        if complete < path.metadata()?.len() {
+            note(&format!("{}: the last line is incomplete and ignored", path.display()));
+        }
+        Ok(ResultFile { name: stem(path), folder: parent(path).into(), records })
+    }
+
+    pub(crate) fn read_all(paths: &[PathBuf]) -> Result<Vec<ResultFile>> {
+        paths.iter().map(|path| ResultFile::read(path)).collect()
+    }
+}
+
+/// Parses the complete lines of a file and returns their total length in bytes.
+fn read_records(path: &Path) -> Result<(Vec<Record>, u64)> {
+    let bytes = fs::read(path).map_err(cannot("read", path))?;
+    let complete = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
+    let lines = bytes[..complete].split(|byte| *byte == b'\n').zip(1..);
+    let records = lines.filter(|(line, _)| !line.is_empty()).map(|(line, number)| {
+        serde_json::from_slice(line)
+            .with_context(|| format!("{}:{number}: not a result line", path.display()))
+    });
+    Ok((records.process_results(|records| deduplicate(records))?, complete as u64))
+}
+
+/// Keeps the last record of each run, at the position of the first.
+pub(crate) fn deduplicate(records: impl Iterator<Item = Record>) -> Vec<Record> {
+    records.map(|record| (record.key(), record)).collect::<IndexMap<_, _>>().into_values().collect()
+}
+
+/// What to do with an existing result file.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Existing {
     Keep,
-    /// Add what is missing.
     Resume,
-    /// Begin anew.
     Overwrite,
 }
 
-/// Appends to a result file that no other process writes to.
+/// Appends to an exclusively locked result file.
 #[derive(Debug)]
-pub struct Writer {
+pub(crate) struct Writer {
     file: File,
     path: PathBuf,
     length: u64,
 }
 
 impl Writer {
-    /// Opens the file and returns what it holds already.
-    pub fn open(path: &Path, existing: Existing) -> Result<(Writer, Vec<Record>), Error> {
-        if let Some(folder) = path.parent() {
-            fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
-        }
-        let file = OpenOptions::new()
-            .append(true)
-            .create(true)
-            .open(path)
-            .map_err(Error::file("write", path))?;
+    /// Opens and locks the file. Returns the existing records when resuming.
+    pub(crate) fn open(path: &Path, existing: Existing) -> Result<(Writer, Vec<Record>)> {
+        fs::create_dir_all(parent(path)).map_err(cannot("create", parent(path)))?;
+        let file =
+            File::options().append(true).create(true).open(path).map_err(cannot("write", path))?;
+        let name = path.display();
         match file.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock) => {
-                return Err(Error::Usage(format!(
-                    "{} is being written by another process",
-                    path.display()
-                )));
-            }
-            Err(TryLockError::Error(source)) => return Err(Error::file("lock", path)(source)),
+            Err(TryLockError::WouldBlock) => bail!("{name} is being written by another process"),
+            result => result.with_context(|| format!("cannot lock {name}"))?,
         }
-        let metadata = file.metadata().map_err(Error::file("read", path))?;
-        let mut length = metadata.len();
-        let mut records = Vec::new();
-        if metadata.is_file() && length > 0 {
+        let (mut records, mut length) = (Vec::new(), 0);
+        if path.is_file() && file.metadata()?.len() > 0 {
             match existing {
-                Existing::Keep => {
-                    let message =
-                        "exists; --resume adds the tasks it lacks, --overwrite begins anew";
-                    return Err(Error::Usage(format!("{} {message}", path.display())));
-                }
-                Existing::Resume => {
-                    let results = read(path)?;
-                    length = results.complete;
-                    records = results.records;
-                }
-                Existing::Overwrite => length = 0,
+                Existing::Keep => bail!("{name} exists; use --resume or --overwrite"),
+                Existing::Resume => (records, length) = read_records(path)?,
+                Existing::Overwrite => {}
             }
-            file.set_len(length).map_err(Error::file("write", path))?;
+            file.set_len(length).map_err(cannot("write", path))?;
         }
         Ok((Writer { file, path: path.into(), length }, records))
     }
 
-    /// Writes one line at once. If that fails, the file still ends in a complete line.
-    pub fn append(&mut self, record: &Record) -> Result<(), Error> {
-        let mut line = serde_json::to_vec(record)
-            .map_err(io::Error::from)
-            .map_err(Error::file("write", &self.path))?;
+    /// Appends one line. On failure, a partial line is removed.
+    pub(crate) fn append(&mut self, record: &Record) -> Result<()> {
+        let mut line = serde_json::to_vec(record)?;
         line.push(b'\n');
         if let Err(source) = self.file.write_all(&line) {
-            // The first error is the one to report; a device such as /dev/full has no length.
+            // Truncation fails on devices; report the write error.
             let _ = self.file.set_len(self.length);
-            return Err(Error::file("write", &self.path)(source));
+            return Err(cannot("write", &self.path)(source));
         }
         self.length += line.len() as u64;
         Ok(())
     }
 
-    /// Some file systems report a full disk only now.
-    pub fn finish(self) -> Result<(), Error> {
-        match self.file.sync_data() {
-            // Not a file on a disk.
-            Err(error)
-                if matches!(
-                    error.raw_os_error(),
-                    Some(libc::EINVAL | libc::ENOTSUP | libc::EROFS)
-                ) =>
-            {
-                Ok(())
-            }
-            other => other.map_err(Error::file("write", self.path)),
+    /// Syncs the file; some file systems report a full disk only then.
+    pub(crate) fn finish(self) -> Result<()> {
+        let result = self.file.sync_data();
+        match result.as_ref().map_err(io::Error::raw_os_error) {
+            // Not a regular file.
+            Err(Some(libc::EINVAL | libc::ENOTSUP | libc::EROFS)) => Ok(()),
+            _ => result.map_err(cannot("write", &self.path)),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn late_verdicts_count_only_if_wrong() {
+        let second = Duration::from_secs(1);
+        let limits = Limits { cpu: second, wall: 3 * second, memory: 1 };
+        let late =
+            Outcome { end: Termination::Exited(0), cpu: 2 * second, wall: second, memory: 1 };
+        let answer = Answer { verdict: Some(Verdict::True), ..Answer::default() };
+        let status =
+            |holds| judge(Some(&Expected { holds, subproperty: None }), &answer, &late, &limits).0;
+        assert_eq!([true, false].map(status), [Status::Timeout, Status::Wrong]);
     }
 }

@@ -1,92 +1,68 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a result file says, for people: wrong verdicts by name first, then counts, CPU times, reasons and a table.
+//! The text summary of a result file: wrong verdicts, totals, failure reasons and categories.
 
-use std::{cmp::Reverse, collections::BTreeMap, fmt::Write};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::iter::once;
 
-use crate::{
-    result::{Record, Status},
-    units::{show_bytes, show_seconds},
-    validation::Judgement,
-};
+use itertools::Itertools;
 
-/// Reasons that are listed.
-const MOST_REASONS: usize = 12;
+use crate::grid::{Format, Grid, row};
+use crate::result::{Record, Status};
+use crate::units::{show_bytes, show_seconds};
+use crate::validation::ValidationStatus;
 
-/// Counts over some records.
+/// The maximum number of reasons listed.
+const MAX_REASONS: usize = 12;
+
+/// Totals over a set of records.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Counts {
     /// All records.
     pub tasks: usize,
     /// By status.
     pub by_status: BTreeMap<Status, usize>,
-    /// Correct ones with the verdict TRUE.
+    /// Correct TRUE verdicts.
     pub proofs: usize,
-    /// Correct ones with the verdict FALSE.
+    /// Correct FALSE verdicts.
     pub alarms: usize,
-    /// Points as in the competition on software verification: 2 for a proof, 1 for an alarm, -32 for a wrong proof,
-    /// -16 for a wrong alarm.
+    /// The sum of [`Record::score`].
     pub score: i64,
-    /// Wrong ones with the verdict TRUE.
+    /// Wrong TRUE verdicts.
     pub wrong_proofs: usize,
-    /// Wrong ones with the verdict FALSE.
+    /// Wrong FALSE verdicts.
     pub wrong_alarms: usize,
-    /// CPU seconds of the correct ones.
-    pub cpu_solved: f64,
-    /// Those of the proofs among them.
-    pub cpu_proofs: f64,
-    /// Wall seconds of the correct ones.
-    pub wall_solved: f64,
-    /// Those of the proofs among them.
-    pub wall_proofs: f64,
-    /// Bytes of memory of the correct ones, added up.
-    pub memory_solved: f64,
-    /// CPU seconds of all.
+
+    /// Total CPU time in seconds.
     pub cpu_all: f64,
 }
 
 impl Counts {
-    /// Adds one.
+    /// Counts a record.
     pub fn add(&mut self, record: &Record) {
         self.tasks += 1;
         *self.by_status.entry(record.status).or_default() += 1;
         self.cpu_all += record.cpu_s;
-        let proof = record.is_proof();
-        match (record.status, proof) {
-            (Status::Correct, _) => {
-                self.proofs += usize::from(proof);
-                self.alarms += usize::from(!proof);
-                self.score += if proof { 2 } else { 1 };
-                self.cpu_solved += record.cpu_s;
-                self.wall_solved += record.wall_s;
-                self.memory_solved += record.memory_bytes as f64;
-                if proof {
-                    self.cpu_proofs += record.cpu_s;
-                    self.wall_proofs += record.wall_s;
-                }
-            }
-            (Status::Wrong, true) => {
-                self.score -= 32;
-                self.wrong_proofs += 1;
-            }
-            (Status::Wrong, false) => {
-                self.score -= 16;
-                self.wrong_alarms += 1;
-            }
+        self.score += record.score();
+        match (record.status, record.is_proof()) {
+            (Status::Correct, true) => self.proofs += 1,
+            (Status::Correct, false) => self.alarms += 1,
+            (Status::Wrong, true) => self.wrong_proofs += 1,
+            (Status::Wrong, false) => self.wrong_alarms += 1,
             _ => {}
         }
     }
 
-    /// Correct ones.
+    /// The number of correct verdicts.
     pub fn solved(&self) -> usize {
         self.of(Status::Correct)
     }
 
-    /// Neither correct nor wrong, and not for want of time or memory.
+    /// Inconclusive runs that did not exhaust a resource.
     pub fn other(&self) -> usize {
-        [Status::Unjudged, Status::Unknown, Status::Error, Status::Crash]
-            .map(|status| self.of(status))
-            .iter()
-            .sum()
+        let statuses = [Status::Unjudged, Status::Unknown, Status::Error, Status::Crash];
+        statuses.into_iter().map(|status| self.of(status)).sum()
     }
 
     /// How many have this status.
@@ -102,7 +78,7 @@ pub fn count<'a>(records: impl IntoIterator<Item = &'a Record>) -> Counts {
     counts
 }
 
-/// The whole report.
+/// Renders the summary.
 pub fn report(records: &[Record]) -> String {
     let mut text = wrong(records);
     let total = count(records);
@@ -113,7 +89,7 @@ pub fn report(records: &[Record]) -> String {
     text
 }
 
-/// Wrong verdicts by name, or nothing.
+/// Lists the wrong verdicts; empty if there are none.
 pub fn wrong(records: &[Record]) -> String {
     let mut text = String::new();
     let wrong: Vec<_> = records.iter().filter(|record| record.status == Status::Wrong).collect();
@@ -134,14 +110,14 @@ fn line(text: &mut String, content: impl AsRef<str>) {
 }
 
 fn totals(text: &mut String, records: &[Record], total: &Counts) {
-    line(text, circumstances(records));
+    line(text, setup_line(records));
     for status in Status::ALL {
         let number = total.of(status);
         let detail = match status {
             Status::Correct => format!("  (proofs {}, alarms {})", total.proofs, total.alarms),
             _ => String::new(),
         };
-        // Without a wrong verdict that is worth saying; the absence of the others is not.
+        // The key statuses are shown even if zero.
         if number > 0 || matches!(status, Status::Correct | Status::Wrong | Status::Timeout) {
             line(text, format!("{:<9}{number:>6}{detail}", status.name()));
         }
@@ -149,22 +125,15 @@ fn totals(text: &mut String, records: &[Record], total: &Counts) {
     let solved = total.of(Status::Correct);
     let share = if total.tasks == 0 { 0.0 } else { 100.0 * solved as f64 / total.tasks as f64 };
     line(text, format!("solved {solved} of {} ({share:.1} %), score {}", total.tasks, total.score));
-    let mut cpu: Vec<f64> =
-        records.iter().filter(|r| r.status == Status::Correct).map(|r| r.cpu_s).collect();
+    let mut cpu: Vec<f64> = records.iter().filter(|r| r.is_solved()).map(|r| r.cpu_s).collect();
     let median = median(&mut cpu).map_or("-".into(), show_seconds);
     let memory = records.iter().map(|record| record.memory_bytes).max().unwrap_or(0);
-    line(
-        text,
-        format!(
-            "CPU time of the solved {} s, median {median} s; of all {} s; largest memory {}",
-            show_seconds(total.cpu_solved),
-            show_seconds(total.cpu_all),
-            show_bytes(memory)
-        ),
-    );
+    let [solved, all] = [cpu.iter().fold(0.0, |a, b| a + b), total.cpu_all].map(show_seconds);
+    *text += &format!("CPU time: {solved} s on solved tasks (median {median} s), {all} s in total");
+    line(text, format!("; peak memory {}", show_bytes(memory)));
 }
 
-/// How much of the evidence was accepted, and what was not, with the reasons.
+/// Summarises validation results and lists the unconfirmed verdicts.
 fn evidence(text: &mut String, records: &[Record]) {
     let checked: Vec<_> =
         records.iter().filter_map(|record| Some((record, record.validation.as_ref()?))).collect();
@@ -173,19 +142,16 @@ fn evidence(text: &mut String, records: &[Record]) {
     }
     let confirmed = |proofs: bool| {
         let of = || checked.iter().filter(|(record, _)| record.is_proof() == proofs);
-        let good = of().filter(|(_, checked)| checked.outcome == Judgement::Confirmed).count();
+        let good =
+            of().filter(|(_, checked)| checked.outcome == ValidationStatus::Confirmed).count();
         format!("{good} of {}", of().count())
     };
     let exceptions: Vec<_> =
-        checked.iter().filter(|(_, found)| found.outcome != Judgement::Confirmed).collect();
+        checked.iter().filter(|(_, found)| found.outcome != ValidationStatus::Confirmed).collect();
     let share = 100.0 * exceptions.len() as f64 / checked.len() as f64;
     let (proofs, alarms) = (confirmed(true), confirmed(false));
-    line(
-        text,
-        format!(
-            "evidence confirmed for {proofs} proofs and {alarms} alarms; {share:.1} % are exceptions"
-        ),
-    );
+    *text += &format!("evidence confirmed for {proofs} proofs and {alarms} alarms");
+    line(text, format!("; {share:.1} % are exceptions"));
     for (record, found) in exceptions {
         let reason = found.reason.as_deref().unwrap_or("no reason given");
         line(text, format!("  {} {}: {reason}", record.task, found.outcome.name()));
@@ -193,23 +159,18 @@ fn evidence(text: &mut String, records: &[Record]) {
 }
 
 /// Tool, options and limits, as far as all records agree.
-fn circumstances(records: &[Record]) -> String {
+fn setup_line(records: &[Record]) -> String {
     let Some(first) = records.first() else { return "no results".into() };
     let same = |f: fn(&Record) -> String| {
         if records.iter().all(|r| f(r) == f(first)) { f(first) } else { "various".into() }
     };
-    let mut text = format!("{} tasks, {}", records.len(), same(|r| r.tool.clone()));
-    let options = same(|r| r.options.join(" "));
-    if !options.is_empty() {
-        let _ = write!(text, " {options}");
-    }
+    let command = same(|r| once(&r.tool).chain(&r.options).join(" "));
     let time = same(|r| format!("{} s", r.timelimit_s));
-    let _ =
-        write!(text, ", at most {time} CPU time and {}", same(|r| show_bytes(r.memlimit_bytes)));
-    text
+    let memory = same(|r| show_bytes(r.memlimit_bytes));
+    format!("{} tasks, {command}, at most {time} CPU time and {memory}", records.len())
 }
 
-/// The middle, or the mean of the two middle ones.
+/// Sorts the values and returns their median.
 pub fn median(values: &mut [f64]) -> Option<f64> {
     values.sort_by(f64::total_cmp);
     match values.len() {
@@ -235,20 +196,20 @@ fn reasons(text: &mut String, records: &[Record]) {
     // Stable, so that equal counts stay in the order of the text.
     groups.sort_by_key(|(_, group)| Reverse(group.count));
     line(text, "\nreasons");
-    for ((status, general), group) in groups.iter().take(MOST_REASONS) {
+    for ((status, general), group) in groups.iter().take(MAX_REASONS) {
         line(text, format!("{:>6}  {}: {}", group.count, status.name(), group.show(general)));
     }
-    if groups.len() > MOST_REASONS {
-        let rest: usize = groups[MOST_REASONS..].iter().map(|(_, group)| group.count).sum();
-        line(text, format!("{rest:>6}  {} other reasons", groups.len() - MOST_REASONS));
+    if groups.len() > MAX_REASONS {
+        let rest: usize = groups[MAX_REASONS..].iter().map(|(_, group)| group.count).sum();
+        line(text, format!("{rest:>6}  {} other reasons", groups.len() - MAX_REASONS));
     }
 }
 
-/// Reasons that are the same but for places and names.
+/// A group of reasons that differ only in source locations and identifiers.
 #[derive(Default)]
 struct Reason {
     count: usize,
-    /// What the names are that differ.
+    /// The frequency of each identifier.
     names: BTreeMap<String, usize>,
 }
 
@@ -269,19 +230,19 @@ impl Reason {
     }
 }
 
-/// Stands for a name.
+/// Placeholder for an identifier.
 const NAME: &str = "'_'";
 
-/// The reason with `FILE:LINE` for places and `'_'` for the first name in quotes, and that name, so that what is the same
-/// reason in different programs is counted together.
+/// Normalises a reason for grouping: replaces source locations and the first quoted identifier by
+/// placeholders. Also returns that identifier.
 fn generalise(reason: &str) -> (String, String) {
-    let is_place = |word: &str| {
+    let is_location = |word: &str| {
         word.split_once(':').is_some_and(|(file, rest)| {
             file.contains('.') && rest.starts_with(|c: char| c.is_ascii_digit())
         })
     };
     let words: Vec<_> =
-        reason.split(' ').map(|word| if is_place(word) { "FILE:LINE" } else { word }).collect();
+        reason.split(' ').map(|word| if is_location(word) { "FILE:LINE" } else { word }).collect();
     let text = words.join(" ");
     let quoted = text.split_once('\'').and_then(|(before, rest)| {
         let (name, after) = rest.split_once('\'')?;
@@ -298,31 +259,17 @@ fn table(text: &mut String, records: &[Record], total: &Counts) {
     if categories.len() < 2 {
         return;
     }
-    let present: Vec<Status> = Status::ALL
-        .into_iter()
-        .filter(|s| total.of(*s) > 0 && *s != Status::Correct || *s == Status::Wrong)
-        .collect();
-    let width =
-        categories.keys().map(|name| name.chars().count()).max().unwrap_or(0).max("category".len());
-    let mut header = format!(
-        "\n{:width$} {:>6} {:>7} {:>6} {:>6}",
-        "category", "tasks", "correct", "proofs", "alarms"
-    );
-    for status in &present {
-        let _ = write!(header, " {:>8}", status.name());
-    }
-    line(text, format!("{header} {:>9}", "CPU s"));
-    for (name, counts) in categories.into_iter().chain([("total", total.clone())]) {
-        let correct = counts.of(Status::Correct);
-        let mut row = format!(
-            "{name:width$} {:>6} {correct:>7} {:>6} {:>6}",
-            counts.tasks, counts.proofs, counts.alarms
-        );
-        for status in &present {
-            let _ = write!(row, " {:>8}", counts.of(*status));
-        }
-        line(text, format!("{row} {:>9}", show_seconds(counts.cpu_all)));
-    }
+    let shown = |&s: &Status| s == Status::Wrong || s != Status::Correct && total.of(s) > 0;
+    let present = || Status::ALL.into_iter().filter(shown);
+    let header = ["tasks", "correct", "proofs", "alarms"].into_iter();
+    let header = row("category", header.chain(present().map(Status::name)).chain(["CPU s"]));
+    let cells = |(name, counts): (&&str, &Counts)| {
+        let numbers = [counts.tasks, counts.solved(), counts.proofs, counts.alarms].into_iter();
+        let numbers = numbers.chain(present().map(|status| counts.of(status)));
+        row(name, numbers.map(|n| n.to_string()).chain([show_seconds(counts.cpu_all)]))
+    };
+    let (rows, footer) = (categories.iter().map(cells).collect(), vec![cells((&"total", total))]);
+    *text += &format!("\n{}", Grid { header, rows, footer }.render(Format::Text));
 }
 
 #[cfg(test)]

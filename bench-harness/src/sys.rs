@@ -1,21 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Processes and their groups, by the calls to the operating system that the standard library has no name for.
-//! Linux only. `wait4`, which alone tells what an ended process has used, has no safe wrapper elsewhere and is the only
-//! unsafe code of this crate.
+//! Linux process control and CPU affinity. `wait4` has no safe wrapper and is the only unsafe code
+//! in this crate.
 
-use std::{fs, io, mem, time::Duration};
+use std::time::Duration;
+use std::{fs, io, mem};
 
-use rustix::{
-    io::Errno,
-    process::{
-        Pid, Resource, Rlimit, Signal, WaitId, WaitIdOptions, kill_process, kill_process_group,
-        prlimit, waitid,
-    },
-    thread::{CpuSet, sched_getaffinity, sched_setaffinity},
+use indexmap::IndexMap;
+use rustix::io::Errno;
+use rustix::process::{
+    Pid, Resource, Rlimit, Signal, WaitId, WaitIdOptions, kill_process, kill_process_group,
+    prlimit, waitid,
 };
+use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 
-/// A process that leads its own process group; the group has the same number. It was started by this process, and
-/// nobody else waits for it.
+/// A child process that leads its own process group. It must be reaped only through this type.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Leader(Pid);
 
@@ -29,41 +27,38 @@ pub(crate) struct Reaped {
 }
 
 impl Leader {
-    /// The process with the number of a `std::process::Child`.
+    /// Wraps the PID of a `std::process::Child`.
     pub(crate) fn new(id: u32) -> Leader {
-        Leader(Pid::from_raw(id as i32).expect("the number of a child process is positive"))
+        Leader(Pid::from_raw(id as i32).expect("PIDs are positive"))
     }
 
-    /// The number of the process and of its group.
+    /// The PID, which is also the process group ID.
     pub(crate) fn id(self) -> i32 {
         self.0.as_raw_nonzero().get()
     }
 
-    /// Whether the process has ended. It stays a zombie, so its number (and the group's) cannot be given to another.
+    /// Whether the process has exited. It is left as a zombie, so its PID cannot be reused.
     pub(crate) fn has_ended(self) -> io::Result<bool> {
         let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
         match waitid(WaitId::Pid(self.0), options) {
-            // The signal that interrupted the call is looked for elsewhere.
+            // Signals are handled through the stop flag.
             Err(Errno::INTR) => Ok(false),
             ended => Ok(ended?.is_some()),
         }
     }
 
-    /// Kills every process of the group. Only to be called before [`Leader::reap`], see [`Leader::has_ended`].
+    /// Kills every process of the group. Only to be called before [`Leader::reap`], see
+    /// [`Leader::has_ended`].
     pub(crate) fn kill_group(self) {
-        // It can only fail because nobody is left.
+        // Fails only if the group is empty.
         let _ = kill_process_group(self.0, Signal::KILL);
     }
 
-    /// No core dumps, and a limit of the kernel's own on CPU time, which holds even if nobody watches any more.
-    /// Processes that it starts later inherit both.
+    /// Disables core dumps and sets `RLIMIT_CPU` as a backstop in case the harness dies.
     pub(crate) fn set_limits(self, cpu: Duration) -> io::Result<()> {
         for (resource, limit) in [(Resource::Cpu, cpu.as_secs() + 1), (Resource::Core, 0)] {
-            match prlimit(
-                Some(self.0),
-                resource,
-                Rlimit { current: Some(limit), maximum: Some(limit) },
-            ) {
+            let limit = Rlimit { current: Some(limit), maximum: Some(limit) };
+            match prlimit(Some(self.0), resource, limit) {
                 // It has ended already.
                 Err(Errno::SRCH) => return Ok(()),
                 other => other?,
@@ -100,7 +95,7 @@ impl Leader {
     }
 }
 
-/// Sends a signal to a process that is known to belong to a run: SIGKILL, or SIGTERM that it can react to.
+/// Sends SIGKILL if `at_once`, otherwise SIGTERM.
 pub(crate) fn kill(pid: i32, at_once: bool) {
     if let Some(pid) = Pid::from_raw(pid) {
         // It can only fail because the process is gone.
@@ -108,8 +103,8 @@ pub(crate) fn kill(pid: i32, at_once: bool) {
     }
 }
 
-/// The processor cores that this program may use, in the order in which they are given to runs: hardware threads of the
-/// same core are neighbours if all are `needed`, and otherwise the first threads of all cores come first.
+/// The available logical CPUs in allocation order: one per physical core if that yields `needed`,
+/// otherwise all, with siblings adjacent.
 pub(crate) fn cores(needed: usize) -> Vec<usize> {
     let Ok(set) = sched_getaffinity(None) else { return Vec::new() };
     let available: Vec<usize> = (0..CpuSet::MAX_CPU).filter(|&cpu| set.is_set(cpu)).collect();
@@ -121,20 +116,15 @@ pub(crate) fn cores(needed: usize) -> Vec<usize> {
 }
 
 fn arrange(cpus: Vec<(usize, String)>, needed: usize) -> Vec<usize> {
-    let mut physical: Vec<(String, Vec<usize>)> = Vec::new();
+    let mut physical: IndexMap<String, Vec<usize>> = IndexMap::new();
     for (cpu, siblings) in cpus {
-        match physical.iter_mut().find(|(known, _)| *known == siblings) {
-            Some((_, threads)) => threads.push(cpu),
-            None => physical.push((siblings, vec![cpu])),
-        }
+        physical.entry(siblings).or_default().push(cpu);
     }
-    if needed > physical.len() {
-        return physical.into_iter().flat_map(|(_, threads)| threads).collect();
-    }
-    physical.into_iter().map(|(_, threads)| threads[0]).collect()
+    let per_core = if needed > physical.len() { usize::MAX } else { 1 };
+    physical.into_values().flat_map(|threads| threads.into_iter().take(per_core)).collect()
 }
 
-/// Binds this thread, and processes that it starts later, to the cores.
+/// Pins this thread and its future child processes to the cores.
 pub(crate) fn pin(cores: &[usize]) -> io::Result<()> {
     let mut set = CpuSet::new();
     cores.iter().for_each(|&core| set.set(core));

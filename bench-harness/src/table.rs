@@ -1,28 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Tables of a matrix: a row for each task in the style of the theses or with verdicts, the summary of each
-//! configuration, scores as in the competition on software verification.
+//! Result tables, per-configuration summaries and SV-COMP scores.
 
 use std::collections::BTreeMap;
+use std::iter::once;
 
 use clap::ValueEnum;
+use itertools::Itertools;
 
-use crate::{
-    answer::Verdict,
-    grid::Grid,
-    matrix::{Column, Matrix, Metric},
-    result::{Record, Status},
-    summary::{Counts, count},
-    units::{significant, thesis_seconds},
-};
+use crate::aggregate::{Aggregate, mean};
+use crate::answer::Verdict;
+use crate::grid::{Grid, row};
+use crate::matrix::{Matrix, Metric, Row, VerdictFilter};
+use crate::result::{Record, Status};
+use crate::summary::{Counts, count};
+use crate::units::{show_number, significant, thesis_seconds};
 
-/// What a cell says.
+/// The cell style.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Style {
-    /// CPU time of solved tasks with three significant digits, `>1800` for a timeout, `MO` for too little memory, `?` for
-    /// a tool that gave up.
+    /// The value for solved tasks; `>LIMIT` for a timeout, `MO` for out of memory, `?` for unknown.
     #[default]
     Thesis,
-    /// Verdict or status, and the CPU time of all.
+    /// The verdict or status, followed by the value.
     Verdict,
 }
 
@@ -32,7 +31,7 @@ pub enum Rows {
     /// All.
     #[default]
     All,
-    /// Those of which the configurations make something different.
+    /// Tasks on which the configurations differ.
     Different,
     /// None: only the summary.
     None,
@@ -40,35 +39,24 @@ pub enum Rows {
 
 /// The table of tasks and configurations, the summary below it.
 pub fn table(matrix: &Matrix, style: Style, rows: Rows, metric: &Metric) -> Grid {
-    let mut grid = Grid { header: vec!["task".into()], ..Grid::default() };
-    grid.header.extend(matrix.columns.iter().map(|column| column.label.clone()));
-    let several_properties =
-        matrix.rows.windows(2).any(|pair| pair[0].property != pair[1].property);
-    for (row, cells) in matrix.rows.iter().zip(&matrix.cells) {
-        if rows == Rows::None || rows == Rows::Different && !Matrix::differs(cells) {
-            continue;
-        }
-        let name = if several_properties {
-            format!("{} ({})", row.task, row.property)
-        } else {
-            row.task.clone()
-        };
-        let texts = cells
-            .iter()
-            .map(|cell| cell.as_ref().map_or("-".into(), |record| show(record, style, metric)));
-        grid.rows.push([name].into_iter().chain(texts).collect());
+    let mut grid = Grid::new(row("task", matrix.labels()));
+    let one_property = matrix.rows.iter().map(|row| &row.property).all_equal();
+    let shown = |row: &&Row| rows == Rows::All || rows == Rows::Different && row.differs();
+    let text = |cell: &Option<Record>| cell.as_ref().map_or("-".into(), |r| show(r, style, metric));
+    for Row { task, property, cells, .. } in matrix.rows.iter().filter(shown) {
+        let name = if one_property { task } else { &format!("{task} ({property})") };
+        grid.rows.push(row(name, cells.iter().map(text)));
     }
     grid.footer = summary(matrix);
     grid
 }
 
-/// One cell.
+/// Formats one cell.
 pub fn show(record: &Record, style: Style, metric: &Metric) -> String {
     let value = match (metric.of(record), metric) {
         (Some(value), Metric::Cpu | Metric::Wall) => thesis_seconds(value),
         (Some(value), Metric::Memory) => format!("{} MB", significant(value / 1e6, 3)),
-        (Some(value), Metric::Statistic(_)) if value.fract() == 0.0 => format!("{value}"),
-        (Some(value), Metric::Statistic(_)) => significant(value, 3),
+        (Some(value), Metric::Statistic(_)) => show_number(value),
         (None, _) => "-".into(),
     };
     match style {
@@ -92,25 +80,25 @@ pub fn show(record: &Record, style: Style, metric: &Metric) -> String {
     }
 }
 
-/// The rows of the papers' summaries: results, causes of failure, hours with the average seconds in parentheses, all
-/// with two significant digits.
-pub fn summary(matrix: &Matrix) -> Vec<Vec<String>> {
-    let all: Vec<Counts> = (0..matrix.columns.len()).map(|column| matrix.counts(column)).collect();
-    let alone = matrix.solved_by_only_one();
-    let row = |name: &str, show: &dyn Fn(&Counts) -> String| -> Vec<String> {
-        [name.to_string()].into_iter().chain(all.iter().map(show)).collect()
+/// The summary rows, with times rounded to two significant digits.
+fn summary(matrix: &Matrix) -> Vec<Vec<String>> {
+    let columns = || 0..matrix.columns.len();
+    let counts = columns().map(|column| matrix.counts(column)).collect_vec();
+    let number = |name, get: fn(&Counts) -> usize| row(name, counts.iter().map(get));
+    let average = |column, only, metric: &Metric, unit: f64| {
+        let value = Aggregate::Reduce(mean, Some(only), metric.clone()).of(matrix, column);
+        value.map_or("-".into(), |value| significant(value / unit, 2))
     };
-    let number =
-        |name: &str, get: fn(&Counts) -> usize| row(name, &|counts| get(counts).to_string());
-    let time = |name: &str, get: fn(&Counts) -> (f64, usize)| {
-        row(name, &|counts| {
-            let (seconds, runs) = get(counts);
-            if runs == 0 {
-                "-".into()
-            } else {
-                format!("{} ({})", hours(seconds), significant(seconds / runs as f64, 2))
-            }
-        })
+    let time = |name, only, metric: Metric| {
+        let total = Aggregate::Reduce(sum, Some(only), metric.clone());
+        let cell = |column| match total.of(matrix, column) {
+            Some(total) => format!("{} ({})", hours(total), average(column, only, &metric, 1.0)),
+            None => "-".into(),
+        };
+        row(name, columns().map(cell))
+    };
+    let averages = |name: &str, metric, unit| {
+        row(name, columns().map(|c| average(c, VerdictFilter::All, &metric, unit)))
     };
     let mut rows = vec![
         number("tasks", |c| c.tasks),
@@ -122,26 +110,18 @@ pub fn summary(matrix: &Matrix) -> Vec<Vec<String>> {
         number("timeouts", |c| c.of(Status::Timeout)),
         number("out of memory", |c| c.of(Status::Memory)),
         number("other inconclusive", Counts::other),
-        time("CPU time of correct (avg s)", |c| (c.cpu_solved, c.solved())),
-        time("wall time of correct (avg s)", |c| (c.wall_solved, c.solved())),
-        time("CPU time of proofs (avg s)", |c| (c.cpu_proofs, c.proofs)),
-        time("CPU time of alarms (avg s)", |c| (c.cpu_solved - c.cpu_proofs, c.alarms)),
-        row("average memory of correct (MB)", &|c| match c.solved() {
-            0 => "-".into(),
-            solved => significant(c.memory_solved / solved as f64 / 1e6, 2),
-        }),
-        row("score", &|c| c.score.to_string()),
+        time("CPU time of correct (avg s)", VerdictFilter::All, Metric::Cpu),
+        time("wall time of correct (avg s)", VerdictFilter::All, Metric::Wall),
+        time("CPU time of proofs (avg s)", VerdictFilter::Proofs, Metric::Cpu),
+        time("CPU time of alarms (avg s)", VerdictFilter::Alarms, Metric::Cpu),
+        averages("average memory of correct (MB)", Metric::Memory, 1e6),
+        row("score", counts.iter().map(|c| c.score)),
     ];
     if matrix.columns.len() > 1 {
-        let numbers = alone.iter().map(|rows| rows.len().to_string());
-        rows.push(["solved by only this one".to_string()].into_iter().chain(numbers).collect());
+        rows.push(row("solved by only this one", columns().map(|c| matrix.uniquely_solved(c))));
     }
-    for label in common_statistics(matrix) {
-        let average = |column| {
-            average(matrix.records(column), &label).map_or("-".into(), |v| significant(v, 2))
-        };
-        let name = format!("average {label}");
-        rows.push([name].into_iter().chain((0..matrix.columns.len()).map(average)).collect());
+    for label in matrix.statistics() {
+        rows.push(averages(&format!("average {label}"), Metric::Statistic(label.into()), 1.0));
     }
     rows
 }
@@ -155,43 +135,16 @@ fn hours(seconds: f64) -> String {
     }
 }
 
-/// Labels of the numbers that tools printed, sorted.
-pub fn common_statistics(matrix: &Matrix) -> Vec<String> {
-    let mut labels: BTreeMap<&str, ()> = BTreeMap::new();
-    for record in matrix.cells.iter().flatten().flatten() {
-        labels.extend(record.statistics.keys().map(|label| (label.as_str(), ())));
-    }
-    labels.into_keys().map(String::from).collect()
-}
-
-/// The average of a statistic over the correct results that have it.
-pub fn average<'a>(records: impl Iterator<Item = &'a Record>, label: &str) -> Option<f64> {
-    let correct = records.filter(|record| record.status == Status::Correct);
-    let values: Vec<f64> =
-        correct.filter_map(|record| record.statistics.get(label).copied()).collect();
-    (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
-}
-
-/// Everything about every run: a row for each task, for each configuration its status, verdict, times, memory and
-/// statistics.
+/// A table with the status, verdict, resource usage and statistics of every run.
 pub fn raw(matrix: &Matrix) -> Grid {
-    let labels = common_statistics(matrix);
-    let mut grid = Grid {
-        header: ["task", "property", "expected"].map(String::from).to_vec(),
-        ..Grid::default()
-    };
-    for Column { label, .. } in &matrix.columns {
-        let fixed = ["status", "verdict", "cpu_s", "wall_s", "memory_bytes"];
-        grid.header.extend(
-            fixed
-                .into_iter()
-                .chain(labels.iter().map(String::as_str))
-                .map(|n| format!("{label}: {n}")),
-        );
+    let labels = matrix.statistics();
+    let mut grid = Grid::new(row("task", ["property", "expected"]));
+    for label in matrix.labels() {
+        let fields = ["status", "verdict", "cpu_s", "wall_s", "memory_bytes"].iter().chain(&labels);
+        grid.header.extend(fields.map(|field| format!("{label}: {field}")));
     }
-    for (row, cells) in matrix.rows.iter().zip(&matrix.cells) {
-        let mut line =
-            vec![row.task.clone(), row.property.clone(), row.expected.clone().unwrap_or_default()];
+    for Row { task, property, expected, cells, .. } in &matrix.rows {
+        let mut line = row(task, [property, expected.as_deref().unwrap_or_default()]);
         for cell in cells {
             let Some(record) = cell else {
                 line.extend(std::iter::repeat_n(String::new(), 5 + labels.len()));
@@ -200,56 +153,36 @@ pub fn raw(matrix: &Matrix) -> Grid {
             let verdict = record.verdict.map_or("", Verdict::name).to_string();
             line.extend([record.status.name().to_string(), verdict, record.cpu_s.to_string()]);
             line.extend([record.wall_s.to_string(), record.memory_bytes.to_string()]);
-            line.extend(
-                labels
-                    .iter()
-                    .map(|l| record.statistics.get(l).map_or(String::new(), f64::to_string)),
-            );
+            let values = labels.iter().map(|&label| record.statistics.get(label));
+            line.extend(values.map(|value| value.map_or(String::new(), f64::to_string)));
         }
         grid.rows.push(line);
     }
     grid
 }
 
-/// Points of each configuration in each category and together. The weighted sum gives each category the same weight, as
-/// the competition does: the points divided by the number of tasks, averaged over the categories and multiplied by the
-/// number of all tasks.
+/// Scores per category and in total. The weighted total normalises categories to equal weight, as
+/// in SV-COMP.
 pub fn scores(matrix: &Matrix) -> Grid {
-    let mut grid = Grid { header: vec!["category".into(), "tasks".into()], ..Grid::default() };
-    grid.header.extend(matrix.columns.iter().map(|column| column.label.clone()));
-    let mut categories: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-    for (index, row) in matrix.rows.iter().enumerate() {
-        categories.entry(&row.category).or_default().push(index);
-    }
-    let mut weighted = vec![0.0; matrix.columns.len()];
+    let mut grid = Grid::new(row("category", row("tasks", matrix.labels())));
+    let categories = matrix.rows.iter().into_group_map_by(|row| &row.category);
+    let categories: BTreeMap<_, _> = categories.into_iter().collect();
+    let line = |name: &str, tasks: usize, score: &dyn Fn(usize) -> i64| {
+        row(name, once(tasks as i64).chain((0..matrix.columns.len()).map(score)))
+    };
+    let score = |rows: &[&Row], at: usize| count(rows.iter().flat_map(|row| &row.cells[at])).score;
     for (name, rows) in &categories {
-        let mut line = vec![name.to_string(), rows.len().to_string()];
-        for (column, weighted) in weighted.iter_mut().enumerate() {
-            let score =
-                count(rows.iter().filter_map(|&row| matrix.cells[row][column].as_ref())).score;
-            *weighted += score as f64 / rows.len() as f64;
-            line.push(score.to_string());
-        }
-        grid.rows.push(line);
+        grid.rows.push(line(name, rows.len(), &|column| score(rows, column)));
     }
     let tasks = matrix.rows.len();
-    let greatest: i64 =
-        matrix.rows.iter().map(|row| 1 + i64::from(row.expected.as_deref() == Some("true"))).sum();
-    let line = |name: &str, values: Vec<String>| {
-        [name.to_string(), tasks.to_string()].into_iter().chain(values).collect()
-    };
-    let columns = 0..matrix.columns.len();
-    grid.footer.push(line(
-        "total",
-        columns.map(|column| matrix.counts(column).score.to_string()).collect(),
-    ));
+    grid.footer.push(line("total", tasks, &|column| matrix.counts(column).score));
     if categories.len() > 1 {
-        let factor = tasks as f64 / categories.len() as f64;
-        grid.footer.push(line(
-            "weighted",
-            weighted.iter().map(|w| format!("{:.0}", w * factor)).collect(),
-        ));
+        grid.footer.push(line("weighted", tasks, &|column| {
+            let per_task = categories.values().map(|r| score(r, column) as f64 / r.len() as f64);
+            (mean(&per_task.collect_vec()) * tasks as f64).round_ties_even() as i64
+        }));
     }
-    grid.footer.push(line("greatest possible", vec![greatest.to_string(); matrix.columns.len()]));
+    let safe = matrix.rows.iter().filter(|row| row.expected.as_deref() == Some("true")).count();
+    grid.footer.push(line("greatest possible", tasks, &|_| (tasks + safe) as i64));
     grid
 }

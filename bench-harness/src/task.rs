@@ -1,39 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Verification tasks: `.set` files and task definitions in YAML (format 2.0 of BenchExec, without the parts that
-//! concern witnesses). Keys that are not known are ignored, as BenchExec does.
+//! Verification tasks: `.set` files and task definitions in YAML (format 2.0 of BenchExec, without
+//! the parts that concern witnesses). Keys that are not known are ignored, as BenchExec does.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fs,
-    path::{Path, PathBuf},
-};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result, bail, ensure};
+use itertools::Itertools;
 use serde::Deserialize;
 
-use crate::error::Error;
+use crate::files;
+use crate::files::{cannot, parent, stem};
 
 /// A program together with one property.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Task {
-    /// `CATEGORY/NAME`: the last folder and the name of the definition file, the same on every machine.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Task {
+    /// `CATEGORY/NAME`: the last folder and the name of the definition file, the same on every
+    /// machine.
     pub name: String,
-    /// The folder the definition lies in.
+    /// The name of the definition's directory.
     pub category: String,
     /// The programs, absolute.
     pub inputs: Vec<PathBuf>,
-    /// The name of the property: that of its file without the ending.
+    /// The stem of the property file.
     pub property: String,
     /// The property file, absolute.
     pub property_file: PathBuf,
-    /// What is known about the property, if anything.
     pub expected: Option<Expected>,
-    /// For which sizes of C's types, if the definition says so.
     pub data_model: Option<DataModel>,
 }
 
 /// The expected verdict.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Expected {
+pub(crate) struct Expected {
     /// The property holds.
     pub holds: bool,
     /// Which of several joined properties is violated.
@@ -42,7 +42,7 @@ pub struct Expected {
 
 impl Expected {
     /// `true`, `false` or `false(valid-deref)`.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         match &self.subproperty {
             Some(name) => format!("{}({name})", self.holds),
             None => self.holds.to_string(),
@@ -50,9 +50,9 @@ impl Expected {
     }
 }
 
-/// Sizes of C's types.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-pub enum DataModel {
+/// The sizes of C types.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+pub(crate) enum DataModel {
     /// `int`, `long` and pointers have 32 bits.
     #[serde(rename = "ILP32")]
     Ilp32,
@@ -61,40 +61,17 @@ pub enum DataModel {
     Lp64,
 }
 
-impl DataModel {
-    /// As task definitions write it.
-    pub fn name(self) -> &'static str {
-        match self {
-            DataModel::Ilp32 => "ILP32",
-            DataModel::Lp64 => "LP64",
-        }
-    }
-
-    /// The option of the tools that selects it.
-    pub fn option(self) -> &'static str {
-        match self {
-            DataModel::Ilp32 => "--32",
-            DataModel::Lp64 => "--64",
-        }
-    }
-}
-
 /// Tasks in the order of the arguments, and how many definitions had no such property.
 #[derive(Debug, Default)]
-pub struct Tasks {
+pub(crate) struct Tasks {
     /// The tasks, each once.
     pub tasks: Vec<Task>,
     /// Definitions without the property asked for.
     pub without_property: usize,
 }
 
-/// The files that a path or a pattern stands for, relative to the folder.
-pub fn files(folder: &Path, pattern: &str) -> Result<Vec<PathBuf>, Error> {
-    expand(folder, pattern).map_err(Error::Usage)
-}
-
-/// The task definitions that the files name, which are definitions or lists of them (`.set`).
-pub fn definitions(files: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
+/// Expands `.set` files into task definitions; other definitions are passed through.
+pub(crate) fn definitions(files: &[PathBuf]) -> Result<Vec<PathBuf>> {
     let mut definitions = Vec::new();
     for file in files {
         match file.extension().and_then(|e| e.to_str()) {
@@ -102,36 +79,31 @@ pub fn definitions(files: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
             Some("yml" | "yaml") => definitions.push(file.clone()),
             _ => {
                 let message = "expected a task definition (.yml) or a list of them (.set)";
-                return Err(Error::Usage(format!("{}: {message}", file.display())));
+                bail!("{}: {message}", file.display());
             }
         }
     }
     Ok(definitions)
 }
 
-/// Reads `.set` files and task definitions, in this order of precedence by the ending of the name.
-pub fn load(files: &[PathBuf], property: &str) -> Result<Tasks, Error> {
+/// Loads the tasks that have `property` from `.set` files and task definitions.
+pub(crate) fn load(files: &[PathBuf], property: &str) -> Result<Tasks> {
     let definitions = definitions(files)?;
     let mut loaded = Tasks::default();
     let mut seen = BTreeSet::new();
     let mut names: BTreeMap<String, PathBuf> = BTreeMap::new();
     for definition in definitions {
-        let path = definition.canonicalize().map_err(Error::file("read", definition))?;
+        let path = definition.canonicalize().map_err(cannot("read", &definition))?;
         if !seen.insert(path.clone()) {
             continue;
         }
-        let Some(task) = read_definition(&path, property)? else {
+        let Some(task) = files::parse(&path, |text| parse_task(text, &path, property))? else {
             loaded.without_property += 1;
             continue;
         };
-        // Results are told apart by the name, so it must not be ambiguous.
+        // Results are keyed by name, so names must be unique.
         if let Some(other) = names.insert(task.name.clone(), path.clone()) {
-            let message = format!(
-                "has the same name '{}' as {}; run them separately",
-                task.name,
-                other.display()
-            );
-            return Err(Error::Task { path, message });
+            bail!("{} and {} have the same task name", path.display(), other.display());
         }
         loaded.tasks.push(task);
     }
@@ -139,21 +111,16 @@ pub fn load(files: &[PathBuf], property: &str) -> Result<Tasks, Error> {
 }
 
 /// One path or pattern a line, relative to the set; `#` begins a comment.
-fn read_set(path: &Path) -> Result<Vec<PathBuf>, Error> {
-    let text = fs::read_to_string(path).map_err(Error::file("read", path))?;
-    let folder = path.parent().unwrap_or(Path::new(""));
+fn read_set(path: &Path) -> Result<Vec<PathBuf>> {
+    let text = fs::read_to_string(path).map_err(cannot("read", path))?;
+    let folder = parent(path);
     let mut files = Vec::new();
     for (index, line) in text.lines().enumerate() {
         let line = line.split('#').next().unwrap_or_default().trim();
-        if line.is_empty() {
-            continue;
+        let position = || format!("{}:{}", path.display(), index + 1);
+        if !line.is_empty() {
+            files.extend(expand(folder, line).with_context(position)?);
         }
-        let found = expand(folder, line).map_err(|message| Error::Set {
-            path: path.into(),
-            line: index + 1,
-            message,
-        })?;
-        files.extend(found);
     }
     Ok(files)
 }
@@ -189,32 +156,22 @@ struct Options {
 }
 
 /// `None` if the definition does not have the property.
-fn read_definition(path: &Path, property: &str) -> Result<Option<Task>, Error> {
-    let text = fs::read_to_string(path).map_err(Error::file("read", path))?;
-    let bad = |message: String| Error::Task { path: path.into(), message };
-    let definition: Definition = yaml_serde::from_str(&text).map_err(|e| bad(e.to_string()))?;
-    if !["1.0", "2.0", "2.1"].contains(&definition.format_version.as_str()) {
-        return Err(bad(format!("format_version '{}' is not known", definition.format_version)));
-    }
-    if definition.options.language.as_ref().is_some_and(|language| language != "C") {
-        return Err(bad("the language is not C".into()));
-    }
-    let entry = definition
-        .properties
-        .into_iter()
-        .find(|entry| stem(Path::new(&entry.property_file)) == property);
+fn parse_task(text: &str, path: &Path, property: &str) -> Result<Option<Task>> {
+    let Definition { format_version, input_files, properties, options } =
+        yaml_serde::from_str(text)?;
+    let supported = ["1.0", "2.0", "2.1"].contains(&format_version.as_str());
+    ensure!(supported, "format_version '{format_version}' is not known");
+    ensure!(options.language.is_none_or(|language| language == "C"), "the language is not C");
+    let entry = properties.into_iter().find(|entry| stem(&entry.property_file) == property);
     let Some(entry) = entry else { return Ok(None) };
     let folder = path.parent().unwrap_or(Path::new("/"));
-    let patterns = match definition.input_files {
+    let patterns = match input_files {
         OneOrMore::One(pattern) => vec![pattern],
         OneOrMore::More(patterns) => patterns,
     };
-    let mut inputs = Vec::new();
-    for pattern in patterns {
-        inputs.extend(expand(folder, &pattern).map_err(bad)?);
-    }
+    let inputs = patterns.iter().map(|text| expand(folder, text)).flatten_ok().try_collect()?;
     let property_file = folder.join(&entry.property_file);
-    let property_file = property_file.canonicalize().map_err(Error::file("read", property_file))?;
+    let property_file = property_file.canonicalize().map_err(cannot("read", &property_file))?;
     let category = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let expected =
         entry.expected_verdict.map(|holds| Expected { holds, subproperty: entry.subproperty });
@@ -225,88 +182,31 @@ fn read_definition(path: &Path, property: &str) -> Result<Option<Task>, Error> {
         property: property.into(),
         property_file,
         expected,
-        data_model: definition.options.data_model,
+        data_model: options.data_model,
     }))
 }
 
-fn stem(path: &Path) -> String {
-    path.file_stem().unwrap_or_default().to_string_lossy().into_owned()
-}
-
-/// The file, or the sorted files whose paths match `*` and `?`, which never match a separator; none is an error.
-fn expand(folder: &Path, pattern: &str) -> Result<Vec<PathBuf>, String> {
+/// The files matching a glob pattern relative to `folder`, sorted. Fails if there are none.
+pub(crate) fn expand(folder: &Path, pattern: &str) -> Result<Vec<PathBuf>> {
     let path = folder.join(pattern);
-    let is_pattern = |name: &str| name.contains(['*', '?']);
-    if !is_pattern(pattern) {
-        return if path.is_file() {
-            Ok(vec![path])
-        } else {
-            Err(format!("no such file: {}", path.display()))
-        };
+    if path.is_file() {
+        return Ok(vec![path]);
     }
-    let mut found = vec![folder.to_path_buf()];
-    for component in Path::new(pattern).components() {
-        let name = component.as_os_str().to_string_lossy();
-        if !is_pattern(&name) {
-            found.iter_mut().for_each(|path| path.push(component));
-            continue;
-        }
-        let mut deeper = Vec::new();
-        for parent in &found {
-            // An empty path is the current folder.
-            let readable = if parent.as_os_str().is_empty() { Path::new(".") } else { parent };
-            match fs::read_dir(readable) {
-                Ok(entries) => deeper.extend(
-                    entries
-                        .flatten()
-                        .map(|entry| entry.file_name())
-                        .filter(|entry| {
-                            matches(name.as_bytes(), entry.to_string_lossy().as_bytes())
-                        })
-                        .map(|entry| parent.join(entry)),
-                ),
-                // Among many, some may be files.
-                Err(e) if found.len() == 1 => {
-                    return Err(format!("cannot read {}: {e}", parent.display()));
-                }
-                Err(_) => {}
-            }
-        }
-        found = deeper;
-    }
-    found.retain(|path| path.is_file());
-    found.sort();
-    if found.is_empty() { Err(format!("no file matches {}", path.display())) } else { Ok(found) }
+    let pattern = Path::new(&glob::Pattern::escape(&folder.to_string_lossy())).join(pattern);
+    let matches = glob::glob(&pattern.to_string_lossy())?.flatten();
+    let found = matches.filter(|path| path.is_file()).collect_vec();
+    ensure!(!found.is_empty(), "no such file: {}", path.display());
+    Ok(found)
 }
 
-fn matches(pattern: &[u8], name: &[u8]) -> bool {
-    match (pattern.split_first(), name.split_first()) {
-        (None, None) => true,
-        (Some((b'*', rest)), _) => {
-            matches(rest, name)
-                || name.split_first().is_some_and(|(_, tail)| matches(pattern, tail))
-        }
-        (Some((b'?', rest)), Some((_, tail))) => matches(rest, tail),
-        (Some((a, rest)), Some((b, tail))) => a == b && matches(rest, tail),
-        _ => false,
-    }
+/// Whether `name` contains one of the substrings. An empty list selects everything.
+pub(crate) fn is_selected(name: &str, substrings: &[String]) -> bool {
+    substrings.is_empty() || substrings.iter().any(|text| name.contains(text))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn patterns() {
-        for (pattern, name) in
-            [("*.c", "a.c"), ("a*b*", "aXbY"), ("?.c", "x.c"), ("*", ""), ("a**b", "ab")]
-        {
-            assert!(matches(pattern.as_bytes(), name.as_bytes()), "{pattern} {name}");
-        }
-        for (pattern, name) in [("*.c", "a.h"), ("?.c", ".c"), ("a", "ab"), ("ab", "a")] {
-            assert!(!matches(pattern.as_bytes(), name.as_bytes()), "{pattern} {name}");
-        }
-    }
 
     #[test]
     fn expected_text() {

@@ -1,60 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Durations and memory sizes as they are written on the command line, and as they are printed.
+//! Parsing and formatting of durations, sizes and numbers.
 
 use std::time::Duration;
 
+use anyhow::{Error, Result, ensure};
+use bytesize::ByteSize;
+
 /// `20s`, `500ms`, `2min`, `1.5h`; a number alone is seconds.
-pub fn parse_duration(text: &str) -> Result<Duration, String> {
-    let (number, unit) = split(text)?;
-    let seconds = match unit {
-        "" | "s" => number,
-        "ms" => number / 1e3,
-        "m" | "min" => number * 60.0,
-        "h" => number * 3600.0,
-        _ => return Err(format!("unknown unit of time '{unit}'; use ms, s, min or h")),
+pub(crate) fn parse_duration(text: &str) -> Result<Duration> {
+    let duration = match text.parse() {
+        Ok(seconds) => Duration::try_from_secs_f64(seconds)?,
+        Err(_) => humantime::parse_duration(text)?,
     };
-    match Duration::try_from_secs_f64(seconds) {
-        Ok(duration) if !duration.is_zero() => Ok(duration),
-        _ => Err("must be more than zero and finite".into()),
-    }
+    ensure!(!duration.is_zero(), "must be more than zero");
+    Ok(duration)
 }
 
 /// `4GB`, `512MB` (powers of 1000), `4GiB`, `512MiB` (powers of 1024); a number alone is bytes.
-pub fn parse_bytes(text: &str) -> Result<u64, String> {
-    let (number, unit) = split(text)?;
-    let factor: u64 = match unit {
-        "" | "B" => 1,
-        "kB" | "KB" => 1000,
-        "MB" => 1000_u64.pow(2),
-        "GB" => 1000_u64.pow(3),
-        "KiB" => 1 << 10,
-        "MiB" => 1 << 20,
-        "GiB" => 1 << 30,
-        _ => {
-            return Err(format!(
-                "unknown unit of memory '{unit}'; use B, kB, MB, GB, KiB, MiB or GiB"
-            ));
-        }
-    };
-    let bytes = number * factor as f64;
-    if bytes >= 1.0 && bytes < u64::MAX as f64 {
-        Ok(bytes as u64)
-    } else {
-        Err("must be at least one byte".into())
-    }
+pub(crate) fn parse_bytes(text: &str) -> Result<u64> {
+    let ByteSize(bytes) = text.parse().map_err(Error::msg)?;
+    ensure!(bytes > 0, "must be at least one byte");
+    Ok(bytes)
 }
 
-fn split(text: &str) -> Result<(f64, &str), String> {
-    let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
-    let (number, unit) = text.split_at(end);
-    let number = number
-        .parse()
-        .map_err(|_| "expected a number and a unit, such as 20s or 4GB".to_string())?;
-    Ok((number, unit.trim()))
+/// Formats integers exactly and other numbers with three significant digits.
+pub(crate) fn show_number(value: f64) -> String {
+    if value.fract() == 0.0 { value.to_string() } else { significant(value, 3) }
 }
 
 /// Seconds with three significant digits where they matter: `0.05`, `1.23`, `45.6`, `1234`.
-pub fn show_seconds(seconds: f64) -> String {
+pub(crate) fn show_seconds(seconds: f64) -> String {
     match seconds {
         s if s < 10.0 => format!("{s:.2}"),
         s if s < 100.0 => format!("{s:.1}"),
@@ -62,8 +37,8 @@ pub fn show_seconds(seconds: f64) -> String {
     }
 }
 
-/// A number with so many significant digits, rounded, without exponent: `12300`, `45.7`, `0.0457`.
-pub fn significant(value: f64, digits: usize) -> String {
+/// Rounds to `digits` significant digits, without exponent: `12300`, `45.7`, `0.0457`.
+pub(crate) fn significant(value: f64, digits: usize) -> String {
     if value == 0.0 || !value.is_finite() {
         return format!("{value:.0}");
     }
@@ -74,15 +49,15 @@ pub fn significant(value: f64, digits: usize) -> String {
     format!("{rounded:.decimals$}")
 }
 
-/// Seconds as the theses print them: three significant digits and no zero before the point.
-pub fn thesis_seconds(seconds: f64) -> String {
-    // Below a millisecond the digits mean nothing.
+/// Three significant digits without a leading zero, as in Wendler (2010).
+pub(crate) fn thesis_seconds(seconds: f64) -> String {
+    // The clock resolution is one millisecond.
     let text = if seconds < 0.001 { "0.001".into() } else { significant(seconds, 3) };
     text.strip_prefix('0').map_or(text.clone(), str::to_string)
 }
 
-/// A time to wait, for people: `12 s`, `3 min`, `2 h 5 min`.
-pub fn show_rough(duration: Duration) -> String {
+/// An approximate duration: `12 s`, `3 min`, `2 h 5 min`.
+pub(crate) fn show_rough(duration: Duration) -> String {
     match duration.as_secs() {
         s if s < 100 => format!("{s} s"),
         s if s < 5400 => format!("{} min", (s + 30) / 60),
@@ -91,15 +66,8 @@ pub fn show_rough(duration: Duration) -> String {
 }
 
 /// `4 GB`, `512 MB`: the largest unit that leaves a number of at least one.
-pub fn show_bytes(bytes: u64) -> String {
-    let (unit, factor) = match bytes {
-        b if b >= 1_000_000_000 => ("GB", 1e9),
-        b if b >= 1_000_000 => ("MB", 1e6),
-        b if b >= 1000 => ("kB", 1e3),
-        _ => ("B", 1.0),
-    };
-    let number = format!("{:.1}", bytes as f64 / factor);
-    format!("{} {unit}", number.strip_suffix(".0").unwrap_or(&number))
+pub(crate) fn show_bytes(bytes: u64) -> String {
+    ByteSize(bytes).display().si().to_string().replace(".0 ", " ")
 }
 
 #[cfg(test)]
@@ -108,10 +76,10 @@ mod tests {
 
     #[test]
     fn durations() {
-        assert_eq!(parse_duration("20s"), Ok(Duration::from_secs(20)));
-        assert_eq!(parse_duration("20"), Ok(Duration::from_secs(20)));
-        assert_eq!(parse_duration("500ms"), Ok(Duration::from_millis(500)));
-        assert_eq!(parse_duration("1.5 min"), Ok(Duration::from_secs(90)));
+        assert_eq!(parse_duration("20s").unwrap(), Duration::from_secs(20));
+        assert_eq!(parse_duration("20").unwrap(), Duration::from_secs(20));
+        assert_eq!(parse_duration("500ms").unwrap(), Duration::from_millis(500));
+        assert_eq!(parse_duration("1.5 min").unwrap(), Duration::from_secs(90));
         for bad in ["", "s", "0s", "20 parsecs", "-1s", "1e3s", "1.2.3s"] {
             assert!(parse_duration(bad).is_err(), "{bad}");
         }
@@ -119,9 +87,9 @@ mod tests {
 
     #[test]
     fn sizes() {
-        assert_eq!(parse_bytes("4GB"), Ok(4_000_000_000));
-        assert_eq!(parse_bytes("1GiB"), Ok(1 << 30));
-        assert_eq!(parse_bytes("0.5MB"), Ok(500_000));
+        assert_eq!(parse_bytes("4GB").unwrap(), 4_000_000_000);
+        assert_eq!(parse_bytes("1GiB").unwrap(), 1 << 30);
+        assert_eq!(parse_bytes("0.5MB").unwrap(), 500_000);
         for bad in ["", "GB", "0", "0.1B", "4 gigs", "-4GB"] {
             assert!(parse_bytes(bad).is_err(), "{bad}");
         }

@@ -1,305 +1,129 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Benchmark definitions of BenchExec: run definitions, sets of tasks, options, properties, limits. The tool named there is
-//! a description of ours, since its modules are programs. Left out: `requiredfiles` and `resultfiles` (tools see the
-//! whole file system and what they write is not kept), `require`, and tasks without a definition in YAML.
+//! Reads BenchExec benchmark definitions.
+//!
+//! Tool-info modules are Python programs, so the named tool must be described in TOML instead.
+//! `requiredfiles`, `resultfiles`, `require` and tasks without a YAML definition are unsupported.
 
-use std::{
-    collections::BTreeMap,
-    fs,
-    path::{Path, PathBuf},
-    sync::Arc,
-};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
 
+use anyhow::{Context, Result, bail, ensure};
+use itertools::Itertools;
 use roxmltree::{Document, Node, ParsingOptions};
 
-use crate::{
-    error::Error,
-    experiment::{Wishes, Work},
-    limits::Limits,
-    run::{self, Configuration, Job, LimitTexts},
-    task::{self, Expected, Task},
-    tool::{Description, Tool},
-    units::{parse_bytes, parse_duration},
-};
+use crate::configuration::{Configuration, LimitTexts, Overrides, Workload};
+use crate::files::{parent, stem};
+use crate::task;
+use crate::task::Task;
+use crate::tool::{Description, Tool};
 
-/// A benchmark definition.
-#[derive(Clone, Debug)]
-pub struct Benchmark {
-    path: PathBuf,
-    tool: String,
-    time: Option<String>,
-    wall: Option<String>,
-    memory: Option<String>,
-    cores: Option<usize>,
-    statistics: Vec<String>,
-    runs: Vec<RunSet>,
-}
-
-/// One column of its results: a run definition on a set of tasks.
-#[derive(Clone, Debug)]
-struct RunSet {
-    name: String,
-    /// The name of the run definition, without that of the set of tasks.
-    definition: String,
-    options: Vec<String>,
-    tasks: TaskSet,
-    properties: Vec<Property>,
-}
-
-#[derive(Clone, Debug, Default)]
-struct TaskSet {
-    include: Vec<String>,
-    include_files: Vec<String>,
-    exclude: Vec<String>,
-    exclude_files: Vec<String>,
-}
-
-#[derive(Clone, Debug)]
-struct Property {
-    file: String,
-    expected: Option<Expected>,
-}
-
-impl Benchmark {
-    /// Reads a definition.
-    pub fn read(path: &Path) -> Result<Benchmark, Error> {
-        let text = fs::read_to_string(path).map_err(Error::file("read", path))?;
-        let bad = |message: String| Error::Experiment { path: path.into(), message };
-        let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
-        let document =
-            Document::parse_with_options(&text, options).map_err(|e| bad(e.to_string()))?;
-        let root = document.root_element();
-        if root.tag_name().name() != "benchmark" {
-            return Err(bad(
-                "is not a benchmark definition: there is no element <benchmark>".into()
-            ));
-        }
-        let attribute = |name: &str| root.attribute(name).map(str::to_string);
-        let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let benchmark = Benchmark {
-            path: path.into(),
-            tool: attribute("tool").ok_or_else(|| bad("names no tool".into()))?,
-            // The hard limit is what a run may really use.
-            time: attribute("hardtimelimit").or(attribute("timelimit")),
-            wall: attribute("walltimelimit"),
-            memory: attribute("memlimit").map(|text| with_unit(&text)),
-            cores: attribute("cpuCores")
-                .map(|text| text.parse().map_err(|_| bad("cpuCores is not a number".into())))
-                .transpose()?,
-            statistics: elements(root, "columns")
-                .flat_map(|columns| texts(columns, "column"))
-                .collect(),
-            runs: run_sets(root, &name),
+/// The jobs of the definition `text`, read from `path`: one configuration for each pair of run
+/// definition and task set. `tools` describes tools other than `cpa-verify`.
+pub(crate) fn workload(
+    text: &str,
+    path: &Path,
+    tools: &BTreeMap<String, Description>,
+    overrides: &Overrides,
+) -> Result<Workload> {
+    let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
+    let document = Document::parse_with_options(text, options)?;
+    let root = document.root_element();
+    ensure!(root.has_tag_name("benchmark"), "the root element is not <benchmark>");
+    let (tool, limits) = (find_tool(root, tools, overrides)?, overrides.limits(read_limits(root)?));
+    let (benchmark, mut work) = (stem(path), Workload::default());
+    for (definition, number) in elements(root, "rundefinition").zip(1..) {
+        let run = definition.attribute("name").map_or(format!("{benchmark} {number}"), Into::into);
+        let fill = |option: &str| {
+            option.replace("${benchmark_name}", &benchmark).replace("${rundefinition_name}", &run)
         };
-        if benchmark.runs.is_empty() {
-            return Err(bad("has no run definition or no tasks".into()));
-        }
-        Ok(benchmark)
-    }
-
-    /// The runs to do. `described` are tools beside `cpa-verify`.
-    pub fn work(
-        &self,
-        described: &BTreeMap<String, Description>,
-        wishes: &Wishes,
-    ) -> Result<Work, Error> {
-        let mut work = Work { cores: self.cores, ..Work::default() };
-        // A module may be named with its package.
-        let short = self.tool.rsplit('.').next().unwrap_or(&self.tool).replace('_', "-");
-        let description = match described.get(&self.tool).or(described.get(&short)) {
-            Some(description) => description.clone(),
-            None if ["cpa-verify", "cpachecker"].contains(&short.as_str()) => {
-                Description::cpa_verify()
-            }
-            None => {
-                return Err(Error::Usage(format!(
-                    "the tool '{}' is not described; name a file with --describe",
-                    self.tool
-                )));
-            }
-        };
-        let program = wishes.programs.get(&self.tool).or(wishes.programs.get("cpa-verify"));
-        let mut tool = Tool::find(&description, program.map(PathBuf::as_path), &self.statistics)?;
-        run::ask_name(&mut tool)?;
-        let tool = Arc::new(tool);
-        for set in &self.runs {
-            if !wishes.only.is_empty() && !wishes.only.contains(&set.name) {
+        let sets = elements(root, "tasks").chain(elements(definition, "tasks")).collect_vec();
+        for &set in &sets {
+            let name = match set.attribute("name") {
+                Some(part) if sets.len() > 1 => format!("{run}.{part}"),
+                _ => run.clone(),
+            };
+            work.columns.push(name.clone());
+            if !overrides.selects_configuration(&name) {
                 continue;
             }
-            let configuration = Arc::new(self.configuration(set, &tool, wishes)?);
-            work.columns.push(set.name.clone());
-            let tasks = set.load(self.path.parent().unwrap_or(Path::new("")))?;
-            let chosen = tasks.into_iter().filter(|task| {
-                wishes.filter.as_ref().is_none_or(|text| task.name.contains(text.as_str()))
-            });
-            work.jobs
-                .extend(chosen.map(|task| Job { configuration: Arc::clone(&configuration), task }));
+            let scopes = [root, definition, set];
+            let options = scopes.iter().flat_map(|&scope| elements(scope, "option"));
+            let options = options
+                .flat_map(|node| [node.attribute("name"), content(node)])
+                .flatten()
+                .map(fill);
+            let mut configuration = Configuration::new(&tool, options.collect(), limits.clone())?;
+            configuration.name = Some(name);
+            let tasks = load_tasks(scopes, parent(path))?.into_iter();
+            work.add(configuration, tasks.filter(|task| overrides.selects_task(task)));
         }
-        Ok(work)
     }
-
-    fn configuration(
-        &self,
-        set: &RunSet,
-        tool: &Arc<Tool>,
-        wishes: &Wishes,
-    ) -> Result<Configuration, Error> {
-        let bad = |message: String| Error::Experiment { path: self.path.clone(), message };
-        let time = wishes.time.clone().or(self.time.clone()).unwrap_or("900s".into());
-        let memory = wishes.memory.clone().or(self.memory.clone()).unwrap_or("4GB".into());
-        let cpu = parse_duration(&time).map_err(bad)?;
-        let wall = wishes
-            .wall
-            .clone()
-            .or(self.wall.clone())
-            .map(|text| parse_duration(&text).map_err(bad))
-            .transpose()?;
-        let limits = Limits {
-            cpu,
-            wall: wall.unwrap_or(cpu * 3),
-            memory: parse_bytes(&memory).map_err(bad)?,
-        };
-        let name = self.path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let fill = |option: &String| {
-            option
-                .replace("${benchmark_name}", &name)
-                .replace("${rundefinition_name}", &set.definition)
-        };
-        Ok(Configuration {
-            name: Some(set.name.clone()),
-            parameter: None,
-            tool: Arc::clone(tool),
-            options: set.options.iter().map(fill).collect(),
-            limits,
-            // With spaces it would be two arguments for some tools.
-            limit_texts: LimitTexts {
-                time: time.replace(' ', ""),
-                memory: memory.replace(' ', ""),
-            },
-        })
-    }
+    ensure!(!work.columns.is_empty(), "has no run definition or no tasks");
+    Ok(work)
 }
 
-impl RunSet {
-    fn load(&self, folder: &Path) -> Result<Vec<Task>, Error> {
-        let mut files = Vec::new();
-        for pattern in &self.tasks.include {
-            files.extend(task::files(folder, pattern)?);
-        }
-        for pattern in &self.tasks.include_files {
-            files.extend(task::files(folder, pattern)?);
-        }
-        let mut excluded = Vec::new();
-        for pattern in &self.tasks.exclude {
-            excluded.extend(task::files(folder, pattern).unwrap_or_default());
-        }
-        for pattern in &self.tasks.exclude_files {
-            for list in task::files(folder, pattern)? {
-                excluded.extend(task::definitions(&[list])?);
-            }
-        }
-        let excluded: Vec<PathBuf> =
-            excluded.iter().filter_map(|path| path.canonicalize().ok()).collect();
-        let mut definitions = task::definitions(&files)?;
-        definitions.retain(|path| path.canonicalize().is_ok_and(|path| !excluded.contains(&path)));
-        let mut tasks = Vec::new();
-        for Property { file, expected } in &self.properties {
-            let name =
-                Path::new(file).file_stem().unwrap_or_default().to_string_lossy().into_owned();
-            let found = task::load(&definitions, &name)?.tasks;
-            tasks.extend(found.into_iter().filter(|task| match (expected, &task.expected) {
-                (None, _) => true,
-                (Some(wanted), Some(known)) => {
-                    wanted.holds == known.holds
-                        && (wanted.subproperty.is_none() || wanted.subproperty == known.subproperty)
-                }
-                (Some(_), None) => false,
-            }));
-        }
-        Ok(tasks)
-    }
+fn find_tool(
+    root: Node,
+    tools: &BTreeMap<String, Description>,
+    overrides: &Overrides,
+) -> Result<Arc<Tool>> {
+    let name = root.attribute("tool").context("names no tool")?;
+    // The module name may be qualified with its package.
+    let short = name.rsplit('.').next().unwrap_or(name).replace('_', "-");
+    let description = match tools.get(name).or(tools.get(&short)) {
+        Some(description) => description.clone(),
+        None if short == "cpa-verify" || short == "cpachecker" => Description::cpa_verify(),
+        None => bail!("the tool '{name}' is not described; name a file with --describe"),
+    };
+    let labels = elements(root, "columns").flat_map(|columns| texts(columns, "column"));
+    let program = overrides.program(name).or(overrides.program("cpa-verify"));
+    Tool::find(description, program, &labels.map_into().collect_vec())
 }
 
-/// A number without unit means megabytes.
-fn with_unit(text: &str) -> String {
-    if text.trim().chars().all(|c| c.is_ascii_digit()) {
-        format!("{}MB", text.trim())
-    } else {
-        text.to_string()
+fn read_limits(root: Node) -> Result<LimitTexts> {
+    // Some tools would read `7 s` as two arguments.
+    let get = |name| root.attribute(name).map(|text| text.replace(' ', ""));
+    let memory = get("memlimit").unwrap_or("4GB".into());
+    Ok(LimitTexts {
+        time: get("hardtimelimit").or(get("timelimit")).unwrap_or("900s".into()),
+        wall: get("walltimelimit"),
+        memory: if memory.parse::<u64>().is_ok() { memory + "MB" } else { memory },
+        cores: get("cpuCores").map(|text| text.parse()).transpose().context("cpuCores")?,
+    })
+}
+
+/// Loads a `<tasks>` element, the last of `scopes`. The innermost property files apply.
+fn load_tasks(scopes @ [.., set]: [Node; 3], folder: &Path) -> Result<Vec<Task>> {
+    let matches = |tag| texts(set, tag).map(|pattern| task::expand(folder, pattern)).flatten_ok();
+    let included: Vec<_> = matches("include").chain(matches("includesfile")).try_collect()?;
+    let mut excluded = task::definitions(&matches("excludesfile").collect::<Result<Vec<_>>>()?)?;
+    excluded.extend(matches("exclude").flatten());
+    let excluded: BTreeSet<_> = excluded.iter().flat_map(|path| path.canonicalize()).collect();
+    let mut definitions = task::definitions(&included)?;
+    definitions.retain(|path| path.canonicalize().is_ok_and(|path| !excluded.contains(&path)));
+    let scope = scopes.into_iter().rfind(|&scope| texts(scope, "propertyfile").next().is_some());
+    let mut tasks = Vec::new();
+    for property in elements(scope.unwrap_or(set), "propertyfile") {
+        let Some(file) = content(property) else { continue };
+        let mut found = task::load(&definitions, &stem(file))?.tasks;
+        if let Some(wanted) = property.attribute("expectedverdict") {
+            // `false` also selects `false(subproperty)`.
+            found.retain(|t| t.expected.as_ref().is_some_and(|e| e.text().starts_with(wanted)));
+        }
+        tasks.extend(found);
     }
+    Ok(tasks)
 }
 
 fn elements<'a>(node: Node<'a, 'a>, name: &'static str) -> impl Iterator<Item = Node<'a, 'a>> {
     node.children().filter(move |child| child.has_tag_name(name))
 }
 
-fn texts<'a>(node: Node<'a, 'a>, name: &'static str) -> impl Iterator<Item = String> {
-    elements(node, name)
-        .filter_map(|child| Some(child.text()?.trim().to_string()))
-        .filter(|text| !text.is_empty())
+fn content<'a>(node: Node<'a, 'a>) -> Option<&'a str> {
+    node.text().map(str::trim).filter(|text| !text.is_empty())
 }
 
-fn options(node: Node) -> Vec<String> {
-    let mut options = Vec::new();
-    for option in elements(node, "option") {
-        options.extend(option.attribute("name").map(str::to_string));
-        options.extend(
-            option.text().map(|text| text.trim().to_string()).filter(|text| !text.is_empty()),
-        );
-    }
-    options
-}
-
-fn properties(node: Node) -> Vec<Property> {
-    let expected = |text: &str| {
-        let (holds, rest) =
-            text.split_once('(').map_or((text, None), |(holds, rest)| (holds, Some(rest)));
-        Expected {
-            holds: holds == "true",
-            subproperty: rest.map(|rest| rest.trim_end_matches(')').to_string()),
-        }
-    };
-    elements(node, "propertyfile")
-        .filter_map(|property| {
-            let file = property.text()?.trim().to_string();
-            Some(Property { file, expected: property.attribute("expectedverdict").map(expected) })
-        })
-        .collect()
-}
-
-fn run_sets(root: Node, benchmark: &str) -> Vec<RunSet> {
-    let own_tasks: Vec<Node> = elements(root, "tasks").collect();
-    let mut sets = Vec::new();
-    for (index, definition) in elements(root, "rundefinition").enumerate() {
-        let plain = definition
-            .attribute("name")
-            .map_or_else(|| format!("{benchmark} {}", index + 1), str::to_string);
-        let tasks: Vec<Node> =
-            own_tasks.iter().copied().chain(elements(definition, "tasks")).collect();
-        for task in &tasks {
-            let set = |name: &'static str| texts(*task, name).collect();
-            let name = match task.attribute("name") {
-                Some(part) if tasks.len() > 1 => format!("{plain}.{part}"),
-                _ => plain.clone(),
-            };
-            // The innermost ones count.
-            let properties = [*task, definition, root]
-                .into_iter()
-                .map(properties)
-                .find(|found| !found.is_empty());
-            sets.push(RunSet {
-                name,
-                definition: plain.clone(),
-                options: [root, definition, *task].into_iter().flat_map(options).collect(),
-                tasks: TaskSet {
-                    include: set("include"),
-                    include_files: set("includesfile"),
-                    exclude: set("exclude"),
-                    exclude_files: set("excludesfile"),
-                },
-                properties: properties.unwrap_or_default(),
-            });
-        }
-    }
-    sets
+fn texts<'a>(node: Node<'a, 'a>, name: &'static str) -> impl Iterator<Item = &'a str> {
+    elements(node, name).filter_map(content)
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The formats of BenchExec: its benchmark definitions can be run, and results can be given to its table-generator.
+//! Interoperability with BenchExec (Beyer, Löwe and Wendler, 2019).
 
 mod input;
 mod output;
 
-pub use input::Benchmark;
-pub use output::result_files;
+pub(crate) use input::workload;
+pub(crate) use output::write_results;

@@ -1,117 +1,104 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Results in the format of BenchExec, one file for each configuration, so that its table-generator can read them.
+//! Writes BenchExec result XML for its `table-generator`.
 
-use std::{fmt::Write, path::Path};
+use std::fmt::Write;
+use std::io;
+use std::path::{Path, PathBuf};
 
-use crate::{
-    answer::Verdict,
-    matrix::{Column, Matrix, Source},
-    paths::relative,
-    plot::scene::escape,
-    result::{Record, Status},
-    table::common_statistics,
-};
+use anyhow::Result;
+
+use crate::answer::Verdict;
+use crate::files;
+use crate::files::relative;
+use crate::matrix::{Column, Matrix};
+use crate::result::{Record, ResultFile, Status};
 
 /// The document type of the format.
 const HEADER: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<!DOCTYPE result PUBLIC \"+//IDN sosy-lab.org//DTD BenchExec \
                       result 3.12//EN\" \"https://www.sosy-lab.org/benchexec/result-3.12.dtd\">\n";
 
-/// The name of the file and its content, for each configuration. `target` is the folder they will be in, from which logs are
-/// named.
-pub fn result_files(
+/// Writes the results of one column into the directory `target` and returns the file's path.
+pub(crate) fn write_results(
     matrix: &Matrix,
-    sources: &[Source],
+    index: usize,
+    sources: &[ResultFile],
     benchmark: &str,
     target: &Path,
-) -> Vec<(String, String)> {
-    let labels = common_statistics(matrix);
-    let files = matrix.columns.iter().enumerate().map(|(index, column)| {
-        let name =
-            column.label.replace(|c: char| !c.is_ascii_alphanumeric() && !"-.=".contains(c), "_");
-        let folder = &sources[column.source].folder;
-        let mut xml = start(column, benchmark, &labels);
+) -> Result<PathBuf> {
+    let Column { label, first, source, .. } = &matrix.columns[index];
+    let (tool, version) = first.tool.rsplit_once(' ').unwrap_or((&first.tool, ""));
+    let mut xml = Xml::new_with_indent(HEADER.into(), b' ', 0);
+    let root = xml.create_element("result").with_attributes([
+        ("benchmarkname", benchmark),
+        ("tool", tool),
+        ("version", version),
+        ("toolmodule", ""),
+        ("options", &first.options.join(" ")),
+        ("timelimit", &format!("{}s", first.timelimit_s)),
+        ("memlimit", &format!("{}B", first.memlimit_bytes)),
+        ("name", label),
+        ("generator", concat!("cpa-bench ", env!("CARGO_PKG_VERSION"))),
+    ]);
+    root.write_inner_content(|xml| {
+        xml.create_element("columns").write_inner_content(|xml| {
+            for &title in
+                ["status", "cputime", "walltime", "memory"].iter().chain(&matrix.statistics())
+            {
+                xml.create_element("column").with_attribute(("title", title)).write_empty()?;
+            }
+            Ok(())
+        })?;
         for record in matrix.records(index) {
-            run(&mut xml, record, &|log| {
-                relative(&folder.join(log), target).to_string_lossy().into_owned()
-            });
+            let log = record.log.as_ref().map(|log| sources[*source].folder.join(log));
+            let log = log.map(|log| relative(&log, target).display().to_string());
+            xml.create_element("run")
+                .with_attribute(("name", &*format!("{}.yml", record.task)))
+                .with_attributes([
+                    ("files", "[]"),
+                    ("options", ""),
+                    ("properties", &record.property),
+                ])
+                .with_attribute(("propertyFile", &*format!("{}.prp", record.property)))
+                .with_attributes(record.expected.as_deref().map(|text| ("expectedVerdict", text)))
+                .with_attributes(log.as_deref().map(|log| ("logfile", log)))
+                .write_inner_content(|xml| columns(xml, record))?;
         }
-        (format!("{benchmark}.{name}.results.xml"), xml + "</result>\n")
-    });
-    files.collect()
+        Ok(())
+    })?;
+    let name = label.replace(|c: char| !c.is_ascii_alphanumeric() && !"-.=".contains(c), "_");
+    let path = target.join(format!("{benchmark}.{name}.results.xml"));
+    files::write(&path, xml.into_inner())?;
+    Ok(path)
 }
 
-fn start(column: &Column, benchmark: &str, labels: &[String]) -> String {
-    // Name and version stand in one line.
-    let (tool, version) = column.tool.rsplit_once(' ').unwrap_or((&column.tool, ""));
-    let mut xml = String::from(HEADER);
-    // Writing to a string cannot fail.
-    let _ = writeln!(
-        xml,
-        "<result benchmarkname=\"{}\" tool=\"{}\" version=\"{}\" toolmodule=\"\" options=\"{}\" timelimit=\"{}s\" memlimit=\"{}B\" \
-         name=\"{}\" generator=\"cpa-bench {}\">",
-        escape(benchmark),
-        escape(tool),
-        escape(version),
-        escape(&column.options.join(" ")),
-        column.timelimit_s,
-        column.memlimit_bytes,
-        escape(&column.label),
-        env!("CARGO_PKG_VERSION"),
-    );
-    xml.push_str("<columns>\n");
-    for label in ["status", "cputime", "walltime", "memory"]
-        .into_iter()
-        .chain(labels.iter().map(String::as_str))
-    {
-        let _ = writeln!(xml, "<column title=\"{}\"/>", escape(label));
-    }
-    xml + "</columns>\n"
-}
+type Xml = quick_xml::Writer<Vec<u8>>;
 
-fn run(xml: &mut String, record: &Record, logfile: &dyn Fn(&Path) -> String) {
-    let log = record
-        .log
-        .as_ref()
-        .map_or(String::new(), |log| format!(" logfile=\"{}\"", escape(&logfile(log))));
-    let expected = record
-        .expected
-        .as_ref()
-        .map_or(String::new(), |e| format!(" expectedVerdict=\"{}\"", escape(e)));
-    let property = escape(&record.property);
-    let _ = writeln!(
-        xml,
-        "<run name=\"{}.yml\" files=\"[]\" options=\"\" properties=\"{property}\" propertyFile=\"{property}.prp\"{expected}{log}>",
-        escape(&record.task)
-    );
+fn columns(xml: &mut Xml, record: &Record) -> io::Result<()> {
     let mut column = |title: &str, value: &str, hidden: bool| {
-        let hidden = if hidden { " hidden=\"true\"" } else { "" };
-        let _ = writeln!(
-            xml,
-            "<column title=\"{}\" value=\"{}\"{hidden}/>",
-            escape(title),
-            escape(value)
-        );
+        let element =
+            xml.create_element("column").with_attributes([("title", title), ("value", value)]);
+        element.with_attributes(hidden.then_some(("hidden", "true"))).write_empty().map(drop)
     };
-    column("status", &status(record), false);
-    column("category", category(record), true);
-    column("cputime", &format!("{}s", record.cpu_s), false);
-    column("walltime", &format!("{}s", record.wall_s), false);
-    column("memory", &format!("{}B", record.memory_bytes), false);
+    column("status", &status(record), false)?;
+    column("category", category(record), true)?;
+    column("cputime", &format!("{}s", record.cpu_s), false)?;
+    column("walltime", &format!("{}s", record.wall_s), false)?;
+    column("memory", &format!("{}B", record.memory_bytes), false)?;
     match record.status {
-        Status::Timeout => column("terminationreason", "cputime", true),
-        Status::Memory => column("terminationreason", "memory", true),
+        Status::Timeout => column("terminationreason", "cputime", true)?,
+        Status::Memory => column("terminationreason", "memory", true)?,
         _ => {}
     }
     if let Some(code) = record.exit_code {
-        column("returnvalue", &code.to_string(), true);
+        column("returnvalue", &code.to_string(), true)?;
     }
     for (label, value) in &record.statistics {
-        column(label, &value.to_string(), false);
+        column(label, &value.to_string(), false)?;
     }
-    xml.push_str("</run>\n");
+    Ok(())
 }
 
-/// In the words of BenchExec.
+/// BenchExec's status string.
 fn status(record: &Record) -> String {
     match (record.status, record.verdict) {
         (Status::Timeout, _) => "TIMEOUT".into(),

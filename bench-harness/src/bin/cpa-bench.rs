@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The program `cpa-bench`; everything it does is in the library.
+//! Entry point of `cpa-bench`.
 
-use std::{
-    io::{self, Write},
-    process::ExitCode,
-};
+use std::io;
+use std::io::Write;
+use std::process::ExitCode;
 
-use bench_harness::args::{Cli, execute};
+use bench_harness::commands::{Cli, execute};
 use clap::Parser;
 
 fn main() -> ExitCode {
     let cli = match Cli::try_parse() {
         Ok(cli) => cli,
         Err(message) => {
-            // Help and version are no mistakes. Clap's own exit code for the others is 2, which means something else here.
+            // Help and version exit with 0. Usage errors exit with 1, since 2 means a wrong
+            // verdict.
             let code = u8::from(message.use_stderr());
             let _ = message.print();
             return code.into();
@@ -22,7 +22,7 @@ fn main() -> ExitCode {
     match execute(cli) {
         Ok(code) => code.into(),
         Err(error) => {
-            let _ = writeln!(io::stderr(), "cpa-bench: {error}");
+            let _ = writeln!(io::stderr(), "cpa-bench: {error:#}");
             ExitCode::FAILURE
         }
     }

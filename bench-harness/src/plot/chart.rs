@@ -1,222 +1,158 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Charts: axes with linear or logarithmic scale, series of points, a legend.
+//! Chart rendering with `plotters`. The font is embedded, so no system fonts are needed.
 
-use super::scene::{Anchor, Item, Scene};
+use anyhow::{Result, anyhow};
+use itertools::Itertools;
+use plotters::coord::Shift;
+use plotters::coord::ranged1d::{AsRangedCoord, ValueFormatter};
+use quick_xml::escape::escape;
+
 use crate::units::significant;
 
-/// Colours that remain distinct for the colour-blind (after Okabe and Ito), black first.
-const COLOURS: [&str; 8] =
-    ["#000000", "#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#8a6d00"];
-const GREY: &str = "#dddddd";
-const WIDTH: f64 = 760.0;
-const HEIGHT: f64 = 520.0;
-/// Space around the field: left, top, bottom; the right side depends on the legend.
-const LEFT: f64 = 74.0;
-const TOP: f64 = 40.0;
-const BOTTOM: f64 = 56.0;
-const LINE: f64 = 17.0;
+/// A palette for colour-blind readers, after Okabe and Ito (2008).
+const COLOURS: [u32; 8] =
+    [0x000000, 0x0072b2, 0xd55e00, 0x009e73, 0xcc79a7, 0xe69f00, 0x56b4e9, 0x8a6d00];
+const FONT: &str = "sans-serif";
+/// Width without the legend, in pixels.
+const WIDTH: i32 = 760;
+/// Height of a legend entry, in pixels.
+const LINE: i32 = 17;
 
-/// How the points of a series are drawn.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
-    /// Joined by a line, with marks.
-    Line,
-    /// Marks only.
-    Points,
-}
+/// Coordinates and a tooltip.
+pub(super) type Point = (f64, f64, String);
 
-/// Points that belong together.
-#[derive(Clone, Debug)]
-pub(crate) struct Series {
-    pub(crate) name: String,
-    /// Place and what it stands for.
-    pub(crate) points: Vec<(f64, f64, String)>,
-    pub(crate) kind: Kind,
-}
-
-/// A direction of the chart.
-#[derive(Clone, Debug)]
-pub(crate) struct Axis {
-    pub(crate) label: String,
-    pub(crate) log: bool,
-    /// The ends; points outside are moved to them.
-    pub(crate) from: f64,
-    pub(crate) to: f64,
+/// An axis. Points outside `from..=to` are clamped.
+#[derive(Clone)]
+pub(super) struct Axis {
+    pub label: String,
+    log: bool,
+    from: f64,
+    to: f64,
 }
 
 impl Axis {
-    /// An axis on which all values have a place. Logarithmic axes begin at a positive value.
-    pub(crate) fn around(
-        label: String,
-        log: bool,
-        values: impl Iterator<Item = f64> + Clone,
-    ) -> Axis {
-        let positive = |v: &f64| v.is_finite() && (!log || *v > 0.0);
-        let least = values.clone().filter(positive).fold(f64::INFINITY, f64::min);
-        let most = values.filter(positive).fold(f64::NEG_INFINITY, f64::max);
-        let (from, to) = match (least <= most, log) {
-            (false, _) => (if log { 0.1 } else { 0.0 }, 1.0),
-            (true, true) => {
-                (10_f64.powf(least.log10().floor()), 10_f64.powf((most * 1.001).log10().ceil()))
-            }
-            (true, false) => (least.min(0.0), if most > 0.0 { most * 1.04 } else { 1.0 }),
-        };
-        Axis { label, log, from, to }
-    }
-
-    /// The place of a value, from 0 to 1.
-    fn place(&self, value: f64) -> f64 {
-        let value = value.clamp(self.from, self.to);
-        if self.log {
-            (value / self.from).log10() / (self.to / self.from).log10()
+    /// An axis that spans the values; if logarithmic, the positive ones in whole decades.
+    pub(super) fn around(label: &str, log: bool, values: impl Iterator<Item = f64>) -> Axis {
+        let values = values.filter(|value| value.is_finite() && (!log || *value > 0.0));
+        let (min, max) = values.minmax().into_option().unwrap_or((0.1, 0.9));
+        let (from, to) = if log {
+            (10_f64.powf(min.log10().floor()), 10_f64.powf((max * 1.001).log10().ceil()))
         } else {
-            (value - self.from) / (self.to - self.from)
-        }
-    }
-
-    fn ticks(&self) -> Vec<f64> {
-        if self.log {
-            let decades = (self.to / self.from).log10().round() as i32;
-            let steps: &[f64] = if decades <= 2 { &[1.0, 2.0, 5.0] } else { &[1.0] };
-            let values = (0..=decades)
-                .flat_map(|d| steps.iter().map(move |s| self.from * 10_f64.powi(d) * s));
-            return values.filter(|value| *value <= self.to * 1.0001).collect();
-        }
-        let rough = (self.to - self.from) / 6.0;
-        let unit = 10_f64.powf(rough.log10().floor());
-        let step = [1.0, 2.0, 5.0, 10.0]
-            .into_iter()
-            .map(|s| s * unit)
-            .find(|s| *s >= rough)
-            .unwrap_or(rough);
-        let first = (self.from / step).ceil() as i64;
-        (first..).map(|n| n as f64 * step).take_while(|value| *value <= self.to).collect()
+            (min.min(0.0), if max > 0.0 { max * 1.04 } else { 1.0 })
+        };
+        Axis { label: label.into(), log, from, to }
     }
 }
 
-/// A whole chart.
-#[derive(Clone, Debug)]
+/// Named series of points on two axes.
 pub(crate) struct Chart {
-    pub(crate) title: String,
-    pub(crate) x: Axis,
-    pub(crate) y: Axis,
-    pub(crate) series: Vec<Series>,
-    /// Whether equal values are joined by a line.
-    pub(crate) diagonal: bool,
+    pub title: String,
+    pub(super) x: Axis,
+    pub(super) y: Axis,
+    pub(super) series: Vec<(String, Vec<Point>)>,
+    /// Draw the diagonal instead of connecting the points.
+    pub(super) scatter: bool,
 }
 
 impl Chart {
-    /// Draws it.
-    pub(crate) fn scene(&self) -> Scene {
-        let longest = self.series.iter().map(|s| s.name.chars().count()).max().unwrap_or(0);
-        let legend = if self.series.len() > 1 { 34.0 + 6.6 * longest.min(60) as f64 } else { 20.0 };
-        let height = HEIGHT.max(TOP + BOTTOM + LINE * self.series.len() as f64);
-        let field = Field { left: LEFT, top: TOP, right: WIDTH - 20.0, bottom: height - BOTTOM };
-        let mut scene = Scene { width: WIDTH + legend, height, items: Vec::new() };
-        self.frame(&field, &mut scene.items);
-        if self.diagonal {
-            let from = self.x.from.max(self.y.from);
-            let to = self.x.to.min(self.y.to);
-            let points = [from, to].map(|v| field.at(self, v, v)).to_vec();
-            scene.items.push(line(points, "#888888", 1.0, true));
-        }
-        for (index, series) in self.series.iter().enumerate() {
-            let colour = COLOURS[index % COLOURS.len()];
-            let points: Vec<(f64, f64)> =
-                series.points.iter().map(|(x, y, _)| field.at(self, *x, *y)).collect();
-            if series.kind == Kind::Line {
-                let about = Some(series.name.clone());
-                let dashed = index / COLOURS.len() % 2 == 1;
-                scene.items.push(Item::Line {
-                    points: points.clone(),
-                    colour,
-                    width: 1.6,
-                    dashed,
-                    about,
-                });
-            }
-            // Marks on a dense line would hide it.
-            let every =
-                if series.kind == Kind::Line { points.len().div_ceil(40).max(1) } else { 1 };
-            for (at, (_, _, about)) in points.into_iter().zip(&series.points).step_by(every) {
-                scene.items.push(Item::Mark {
-                    at,
-                    shape: index,
-                    colour,
-                    about: Some(about.clone()),
-                });
-            }
-            if self.series.len() > 1 {
-                let y = TOP + LINE * (index as f64 + 0.5);
-                scene.items.push(Item::Mark { at: (WIDTH, y), shape: index, colour, about: None });
-                scene.items.push(text((WIDTH + 10.0, y + 4.0), &series.name, Anchor::Start, 12.0));
-            }
-        }
-        scene
+    /// Renders an SVG document with a tooltip on each marker.
+    pub(crate) fn svg(&self) -> Result<String> {
+        let mut svg = String::new();
+        let tooltips = self.draw(SVGBackend::with_string(&mut svg, self.size()))?;
+        Ok(svg.replace("</svg>", &(tooltips + "</svg>")))
     }
 
-    fn frame(&self, field: &Field, items: &mut Vec<Item>) {
-        for value in self.x.ticks() {
-            let (x, _) = field.at(self, value, self.y.from);
-            items.push(line(vec![(x, field.top), (x, field.bottom)], GREY, 1.0, false));
-            items.push(text((x, field.bottom + 17.0), &number(value), Anchor::Middle, 12.0));
-        }
-        for value in self.y.ticks() {
-            let (_, y) = field.at(self, self.x.from, value);
-            items.push(line(vec![(field.left, y), (field.right, y)], GREY, 1.0, false));
-            items.push(text((field.left - 6.0, y + 4.0), &number(value), Anchor::End, 12.0));
-        }
-        let Field { left, top, right, bottom } = *field;
-        let frame = vec![(left, top), (left, bottom), (right, bottom), (right, top), (left, top)];
-        items.push(line(frame, "#000000", 1.0, false));
-        items.push(text(((left + right) / 2.0, top - 14.0), &self.title, Anchor::Middle, 15.0));
-        items.push(text(
-            ((left + right) / 2.0, bottom + 40.0),
-            &self.x.label,
-            Anchor::Middle,
-            13.0,
-        ));
-        let (at, text) = ((18.0, (top + bottom) / 2.0), self.y.label.clone());
-        items.push(Item::Text { at, text, anchor: Anchor::Middle, size: 13.0, upright: true });
+    /// Renders a PNG image.
+    pub(crate) fn png(&self) -> Result<Vec<u8>> {
+        let (width, height) = self.size();
+        let (mut pixels, mut bytes) = (vec![0; 3 * width as usize * height as usize], Vec::new());
+        self.draw(BitMapBackend::with_buffer(&mut pixels, (width, height)))?;
+        let mut encoder = png::Encoder::new(&mut bytes, width, height);
+        encoder.set_color(png::ColorType::Rgb);
+        encoder.write_header()?.write_image_data(&pixels)?;
+        Ok(bytes)
     }
-}
 
-/// Where the points go, in pixels.
-struct Field {
-    left: f64,
-    top: f64,
-    right: f64,
-    bottom: f64,
-}
-
-impl Field {
-    fn at(&self, chart: &Chart, x: f64, y: f64) -> (f64, f64) {
+    fn size(&self) -> (u32, u32) {
+        let longest = self.series.iter().map(|(name, _)| name.len().min(60)).max().unwrap_or(0);
         (
-            self.left + (self.right - self.left) * chart.x.place(x),
-            self.bottom - (self.bottom - self.top) * chart.y.place(y),
+            WIDTH as u32 + 30 + 8 * longest as u32,
+            520.max(80 + LINE * self.series.len() as i32) as u32,
         )
     }
-}
 
-fn line(points: Vec<(f64, f64)>, colour: &'static str, width: f64, dashed: bool) -> Item {
-    Item::Line { points, colour, width, dashed, about: None }
-}
-
-fn text(at: (f64, f64), text: &str, anchor: Anchor, size: f64) -> Item {
-    Item::Text { at, text: text.into(), anchor, size, upright: false }
-}
-
-/// A number at a tick.
-fn number(value: f64) -> String {
-    let text = significant(value, 3);
-    let short =
-        if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { &text };
-    match value.abs() {
-        v if v >= 1e12 => format!("{value:.0e}"),
-        v if v >= 1e9 => format!("{}G", value / 1e9),
-        v if v >= 1e6 => format!("{}M", value / 1e6),
-        _ => short.to_string(),
+    /// Draws the chart and returns SVG elements for the tooltips, which `plotters` lacks.
+    fn draw(&self, backend: impl DrawingBackend<ErrorType: 'static>) -> Result<String> {
+        plotters::style::register_font(FONT, FontStyle::Normal, dejavu::sans::regular())
+            .map_err(|_| anyhow!("the embedded font is invalid"))?;
+        let area = backend.into_drawing_area();
+        let (x, y) = (self.x.from..self.x.to, self.y.from..self.y.to);
+        match (self.x.log, self.y.log) {
+            (true, _) => self.draw_scaled(&area, x.log_scale(), y.log_scale()),
+            (false, true) => self.draw_scaled(&area, x, y.log_scale()),
+            (false, false) => self.draw_scaled(&area, x, y),
+        }
     }
+
+    fn draw_scaled(
+        &self,
+        area: &DrawingArea<impl DrawingBackend<ErrorType: 'static>, Shift>,
+        x: impl AsRangedCoord<Value = f64, CoordDescType: ValueFormatter<f64>>,
+        y: impl AsRangedCoord<Value = f64, CoordDescType: ValueFormatter<f64>>,
+    ) -> Result<String> {
+        area.fill(&WHITE)?;
+        let (field, _) = area.split_horizontally(WIDTH);
+        let mut builder = ChartBuilder::on(&field);
+        builder
+            .caption(&self.title, (FONT, 19))
+            .margin(16)
+            .x_label_area_size(44)
+            .y_label_area_size(64);
+        let mut chart = builder.build_cartesian_2d(x, y)?;
+        let mut mesh = chart.configure_mesh();
+        mesh.x_desc(&self.x.label).y_desc(&self.y.label).label_style((FONT, 15));
+        mesh.x_label_formatter(&tick).y_label_formatter(&tick).max_light_lines(0).draw()?;
+        let pixel = |x: f64, y: f64| {
+            chart.backend_coord(&(x.clamp(self.x.from, self.x.to), y.clamp(self.y.from, self.y.to)))
+        };
+        if self.scatter {
+            area.draw(&PathElement::new(
+                [self.x.from, self.x.to].map(|v| pixel(v, v)),
+                BLACK.mix(0.5),
+            ))?;
+        }
+        let mut tooltips = String::new();
+        for (index, (name, points)) in self.series.iter().enumerate() {
+            let [_, red, green, blue] = COLOURS[index % COLOURS.len()].to_be_bytes();
+            let colour = RGBColor(red, green, blue);
+            let marker = |at| match index % 3 {
+                0 => area.draw(&Circle::new(at, 3, colour.filled())),
+                1 => area.draw(&TriangleMarker::new(at, 5, colour.filled())),
+                _ => area.draw(&Cross::new(at, 3, colour)),
+            };
+            let pixels = points.iter().map(|point| pixel(point.0, point.1));
+            if !self.scatter {
+                area.draw(&PathElement::new(pixels.clone().dedup().collect_vec(), colour))?;
+            }
+            // Dense markers would hide a line.
+            let stride = if self.scatter { 1 } else { points.len().div_ceil(40).max(1) };
+            for ((x, y), (_, _, text)) in pixels.zip(points).step_by(stride) {
+                marker((x, y))?;
+                tooltips += &format!(r#"<circle cx="{x}" cy="{y}" r="5" opacity="0">"#);
+                tooltips += &format!("<title>{}</title></circle>\n", escape(text));
+            }
+            let y = 50 + LINE * index as i32;
+            marker((WIDTH, y))?;
+            area.draw(&Text::new(name.as_str(), (WIDTH + 10, y - 6), (FONT, 15)))?;
+        }
+        area.present()?;
+        Ok(tooltips)
+    }
+}
+
+fn tick(value: &f64) -> String {
+    let value: f64 = significant(*value, 3).parse().unwrap_or(*value);
+    if value.abs() >= 1e6 { format!("{value:e}") } else { value.to_string() }
 }
 
 #[cfg(test)]
@@ -224,27 +160,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn axes() {
-        let log = Axis::around(String::new(), true, [0.3, 42.0, 0.0].into_iter());
-        assert_eq!((log.from, log.to), (0.1, 100.0));
-        assert_eq!(log.ticks(), [0.1, 1.0, 10.0, 100.0]);
-        assert!(
-            (log.place(1.0) - 1.0 / 3.0).abs() < 1e-9
-                && log.place(0.0) == 0.0
-                && log.place(1e9) == 1.0
-        );
-        let linear = Axis::around(String::new(), false, [3.0, 100.0].into_iter());
-        assert_eq!((linear.from, linear.ticks()), (0.0, vec![0.0, 20.0, 40.0, 60.0, 80.0, 100.0]));
-        // Nothing to show is no reason to divide by zero.
-        let empty = Axis::around(String::new(), true, std::iter::empty());
-        assert!(empty.place(0.5).is_finite() && !empty.ticks().is_empty());
+    fn logarithmic_axes_span_whole_decades() {
+        let axis = Axis::around("", true, [0.3, 42.0, 0.0].into_iter());
+        assert_eq!((axis.from, axis.to), (0.1, 100.0));
     }
 
     #[test]
-    fn numbers() {
-        assert_eq!(
-            [0.05, 1.0, 250.0, 1800.0, 2e6, 3e9].map(number),
-            ["0.05", "1", "250", "1800", "2M", "3G"]
-        );
+    fn empty_charts_render() {
+        let [x, y] = [false, true].map(|log| Axis::around("", log, std::iter::empty()));
+        let chart = Chart {
+            title: String::new(),
+            x,
+            y,
+            series: vec![("a".into(), vec![])],
+            scatter: false,
+        };
+        assert!(chart.svg().is_ok() && chart.png().is_ok());
     }
 }

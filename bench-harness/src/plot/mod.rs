@@ -1,198 +1,141 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Plots of a matrix: quantile functions, two configurations against each other, and time over a parameter.
+//! Quantile plots, scatter plots and parameter sweeps.
 
 mod chart;
-mod font;
-mod png;
-pub(crate) mod scene;
 
-use chart::{Axis, Chart, Kind, Series};
-pub use scene::Scene;
+use anyhow::{Result, bail};
+use clap::Args;
+use itertools::Itertools;
 
-use crate::{
-    error::Error,
-    matrix::{Matrix, Metric, Only},
-    result::{Record, Status},
-};
+use crate::matrix::{Matrix, Metric, VerdictFilter};
+use crate::result::Record;
+use chart::{Axis, Chart};
 
-/// The least that a time is drawn as: the resolution of clocks.
-const LEAST_SECONDS: f64 = 0.001;
+/// The clock resolution in seconds; shorter times are rounded up to it.
+const MIN_SECONDS: f64 = 0.001;
 
-/// What is drawn, common to all kinds of plots.
-#[derive(Clone, Debug)]
-pub struct Wish {
-    /// What is looked at.
+/// Options common to all plots.
+#[derive(Debug, Default, Args)]
+pub(crate) struct PlotOptions {
+    /// The quantity to plot: cpu, wall, memory, or the label of a statistic
+    #[arg(long, value_name = "METRIC", default_value = "cpu")]
     pub metric: Metric,
-    /// Which correct results count.
-    pub only: Only,
-    /// Linear axes, where they would be logarithmic.
+    /// Which correct results to include
+    #[arg(long, value_enum, default_value_t)]
+    pub only: VerdictFilter,
+    /// Use linear instead of logarithmic axes
+    #[arg(long)]
     pub linear: bool,
-    /// The heading; each kind has its own if it is empty.
-    pub title: String,
+    /// The title of the plot
+    #[arg(long, value_name = "TEXT")]
+    pub title: Option<String>,
 }
 
-impl Wish {
+impl PlotOptions {
+    /// The value to plot, or `None` if the record is excluded.
     fn value(&self, record: &Record) -> Option<f64> {
-        let value = self.metric.of(record)?;
-        Some(if self.is_time() { value.max(LEAST_SECONDS) } else { value })
+        let value = self.metric.of(record).filter(|_| self.only.counts(record))?;
+        let is_time = matches!(self.metric, Metric::Cpu | Metric::Wall);
+        Some(if is_time { value.max(MIN_SECONDS) } else { value })
     }
 
-    fn is_time(&self) -> bool {
-        matches!(self.metric, Metric::Cpu | Metric::Wall)
+    fn lines(&self, title: &str, x: Axis, series: Vec<(String, Vec<chart::Point>)>) -> Chart {
+        let values = series.iter().flat_map(|(_, points)| points).map(|point| point.1);
+        let y = Axis::around(&self.metric.title(), !self.linear, values);
+        Chart { title: self.title.clone().unwrap_or(title.into()), x, y, series, scatter: false }
     }
 
-    fn title(&self, default: &str) -> String {
-        if self.title.is_empty() { default.into() } else { self.title.clone() }
+    /// Quantile functions: (x, y) means that x results cost at most y each. With `by_score`, x is
+    /// the accumulated score, starting from the penalty for wrong results.
+    pub(crate) fn quantile(&self, matrix: &Matrix, by_score: bool) -> Chart {
+        let mut series = Vec::new();
+        for (column, label) in matrix.labels().enumerate() {
+            let weight = |record: &Record| if by_score { record.score() } else { 1 };
+            let mut x: i64 = matrix.records(column).map(|record| weight(record).min(0)).sum();
+            let values = matrix.records(column).filter_map(|r| Some((self.value(r)?, r)));
+            let points = values.sorted_by(|a, b| a.0.total_cmp(&b.0)).map(|(y, record)| {
+                x += weight(record);
+                (x as f64, y, format!("{}: {y}", record.task))
+            });
+            series.push((label.clone(), points.collect_vec()));
+        }
+        let label = match self.only {
+            _ if by_score => "accumulated score",
+            VerdictFilter::All => "n-th fastest correct result",
+            VerdictFilter::Proofs => "n-th fastest correct proof",
+            VerdictFilter::Alarms => "n-th fastest correct alarm",
+        };
+        let values = series.iter().flat_map(|(_, points)| points).map(|point| point.0);
+        self.lines("quantile functions", Axis::around(label, false, values), series)
     }
-}
 
-/// The quantile functions: x results were each found with at most y. With `by_score`, x is the sum of points, which
-/// begins at those of the wrong results.
-pub fn quantile(matrix: &Matrix, wish: &Wish, by_score: bool) -> Scene {
-    let mut series = Vec::new();
-    for (index, column) in matrix.columns.iter().enumerate() {
-        let counted = matrix.records(index).filter(|record| wish.only.counts(record));
-        let mut found: Vec<(f64, &Record)> =
-            counted.filter_map(|r| Some((wish.value(r)?, r))).collect();
-        found.sort_by(|a, b| a.0.total_cmp(&b.0));
-        let counts = matrix.counts(index);
-        let mut x = if by_score {
-            -(32.0 * counts.wrong_proofs as f64) - 16.0 * counts.wrong_alarms as f64
+    /// Compares two columns on the tasks that either solves. Unsolved runs are drawn at the limit.
+    pub(crate) fn scatter(&self, matrix: &Matrix, columns: [usize; 2]) -> Chart {
+        let max = matrix.pairs(columns).flatten().filter_map(|r| self.value(r)).fold(0.0, f64::max);
+        let limit = if self.metric == Metric::Cpu {
+            columns.iter().map(|&c| matrix.columns[c].first.timelimit_s).fold(max, f64::max)
         } else {
-            0.0
+            max * if self.linear { 1.05 } else { 2.0 }
         };
-        let points = found.into_iter().map(|(y, record)| {
-            x += if by_score && record.is_proof() { 2.0 } else { 1.0 };
-            (x, y, format!("{}: {y}", record.task))
-        });
-        series.push(Series {
-            name: column.label.clone(),
-            points: points.collect(),
-            kind: Kind::Line,
-        });
-    }
-    let label = match (by_score, wish.only) {
-        (true, _) => "accumulated score",
-        (false, Only::All) => "n-th fastest correct result",
-        (false, Only::Proofs) => "n-th fastest correct proof",
-        (false, Only::Alarms) => "n-th fastest correct alarm",
-    };
-    let values = |f: fn(&(f64, f64, String)) -> f64| series.iter().flat_map(|s| &s.points).map(f);
-    let x = Axis::around(label.into(), false, values(|p| p.0));
-    let y = Axis::around(wish.metric.title(), !wish.linear, values(|p| p.1));
-    Chart { title: wish.title("quantile functions"), x, y, series, diagonal: false }.scene()
-}
-
-/// Two configurations against each other, a mark for each task that at least one solves; unsolved ones lie at the far
-/// end.
-pub fn scatter(matrix: &Matrix, wish: &Wish, first: usize, second: usize) -> Scene {
-    let cells = || {
-        matrix.cells.iter().filter_map(|row| Some([row[first].as_ref()?, row[second].as_ref()?]))
-    };
-    let solved = |record: &Record| wish.only.counts(record).then(|| wish.value(record)).flatten();
-    let most = cells().flatten().filter_map(solved).fold(0.0, f64::max);
-    let limit = if wish.metric == Metric::Cpu {
-        [first, second].map(|c| matrix.columns[c].timelimit_s).into_iter().fold(most, f64::max)
-    } else {
-        most * if wish.linear { 1.05 } else { 2.0 }
-    };
-    let mut points = [Vec::new(), Vec::new()];
-    for [a, b] in cells() {
-        let (x, y) = (solved(a), solved(b));
-        let place = match (x, y) {
-            (Some(x), Some(y)) => (x, y, format!("{}: {x}, {y}", a.task)),
-            (Some(x), None) => (x, limit, format!("{}: {x}, {}", a.task, b.status.name())),
-            (None, Some(y)) => (limit, y, format!("{}: {}, {y}", a.task, a.status.name())),
-            (None, None) => continue,
-        };
-        points[usize::from(x.is_none() || y.is_none())].push(place);
-    }
-    let all = || points.iter().flatten();
-    let values = all().flat_map(|p| [p.0, p.1]);
-    let has_zero = all().any(|p| p.0 <= 0.0 || p.1 <= 0.0);
-    let both = Axis::around(String::new(), !wish.linear && !has_zero, values);
-    let axis = |column: usize| Axis {
-        label: format!("{}: {}", matrix.columns[column].label, wish.metric.title()),
-        ..both.clone()
-    };
-    let [solved, unsolved] = points;
-    let names = ["solved by both", "solved by one"];
-    let series = names.into_iter().zip([solved, unsolved]);
-    let series = series
-        .map(|(name, points)| Series { name: name.into(), points, kind: Kind::Points })
-        .collect();
-    Chart {
-        title: wish.title("two configurations"),
-        x: axis(first),
-        y: axis(second),
-        series,
-        diagonal: true,
-    }
-    .scene()
-}
-
-/// A line for each task over the parameter of a series; values at which the task is not solved have no mark.
-pub fn parameter(matrix: &Matrix, wish: &Wish, config: &str) -> Result<Scene, Error> {
-    let columns = matrix.series(config);
-    let Some(name) =
-        columns.first().and_then(|(_, column)| matrix.columns[*column].parameter.as_ref())
-    else {
-        return Err(Error::Usage(format!("no configuration '{config}' with a parameter")));
-    };
-    let mut series = Vec::new();
-    for (row, cells) in matrix.rows.iter().zip(&matrix.cells) {
-        let points = columns.iter().filter_map(|(x, column)| {
-            let record = cells[*column].as_ref().filter(|record| wish.only.counts(record))?;
-            let y = wish.value(record)?;
-            Some((*x, y, format!("{}, {x}: {y}", row.task)))
-        });
-        let points: Vec<_> = points.collect();
-        if !points.is_empty() {
-            let name = row.task.rsplit('/').next().unwrap_or(&row.task).to_string();
-            series.push(Series { name, points, kind: Kind::Line });
+        let mut series = vec![("solved by both".into(), vec![]), ("solved by one".into(), vec![])];
+        for pair in matrix.pairs(columns) {
+            let [x, y] = pair.map(|record| self.value(record));
+            let [a, b] =
+                pair.map(|r| self.value(r).map_or(r.status.name().into(), |v| v.to_string()));
+            let point =
+                (x.unwrap_or(limit), y.unwrap_or(limit), format!("{}: {a}, {b}", pair[0].task));
+            if x.or(y).is_some() {
+                series[usize::from(x.and(y).is_none())].1.push(point);
+            }
         }
+        let values = || series.iter().flat_map(|(_, points)| points).flat_map(|p| [p.0, p.1]);
+        let [x, y] = columns.map(|column| {
+            let label = format!("{}: {}", matrix.columns[column].label, self.metric.title());
+            Axis::around(&label, !self.linear && values().all(|value| value > 0.0), values())
+        });
+        let title = self.title.clone().unwrap_or("two configurations".into());
+        Chart { title, x, y, series, scatter: true }
     }
-    let x = Axis::around(name.name.clone(), false, columns.iter().map(|(x, _)| *x));
-    let y = series.iter().flat_map(|s| &s.points).map(|p| p.1);
-    let y = Axis::around(wish.metric.title(), !wish.linear, y);
-    Ok(Chart { title: wish.title(config), x, y, series, diagonal: false }.scene())
+
+    /// One line per task over the parameter of `config`. Fails if it has no parameter.
+    pub(crate) fn parameter(&self, matrix: &Matrix, config: &str) -> Result<Chart> {
+        let columns = matrix.series(config);
+        let parameter = columns.first().and_then(|c| matrix.columns[c.1].first.parameter.as_ref());
+        let Some(parameter) = parameter else { bail!("'{config}' is not a parameter sweep") };
+        let series = matrix.rows.iter().filter_map(|row| {
+            let points = columns.iter().filter_map(|&(x, column)| {
+                let y = self.value(row.cells[column].as_ref()?)?;
+                Some((x, y, format!("{}, {x}: {y}", row.task)))
+            });
+            let (name, points) = (row.task.rsplit('/').next()?, points.collect_vec());
+            (!points.is_empty()).then(|| (name.to_string(), points))
+        });
+        let x = Axis::around(&parameter.name, false, columns.iter().map(|(x, _)| *x));
+        Ok(self.lines(config, x, series.collect()))
+    }
 }
 
-/// The drawing that fits a matrix best, for its page: how many results in which time, and the first two
-/// configurations.
-pub fn for_page(matrix: &Matrix) -> Vec<(String, String)> {
-    let wish =
-        |only, title: &str| Wish { metric: Metric::Cpu, only, linear: false, title: title.into() };
-    let mut plots = Vec::new();
-    for (only, title) in [
-        (Only::All, "correct results"),
-        (Only::Proofs, "correct proofs"),
-        (Only::Alarms, "correct alarms"),
+/// The plots of the HTML report: quantiles, the first column against the others, and all sweeps.
+pub(crate) fn for_page(matrix: &Matrix) -> Vec<Chart> {
+    let options = |only, title| PlotOptions { only, title: Some(title), ..PlotOptions::default() };
+    let mut charts = Vec::new();
+    for (only, name) in [
+        (VerdictFilter::All, "results"),
+        (VerdictFilter::Proofs, "proofs"),
+        (VerdictFilter::Alarms, "alarms"),
     ] {
-        let any = matrix.cells.iter().flatten().flatten().any(|record| only.counts(record));
-        if any {
-            plots.push((title.to_string(), quantile(matrix, &wish(only, title), false).svg()));
-        }
+        charts.push(options(only, format!("correct {name}")).quantile(matrix, false));
     }
-    let solved = |column| matrix.records(column).any(|record| record.status == Status::Correct);
-    let pairs = (1..matrix.columns.len()).filter(|&column| solved(0) && solved(column)).take(8);
-    for column in pairs {
+    charts.retain(|chart| chart.series.iter().any(|(_, points)| !points.is_empty()));
+    let solved = |column| matrix.records(column).any(Record::is_solved);
+    for column in (1..matrix.columns.len()).filter(|&column| solved(0) && solved(column)).take(8) {
         let title = format!("{} against {}", matrix.columns[0].label, matrix.columns[column].label);
-        let scene = scatter(matrix, &wish(Only::All, &title), 0, column);
-        plots.push((title, scene.svg()));
+        charts.push(options(VerdictFilter::All, title).scatter(matrix, [0, column]));
     }
-    let mut series: Vec<&str> = matrix
-        .columns
-        .iter()
-        .filter(|c| c.parameter.is_some())
-        .map(|c| c.config.as_str())
-        .collect();
-    series.dedup();
-    for config in series {
-        let title = format!("{config} over its parameter");
-        if let Ok(scene) = parameter(matrix, &wish(Only::All, &title), config) {
-            plots.push((title, scene.svg()));
-        }
+    for config in matrix.columns.iter().map(|column| &column.config).unique() {
+        charts.extend(
+            options(VerdictFilter::All, format!("{config} by parameter")).parameter(matrix, config),
+        );
     }
-    plots
+    charts
 }

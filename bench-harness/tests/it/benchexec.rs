@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Benchmark definitions of BenchExec are run, and results go back to its table-generator.
+//! BenchExec import and export.
 
-use std::{fs, path::Path, process::Command};
+use std::fs;
+use std::path::Path;
+use std::process::Command;
 
 use expect_test::expect;
 
@@ -94,7 +96,7 @@ fn results_for_the_table_generator() {
         </run>
         </result>"#]].assert_eq(&xml.lines().filter(is_measured).collect::<Vec<_>>().join("\n"));
     let contrib = Path::new(env!("CARGO_MANIFEST_DIR")).join("../contrib/benchexec/test");
-    // Only this program: others in the folder may be from another day.
+    // Other executables in the target directory may be stale.
     let programs = bench.folder.join("programs");
     fs::create_dir_all(&programs).unwrap();
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_cpa-bench"), programs.join("cpa-bench"))

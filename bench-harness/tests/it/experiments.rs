@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Experiments: several tools, configurations and values of parameters from one file.
 
-use std::{
-    fs,
-    os::unix::fs::PermissionsExt,
-    path::{Path, PathBuf},
-    process::Command,
-};
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use expect_test::expect;
 
 use crate::{Bench, SAFE, UNSAFE, stderr, stdout};
 
-/// A verifier that solves a task if its parameter is not smaller than the number in the task's name.
+/// A verifier that solves a task if its parameter is not smaller than the number in the task's
+/// name.
 const TOOL: &str = r#"#!/bin/sh
 if [ "$1" = --version ]; then echo checker 2.0; exit; fi
 k=0
@@ -130,7 +129,7 @@ fn tools_configurations_and_parameters() {
 }
 
 #[test]
-fn interrupted_ones_go_on_and_parts_are_merged() {
+fn resume_shard_and_merge() {
     let bench = bench("parts");
     let run = |arguments: &[&str]| {
         let output = bench.command(&[&ARGUMENTS, arguments].concat()).output().unwrap();
@@ -165,7 +164,7 @@ fn interrupted_ones_go_on_and_parts_are_merged() {
     assert_eq!(count("quick.jsonl"), 2);
 }
 
-/// Runs the elements of an array job one after the other, as far as this machine allows.
+/// A fake `sbatch` that runs the array elements sequentially.
 const SBATCH: &str = r#"#!/bin/sh
 last=$(sed -n 's/^#SBATCH --array=1-//p' "$1")
 for part in $(seq "$last"); do SLURM_ARRAY_TASK_ID=$part sh "$1" >"out-$part" 2>&1; done
@@ -205,14 +204,14 @@ fn an_array_job() {
     assert_eq!(lines, [4, 3, 3]);
 }
 
-/// A real SLURM with this machine as its only node; ended in the end.
+/// A single-node SLURM cluster; stopped on drop.
 struct Slurm {
     folder: PathBuf,
     configuration: String,
 }
 
 impl Slurm {
-    /// None if it cannot be started here, which is said.
+    /// `None`, with a message, if it cannot start.
     fn start() -> Option<Slurm> {
         // Names of sockets must be short.
         let folder = std::env::temp_dir().join(format!("cpa-bench-slurm.{}", std::process::id()));
@@ -268,7 +267,7 @@ fn an_array_job_of_slurm() {
         || parts.map(|part| fs::read_to_string(bench.folder.join(part)).unwrap().lines().count());
     submit();
     assert_eq!(lines(), [3, 2, 2]);
-    // A part that was cut off goes on, and the others have nothing to do.
+    // A truncated shard resumes; the others are complete.
     let second = fs::read_to_string(bench.folder.join(parts[1])).unwrap();
     fs::write(bench.folder.join(parts[1]), second.lines().next().unwrap().to_string() + "\n")
         .unwrap();
@@ -283,7 +282,7 @@ fn an_array_job_of_slurm() {
 }
 
 #[test]
-fn mistakes_are_named() {
+fn invalid_experiments_are_reported() {
     let bench = bench("mistakes_of_experiments");
     let message = |text: &str| {
         fs::write(bench.folder.join("bad.toml"), text).unwrap();
@@ -291,10 +290,7 @@ fn mistakes_are_named() {
         assert_eq!(output.status.code(), Some(1));
         stderr(&output)
     };
-    assert!(
-        message(EXPERIMENT)
-            .contains("the experiment needs a collection of tasks; name its folder with --tasks")
-    );
+    assert!(message(EXPERIMENT).contains("the experiment needs --tasks or CPA_TASKS"));
     assert!(
         message(&EXPERIMENT.replace("tool = \"checker\"", "tool = \"cheker\""))
             .contains("'cheker' is not described")

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Result files are complete whatever happens, and two of them can be compared.
+//! Robustness and comparison of result files.
 
-use std::{fs, process::Stdio};
+use std::fs;
+use std::process::Stdio;
 
 use expect_test::expect;
 
@@ -14,10 +15,7 @@ fn an_existing_file_is_kept_unless_told_otherwise() {
     assert_eq!(bench.run(&[]).status.code(), Some(0));
     let again = bench.run(&[]);
     assert_eq!(again.status.code(), Some(1));
-    assert_eq!(
-        stderr(&again),
-        "cpa-bench: results.jsonl exists; --resume adds the tasks it lacks, --overwrite begins anew\n"
-    );
+    assert_eq!(stderr(&again), "cpa-bench: results.jsonl exists; use --resume or --overwrite\n");
     assert_eq!(bench.run(&["--overwrite"]).status.code(), Some(0));
     assert_eq!(bench.results().len(), 1);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! One clear message for every mistake in the input, and exit code 1.
+//! Invalid input gives a clear message and exit code 1.
 
 use std::fs;
 
@@ -28,7 +28,7 @@ fn files() {
     fs::write(bench.folder.join("bad.set"), "# one\na/one.yml\n\na/two.yml # two\n").unwrap();
     assert_eq!(run("bad.set"), "cpa-bench: bad.set:4: no such file: a/two.yml\n");
     fs::write(bench.folder.join("bad.set"), "b/*.yml").unwrap();
-    assert!(run("bad.set").starts_with("cpa-bench: bad.set:1: cannot read b: "));
+    assert!(run("bad.set").starts_with("cpa-bench: bad.set:1: no such file: b/*.yml"));
     fs::write(bench.folder.join("results.jsonl"), "{}\n").unwrap();
     let shown = message(&bench, &["show", "results.jsonl"]);
     assert!(
@@ -88,8 +88,9 @@ fn arguments() {
     );
     let run =
         |arguments: &[&str]| message(&bench, &[&["run", "--set", "all.set"], arguments].concat());
-    assert!(run(&["--timelimit", "20 parsecs"]).contains("unknown unit of time 'parsecs'"));
-    assert!(run(&["--memlimit", "0"]).contains("must be at least one byte"));
+    let limit = |name, value| run(&["--tool", "./fake-verifier", name, value]);
+    assert!(limit("--timelimit", "20 parsecs").contains("unknown time unit"));
+    assert!(limit("--memlimit", "0").contains("must be at least one byte"));
     assert!(run(&["--jobs", "0"]).contains("0 is not in 1..="));
     assert!(run(&["--joobs", "2"]).contains("unexpected argument '--joobs'"));
     assert_eq!(run(&["--tool", "./none"]), "cpa-bench: cannot run ./none: no such file\n");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Runs of the program `cpa-bench` with a fake verifier: a shell script that takes the "C program" for shell commands.
+//! End-to-end tests with a fake verifier that executes its "C program" as a shell script.
 
 mod benchexec;
 mod experiments;
@@ -10,16 +10,14 @@ mod reports;
 mod reproduce;
 mod verdicts;
 
-use std::{
-    fs,
-    os::unix::fs::PermissionsExt,
-    path::{Path, PathBuf},
-    process::{Command, Output},
-};
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
 
 use serde_json::Value;
 
-/// A folder with a fake verifier, properties and tasks; removed in the end.
+/// A directory with a fake verifier, properties and tasks; removed on drop.
 struct Bench {
     folder: PathBuf,
 }
@@ -41,7 +39,7 @@ impl Bench {
         let tool = folder.join("fake-verifier");
         let script = format!(
             "#!/bin/sh\nif [ \"$1\" = --version ]; then echo fake 1.0; exit; fi\nfor last; do :; done\n\
-             # The program on which options are tried out is no script.\n\
+             # The smoke test's input is not a script.\n\
              case $last in */nothing.c) {SAFE}; exit ;; esac\n. \"$last\"\n"
         );
         fs::write(&tool, script).unwrap();
@@ -49,7 +47,8 @@ impl Bench {
         Bench { folder }
     }
 
-    /// A task with the given expected verdict whose run executes `script`. `name` is `CATEGORY/NAME`.
+    /// A task with the given expected verdict whose run executes `script`. `name` is
+    /// `CATEGORY/NAME`.
     fn task(&self, name: &str, expected: bool, script: &str) -> &Bench {
         let path = self.folder.join(name);
         fs::create_dir_all(path.parent().unwrap()).unwrap();

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Tables, plots, scores and the page, made of runs of several configurations.
+//! Tables, plots, scores and the HTML report.
 
-use std::{env, fs, path::PathBuf, process::Command};
+use std::path::PathBuf;
+use std::process::Command;
+use std::{env, fs};
 
 use expect_test::expect;
 
@@ -22,7 +24,7 @@ fn two_tools(name: &str) -> Bench {
             .task("b/3", true, scripts[2]);
         bench.run(&["--output", file]);
     }
-    // What differs from run to run is made equal.
+    // Normalise the measurements.
     for file in ["first.jsonl", "second.jsonl"] {
         let path = bench.folder.join(file);
         let text = fs::read_to_string(&path).unwrap();
@@ -128,8 +130,8 @@ fn plots() {
     let bench = two_tools("plots");
     let quantile = output(&bench, &["plot", "quantile", "first.jsonl", "second.jsonl"]);
     assert!(quantile.starts_with("<svg") && quantile.ends_with("</svg>\n"));
-    // Two results of the first tool and one of the second have a mark, and each tool one in the legend.
-    assert_eq!(quantile.matches("<polygon").count(), 3 + 2);
+    // One tooltip per correct result.
+    assert_eq!(quantile.matches("<title>").count(), 3);
     let scatter = output(&bench, &["plot", "scatter", "first.jsonl", "second.jsonl"]);
     assert!(scatter.contains("<title>a/2: 0.25, unknown</title>"), "{scatter}");
     output(&bench, &["plot", "quantile", "first.jsonl", "--output", "plots/q.png"]);
@@ -151,7 +153,7 @@ fn slower_is_a_regression_if_asked_for() {
     assert_eq!(code(&["compare", "--slower", "5", "first.jsonl", "slow.jsonl"]), Some(0));
 }
 
-/// Clicks and types, and leaves what is seen then in an attribute of the body.
+/// Interacts with the page and records its observations in an attribute of the body.
 const DRIVER: &str = r##"
 const seen = {};
 const names = () => [...document.querySelectorAll("#rows tr")].map((row) => row.children[0].textContent).join(" ");
@@ -203,7 +205,7 @@ fn the_page_in_a_browser() {
         .assert_eq(seen.expect("the script has come to its end"));
 }
 
-/// The document after its scripts have run, in the first browser that there is; none if there is none.
+/// The DOM after scripts have run, or `None` if no browser is installed.
 fn browse(page: &PathBuf) -> Option<String> {
     let browsers = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
     let path = env::var_os("PATH").unwrap_or_default();

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The experiments of the repository are in order, and reproducing one gives a table beside the published numbers and the
-//! claims with what came out.
+//! Consistency of the bundled experiments, and the `reproduce` subcommand.
 
-use std::{
-    collections::BTreeSet,
-    fs,
-    path::{Path, PathBuf},
-};
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
 
-use bench_harness::{experiment::Experiment, grid::read_csv};
+use bench_harness::experiment::Experiment;
+
 use expect_test::expect;
 
 use crate::{Bench, SAFE, stderr, stdout};
@@ -16,7 +14,7 @@ use crate::{Bench, SAFE, stderr, stdout};
 fn experiments() -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../experiments");
     let files = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    files.filter(|path| path.extension().is_some_and(|ending| ending == "toml")).collect()
+    files.filter(|path| path.extension().is_some_and(|suffix| suffix == "toml")).collect()
 }
 
 /// The text of the sources in folders `src` below a folder.
@@ -26,7 +24,7 @@ fn sources(folder: &Path, inside: bool) -> String {
         let (path, name) = (entry.path(), entry.file_name());
         if path.is_dir() && name != "target" && !path.is_symlink() {
             text += &sources(&path, inside || name == "src");
-        } else if inside && path.extension().is_some_and(|ending| ending == "rs") {
+        } else if inside && path.extension().is_some_and(|suffix| suffix == "rs") {
             text += &fs::read_to_string(path).unwrap();
         }
     }
@@ -43,11 +41,14 @@ fn the_experiments_of_the_repository() {
         for published in &experiment.published {
             // A misspelt name would be a column without our numbers.
             let text = fs::read_to_string(experiment.folder.join(&published.file)).unwrap();
-            for name in read_csv(&text)[0]
+            for name in csv::Reader::from_reader(text.as_bytes())
+                .headers()
+                .unwrap()
                 .iter()
+                .map(String::from)
                 .filter(|name| !["task", "program", "number"].contains(&name.as_str()))
             {
-                assert!(columns.contains(name), "{}: no configuration '{name}'", path.display());
+                assert!(columns.contains(&name), "{}: no configuration '{name}'", path.display());
             }
         }
         for label in &experiment.statistics {
@@ -114,7 +115,7 @@ check = [{ kind = "solves-all", column = "ours", select = ["a/2"] }]
 "#;
 
 #[test]
-fn ours_beside_the_published_numbers() {
+fn comparison_with_published_tables() {
     let bench = Bench::new("reproduce");
     bench
         .task("a/1", true, SAFE)
@@ -222,18 +223,18 @@ fn ours_beside_the_published_numbers() {
 }
 
 #[test]
-fn what_there_is_no_time_for_is_left_out() {
+fn time_budget_drops_tasks() {
     let bench = Bench::new("reproduce_within");
     for number in 1..=4 {
         bench.task(&format!("a/{number}"), true, SAFE);
     }
     let folder = bench.folder.join("experiments");
     fs::create_dir_all(&folder).unwrap();
-    let text = "title = 'T'\ntasks = ['../all.set']\nlimits = { time = '100s', memory = '1GB' }\nrun = [{ name = 'ours' }]\n";
+    let text = "title = 'T'\ntasks = ['../all.set']\nlimits = { time = '100h', memory = '1GB' }\nrun = [{ name = 'ours' }]\n";
     let claim = "claim = [{ id = 'C1', says = 'all', check = [{ kind = 'solves-all', column = 'ours' }] }]\n";
     fs::write(folder.join("one.toml"), text).unwrap();
     fs::write(folder.join("two.toml"), text).unwrap();
-    // It looks at results of the first one, which are not made a second time.
+    // This one reuses the results of the first.
     fs::write(folder.join("one-figure.toml"), format!("title = 'F'\nresults = 'one'\n{claim}"))
         .unwrap();
     let run = |within: &str| {
@@ -247,13 +248,13 @@ fn what_there_is_no_time_for_is_left_out() {
         };
         (stderr(&output), stdout(&output), lines("one.jsonl"), lines("two.jsonl"))
     };
-    let (said, text, one, two) = run("1h");
-    assert!(said.contains("3 experiments with 8 runs, at most 13 min"), "{said}");
+    let (message, text, one, two) = run("1000h");
+    assert!(message.contains("3 experiments with 8 runs, at most 800 h 0 min"), "{message}");
     assert!(!text.contains("There was time"), "{text}");
     assert_eq!((one, two), (4, 4));
-    // Eight runs of 100.3 s do not fit into 450 s; two of four do. Then there is time for all of the second one.
-    let (said, text, one, two) = run("450s");
-    assert!(said.contains("one: there is time for 2 of 4 tasks"), "{said}");
+    // Eight runs of 100 h exceed 450 h, so the first experiment is halved. The second then fits.
+    let (message, text, one, two) = run("450h");
+    assert!(message.contains("one: there is time for 2 of 4 tasks"), "{message}");
     assert!(text.contains("There was time for 2 of 4 tasks."), "{text}");
     assert_eq!((one, two), (2, 4));
     let (_, text, one, two) = run("50ms");

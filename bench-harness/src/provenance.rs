@@ -1,33 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The circumstances of a result file, written beside it as `NAME.setup.json`: machine, tools, limits, tasks. With it, a
-//! run can be repeated, and it can be told whether two runs were on the same tasks.
+//! Records the machine, tool versions, limits and a task checksum in `NAME.setup.json`.
 
-use std::{collections::BTreeMap, fs, path::Path, time::SystemTime};
+use std::collections::BTreeMap;
+use std::fs;
+use std::hash::Hasher;
+use std::path::Path;
+use std::time::SystemTime;
 
+use anyhow::Result;
 use serde_json::{Value, json};
 
-use crate::{
-    error::Error,
-    run::{Job, Plan},
-};
+use crate::configuration::Job;
+use crate::files::cannot;
+use crate::runner::RunSettings;
 
-/// Writes the file.
-pub(crate) fn write(results: &Path, jobs: &[Job], plan: &Plan) -> Result<(), Error> {
-    if !results.parent().is_none_or(|folder| folder.as_os_str().is_empty() || folder.is_dir())
-        || is_device(results)
-    {
+/// Writes the provenance next to `results`, unless that is a device.
+pub(crate) fn write(results: &Path, jobs: &[Job], plan: &RunSettings) -> Result<()> {
+    if !results.is_file() {
         return Ok(());
     }
     let path = results.with_extension("setup.json");
     let text = serde_json::to_string_pretty(&setup(jobs, plan)).unwrap_or_default() + "\n";
-    fs::write(&path, text).map_err(Error::file("write", path))
+    fs::write(&path, text).map_err(cannot("write", path))
 }
 
-fn is_device(path: &Path) -> bool {
-    path.metadata().is_ok_and(|metadata| !metadata.is_file())
-}
-
-fn setup(jobs: &[Job], plan: &Plan) -> Value {
+fn setup(jobs: &[Job], plan: &RunSettings) -> Value {
     let mut configurations = BTreeMap::new();
     let mut tasks = BTreeMap::new();
     for Job { configuration, task } in jobs {
@@ -42,12 +39,14 @@ fn setup(jobs: &[Job], plan: &Plan) -> Value {
         });
         tasks.entry((&task.name, &task.property)).or_insert(task);
     }
-    let mut hash = Hash::default();
+    let mut hash = fnv::FnvHasher::default();
+    // The length delimits each field.
+    let mut add = |bytes: &[u8]| hash.write(&[bytes, &(bytes.len() as u64).to_le_bytes()].concat());
     for task in tasks.values() {
-        hash.add(task.name.as_bytes());
-        hash.add(task.property.as_bytes());
+        add(task.name.as_bytes());
+        add(task.property.as_bytes());
         for file in task.inputs.iter().chain([&task.property_file]) {
-            hash.add(&fs::read(file).unwrap_or_default());
+            add(&fs::read(file).unwrap_or_default());
         }
     }
     json!({
@@ -61,7 +60,7 @@ fn setup(jobs: &[Job], plan: &Plan) -> Value {
         "why_not_by_cgroup": plan.cgroups.reason(),
         "configurations": configurations,
         "tasks": tasks.len(),
-        "tasks_fnv1a": format!("{:016x}", hash.0),
+        "tasks_fnv1a": format!("{:016x}", hash.finish()),
     })
 }
 
@@ -78,38 +77,4 @@ fn machine() -> Value {
         "cores": std::thread::available_parallelism().map_or(0, usize::from),
         "memory": first(read("/proc/meminfo"), "MemTotal"),
     })
-}
-
-/// FNV-1a with 64 bits: it tells whether something is the same by accident, not by malice.
-struct Hash(u64);
-
-impl Default for Hash {
-    fn default() -> Hash {
-        Hash(0xcbf2_9ce4_8422_2325)
-    }
-}
-
-impl Hash {
-    /// Adds a text and its end.
-    fn add(&mut self, bytes: &[u8]) {
-        for byte in bytes.iter().chain(&(bytes.len() as u64).to_le_bytes()) {
-            self.0 = (self.0 ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Hash;
-
-    #[test]
-    fn the_hash_sees_where_texts_end() {
-        let hash = |texts: &[&str]| {
-            let mut hash = Hash::default();
-            texts.iter().for_each(|text| hash.add(text.as_bytes()));
-            hash.0
-        };
-        assert_ne!(hash(&["ab", "c"]), hash(&["a", "bc"]));
-        assert_eq!(hash(&["ab"]), hash(&["ab"]));
-    }
 }

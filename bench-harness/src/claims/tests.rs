@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Each kind of check holds and does not hold on small results, and says when it cannot tell.
+//! Positive, negative and unmeasured cases for each kind of check.
 
 use super::*;
-use crate::matrix::Source;
+use crate::result::ResultFile;
 
-/// A record of a configuration `NAME` or `NAME k=VALUE`, CPU time and statistic `n`; `verdict` is the only one expected.
+/// A record for column `NAME` or `NAME k=VALUE` with statistic `n`.
 fn record(column: &str, task: &str, solved: bool, cpu: f64, n: f64) -> Record {
     let (config, parameter) =
         column.split_once(" k=").map_or((column, None), |(config, k)| (config, Some(k)));
@@ -21,14 +21,14 @@ fn record(column: &str, task: &str, solved: bool, cpu: f64, n: f64) -> Record {
 }
 
 fn matrix(records: Vec<Record>) -> Matrix {
-    Matrix::new(&[Source { name: "x".into(), folder: "".into(), records, cut_off: false }])
+    Matrix::new(&[ResultFile { name: "x".into(), folder: "".into(), records }])
 }
 
 /// `holds`, `fails` or `unmeasured`.
 fn outcome(matrix: &Matrix, check: &str) -> &'static str {
     let claim: Claim =
         toml::from_str(&format!("id = 'C0'\nsays = ''\n[[check]]\n{check}")).unwrap();
-    assert_eq!(claim.mistake(), None);
+    claim.validate().unwrap();
     match claim.check(matrix, &[("missing".into(), "no such preset".into())]) {
         Outcome::Holds(_) => "holds",
         Outcome::Fails(_) => "fails",
@@ -91,7 +91,7 @@ fn two_configurations() {
     // Three tasks are too few to compare configurations, unless the check says so.
     assert_eq!(outcome(&matrix, "kind = 'greatest'\nwhat = 'proofs'\ncolumn = 'a'"), "unmeasured");
     assert_eq!(outcome(&matrix, "kind = 'same'\ncolumns = ['a', 'b']"), "unmeasured");
-    // Of the two other tasks, 8 and 9 are not both at most 8.
+    // The unsolved task has n = 9 in column a, so it is filtered out.
     assert_eq!(
         check("kind = 'solves-all'\ncolumn = 'b'\nrange = { label = 'n', to = 8 }"),
         "holds"

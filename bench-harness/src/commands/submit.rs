@@ -1,40 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The command `submit`: many runs as an array job of SLURM. Each element of the array is `cpa-bench run` on one part of
-//! the runs, with a result file of its own; they are put together by `cpa-bench merge`.
+//! The `submit` subcommand: a SLURM array job with one `cpa-bench run` shard per element.
 
-use std::{
-    env, fs,
-    path::{Path, PathBuf},
-    process::Command,
-    time::Duration,
-};
+use std::env;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
 
+use anyhow::{Context, Result, bail, ensure};
 use clap::{Args, Parser, ValueEnum};
 
-use crate::{
-    args::{note, print},
-    error::Error,
-    launch::RunArgs,
-    report::write,
-    run::Job,
-    units::show_rough,
-};
+use super::run::RunArgs;
+use crate::configuration::Job;
+use crate::console::{note, print};
+use crate::files::write;
+use crate::units::show_rough;
 
 /// Submit runs to a cluster as an array job.
 ///
-/// Everything behind `--` is given to `cpa-bench run`, in the present folder, for each part of the runs.
+/// Arguments after `--` are passed to `cpa-bench run` for each shard, in the current directory.
 #[derive(Debug, Args)]
 pub(crate) struct SubmitArgs {
-    /// Which cluster software
+    /// The batch system
     #[arg(long, value_enum)]
     engine: Engine,
-    /// Into how many parts the runs are divided
+    /// Number of shards
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u16).range(1..))]
     parts: u16,
-    /// Where the script, the outputs and the results of the parts go
+    /// Directory for the job script, logs and results
     #[arg(long, value_name = "FOLDER", default_value = "parts")]
     folder: PathBuf,
-    /// A further option for the cluster, such as --partition=long; may be repeated
+    /// An extra sbatch option, such as --partition=long; may be repeated
     #[arg(long = "sbatch", value_name = "OPTION", allow_hyphen_values = true)]
     further: Vec<String>,
     /// Only write the script
@@ -60,27 +55,20 @@ struct Run {
 }
 
 /// Writes the script and submits it.
-pub(crate) fn submit(args: &SubmitArgs) -> Result<(), Error> {
+pub(crate) fn submit(args: &SubmitArgs) -> Result<()> {
     let Engine::Slurm = args.engine;
     let words = ["run".to_string()].into_iter().chain(args.arguments.iter().cloned());
-    let run = Run::try_parse_from(words).map_err(|e| Error::Usage(e.to_string()))?.run;
+    let run = Run::try_parse_from(words)?.run;
     if run.common.output.is_some() || run.common.shard.is_some() {
-        return Err(Error::Usage("--output and --shard are chosen for each part".into()));
+        bail!("--output and --shard are chosen for each part");
     }
-    let (work, _) = run.any_work()?;
+    let (work, _) = run.workload()?;
     let jobs = &work.jobs;
-    if jobs.is_empty() {
-        return Err(Error::Usage("no run is left".into()));
-    }
+    ensure!(!jobs.is_empty(), "no run is left");
     let parts = usize::from(args.parts).min(jobs.len());
-    let needs = Needs::of(
-        jobs,
-        parts,
-        usize::from(run.common.jobs),
-        work.cores.or(run.common.cores.map(usize::from)),
-    );
-    let system = |source| Error::System { action: "finding the present folder", source };
-    let script = script(args, parts, &needs, &env::current_dir().map_err(system)?)?;
+    let cores = work.cores.or(run.common.cores.map(usize::from));
+    let needs = Resources::of(jobs, parts, usize::from(run.common.jobs), cores);
+    let script = script(args, parts, &needs, &env::current_dir()?)?;
     let path = args.folder.join("job.sh");
     write(&path, &script)?;
     print(&format!(
@@ -90,22 +78,16 @@ pub(crate) fn submit(args: &SubmitArgs) -> Result<(), Error> {
         needs.cpu.as_secs_f64() / 3600.0
     ))?;
     if !args.dry_run {
-        let output = Command::new("sbatch").arg(&path).output();
-        let bad = |message: String| Error::Tool { tool: "sbatch".into(), message };
-        let output = output.map_err(|e| bad(e.to_string()))?;
-        let (said, complaint) =
+        let output = Command::new("sbatch").arg(&path).output().context("cannot run sbatch")?;
+        let (message, errors) =
             (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-        if !output.status.success() && said.trim().is_empty() {
-            return Err(bad(complaint.trim().to_string()));
+        if !output.status.success() && message.trim().is_empty() {
+            bail!("sbatch failed: {}", errors.trim());
         }
-        note(said.trim());
-        // It was submitted, so this is about how it ended, for which --sbatch=--wait waits.
+        note(message.trim());
+        // Submission succeeded, so this is the job's status under --sbatch=--wait.
         if !output.status.success() {
-            return Err(Error::Usage(format!(
-                "some part failed ({}); see {}",
-                output.status,
-                args.folder.display()
-            )));
+            bail!("a shard failed ({}); see {}", output.status, args.folder.display());
         }
     }
     let folder = args.folder.display();
@@ -113,9 +95,9 @@ pub(crate) fn submit(args: &SubmitArgs) -> Result<(), Error> {
     Ok(())
 }
 
-/// What one part may need at most.
+/// Worst-case resources of one shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Needs {
+struct Resources {
     time: Duration,
     cores: usize,
     memory: u64,
@@ -123,41 +105,39 @@ struct Needs {
     cpu: Duration,
 }
 
-impl Needs {
-    fn of(jobs: &[Job], parts: usize, workers: usize, cores: Option<usize>) -> Needs {
+impl Resources {
+    fn of(jobs: &[Job], parts: usize, workers: usize, cores: Option<usize>) -> Resources {
         let limits = || jobs.iter().map(|job| job.configuration.limits);
-        // The longest part: every part-th run. Some minutes are for a machine that is slow to begin.
+        // The longest shard; five minutes are added for start-up.
         let wall = (0..parts)
             .map(|part| limits().skip(part).step_by(parts).map(|l| l.wall).sum::<Duration>())
             .max();
         let memory = limits().map(|l| l.memory).max().unwrap_or(0).saturating_mul(workers as u64);
-        Needs {
+        Resources {
             time: wall.unwrap_or_default() / workers as u32 + Duration::from_secs(300),
             cores: workers * cores.unwrap_or(1),
-            // The harness itself, and what polling does not see in time.
+            // Headroom for the harness and for overshoot between polls.
             memory: memory.saturating_add(memory / 10 + 200_000_000),
             cpu: limits().map(|l| l.cpu).sum(),
         }
     }
 }
 
-fn script(args: &SubmitArgs, parts: usize, needs: &Needs, here: &Path) -> Result<String, Error> {
+fn script(args: &SubmitArgs, parts: usize, needs: &Resources, here: &Path) -> Result<String> {
     let folder = here.join(&args.folder);
-    fs::create_dir_all(&folder).map_err(Error::file("create", &folder))?;
-    let program = env::current_exe()
-        .map_err(|source| Error::System { action: "finding this program", source })?;
+
+    let program = env::current_exe()?;
     let minutes = needs.time.as_secs().div_ceil(60);
     let megabytes = needs.memory.div_ceil(1_000_000);
     let further: String = args.further.iter().map(|option| format!("#SBATCH {option}\n")).collect();
     let arguments: String =
         args.arguments.iter().map(|argument| format!(" {}", quoted(argument))).collect();
-    // Options of `run` must stand before those of the tool.
     let (folder, here) = (quoted(&folder.to_string_lossy()), quoted(&here.to_string_lossy()));
     let cores = needs.cores;
     Ok(format!(
         "#!/bin/sh\n#SBATCH --job-name=cpa-bench\n#SBATCH --array=1-{parts}\n#SBATCH --time={minutes}\n\
          #SBATCH --cpus-per-task={cores}\n#SBATCH --mem={megabytes}M\n#SBATCH --output={}/part-%a.out\n{further}\
-         # What a part has done already is not run again when it is submitted once more.\n\
+         # Resubmitting skips completed runs.\n\
          part=${{SLURM_ARRAY_TASK_ID:?}}\ncd {here} || exit 1\n\
          exec {} run --shard \"$part/{parts}\" --resume --output {folder}/part-\"$part\".jsonl{arguments}\n",
         args.folder.display(),
@@ -165,7 +145,7 @@ fn script(args: &SubmitArgs, parts: usize, needs: &Needs, here: &Path) -> Result
     ))
 }
 
-/// As one word for a shell.
+/// Quotes a word for a POSIX shell.
 fn quoted(text: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=,:@%+".contains(c);
     if !text.is_empty() && text.chars().all(plain) {
@@ -180,7 +160,7 @@ mod tests {
     use super::quoted;
 
     #[test]
-    fn words_for_a_shell() {
+    fn shell_quoting() {
         assert_eq!(
             ["a/b-c=1", "", "a b", "it's"].map(quoted),
             ["a/b-c=1", "''", "'a b'", "'it'\\''s'"]

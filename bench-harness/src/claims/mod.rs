@@ -1,0 +1,485 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Machine-independent claims about results, such as rankings, growth rates and equivalences.
+
+use std::collections::BTreeSet;
+use std::iter::once;
+
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use itertools::Itertools;
+use serde::Deserialize;
+
+use crate::aggregate::{Aggregate, mean};
+use crate::answer::Verdict;
+use crate::matrix::{Matrix, Metric};
+use crate::result::{Record, Status};
+use crate::task::is_selected;
+use crate::units::{show_number, significant};
+
+/// A statement from a publication, with executable checks.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Claim {
+    /// The identifier, such as `C2`.
+    pub id: String,
+    /// The statement in prose.
+    pub says: String,
+    /// The checks, all of which must hold.
+    pub check: Vec<Check>,
+}
+
+/// A predicate on a subset of the results.
+#[derive(Clone, Debug, Deserialize)]
+pub struct Check {
+    /// Only tasks whose CATEGORY/NAME contains one of the texts.
+    #[serde(default)]
+    select: Vec<String>,
+    /// Only tasks on which this statistic is in the range for all configurations that have it.
+    range: Option<Range>,
+    /// The minimum number of tasks for a meaningful comparison.
+    fewest: Option<usize>,
+    #[serde(flatten)]
+    kind: Predicate,
+}
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Range {
+    label: String,
+    from: Option<f64>,
+    to: Option<f64>,
+}
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+enum Predicate {
+    /// No verdict is wrong.
+    NothingWrong { columns: Option<Vec<String>> },
+    /// The configuration solves all tasks.
+    SolvesAll { column: String },
+    /// None of the others solves all tasks.
+    OthersDoNotSolveAll { column: String },
+    /// The aggregate is increasing along the columns.
+    Order {
+        what: String,
+        columns: Vec<String>,
+        #[serde(default)]
+        strict: bool,
+    },
+    /// The column maximises the aggregate, among all columns or the named ones.
+    Greatest { what: String, column: String, among: Option<Vec<String>> },
+    /// The aggregate correlates with the sweep parameter: Kendall's tau is at least 0.3 in the
+    /// given direction.
+    Trend { what: String, series: String, up: bool },
+    /// Growth of a metric with the size in the task name: bounds on the ratio of last to first, and
+    /// optionally linearity.
+    Growth {
+        what: String,
+        column: String,
+        at_least: Option<f64>,
+        at_most: Option<f64>,
+        #[serde(default)]
+        linear: bool,
+    },
+    /// The metrics are equal on all tasks that both columns solve.
+    Same {
+        columns: [String; 2],
+        #[serde(default)]
+        what: Vec<String>,
+    },
+    /// The ratio of two aggregates is in the interval; if `common`, on tasks solved by both.
+    Ratio {
+        what: String,
+        columns: [String; 2],
+        from: Option<f64>,
+        to: Option<f64>,
+        #[serde(default)]
+        common: bool,
+    },
+    /// The aggregate is in the interval.
+    Value { what: String, column: String, from: Option<f64>, to: Option<f64> },
+    /// The result of every selected task.
+    Result { column: String, is: Expectation },
+    /// The second column solves additional tasks, each within the given CPU time.
+    Gains { columns: [String; 2], at_least: usize, within_s: Option<f64> },
+    /// Established by the named tests (`FILE::FUNCTION`) rather than by measurement.
+    Test { names: Vec<String> },
+}
+
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Expectation {
+    True,
+    False,
+    Unsolved,
+}
+
+/// The default minimum number of tasks for a comparison.
+const MIN_TASKS: usize = 5;
+
+/// The result of checking a claim.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// The claim holds, with the observations.
+    Holds(String),
+    /// The claim is refuted by this observation.
+    Fails(String),
+    /// The data is insufficient, for this reason.
+    NotMeasured(String),
+}
+
+impl Outcome {
+    /// A one-line description.
+    pub fn show(&self) -> String {
+        match self {
+            Outcome::Holds(seen) => format!("holds: {seen}"),
+            Outcome::Fails(seen) => format!("DOES NOT HOLD: {seen}"),
+            Outcome::NotMeasured(why) => format!("not measured: {why}"),
+        }
+    }
+}
+
+impl Claim {
+    /// Checks the claim. `unavailable` are configurations that could not run, and why.
+    pub fn check(&self, matrix: &Matrix, unavailable: &[(String, String)]) -> Outcome {
+        let mut holds = Vec::new();
+        let mut unmeasured = Vec::new();
+        for check in &self.check {
+            match check.outcome(matrix, unavailable) {
+                Ok((true, seen)) => holds.push(seen),
+                Ok((false, seen)) => return Outcome::Fails(seen),
+                Err(why) => unmeasured.push(why.to_string()),
+            }
+        }
+        unmeasured.dedup();
+        if unmeasured.is_empty() {
+            Outcome::Holds(holds.join("; "))
+        } else {
+            Outcome::NotMeasured(unmeasured.join("; "))
+        }
+    }
+
+    /// The tests that establish the claim, as `FILE::FUNCTION`.
+    pub fn tests(&self) -> impl Iterator<Item = &str> {
+        let checks = self.check.iter().filter_map(|check| match &check.kind {
+            Predicate::Test { names } => Some(names),
+            _ => None,
+        });
+        checks.flatten().map(String::as_str)
+    }
+
+    /// Fails if a check names an unknown aggregate.
+    pub(crate) fn validate(&self) -> Result<()> {
+        for check in &self.check {
+            if let Predicate::Order { what, .. }
+            | Predicate::Greatest { what, .. }
+            | Predicate::Trend { what, .. }
+            | Predicate::Ratio { what, .. }
+            | Predicate::Value { what, .. } = &check.kind
+            {
+                Aggregate::parse(what).with_context(|| format!("claim {}", self.id))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether a check holds and what was observed, or the reason why it could not be measured.
+type Observation = Result<(bool, String)>;
+
+impl Check {
+    fn outcome(&self, matrix: &Matrix, unavailable: &[(String, String)]) -> Observation {
+        let mut matrix = matrix.clone();
+        matrix.rows.retain(|row| is_selected(&row.task, &self.select));
+        if let Some(Range { label, from, to }) = &self.range {
+            matrix.rows.retain(|row| row.values(label).all(|value| in_range(value, *from, *to)));
+        }
+        let view = View { matrix: &matrix, unavailable, fewest: self.fewest.unwrap_or(MIN_TASKS) };
+        let outcome = self.kind.outcome(&view)?;
+        if matches!(
+            self.kind,
+            Predicate::Order { .. } | Predicate::Greatest { .. } | Predicate::Trend { .. }
+        ) {
+            view.enough(matrix.rows.len())?;
+        }
+        Ok(outcome)
+    }
+}
+
+impl Predicate {
+    fn outcome(&self, view: &View) -> Observation {
+        let matrix = view.matrix;
+        match self {
+            Predicate::NothingWrong { columns } => view.nothing_wrong(columns.as_deref()),
+            Predicate::SolvesAll { column } => {
+                let column = view.column(column)?;
+                let unsolved = matrix.records(column).filter(|record| !record.is_solved());
+                let (unsolved, names) = list(unsolved.map(|record| &record.task));
+                let tasks = matrix.records(column).count();
+                Ok((unsolved == 0, format!("{} of {tasks}{names}", tasks - unsolved)))
+            }
+            Predicate::OthersDoNotSolveAll { column } => {
+                let column = view.column(column)?;
+                let others = (0..matrix.columns.len()).filter(|&other| {
+                    other != column && matrix.records(other).all(Record::is_solved)
+                });
+                let (count, names) = list(others.map(|other| &matrix.columns[other].label));
+                Ok((count == 0, format!("{count} others solve all{names}")))
+            }
+            Predicate::Order { what, columns, strict } => {
+                let (values, seen) = view.values(what, columns)?;
+                Ok((values.is_sorted_by(|a, b| if *strict { a < b } else { a <= b }), seen))
+            }
+            Predicate::Greatest { what, column, among } => {
+                let others = among.clone().unwrap_or_else(|| matrix.labels().cloned().collect());
+                let columns = once(column.clone()).chain(others).unique().collect_vec();
+                let (values, seen) = view.values(what, &columns)?;
+                Ok((values.iter().all(|value| *value <= values[0]), seen))
+            }
+            Predicate::Trend { what, series, up } => view.trend(what, series, *up),
+            Predicate::Growth { what, column, at_least, at_most, linear } => {
+                view.growth(what, column, (*at_least, *at_most), *linear)
+            }
+            Predicate::Same { columns, what } => view.same(columns, what),
+            Predicate::Ratio { what, columns, from, to, common } => {
+                view.ratio(what, columns, (*from, *to), *common)
+            }
+            Predicate::Value { what, column, from, to } => {
+                let value = view.value(what, column)?;
+                Ok((in_range(value, *from, *to), format!("{what} {}", show_number(value))))
+            }
+            Predicate::Result { column, is } => view.result(column, *is),
+            Predicate::Gains { columns, at_least, within_s } => {
+                view.gains(columns, *at_least, *within_s)
+            }
+            Predicate::Test { names } => {
+                Err(anyhow!("by runs; shown by the tests {}", names.join(", ")))
+            }
+        }
+    }
+}
+
+fn in_range(value: f64, from: Option<f64>, to: Option<f64>) -> bool {
+    value >= from.unwrap_or(f64::NEG_INFINITY) && value <= to.unwrap_or(f64::INFINITY)
+}
+
+/// The number of names, and the first three in parentheses.
+fn list(names: impl Iterator<Item: std::fmt::Display>) -> (usize, String) {
+    let names = names.collect_vec();
+    let rest = if names.len() > 3 { ", ..." } else { "" };
+    let text = format!(" ({}{rest})", names.iter().take(3).join(", "));
+    (names.len(), if names.is_empty() { String::new() } else { text })
+}
+
+/// The part of the results that a check is about.
+struct View<'a> {
+    matrix: &'a Matrix,
+    unavailable: &'a [(String, String)],
+    fewest: usize,
+}
+
+impl View<'_> {
+    fn enough(&self, tasks: usize) -> Result<()> {
+        if tasks < self.fewest { Err(anyhow!("on only {tasks} tasks")) } else { Ok(()) }
+    }
+
+    fn column(&self, name: &str) -> Result<usize> {
+        let known =
+            self.matrix.column(name).filter(|column| self.matrix.records(*column).next().is_some());
+        let reason = self.unavailable.iter().find(|(column, _)| column == name);
+        known.with_context(|| format!("{name}: {}", reason.map_or("no results", |(_, why)| why)))
+    }
+
+    fn records(&self, column: usize) -> impl Iterator<Item = &Record> {
+        self.matrix.records(column)
+    }
+
+    fn value(&self, what: &str, column: &str) -> Result<f64> {
+        let index = self.column(column)?;
+        Aggregate::parse(what)?
+            .of(self.matrix, index)
+            .with_context(|| format!("{column}: no {what}"))
+    }
+
+    /// An aggregate for several columns, and a description of the values.
+    fn values(&self, what: &str, columns: &[String]) -> Result<(Vec<f64>, String)> {
+        let values: Vec<_> = columns.iter().map(|name| self.value(what, name)).try_collect()?;
+        let seen =
+            columns.iter().zip(&values).map(|(c, v)| format!("{c} {}", show_number(*v))).join(", ");
+        Ok((values, format!("{what}: {seen}")))
+    }
+
+    fn pairs(&self, [a, b]: &[String; 2]) -> Result<impl Iterator<Item = [&Record; 2]>> {
+        Ok(self.matrix.pairs([self.column(a)?, self.column(b)?]))
+    }
+
+    fn nothing_wrong(&self, columns: Option<&[String]>) -> Observation {
+        let chosen = match columns {
+            Some(names) => names.iter().map(|name| self.column(name)).try_collect()?,
+            None => (0..self.matrix.columns.len()).collect_vec(),
+        };
+        let records = || chosen.iter().flat_map(|&column| self.records(column));
+        let (wrong, names) = list(records().filter(|r| r.status == Status::Wrong).map(|r| &r.task));
+        let verdicts = wrong + records().filter(|record| record.is_solved()).count();
+        ensure!(verdicts > 0, "no verdicts");
+        Ok((wrong == 0, format!("{wrong} of {verdicts} verdicts are wrong{names}")))
+    }
+
+    fn trend(&self, what: &str, series: &str, up: bool) -> Observation {
+        let columns = self.matrix.series(series);
+        if columns.len() < 3 {
+            let unavailable =
+                self.unavailable.iter().find(|(column, _)| column.starts_with(series));
+            let reason = unavailable
+                .map_or("fewer than three values of the parameter", |(_, reason)| reason);
+            bail!("{series}: {reason}");
+        }
+        let aggregate = Aggregate::parse(what)?;
+        let point = |(x, column)| Some((x, aggregate.of(self.matrix, column)?));
+        let points = columns.into_iter().filter_map(point).collect_vec();
+        if points.len() < 3 {
+            bail!("{series}: too few values of {what}");
+        }
+        if points.iter().all(|(_, value)| *value == points[0].1) {
+            bail!("on these tasks, {what} is always {}", show_number(points[0].1));
+        }
+        let tau = kendall(&points);
+        let shown: Vec<String> =
+            points.iter().map(|(x, y)| format!("{x}: {}", show_number(*y))).collect();
+        let holds = if up { tau >= 0.3 } else { tau <= -0.3 };
+        Ok((holds, format!("{what} by parameter {}; tau {tau:.2}", shown.join(", "))))
+    }
+
+    fn growth(
+        &self,
+        what: &str,
+        column: &str,
+        (at_least, at_most): (Option<f64>, Option<f64>),
+        linear: bool,
+    ) -> Observation {
+        let metric = Metric::from(what);
+        let index = self.column(column)?;
+        let solved = self.records(index).filter(|record| record.is_solved());
+        let mut points: Vec<(f64, f64)> =
+            solved.filter_map(|r| Some((number_in(&r.task)?, metric.of(r)?.max(1e-3)))).collect();
+        points.sort_by(|a, b| a.0.total_cmp(&b.0));
+        let [first, _, .., last] = points[..] else {
+            bail!("{column}: fewer than three solved tasks with a number");
+        };
+        let factor = last.1 / first.1;
+        let mut seen = format!(
+            "{what} from {} ({}) to {} ({})",
+            show_number(first.1),
+            first.0,
+            show_number(last.1),
+            last.0
+        );
+        let mut holds = in_range(factor, at_least, at_most);
+        if linear {
+            let (slope, correlation) = line(&points);
+            seen += &format!("; slope {slope:.2}, correlation {correlation:.3}");
+            holds &= correlation >= 0.98;
+        }
+        Ok((holds, seen))
+    }
+
+    /// Pairs of correct results.
+    fn both(&self, columns: &[String; 2]) -> Result<Vec<[&Record; 2]>> {
+        let pairs =
+            self.pairs(columns)?.filter(|[a, b]| a.is_solved() && b.is_solved()).collect_vec();
+        self.enough(pairs.len())
+            .map_err(|why| anyhow!("{why} that {} and {} solve", columns[0], columns[1]))?;
+        Ok(pairs)
+    }
+
+    fn same(&self, columns: &[String; 2], what: &[String]) -> Observation {
+        let pairs = self.both(columns)?;
+        for label in what {
+            let metric = Metric::from(label);
+            if !pairs.iter().flatten().any(|record| metric.of(record).is_some()) {
+                bail!("no {label}");
+            }
+            let different = pairs.iter().find(|[a, b]| metric.of(a) != metric.of(b));
+            if let Some([a, b]) = different {
+                let [x, y] =
+                    [a, b].map(|record| metric.of(record).map_or("none".into(), show_number));
+                return Ok((false, format!("{label} on {}: {x} and {y}", a.task)));
+            }
+        }
+        Ok((true, format!("the same on {} tasks", pairs.len())))
+    }
+
+    fn ratio(
+        &self,
+        what: &str,
+        columns: &[String; 2],
+        (from, to): (Option<f64>, Option<f64>),
+        common: bool,
+    ) -> Observation {
+        let mut part = self.matrix.clone();
+        if common {
+            let solved: BTreeSet<_> =
+                self.both(columns)?.iter().map(|[a, _]| (&a.task, &a.property)).collect();
+            part.rows.retain(|row| solved.contains(&(&row.task, &row.property)));
+        }
+        self.enough(part.rows.len())?;
+        let view = View { matrix: &part, ..*self };
+        let (values, seen) = view.values(what, columns)?;
+        if values[1] == 0.0 {
+            bail!("{}: {what} is zero", columns[1]);
+        }
+        let ratio = values[0] / values[1];
+        Ok((in_range(ratio, from, to), format!("{seen}; ratio {}", significant(ratio, 3))))
+    }
+
+    fn result(&self, column: &str, is: Expectation) -> Observation {
+        let index = self.column(column)?;
+        let in_time = |record: &Record| !matches!(record.status, Status::Timeout | Status::Memory);
+        let matches = |record: &Record| match is {
+            Expectation::True => record.verdict == Some(Verdict::True) && in_time(record),
+            Expectation::False => record.verdict == Some(Verdict::False) && in_time(record),
+            Expectation::Unsolved => record.status != Status::Correct,
+        };
+        let describe =
+            |r: &Record| format!("{} {}", r.task, r.verdict.map_or(r.status.name(), Verdict::name));
+        let (count, names) = list(self.records(index).filter(|r| !matches(r)).map(describe));
+        let all = self.records(index).count();
+        Ok((count == 0, format!("{column}: {} of {all} as expected{names}", all - count)))
+    }
+
+    fn gains(&self, columns: &[String; 2], at_least: usize, within_s: Option<f64>) -> Observation {
+        let gained = self.pairs(columns)?.filter(|[a, b]| {
+            !a.is_solved() && b.is_solved() && within_s.is_none_or(|limit| b.cpu_s <= limit)
+        });
+        let (count, names) = list(gained.map(|[_, b]| &b.task));
+        Ok((count >= at_least, format!("{count} gained{names}")))
+    }
+}
+
+/// The trailing number of a task name, ignoring suffixes such as `-1`.
+fn number_in(task: &str) -> Option<f64> {
+    let name = task.rsplit('/').next()?.split(['.', '-']).next()?;
+    let start = name.rfind(|c: char| !c.is_ascii_digit()).map_or(0, |position| position + 1);
+    name[start..].parse().ok()
+}
+
+/// Kendall's rank correlation coefficient (tau-a) of at least two points.
+fn kendall(points: &[(f64, f64)]) -> f64 {
+    let pairs = points.iter().tuple_combinations();
+    let signs = pairs.map(|(a, b)| ((b.0 - a.0) * (b.1 - a.1)).partial_cmp(&0.0));
+    mean(&signs.map(|sign| sign.map_or(0.0, |sign| f64::from(sign as i8))).collect_vec())
+}
+
+/// Slope and correlation of the regression line.
+fn line(points: &[(f64, f64)]) -> (f64, f64) {
+    let n = points.len() as f64;
+    let (mean_x, mean_y) =
+        points.iter().fold((0.0, 0.0), |(x, y), point| (x + point.0 / n, y + point.1 / n));
+    let sums = points.iter().fold((0.0, 0.0, 0.0), |(xy, xx, yy), (x, y)| {
+        let (x, y) = (x - mean_x, y - mean_y);
+        (xy + x * y, xx + x * x, yy + y * y)
+    });
+    (sums.0 / sums.1, sums.0 / (sums.1 * sums.2).sqrt())
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The command line and its subcommands.
+
+mod report;
+mod reproduce;
+mod run;
+mod submit;
+
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::{Args, Parser, Subcommand};
+
+use crate::compare::compare;
+use crate::console::print;
+use crate::result::{Existing, ResultFile, Writer};
+use crate::{result, summary};
+use report::{ExportArgs, PlotArgs, ScoreArgs, TableArgs};
+use reproduce::ReproduceArgs;
+use run::{RunArgs, exit_code};
+use submit::SubmitArgs;
+
+/// Runs verifiers on sets of verification tasks under resource limits.
+///
+/// Exit codes: 0 success; 1 invalid input or I/O error; 2 wrong verdict or, for `compare`, a lost
+/// task; 130 interrupted.
+#[derive(Debug, Parser)]
+#[command(name = "cpa-bench", version)]
+pub struct Cli {
+    #[command(subcommand)]
+    command: Cmd,
+}
+
+#[derive(Debug, Subcommand)]
+enum Cmd {
+    Run(Box<RunArgs>),
+    Compare(CompareArgs),
+    Show(ShowArgs),
+    Table(TableArgs),
+    Plot(PlotArgs),
+    Score(ScoreArgs),
+    Merge(MergeArgs),
+    Submit(SubmitArgs),
+    Export(ExportArgs),
+    Reproduce(Box<ReproduceArgs>),
+}
+
+/// Merge result files; the last result for each run wins.
+#[derive(Debug, Args)]
+struct MergeArgs {
+    /// Result files
+    #[arg(required = true)]
+    results: Vec<PathBuf>,
+    /// The file to write
+    #[arg(long, short, value_name = "FILE")]
+    output: PathBuf,
+    /// Replace an existing file
+    #[arg(long)]
+    overwrite: bool,
+}
+
+/// Compare two result files: wrong verdicts, lost and gained tasks, and CPU time.
+#[derive(Debug, Args)]
+struct CompareArgs {
+    /// The earlier results
+    old: PathBuf,
+    /// The later results
+    new: PathBuf,
+    /// Also fail if the CPU time on tasks solved in both grew by more than this factor
+    #[arg(long, value_name = "FACTOR")]
+    slower: Option<f64>,
+}
+
+/// Print the summary of a result file.
+#[derive(Debug, Args)]
+struct ShowArgs {
+    /// The results
+    results: PathBuf,
+}
+
+/// Executes a subcommand and returns the exit code.
+///
+/// # Errors
+///
+/// Fails on invalid input, I/O errors, or a tool that cannot be started.
+pub fn execute(cli: Cli) -> Result<u8> {
+    match cli.command {
+        Cmd::Run(args) => run::run(*args),
+        Cmd::Compare(args) => {
+            let (old, new) =
+                (ResultFile::read(&args.old)?.records, ResultFile::read(&args.new)?.records);
+            let comparison = compare(&old, &new);
+            print(&comparison.report(&new))?;
+            Ok(if comparison.is_regression(args.slower) { 2 } else { 0 })
+        }
+        Cmd::Show(args) => {
+            let records = ResultFile::read(&args.results)?.records;
+            print(&summary::report(&records))?;
+            Ok(exit_code(&records))
+        }
+        Cmd::Table(args) => report::table(&args).map(|()| 0),
+        Cmd::Plot(args) => report::plot(&args).map(|()| 0),
+        Cmd::Reproduce(args) => reproduce::reproduce(*args),
+        Cmd::Export(args) => report::export(&args).map(|()| 0),
+        Cmd::Submit(args) => submit::submit(&args).map(|()| 0),
+        Cmd::Merge(args) => merge(&args).map(|()| 0),
+        Cmd::Score(args) => report::score(&args).map(|()| 0),
+    }
+}
+
+fn merge(args: &MergeArgs) -> Result<()> {
+    let sources = ResultFile::read_all(&args.results)?;
+    let records = result::deduplicate(sources.into_iter().flat_map(|source| source.records));
+    let existing = if args.overwrite { Existing::Overwrite } else { Existing::Keep };
+    let (mut writer, _) = Writer::open(&args.output, existing)?;
+    records.iter().try_for_each(|record| writer.append(record))?;
+    writer.finish()
+}

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The `run` subcommand.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Result, bail, ensure};
+use clap::Args;
+
+use crate::cgroup::Cgroups;
+use crate::configuration::{Configuration, LimitTexts, Overrides, Workload};
+use crate::console::{note, print};
+use crate::experiment::Experiment;
+use crate::files::{parent, stem};
+use crate::grid::Format;
+use crate::matrix::{Matrix, Metric};
+use crate::result::{Existing, Record, ResultFile, Status, Writer};
+use crate::runner::RunSettings;
+use crate::table::{Rows, Style};
+use crate::tool::{Description, Tool};
+use crate::{benchexec, experiment, files, provenance, runner, summary, sys, table, task};
+
+/// Run tools on tasks, append one JSON line per run to a result file, and print a summary.
+#[derive(Debug, Args)]
+pub(crate) struct RunArgs {
+    /// Task definitions (.yml), lists of them (.set), or one experiment (.toml) or benchmark
+    /// definition of BenchExec (.xml)
+    tasks: Vec<PathBuf>,
+    /// A list of tasks; may be given several times
+    #[arg(long, value_name = "FILE")]
+    set: Vec<PathBuf>,
+
+    /// Which property of the tasks to check
+    #[arg(long, value_name = "NAME", default_value = "unreach-call")]
+    property: String,
+    #[command(flatten)]
+    pub(crate) common: RunOptions,
+    /// A file that describes the tool of a benchmark definition: [tools.NAME] as in an experiment
+    #[arg(long, value_name = "FILE")]
+    describe: Option<PathBuf>,
+    /// Only the first N runs
+    #[arg(long, value_name = "N")]
+    limit: Option<usize>,
+    /// Options for the tool
+    #[arg(last = true, value_name = "TOOL OPTION")]
+    options: Vec<String>,
+}
+
+/// Options shared by `run` and `reproduce`.
+#[derive(Debug, Args)]
+pub(crate) struct RunOptions {
+    #[command(flatten)]
+    pub overrides: Overrides,
+    /// Number of parallel runs
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) jobs: u16,
+    /// Pin each run to N dedicated processor cores
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) cores: Option<u16>,
+    /// Validate each verdict: check its witness in a second run and execute its counterexample
+    #[arg(long)]
+    pub(crate) validate: bool,
+    /// Measure by polling even if cgroups are available
+    #[arg(long)]
+    polling: bool,
+    /// The result file [default: results.jsonl, or EXPERIMENT.jsonl]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) output: Option<PathBuf>,
+    /// Skip runs that are already in the result file
+    #[arg(long, conflicts_with = "overwrite")]
+    pub(crate) resume: bool,
+    /// Replace an existing result file
+    #[arg(long)]
+    pub(crate) overwrite: bool,
+    /// Keep the output of each run as FOLDER/CATEGORY/NAME.PROPERTY.log
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) log_dir: Option<PathBuf>,
+
+    /// Run only the I-th of N shards
+    #[arg(long, value_name = "I/N", value_parser = shard)]
+    pub(crate) shard: Option<Shard>,
+}
+
+/// Every `of`-th job, starting with job `number` (counted from 1).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Shard {
+    number: usize,
+    of: usize,
+}
+
+fn shard(text: &str) -> Result<Shard, String> {
+    let parts = text
+        .split_once('/')
+        .and_then(|(i, n)| Some((i.parse::<usize>().ok()?, n.parse::<usize>().ok()?)));
+    match parts {
+        Some((number, of)) if (1..=of).contains(&number) => Ok(Shard { number, of }),
+        _ => Err("expected I/N with 1 <= I <= N, such as 2/10".into()),
+    }
+}
+
+/// 2 if any verdict is wrong, otherwise 0.
+pub(super) fn exit_code(records: &[Record]) -> u8 {
+    if records.iter().any(|record| record.status == Status::Wrong) { 2 } else { 0 }
+}
+
+/// Returns the exit code.
+pub(crate) fn run(args: RunArgs) -> Result<u8> {
+    let (work, experiment) = args.workload()?;
+    for (column, reason) in &work.unavailable {
+        note(&format!("not run: {column}: {reason}"));
+    }
+    let (records, code) = args.common.run(work, experiment.unwrap_or(Path::new("results")))?;
+    if experiment.is_none() {
+        print(&summary::report(&records))?;
+        return Ok(code);
+    }
+    let source = ResultFile { records, ..ResultFile::default() };
+    let grid = table::table(&Matrix::new(&[source]), Style::Thesis, Rows::All, &Metric::Cpu);
+    print(&grid.render(Format::Text))?;
+    Ok(code)
+}
+
+impl RunArgs {
+    /// The runs, and the file of the experiment if there is one.
+    pub(crate) fn workload(&self) -> Result<(Workload, Option<&Path>)> {
+        let [path] = &self.tasks[..] else { return Ok((self.work()?, None)) };
+        let Some(suffix @ ("toml" | "xml")) = path.extension().and_then(|suffix| suffix.to_str())
+        else {
+            return Ok((self.work()?, None));
+        };
+        if !self.options.is_empty() || !self.set.is_empty() {
+            bail!("an experiment defines its own tasks and tool options");
+        }
+        let overrides = &self.common.overrides;
+        let mut work = if suffix == "toml" {
+            Experiment::read(path)?.work(overrides)?
+        } else {
+            let described = self
+                .describe
+                .as_deref()
+                .map(experiment::read_tools)
+                .transpose()?
+                .unwrap_or_default();
+            files::parse(path, |text| benchexec::workload(text, path, &described, overrides))?
+        };
+        work.jobs.truncate(self.limit.unwrap_or(usize::MAX));
+        Ok((work, Some(path)))
+    }
+
+    /// The runs, if there is no experiment.
+    fn work(&self) -> Result<Workload> {
+        let (overrides, property) = (&self.common.overrides, &self.property);
+        let files = [&self.set[..], &self.tasks].concat();
+        ensure!(
+            !files.is_empty(),
+            "no tasks; name task definitions (.yml) or lists of them (.set)"
+        );
+        let task::Tasks { mut tasks, without_property } = task::load(&files, property)?;
+        if without_property > 0 {
+            note(&format!("skipping {without_property} tasks without the property {property}"));
+        }
+        tasks.retain(|task| overrides.selects_task(task));
+        tasks.truncate(self.limit.unwrap_or(usize::MAX));
+        ensure!(!tasks.is_empty(), "no task is left to run");
+        let tool = Tool::find(Description::cpa_verify(), overrides.program("cpa-verify"), &[])?;
+        let limits = overrides.limits(LimitTexts::new("20s", "4GB"));
+        let mut work = Workload::default();
+        work.add(Configuration::new(&tool, self.options.clone(), limits)?, tasks.into_iter());
+        Ok(work)
+    }
+}
+
+impl RunOptions {
+    /// Runs the outstanding jobs and returns all records with the exit code. The default result
+    /// file is named after `name`.
+    pub(crate) fn run(&self, work: Workload, name: &Path) -> Result<(Vec<Record>, u8)> {
+        let output = self.output.clone().unwrap_or(Path::new(&stem(name)).with_extension("jsonl"));
+        let mut jobs = work.jobs;
+        if let Some(Shard { number, of }) = self.shard {
+            jobs = jobs.into_iter().skip(number - 1).step_by(of).collect();
+        }
+        for tool in jobs.iter().map(|job| &job.configuration.tool).filter(|_| self.validate) {
+            ensure!(tool.description.validation.is_some(), "{} has no validator", tool.name);
+        }
+        let existing = match (self.resume, self.overwrite) {
+            (true, _) => Existing::Resume,
+            (false, true) => Existing::Overwrite,
+            (false, false) => Existing::Keep,
+        };
+        let plan = self.plan(work.cores, &output);
+        let (mut writer, earlier) = Writer::open(&output, existing)?;
+        let all = jobs.len();
+        provenance::write(&output, &jobs, &plan)?;
+        let jobs = runner::remaining(jobs, &earlier, &output)?;
+        if jobs.len() < all {
+            note(&format!("{} of {all} tasks are done already", all - jobs.len()));
+        }
+        let ran = runner::run(&plan, &jobs, &mut writer);
+        writer.finish()?;
+        let records = ran?;
+        let left = jobs.len() - records.len();
+        let records = [earlier, records].concat();
+        if left > 0 {
+            note(&format!("interrupted: {left} tasks are left; continue with --resume"));
+        }
+        let code = if left > 0 { 130 } else { exit_code(&records) };
+        Ok((records, code))
+    }
+
+    fn plan(&self, cores: Option<usize>, output: &Path) -> RunSettings {
+        let workers = usize::from(self.jobs);
+        let wanted = self.cores.map(usize::from).or(cores);
+        let cores = wanted.unwrap_or(1);
+        let pin = wanted.is_some() && workers * cores <= sys::cores(workers * cores).len();
+        if wanted.is_some() && !pin {
+            note(&format!(
+                "fewer than {} cores are available; runs are not pinned",
+                workers * cores
+            ));
+        }
+        let cgroups = if self.polling { Cgroups::none() } else { Cgroups::find() };
+        let results = parent(output).to_path_buf();
+        RunSettings {
+            workers,
+            cores,
+            pin,
+            logs: self.log_dir.clone(),
+            results,
+            cgroups,
+            validate: self.validate,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shards() {
+        assert_eq!(shard("2/10"), Ok(Shard { number: 2, of: 10 }));
+        for bad in ["", "2", "0/3", "4/3", "a/b"] {
+            assert!(shard(bad).is_err(), "{bad}");
+        }
+    }
+}

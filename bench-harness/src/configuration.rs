@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Configurations (a tool with options and limits), jobs, and command-line overrides.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use anyhow::{Context, Result, bail};
+use clap::Args;
+use itertools::Itertools;
+use serde::Deserialize;
+
+use crate::limits::{Limits, Termination};
+use crate::result;
+use crate::result::Parameter;
+use crate::task::{Task, is_selected};
+use crate::tool::{Description, Tool};
+use crate::units::{parse_bytes, parse_duration};
+
+/// Command-line settings that take precedence over an experiment file.
+#[derive(Debug, Default, Args)]
+pub(crate) struct Overrides {
+    /// The verifier, or NAME=PROGRAM for a tool of an experiment [default: cpa-verify next to this
+    /// program or in PATH]
+    #[arg(long, value_name = "PROGRAM")]
+    tool: Vec<String>,
+    /// CPU time per run, over all processes [default: 20s, or the experiment's limit]
+    #[arg(long, value_name = "TIME")]
+    timelimit: Option<String>,
+    /// Wall time per run [default: three times the CPU time]
+    #[arg(long, value_name = "TIME")]
+    walllimit: Option<String>,
+    /// Resident memory per run, over all processes [default: 4GB, or the experiment's limit]
+    #[arg(long, value_name = "SIZE")]
+    memlimit: Option<String>,
+    /// Only tasks whose CATEGORY/NAME contains this text
+    #[arg(long, value_name = "TEXT")]
+    filter: Option<String>,
+    /// The directory substituted for {tasks} in experiments [default: $CPA_TASKS]
+    #[arg(long = "tasks", value_name = "FOLDER")]
+    pub task_folder: Option<PathBuf>,
+    /// Experiments: use a sample of the tasks and small limits
+    #[arg(long)]
+    pub quick: bool,
+    /// Experiments: run at most N evenly spaced tasks
+    #[arg(long, value_name = "N")]
+    pub sample: Option<usize>,
+    /// Experiments: run only these configurations
+    #[arg(long, value_name = "NAME", value_delimiter = ',')]
+    only: Vec<String>,
+}
+
+impl Overrides {
+    /// The executable given for the named tool.
+    pub(crate) fn program(&self, name: &str) -> Option<&Path> {
+        self.tool.iter().rev().find_map(|text| {
+            let named = text.split_once('=').filter(|(tool, _)| !tool.contains('/'));
+            let (tool, program) = named.unwrap_or(("cpa-verify", text));
+            (tool == name).then_some(Path::new(program))
+        })
+    }
+
+    pub(crate) fn selects_task(&self, task: &Task) -> bool {
+        is_selected(&task.name, self.filter.as_slice())
+    }
+
+    pub(crate) fn selects_configuration(&self, name: &String) -> bool {
+        self.only.is_empty() || self.only.contains(name)
+    }
+
+    /// Replaces the limits that were given on the command line.
+    pub(crate) fn limits(&self, defaults: LimitTexts) -> LimitTexts {
+        LimitTexts {
+            time: self.timelimit.clone().unwrap_or(defaults.time),
+            wall: self.walllimit.clone().or(defaults.wall),
+            memory: self.memlimit.clone().unwrap_or(defaults.memory),
+            cores: defaults.cores,
+        }
+    }
+}
+
+/// Limits as the user wrote them; tools receive them in this form.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct LimitTexts {
+    pub time: String,
+    /// Defaults to three times the CPU time.
+    pub wall: Option<String>,
+    pub memory: String,
+    pub cores: Option<usize>,
+}
+
+impl LimitTexts {
+    pub(crate) fn new(time: &str, memory: &str) -> Self {
+        Self { time: time.into(), memory: memory.into(), wall: None, cores: None }
+    }
+
+    fn parse(&self) -> Result<Limits> {
+        let cpu = parse_duration(&self.time).context("time limit")?;
+        let wall = self.wall.as_deref().map(parse_duration).transpose().context("wall limit")?;
+        let memory = parse_bytes(&self.memory).context("memory limit")?;
+        Ok(Limits { cpu, wall: wall.unwrap_or(cpu.saturating_mul(3)), memory })
+    }
+}
+
+/// A tool with its options and limits.
+#[derive(Debug)]
+pub(crate) struct Configuration {
+    /// `None` outside experiments.
+    pub name: Option<String>,
+    pub parameter: Option<Parameter>,
+    pub tool: Arc<Tool>,
+    pub options: Vec<String>,
+    pub limits: Limits,
+    texts: LimitTexts,
+}
+
+impl Configuration {
+    /// An unnamed configuration. Fails if a limit is malformed.
+    pub(crate) fn new(tool: &Arc<Tool>, options: Vec<String>, texts: LimitTexts) -> Result<Self> {
+        let limits = texts.parse()?;
+        Ok(Self { name: None, parameter: None, tool: Arc::clone(tool), options, limits, texts })
+    }
+
+    /// The label in result tables, such as `lbe k=10`.
+    pub(crate) fn column(&self) -> String {
+        result::column(self.name.as_deref(), self.parameter.as_ref()).unwrap_or_default()
+    }
+
+    /// Expands the placeholders of a command-line template; `extra` is appended to `{options}`.
+    pub(crate) fn arguments(
+        &self,
+        template: &[String],
+        extra: &[String],
+        task: &Task,
+        cores: usize,
+    ) -> Vec<String> {
+        let Description { data_model, property_options, .. } = &self.tool.description;
+        let list = |options: Option<&Vec<String>>| options.cloned().unwrap_or_default();
+        let expand = |argument: &String| match argument.as_str() {
+            "{options}" => [&self.options, extra].concat(),
+            "{data_model}" => list(task.data_model.and_then(|model| data_model.get(&model))),
+            "{property_options}" => list(property_options.get(&task.property)),
+            "{inputs}" => task.inputs.iter().map(|path| path.display().to_string()).collect(),
+            text => vec![
+                text.replace("{property_file}", &task.property_file.to_string_lossy())
+                    .replace("{property}", &task.property)
+                    .replace("{timelimit}", &self.texts.time)
+                    .replace("{timelimit_s}", &self.limits.cpu.as_secs_f64().ceil().to_string())
+                    .replace("{memlimit}", &self.texts.memory)
+                    .replace("{memlimit_bytes}", &self.limits.memory.to_string())
+                    .replace("{cores}", &cores.to_string()),
+            ],
+        };
+        template.iter().flat_map(expand).collect()
+    }
+
+    /// Runs the tool on an empty program. Fails with its message if it rejects the options.
+    pub(crate) fn smoke_test(&self) -> Result<()> {
+        let scratch = tempfile::tempdir()?;
+        let task = Task {
+            inputs: vec![scratch.path().join("nothing.c")],
+            property: "unreach-call".into(),
+            property_file: scratch.path().join("unreach-call.prp"),
+            ..Task::default()
+        };
+        fs::write(&task.inputs[0], "int main(void) { return 0; }\n")?;
+        fs::write(&task.property_file, "CHECK( init(main()), LTL(G ! call(reach_error())) )\n")?;
+        let probe = Self::new(&self.tool, self.options.clone(), LimitTexts::new("10s", "4GB"))?;
+        let arguments = probe.arguments(&self.tool.description.command[1..], &[], &task, 1);
+        let (answer, end) = self.tool.probe(&arguments)?;
+        if let (None, Termination::Exited(code @ 1..)) = (answer.verdict, end) {
+            // Drop the advice that follows a semicolon.
+            let message = answer.explanation().and_then(|text| text.split(';').next());
+            bail!(message.map_or(format!("exit code {code}"), String::from));
+        }
+        Ok(())
+    }
+}
+
+/// One run of a configuration on a task.
+#[derive(Clone, Debug)]
+pub(crate) struct Job {
+    pub configuration: Arc<Configuration>,
+    pub task: Task,
+}
+
+/// The jobs of an experiment.
+#[derive(Debug, Default)]
+pub(crate) struct Workload {
+    pub jobs: Vec<Job>,
+    /// Labels of all configurations, including unavailable ones.
+    pub columns: Vec<String>,
+    /// Configurations that cannot run on this machine, with the reason.
+    pub unavailable: Vec<(String, String)>,
+    /// Processor cores per run.
+    pub cores: Option<usize>,
+}
+
+impl Workload {
+    /// Adds one job per task.
+    pub(crate) fn add(&mut self, configuration: Configuration, tasks: impl Iterator<Item = Task>) {
+        self.cores = configuration.texts.cores;
+        let configuration = Arc::new(configuration);
+        self.jobs.extend(tasks.map(|task| Job { configuration: Arc::clone(&configuration), task }));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::task::DataModel;
+
+    #[test]
+    fn placeholders_are_expanded_once() {
+        let description = r#"
+            command = ["true", "--limit={timelimit_s}", "{data_model}", "{property_options}",
+                "{options}", "{inputs}", "--end"]
+            data_model = { ILP32 = ["--32"] }
+            property_options = { unreach-call = ["--error", "reach_error"] }
+        "#;
+        let tool = Tool::find(toml::from_str(description).unwrap(), None, &[]).unwrap();
+        let task = Task {
+            inputs: vec!["b.c".into(), "c.c".into()],
+            property: "unreach-call".into(),
+            data_model: Some(DataModel::Lp64),
+            ..Task::default()
+        };
+        let configuration =
+            Configuration::new(&tool, vec!["{inputs}".into()], LimitTexts::new("1min", "1GB"))
+                .unwrap();
+        let arguments = configuration.arguments(&tool.description.command[1..], &[], &task, 1);
+        assert_eq!(arguments.join(" "), "--limit=60 --error reach_error {inputs} b.c c.c --end");
+    }
+}

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Parallel execution of jobs on a rayon thread pool.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{Seek, Write};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use std::{fs, io, process};
+
+use anyhow::{Context, Error, Result, ensure};
+use itertools::Itertools;
+use serde_json::json;
+use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+use signal_hook::flag;
+
+use crate::cgroup::Cgroups;
+use crate::configuration::{Configuration, Job};
+use crate::console::Progress;
+use crate::files::relative;
+use crate::limits::{Supervisor, Termination};
+use crate::result::{Key, Record, Status, Writer};
+use crate::summary::Counts;
+use crate::{result, sys, validation};
+
+/// Settings shared by all runs.
+#[derive(Debug)]
+pub(crate) struct RunSettings {
+    /// Number of parallel runs.
+    pub workers: usize,
+    /// Processor cores per run.
+    pub cores: usize,
+    /// Pin runs to dedicated cores. Requires `workers * cores` available cores.
+    pub pin: bool,
+    /// The log directory, if logs are kept.
+    pub logs: Option<PathBuf>,
+    /// The directory that recorded log paths are relative to.
+    pub results: PathBuf,
+    /// How usage is measured.
+    pub cgroups: Cgroups,
+    /// Whether the evidence for each verdict is checked.
+    pub validate: bool,
+}
+
+/// Starts the jobs in order and writes each record as soon as its run ends. Returns fewer records
+/// than jobs only if a signal interrupted it. On an error, running tools are killed and written
+/// records are kept.
+pub(crate) fn run(plan: &RunSettings, jobs: &[Job], writer: &mut Writer) -> Result<Vec<Record>> {
+    let stopped = catch_interrupts()?;
+    let stop = || stopped.load(Ordering::Relaxed);
+    let pool = rayon::ThreadPoolBuilder::new().num_threads(plan.workers).build()?;
+    if plan.pin {
+        let cores = sys::cores(plan.workers * plan.cores);
+        let shares = cores.chunks_exact(plan.cores).collect_vec();
+        let pinned = pool.broadcast(|worker| sys::pin(shares[worker.index()]));
+        pinned.into_iter().collect::<io::Result<()>>().context("cannot pin runs to cores")?;
+    }
+    let progress = Progress::new(jobs.len());
+    let mut records = Vec::new();
+    let output = Mutex::new((writer, &mut records, Counts::default()));
+    let process = |job| -> Result<()> {
+        let Some(record) = run_one(plan, job, &stop)? else { return Ok(()) };
+        let (writer, records, counts) = &mut *output.lock().expect("workers do not panic");
+        counts.add(&record);
+        progress.advance(&format!(
+            "{} correct, {} wrong",
+            counts.solved(),
+            counts.of(Status::Wrong)
+        ));
+        if let (Status::Wrong | Status::Crash, Some(reason)) = (record.status, &record.reason) {
+            progress.message(&format!("{}: {}: {reason}", record.status.name(), record.task));
+        }
+        let lost = |_: &Error| progress.message(&format!("not written: {}", json!(record)));
+        writer.append(&record).inspect_err(lost)?;
+        records.push(record);
+        Ok(())
+    };
+    let abort = |_: &Error| stopped.store(true, Ordering::Relaxed);
+    let queue = jobs.iter().take_while(|_| !stop()).par_bridge();
+    pool.install(|| queue.try_for_each(|job| process(job).inspect_err(abort)))?;
+    Ok(records)
+}
+
+/// The first termination signal sets the flag; a second one has its default effect.
+fn catch_interrupts() -> Result<Arc<AtomicBool>> {
+    let flag = Arc::new(AtomicBool::new(false));
+
+    for signal in [SIGINT, SIGTERM, SIGHUP] {
+        // In this order, so that the first signal finds the flag unset and does not end the
+        // program.
+        flag::register_conditional_default(signal, Arc::clone(&flag))?;
+        flag::register(signal, Arc::clone(&flag))?;
+    }
+    Ok(flag)
+}
+
+/// `None` if the run was interrupted.
+fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Option<Record>> {
+    let Job { configuration, task } = job;
+    let Configuration { tool, limits, .. } = &**configuration;
+    // Each run gets an empty working directory.
+    let scratch = tempfile::tempdir()?;
+    let work = scratch.path().join("work");
+    fs::create_dir(&work)?;
+    let logs = plan.logs.as_deref().unwrap_or(scratch.path());
+    let column = configuration.column().replace(['/', ' '], "_");
+    let path = logs.join(column).join(format!("{}.{}.log", task.name, task.property));
+    let check = tool.description.validation.as_ref().filter(|_| plan.validate);
+    let evidence = check.map_or(&[][..], |check| &check.options);
+    let supervisor = Supervisor { limits: *limits, cgroups: &plan.cgroups, stop };
+    let run = |template, log: &Path| {
+        let arguments = configuration.arguments(template, evidence, task, plan.cores);
+        tool.run(&arguments, &work, log, &supervisor)
+    };
+    let (answer, outcome) = run(&tool.description.command[1..], &path)?;
+    if outcome.end == Termination::Interrupted {
+        return Ok(None);
+    }
+    let (status, reason) = result::judge(task.expected.as_ref(), &answer, &outcome, limits);
+    let mut checked = None;
+    if let (Some(check), Status::Correct | Status::Wrong | Status::Unjudged) = (check, status) {
+        let (second, outcome) = run(&check.arguments, &path.with_extension("validation.log"))?;
+        if outcome.end == Termination::Interrupted {
+            return Ok(None);
+        }
+        checked = Some(validation::judge(&answer, &second, &outcome, seconds(outcome.cpu)));
+    }
+    Ok(Some(Record {
+        task: task.name.clone(),
+        category: task.category.clone(),
+        property: task.property.clone(),
+        expected: task.expected.as_ref().map(|expected| expected.text()),
+        verdict: answer.verdict,
+        status,
+        reason,
+        cpu_s: seconds(outcome.cpu),
+        wall_s: seconds(outcome.wall),
+        memory_bytes: outcome.memory,
+        exit_code: match outcome.end {
+            Termination::Exited(code) => Some(code),
+            _ => None,
+        },
+        tool: tool.name.clone(),
+        options: configuration.options.clone(),
+        timelimit_s: seconds(limits.cpu),
+        memlimit_bytes: limits.memory,
+        config: configuration.name.clone(),
+        parameter: configuration.parameter.clone(),
+        measured_by: Some(plan.cgroups.name().into()),
+        statistics: answer.statistics,
+        validation: checked,
+        log: plan.logs.is_some().then(|| relative(&path, &plan.results)),
+    }))
+}
+
+/// Rounds to 0.1 ms.
+fn seconds(duration: Duration) -> f64 {
+    (duration.as_secs_f64() * 1e4).round() / 1e4
+}
+
+/// The jobs without a record. Fails if a record has different options or limits.
+pub(crate) fn remaining(jobs: Vec<Job>, records: &[Record], path: &Path) -> Result<Vec<Job>> {
+    let configurations: BTreeMap<String, &Configuration> =
+        jobs.iter().map(|job| (job.configuration.column(), &*job.configuration)).collect();
+    for record in records {
+        let known = configurations.get(&record.column().unwrap_or_default());
+        // Records of other configurations are kept unchecked.
+        let same = known.is_none_or(|configuration| {
+            record.options == configuration.options
+                && record.timelimit_s == seconds(configuration.limits.cpu)
+                && record.memlimit_bytes == configuration.limits.memory
+        });
+        let message = "was made with other limits or options; use those, or another --output";
+        ensure!(same, "{} {message}", path.display());
+    }
+    let done: BTreeSet<Key> = records.iter().map(Record::key).collect();
+    let key =
+        |job: &Job| (job.configuration.column(), job.task.name.clone(), job.task.property.clone());
+    Ok(jobs.into_iter().filter(|job| !done.contains(&key(job))).collect())
+}
