@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast executions and what resembles them cover a program: a number of runs with chosen inputs, all combinations of
-//! inputs, ranges that are divided, combinations of values of a digital filter, and the states of a state machine. The size
-//! is the number of runs, of filters one behind the other, or of states.
+//! Throughput of fuzzing, input enumeration and explicit-state model checking, by number of runs or
+//! states.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -26,11 +25,11 @@ fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
     (program, targets)
 }
 
-/// The error is behind a sequence of inputs that is too long to be guessed.
+/// The error requires an input sequence that is too long to guess.
 const LOCK: &str = "int main(void) { int right = 0; for (int i = 0; i < 40; i++) {
     int x = input(); if (x == 3 * i + 1000) right++; else if (x < 0) break; } if (right == 40) reach_error(); return 0; }";
 
-/// Two inputs with some values each.
+/// Two inputs with `values` values each.
 fn pairs(values: usize) -> String {
     format!(
         "int main(void) {{ int x = input(); int y = input(); if (x < 0 || x >= {values} || y < 0 || y >= {values}) return 0;
@@ -38,7 +37,7 @@ fn pairs(values: usize) -> String {
     )
 }
 
-/// A machine with many states in which inputs are compared with constants.
+/// A state machine that compares its inputs with constants.
 fn machine(states: usize) -> String {
     let mut text = String::from("int s = 0, a = 0;\nvoid step(int i) {\n");
     for at in 0..states {

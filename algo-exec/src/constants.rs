@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The constants that a program compares with: good candidates for its inputs.
+//! The fuzzing dictionary: constants of the program, which are likely to be interesting inputs.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use cfa::machine::Random;
 use cfa::{ExprId, Program};
 use rustc_hash::FxHashSet;
 
-/// More constants than this make each single one unlikely.
+/// The maximum number of entries of each type.
 const MAX: usize = 2000;
 
 /// The constants in the conditions and in the assigned values of a program.
@@ -24,7 +24,7 @@ impl Constants {
         let mut integers = BTreeSet::new();
         let mut doubles = BTreeSet::new();
         let mut todo: Vec<ExprId> = Vec::new();
-        // Conditions first: there may be too many constants in all.
+        // Conditions take priority if the dictionary overflows.
         for edge in &program.edges {
             if let Op::Assume { cond, .. } = edge.op {
                 todo.push(cond);
@@ -43,7 +43,7 @@ impl Constants {
         }
     }
 
-    /// One of the integers or a neighbour of it; a small number if there are none.
+    /// A random entry or a neighbour of one; a small number if the dictionary is empty.
     pub(crate) fn integer(&self, random: &mut Random) -> i128 {
         match self.integers.len() {
             0 => small(random),

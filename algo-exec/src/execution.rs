@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The analysis: one run without inputs, which decides a program that asks for none; then runs with chosen inputs.
+//! Coverage-guided fuzzing in the style of AFL (Zalewski, 2014).
+//!
+//! A first run without inputs decides deterministic programs. Other programs are run repeatedly
+//! with generated inputs. Test vectors that cover a new branch join the corpus and are mutated.
+//! Fuzzing can only refute.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -17,23 +21,23 @@ use crate::lengths::Lengths;
 use crate::looks::{Looks, SLICE, report_runs};
 use crate::playback::counterexample;
 
-/// Runs whose inputs are kept because they covered something new.
+/// The maximum number of test vectors in the corpus.
 const MAX_QUEUE: usize = 4000;
-/// Inputs of all these runs together.
+/// The maximum total length of the corpus.
 const MAX_KEPT: usize = 1 << 21;
 
-/// How programs are executed.
+/// Configuration of the [`Fuzzer`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Options {
-    /// Whether a program that asks for inputs is run with chosen ones.
+    /// Whether to fuzz programs that read inputs, rather than give up.
     pub random: bool,
-    /// The greatest number of such runs; 0 for no limit.
+    /// The maximum number of fuzzing runs; 0 for no limit.
     pub max_runs: u64,
-    /// The greatest length of such a run, in jumps backwards and calls.
+    /// The maximum length of a fuzzing run, in back edges and calls.
     pub max_length: u64,
-    /// About how many bytes the memory of the program may take.
+    /// The approximate limit on the program's memory, in bytes.
     pub max_bytes: usize,
-    /// What the pseudo-random numbers depend on.
+    /// The seed of the random generator.
     pub seed: u64,
 }
 
@@ -43,28 +47,26 @@ impl Default for Options {
     }
 }
 
-/// Counts of what happened.
+/// Counters of the [`Fuzzer`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Statistics {
-    /// Runs with chosen inputs.
+    /// Fuzzing runs started.
     pub runs: u64,
-    /// Those of them that ended because something was undefined or not supported.
+    /// Runs that ended in undefined or unsupported behaviour.
     pub failed: u64,
-    /// Those of them that were too long.
+    /// Runs cut off at their length limit.
     pub cut: u64,
-    /// Branches that were taken.
+    /// Branches covered.
     pub branches: u64,
-    /// Runs whose inputs were kept.
+    /// Test vectors in the corpus.
     pub kept: u64,
 }
 
-/// What is done next.
+/// The resumable state of the engine.
 enum Stage {
     /// The run without inputs.
     Plain(Machine),
-    /// Runs with chosen inputs.
     Random(Box<Fuzz>),
-    /// Nothing.
     Done(Verdict),
 }
 
@@ -74,18 +76,18 @@ struct Fuzz {
     random: Random,
     lengths: Lengths,
     queue: Vec<Rc<[(EdgeId, i128)]>>,
-    /// How many inputs the queue holds.
+    /// The total length of the corpus.
     kept: usize,
-    /// The run that the machine is in, if it was stopped on the way.
+    /// An interrupted run.
     running: Option<Run>,
     /// A run that reached a target and was not confirmed yet.
     hit: Option<Hit>,
 }
 
-/// A run with chosen inputs.
+/// One fuzzing run.
 struct Run {
     inputs: Chosen,
-    /// How long it may become, and what is left of that.
+    /// The length limit.
     length: u64,
     left: u64,
 }
@@ -97,19 +99,19 @@ struct Hit {
     memory: BTreeMap<u64, u8>,
 }
 
-/// Verification by execution.
+/// Decides deterministic programs by executing them and fuzzes all others. Resumable.
 pub struct Execution {
     program: Arc<Program>,
     targets: BTreeSet<NodeId>,
     options: Options,
     stage: Option<Stage>,
-    /// Of the present run without inputs.
+    /// Samples the run without inputs.
     looks: Looks,
     statistics: Statistics,
 }
 
 impl Execution {
-    /// An analysis that looks for the targets.
+    /// Prepares a search for an execution that reaches one of `targets`.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, options: Options) -> Self {
         Execution {
             program,
@@ -121,7 +123,7 @@ impl Execution {
         }
     }
 
-    /// Counts of what happened so far.
+    /// The counters so far.
     pub fn statistics(&self) -> &Statistics {
         &self.statistics
     }
@@ -165,7 +167,7 @@ impl Execution {
         Ok(Machine::new(Rc::new(code), self.options.max_bytes))
     }
 
-    /// A run without limit of its length, up to its end; goes on where it was stopped.
+    /// Runs to completion, without a length limit.
     fn long_run(
         &mut self,
         cx: &mut Cx,
@@ -174,7 +176,7 @@ impl Execution {
     ) -> Result<End, Stop> {
         loop {
             cx.check()?;
-            // Once in a while it is worth looking for a repetition.
+            // Check for a recurring state at exponentially growing intervals.
             let end = if self.looks.next_slice().is_power_of_two() {
                 machine.run_watching(inputs, SLICE)
             } else {
@@ -296,7 +298,7 @@ impl Execution {
         Ok(None)
     }
 
-    /// The next run with chosen inputs, from the beginning.
+    /// Resets the interpreter and selects the next run's length and inputs.
     fn next_run(&mut self, fuzz: &mut Fuzz) -> Run {
         let length = fuzz.lengths.next();
         let number = fuzz.lengths.plain().unwrap_or(self.statistics.runs);
@@ -305,7 +307,7 @@ impl Execution {
         let mut inputs = Chosen::new(&self.program, &fuzz.constants, number, seed);
         let earlier = match fuzz.queue.len() {
             0 => None,
-            // Newer ones are deeper in the program.
+            // Newer corpus entries reach deeper into the program.
             n if fuzz.random.below(4) == 0 => Some(n - 1 - fuzz.random.below(n.min(8))),
             n if fuzz.random.below(3) > 0 => Some(fuzz.random.below(n)),
             _ => None,
@@ -357,7 +359,7 @@ impl Execution {
     }
 }
 
-/// Why an end is no answer.
+/// The unknown verdict for an inconclusive run.
 pub(crate) fn no_answer(program: &Program, end: &End) -> Verdict {
     let place = |edge: &EdgeId| program.location(program.edge(*edge).span).to_string();
     gave_up(match end {

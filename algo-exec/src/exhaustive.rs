@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Execution with all inputs: a program whose inputs have few values that matter is run with each combination of them.
+//! Exhaustive input enumeration (stateless model checking; Godefroid, 1997).
 //!
-//! Who makes the analysis promises that an execution with an input outside of its range reaches no target and ends; so if
-//! all executions with inputs inside of their ranges end without reaching a target, there is none that does. Combinations
-//! are not made up in advance: each run says which inputs it asks for, and the last one that can still grow is changed for
-//! the next run. The number of runs is that of the paths of the tree of choices.
+//! The tree of input choices is explored depth first by re-execution: each run records the inputs
+//! it reads, and the next run increments the last one that has values left.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -21,10 +19,10 @@ use crate::looks::{Looks, SLICE, report_runs};
 use crate::playback::counterexample;
 use crate::settled;
 
-/// The values that inputs can have in executions that matter, by edge; an input without a range ends the analysis.
+/// Inclusive bounds for the input read at each edge. Reading any other input is inconclusive.
 pub type Ranges = BTreeMap<EdgeId, (i128, i128)>;
 
-/// Verification by execution with all inputs.
+/// Executes a program with every combination of inputs. Resumable.
 pub struct Exhaustive {
     program: Arc<Program>,
     targets: BTreeSet<NodeId>,
@@ -36,7 +34,8 @@ pub struct Exhaustive {
 }
 
 impl Exhaustive {
-    /// An analysis that looks for the targets; see the module for what `ranges` promises.
+    /// Prepares the enumeration; `max_bytes` limits the program's memory. For a proof to be sound,
+    /// no execution with an input outside `ranges` may reach a target.
     pub fn new(
         program: Arc<Program>,
         targets: BTreeSet<NodeId>,
@@ -100,7 +99,7 @@ impl Exhaustive {
         }
     }
 
-    /// What all havoc edges of the last run gave, also those on which it does not depend.
+    /// The test vector of the last run, including values for uninitialised variables.
     fn all_values(&self, cx: &Cx) -> Result<Option<Vec<(EdgeId, i128)>>, Stop> {
         let setup = Setup::new(&self.targets, Storage::Inputs);
         let Ok(code) = Code::new(&self.program, &setup) else { return Ok(None) };
@@ -139,7 +138,7 @@ impl Exhaustive {
     }
 }
 
-/// The inputs of the run that found a target, with 0 for variables without initialiser, on which it does not depend.
+/// Replays the choices and supplies 0 for uninitialised variables, which the run did not depend on.
 struct Recorder<'a> {
     program: &'a Program,
     choices: std::slice::Iter<'a, Choice>,
@@ -161,7 +160,7 @@ impl Inputs for Recorder<'_> {
     }
 }
 
-/// Adds the inputs of which the program sees only whether they are zero.
+/// Adds the inputs that are only tested against zero.
 fn with_truths(program: &Program, mut ranges: Ranges) -> Ranges {
     for edge in program.edge_ids() {
         if let Op::Havoc { var, .. } = program.edge(edge).op
@@ -183,16 +182,16 @@ struct Choice {
     high: i128,
 }
 
-/// The inputs of a run, and of all runs one after the other.
+/// The current path in the tree of input choices.
 struct Odometer {
     ranges: Ranges,
     choices: Vec<Choice>,
-    /// How many inputs the run has asked for.
+    /// The number of inputs read by the current run.
     at: usize,
 }
 
 impl Odometer {
-    /// Goes on to the next combination; false if there is none.
+    /// Advances to the next combination; false if there is none.
     fn advance(&mut self) -> bool {
         self.choices.truncate(self.at);
         self.at = 0;
@@ -214,7 +213,7 @@ impl Inputs for Odometer {
             self.choices.push(Choice { edge: asked.edge, value: low, high });
         }
         let choice = &self.choices[self.at];
-        // Equal choices lead to equal requests.
+        // Execution is deterministic.
         debug_assert_eq!(choice.edge, asked.edge);
         self.at += 1;
         Some(choice.value)

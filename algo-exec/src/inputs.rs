@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random inputs that are likely to be interesting, and their record.
+//! Input generation and mutation for the fuzzer.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -11,13 +11,13 @@ use rustc_hash::FxHashMap;
 
 use crate::constants::{Constants, small};
 
-/// A run asks for at most so many inputs.
+/// The maximum number of inputs of a run.
 const MAX_INPUTS: usize = 1 << 21;
 
-/// One in so many runs has the same number as its inputs, one after the other.
+/// Every `SWEEP`-th run gives all inputs the same value, counting up from 0.
 const SWEEP: u64 = 8;
 
-/// How the inputs of a place are chosen.
+/// A distribution of input values.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Way {
     /// Always the same number.
@@ -26,15 +26,15 @@ enum Way {
     Small,
     /// 0 or 1.
     Bit,
-    /// 1, and once in so many times 0, so that a loop that asks whether to go on goes on for long.
+    /// 0 with probability 1/n, otherwise 1; drives nondeterministic loops through many iterations.
     Rarely(usize),
     /// From -128 to 1023.
     Medium,
     /// A constant of the program or one of its neighbours.
     Constant,
-    /// The least and greatest values and their neighbours.
+    /// Boundary values of the type.
     Extreme,
-    /// Any bits.
+    /// Uniformly random bits.
     Any,
     /// One more than last time.
     Counting,
@@ -42,7 +42,7 @@ enum Way {
     CountingDown,
 }
 
-/// The plainest inputs.
+/// The distributions of the initial seed runs.
 const PLAIN: [Way; 15] = [
     Way::Same(0),
     Way::Same(1),
@@ -61,42 +61,40 @@ const PLAIN: [Way; 15] = [
     Way::Any,
 ];
 
-/// How the inputs of a run are chosen.
+/// How distributions are assigned to the inputs of a run.
 #[derive(Clone, Copy, Debug)]
 enum Plan {
-    /// All in the same way.
+    /// One distribution for all inputs.
     Uniform(Way),
-    /// Each place in a way of its own.
+    /// One per input edge.
     PerPlace,
-    /// Each input in a new way.
+    /// A new one for each input.
     Mixed,
 }
 
-/// The inputs of one run.
+/// Generates and records the inputs of one run.
 pub(crate) struct Chosen {
     program: Arc<Program>,
     constants: Rc<Constants>,
     random: Random,
     plan: Plan,
-    /// The way of each place.
     ways: FxHashMap<EdgeId, Way>,
-    /// How often all places were asked.
+    /// The number of inputs read so far.
     count: i128,
-    /// The inputs of an earlier run.
+    /// The test vector being mutated.
     earlier: Rc<[(EdgeId, i128)]>,
-    /// So many of them are taken over as long as the same places ask.
+    /// The length of its prefix that is reused, as long as the same edges read inputs.
     prefix: usize,
-    /// Each input of the prefix is replaced with a chance of one in this; 0 for never.
+    /// The inverse mutation probability of each input in the prefix; 0 for none.
     change_one_in: usize,
-    /// What was given.
+    /// The generated test vector.
     pub(crate) values: Vec<(EdgeId, i128)>,
-    /// What was given for bytes of memory, by address, in the order of the requests.
+    /// The values generated for uninitialised memory, by address.
     pub(crate) bytes: Vec<(u64, u8)>,
 }
 
 impl Chosen {
-    /// Inputs for a new run. The first runs try the plainest inputs one after the other; some of the later ones try all
-    /// numbers from 0 on, the same one wherever a program asks.
+    /// The generator for run `number`: a seed run, a sweep, or a random strategy.
     pub(crate) fn new(
         program: &Arc<Program>,
         constants: &Rc<Constants>,
@@ -127,20 +125,20 @@ impl Chosen {
         }
     }
 
-    /// So many of the first runs try the plainest inputs.
+    /// The number of seed runs.
     pub(crate) const PLAIN: u64 = PLAIN.len() as u64;
 
-    /// Whether a run is one of those that try all numbers.
+    /// Whether run `number` is part of the sweep.
     pub(crate) fn sweeps(number: u64) -> bool {
         number % SWEEP == SWEEP - 1
     }
 
-    /// Begins with inputs of an earlier run, some of them changed.
+    /// Derives the inputs from a corpus entry.
     pub(crate) fn mutating(mut self, earlier: &Rc<[(EdgeId, i128)]>) -> Self {
         if earlier.is_empty() {
             return self;
         }
-        // Either the end is new, or a few inputs are.
+        // Either regenerate a suffix or mutate individual inputs.
         self.earlier = Rc::clone(earlier);
         if self.random.below(2) == 0 {
             self.prefix = self.random.below(earlier.len() + 1);
@@ -151,12 +149,12 @@ impl Chosen {
         self
     }
 
-    /// Whether anything was asked for.
+    /// Whether the run read any input.
     pub(crate) fn was_asked(&self) -> bool {
         !self.values.is_empty() || !self.bytes.is_empty()
     }
 
-    /// Whether a place is where the first parameter of `main` gets its value.
+    /// Whether the edge initialises `argc`.
     fn is_argument_count(&self, edge: EdgeId) -> bool {
         let Op::Havoc { var, origin: HavocOrigin::Uninitialised } = &self.program.edge(edge).op
         else {
@@ -173,7 +171,7 @@ impl Chosen {
             Plan::Mixed => way(random),
             Plan::PerPlace => *self.ways.entry(edge).or_insert_with(|| match random.below(6) {
                 0 | 1 => Way::Same(small(random)),
-                // What is furthest from where something goes wrong is often the same for all rounds of a loop.
+                // The worst case of a loop often needs the same input in every iteration.
                 2 => Way::Same(self.constants.integer(random)),
                 _ => way(random),
             }),
@@ -257,7 +255,7 @@ impl Inputs for Chosen {
                 || self.random.below(self.change_one_in) != 0)
                 .then_some(*value),
             Some(_) => {
-                // The run took another way; what comes later does not fit.
+                // The run has left the recorded path.
                 self.prefix = 0;
                 None
             }

@@ -1,46 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How long runs with chosen inputs may become before they are given up.
+//! The restart schedule: length limits for fuzzing runs.
 
-/// The length of the shortest runs, in jumps backwards and calls.
+/// The smallest limit, in back edges and calls.
 const SHORTEST: u64 = 1024;
-/// So many runs that were too long, one after the other, make the long runs longer; as long as none came to an end, one does.
+/// Consecutive cut-off runs before the limit grows. Until some run completes, one suffices.
 const PATIENCE: u32 = 4;
-/// By how much, as a power of two.
+/// The binary logarithm of the growth factor.
 const RISE: u32 = 3;
 
-/// Who has asked for a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Schedule {
-    /// Most runs are short; a long one comes as often as it takes the time of many short ones (Luby, Sinclair, Zuckerman,
-    /// *Optimal Speedup of Las Vegas Algorithms*, 1993).
+    /// Equal time for each power of two, after Luby, Sinclair and Zuckerman (1993).
     Mixed,
-    /// All runs are as long as it takes to come to an end, for programs whose every run is long.
+    /// Grows geometrically until runs complete, for programs without short executions.
     Rising,
 }
 
-/// Two schedules that get the same time each.
+/// Interleaves two schedules with equal shares of time.
 #[derive(Clone, Debug)]
 pub(crate) struct Lengths {
     longest: u64,
     /// Runs of the mixed schedule so far.
     mixed: u64,
     rising: u64,
-    /// Runs of the rising schedule that were cut off since one came to an end or the length rose.
+    /// Consecutive cut-off runs at the current rising limit.
     cut: u32,
-    /// How many ways to choose the plainest inputs there are, which one is next, and how many are left at this length of the
-    /// rising schedule.
+    /// The number of seed runs, the next one to retry, and how many remain at the current limit.
     ways: u64,
     way: u64,
     ways_left: u64,
-    /// Whether some run came to an end.
+    /// Whether any run has completed.
     ended: bool,
-    /// Jumps backwards and calls of each schedule.
+    /// Back edges and calls spent by each schedule.
     spent: [u64; 2],
     current: Schedule,
 }
 
 impl Lengths {
-    /// Lengths up to `longest`, for inputs that have so many plainest ways to choose them.
+    /// A schedule with limits up to `longest`, for a fuzzer with `ways` seed runs.
     pub(crate) fn new(longest: u64, ways: u64) -> Self {
         let rising = SHORTEST.min(longest);
         Lengths {
@@ -57,7 +54,7 @@ impl Lengths {
         }
     }
 
-    /// The greatest length of the next run.
+    /// The length limit of the next run.
     pub(crate) fn next(&mut self) -> u64 {
         let [mixed, rising] = self.spent;
         if rising < mixed {
@@ -71,8 +68,8 @@ impl Lengths {
             .map_or(self.longest, |length| length.min(self.longest))
     }
 
-    /// Which way to choose the plainest inputs the run for which [`next`](Self::next) was asked should take, if it should: they
-    /// were tried when runs were short, and are tried again, each at most once, when runs become longer.
+    /// The seed that the current run should retry, if any. Each is retried once when the limit
+    /// grows.
     pub(crate) fn plain(&mut self) -> Option<u64> {
         if self.current == Schedule::Mixed {
             return None;
@@ -83,9 +80,9 @@ impl Lengths {
         Some(way)
     }
 
-    /// The run for which [`next`](Self::next) was asked took `length` and then ended, or was cut off.
+    /// Records the length of the current run and whether it was cut off.
     pub(crate) fn ended(&mut self, length: u64, cut: bool) {
-        // A run that takes nothing must not be repeated for ever.
+        // Empty runs must not starve the other schedule.
         self.spent[usize::from(self.current == Schedule::Rising)] += length.max(1);
         self.ended |= !cut;
         if self.current == Schedule::Mixed {
@@ -144,7 +141,7 @@ mod tests {
             let length = lengths.next();
             let plain = lengths.plain();
             tried.extend(plain.filter(|_| length >= 100_000));
-            // Of the plain ones the last one alone comes to an end before the length is a million.
+            // Only the last seed completes in under a million steps.
             let needed = if plain.is_some_and(|way| way < 6) { 1_000_000 } else { 100_000 };
             lengths.ended(length.min(needed), length < needed);
         }

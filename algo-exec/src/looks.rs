@@ -1,39 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Looks at a run once in a while, and says in which loops it is since when.
+//! Periodically samples the interpreter's active loops and reports long-running ones.
 
 use cfa::machine::Machine;
 use cfa::{NodeId, Program};
 use cpa_core::{Cx, Progress};
 
-/// Jumps backwards and calls in a slice of a run. It is a prime number so that looks do not meet a loop at the same place
-/// again and again.
+/// Back edges and calls per time slice. It is prime, so samples do not alias with a loop's period.
 pub(crate) const SLICE: u64 = (1 << 14) - 3;
-/// Slices between two looks.
+/// Slices between two samples.
 const SLICES: u64 = 64;
-/// So many looks on end must find the run in a loop, and for a tenth of its length, before the loop is named.
+/// A loop is reported once it spans this many consecutive samples and a tenth of the run.
 const LOOKS: u64 = 8;
 /// Runs between two reports.
 const RUNS: u64 = 256;
-/// In how many calls, the innermost ones, loops are looked for.
+/// The number of innermost stack frames searched for loops.
 const MAX_CALLS: usize = 1000;
 
-/// Looks at a run.
+/// The sampling state of one run.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Looks {
-    /// How many slices the run has.
+    /// Slices started so far.
     slices: u64,
-    /// The loops that it is in, the outermost first, with the number of slices when it was first seen there.
+    /// The active loops, outermost first, with the slice in which each was first seen.
     loops: Vec<(NodeId, u64)>,
 }
 
 impl Looks {
-    /// Another slice of the run begins; returns its number, from 1.
+    /// Starts a slice and returns its number, from 1.
     pub(crate) fn next_slice(&mut self) -> u64 {
         self.slices += 1;
         self.slices
     }
 
-    /// A slice is done; `runs` other runs were done before. Reports where the run is, if it is time to do so.
+    /// Ends a slice and takes a sample if one is due. `runs` counts earlier runs.
     pub(crate) fn look(&mut self, cx: &mut Cx, program: &Program, machine: &Machine, runs: u64) {
         if !self.slices.is_multiple_of(SLICES) || !cx.has_listener() {
             return;
@@ -46,7 +45,6 @@ impl Looks {
         };
         let active = machine.active_loops(program, MAX_CALLS);
         self.loops = active.into_iter().map(|head| (head, since(head))).collect();
-        // A loop that is left and entered again now and then will not be met by so many looks on end.
         let long = (LOOKS * SLICES).max(self.slices / 10);
         let lasting = self.loops.iter().filter(|&&(_, since)| self.slices - since >= long);
         let loops = lasting.map(|&(head, since)| (head, (self.slices - since) * SLICE)).collect();
@@ -54,7 +52,7 @@ impl Looks {
     }
 }
 
-/// So many runs are done; reports that, if it is time to do so.
+/// Reports the number of finished runs if a report is due.
 pub(crate) fn report_runs(cx: &mut Cx, runs: u64) {
     if runs.is_multiple_of(RUNS) {
         cx.report(&Progress::Executed { runs, jumps: 0, loops: Vec::new() });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Verdicts of execution on small programs.
+//! Deterministic execution and fuzzing of small programs.
 
 mod common;
 
@@ -79,7 +79,7 @@ fn a_run_that_is_stopped_goes_on() {
     );
     let targets = program.targets(&Property::default_errors());
     let mut execution = Execution::new(program, targets, Options::default());
-    // A run takes longer than the first turns; to confirm one takes as long.
+    // Both a run and its confirmation outlast the first time slices.
     let mut turns = 0;
     loop {
         let mut cx = turn(5 + turns);
@@ -102,7 +102,7 @@ fn a_long_run_is_known_by_its_inputs() {
     let rest = cex.rest.unwrap();
     assert_eq!((cex.inputs.len(), rest.inputs.len()), (1, 1));
     assert_eq!(cex.inputs[0].1, rest.inputs[0].1);
-    // Inputs all along: those of the steps that are listed, and then the others.
+    // Inputs are divided between the listed steps and the rest.
     let Verdict::False(cex) = verdict(
         "int main(void) { int t = 0; for (int i = 0; i < 40000; i++) { if (nondet_int() == t) t = 1 - t; } reach_error(); return 0; }",
     ) else {
@@ -135,7 +135,7 @@ fn what_is_not_determined_is_no_proof() {
             "UNKNOWN (the analysis gave up: test.c:2:33: division by zero; what happens then is not defined)"
         ],
     );
-    // It does not matter what is never looked at.
+    // Unused indeterminate values do not matter.
     check("int main(void) { int x; int y = x; y = 3; return y; }", expect!["TRUE"]);
     check("int f(void) { } int main(void) { int x = f(); f(); return 0; }", expect!["TRUE"]);
 }
@@ -147,7 +147,7 @@ fn inputs_are_found() {
         expect!["FALSE"],
     );
     check("int main(void) { int x; if (x == 7) reach_error(); return 0; }", expect!["FALSE"]);
-    // One right input after the other: needs what earlier runs found out.
+    // This input sequence needs coverage feedback.
     check(
         "int main(void) { int state = 0; while (1) { int x = nondet_int(); if (x < 0 || x > 9) abort();
             if (state == 0) { if (x == 3) state = 1; } else if (state == 1) { state = x == 4 ? 2 : 0; }

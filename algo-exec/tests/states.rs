@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Exploration of states, on small state machines: safe ones, and their unsafe twins.
+//! Model checking of small state machines, each in a safe and an unsafe variant.
 
 mod common;
 
@@ -11,8 +11,8 @@ use cpa_core::{Cx, Reason, Stop, Verdict};
 
 use common::turn;
 
-/// The verdict, the number of explorations and of states. With refinement the verdict is the same, and also if all ways that
-/// meet in the same state are merged, whether they come from the same state or not.
+/// The verdict and the numbers of explorations and states. Asserts that refinement and state
+/// matching do not change the verdict.
 fn explore(text: &str) -> (String, u64, usize) {
     let options = StatesOptions::default();
     let all = explore_with(text, options);
@@ -81,7 +81,7 @@ fn machines_with_inputs_that_are_compared_with_constants() {
     assert_eq!(explore(&automaton("a < 108 && input == 5")).0, "FALSE");
 }
 
-/// Three nodes in a ring pass on the greatest number they know; who gets its own one back is the leader.
+/// Leader election in a ring of three nodes (Chang and Roberts, 1979).
 fn ring(passes_on: &str, rounds: &str) -> String {
     format!(
         "char id1, id2, id3, send1, send2, send3, got1, got2, got3, leader1, leader2, leader3;
@@ -106,7 +106,7 @@ fn ring(passes_on: &str, rounds: &str) -> String {
 #[test]
 fn inputs_that_are_compared_with_each_other() {
     assert_eq!(verdict(&ring(";", "3")), "TRUE");
-    // Also the smaller numbers get around.
+    // Smaller identifiers are forwarded too.
     assert_eq!(verdict(&ring("send1 = got1;", "3")), "FALSE");
 }
 
@@ -174,7 +174,7 @@ fn what_is_not_known_exactly_is_no_proof() {
     assert!(!verdict(text).starts_with("TRUE"), "{}", verdict(text));
 }
 
-/// A machine with inputs that are looked at again and again without influence on whether the error is reached.
+/// A machine that repeatedly tests inputs that are irrelevant to the error.
 fn flags(count: usize, bad: &str) -> String {
     let declared: String =
         (0..count).map(|i| format!("int f{i} = __VERIFIER_nondet_int();")).collect();
@@ -196,7 +196,7 @@ fn variables_without_influence_are_not_tracked() {
     let (verdict, _, states) = explore_with(&safe, StatesOptions::default());
     assert_eq!(verdict, "TRUE");
     assert!(states > 400, "{states}");
-    // Going round a second time with the same flags: this needs them all.
+    // These depend on the flags keeping their values across iterations.
     assert_eq!(explore(&flags(4, "s == 1 && f0 == 0")).0, "TRUE");
     assert_eq!(explore(&flags(4, "s == 1 && f0 == 7")).0, "FALSE");
 }
@@ -277,7 +277,7 @@ fn memory_at_known_addresses() {
     assert_eq!(verdict(&text("*q == 1")), "FALSE");
 }
 
-/// Ways to what is not supported are excluded like ways to errors.
+/// Paths to unsupported operations are refuted like error paths.
 #[test]
 fn what_is_not_supported_is_not_reached() {
     let text = |first: &str| {
@@ -290,7 +290,7 @@ fn what_is_not_supported_is_not_reached() {
     assert!(explore(&text("(void (*)(int))g")).0.starts_with("UNKNOWN"));
 }
 
-/// 24 branches one after the other have 2^24 ways through them, which all meet in the same few states.
+/// 2^24 paths converge to a few states.
 #[test]
 fn ways_that_meet_in_the_same_state_are_one() {
     let machine = |bound: u32| {
@@ -312,7 +312,7 @@ fn ways_that_meet_in_the_same_state_are_one() {
     assert_eq!(verdict(&machine(2)), "FALSE");
 }
 
-/// Bits in a number, one for each of some inputs, and a loop behind them.
+/// Sets one bit per input, then loops.
 fn bits(count: u32, behind: &str) -> String {
     let bits = (0..count).map(|i| format!("if (__VERIFIER_nondet_bool()) s |= {}; ", 1u32 << i));
     format!(
@@ -321,7 +321,7 @@ fn bits(count: u32, behind: &str) -> String {
     )
 }
 
-/// Truth values that are only copied are not told apart.
+/// Copying a Boolean causes no case split.
 #[test]
 fn truth_values_stay_symbols() {
     let inputs = (0..20).map(|i| format!("_Bool b{i} = __VERIFIER_nondet_bool(); "));
@@ -335,7 +335,8 @@ fn truth_values_stay_symbols() {
     assert!(states < 50, "{states}");
 }
 
-/// An error far behind all of a million combinations of inputs, and one behind a single combination.
+/// A deep error reachable with any of a million input combinations, and one that needs a single
+/// combination.
 #[test]
 fn combinations_of_inputs_are_not_all_first() {
     let options = StatesOptions::default();
@@ -347,7 +348,7 @@ fn combinations_of_inputs_are_not_all_first() {
     assert_eq!(explore_with(&near("s == 0x5c3 && n == 6"), options).0, "TRUE");
 }
 
-/// What was found in a turn that ended before it was looked at is found again in the next one.
+/// An error path whose confirmation is interrupted is found again.
 #[test]
 fn an_error_that_there_was_no_time_for_is_not_lost() {
     let machines = [
@@ -375,8 +376,7 @@ fn an_error_that_there_was_no_time_for_is_not_lost() {
     }
 }
 
-/// An exploration that is stopped does not begin a state anew: turns that are shorter than the first state takes get to the end,
-/// and to the same states.
+/// Time slices shorter than one expansion still make progress and repeat no work.
 #[test]
 fn an_exploration_that_is_stopped_goes_on() {
     let text = bits(14, "if (n < 2) n++; if (n == 3) reach_error();");
@@ -403,7 +403,7 @@ fn an_exploration_that_is_stopped_goes_on() {
 
 #[test]
 fn what_happens_in_any_order_is_not_explored_in_all_orders() {
-    // In each round any of those that have not begun may begin.
+    // In each iteration any waiting task may start.
     let tasks = 9;
     let mut text = String::new();
     for task in 0..tasks {
@@ -427,7 +427,7 @@ fn what_happens_in_any_order_is_not_explored_in_all_orders() {
     assert_eq!(verdict(&text.replace("count0 <= 1", "count0 < 1")), "FALSE");
 }
 
-/// What is not supported, and may call back, but lies where only more precise values show that no execution gets.
+/// Only a more precise exploration shows that the unsupported call is unreachable.
 #[test]
 fn unsupported_where_values_are_lost() {
     let text = "void other(char *); char c; void f(void) {} void (*p)(void) = f; int main(void) { int n = 0; for (;;) {

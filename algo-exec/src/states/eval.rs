@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Evaluation of expressions in a state. Where the result depends on a question about symbols the answer is that question:
-//! the caller splits the state and asks again, so that in each part the evaluation is exact. What has no such question
-//! (products of symbols, bits of large numbers) is known within bounds only.
+//! Symbolic evaluation with case splits.
+//!
+//! If a result depends on an undecided constraint, evaluation returns that constraint as a
+//! [`Split`]; the caller forks the state and retries. Operations that no split makes exact, such as
+//! products of symbols, are over-approximated by intervals.
 
 use cfa::bounds::binary_bounds;
 use cfa::eval::{binary_value, cmp_value, unary_value};
@@ -10,17 +12,16 @@ use cfa::{BinOp, CmpOp, ExprId, ExprKind, Exprs, IntTy, UnOp, floats};
 use super::state::{Split, State, Val};
 use super::symbols::{Order, Symbol};
 
-/// Expressions that are bigger than this as trees are not looked into.
+/// Expressions with a larger tree size evaluate to top.
 const BIG: u32 = 4096;
-/// A symbol with at most so many values is split into them where exact evaluation needs that.
+/// Symbols with at most this many values are enumerated when that makes evaluation exact.
 const FEW: i128 = 16;
 
-/// What is known of a value.
+/// The abstract value of an expression.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Known {
     Const(i128),
     Sym(Symbol, i128),
-    /// At least and at most this.
     Range(i128, i128),
 }
 
@@ -44,7 +45,7 @@ impl Eval<'_> {
         }
     }
 
-    /// The number that an expression is, if that is known; a symbol with few values is split into them.
+    /// The value as an address or size, if it is constant.
     pub(crate) fn number(&self, id: ExprId) -> Result<Option<u64>, Split> {
         if self.sizes[id.index()] > BIG {
             return Ok(None);
@@ -69,8 +70,7 @@ impl Eval<'_> {
         }
     }
 
-    /// The value of an expression in which only numbers occur, if neither it nor one that it is computed from is large.
-    /// Most are such, and numbers of the machine are a lot faster than those of 128 bits.
+    /// Fast path for the common case: all operands are constants and everything fits in `i64`.
     fn small(&self, id: ExprId) -> Option<i64> {
         let expr = self.exprs.get(id);
         let within = |value: i64| (expr.ty.wrap(value.into()) == value.into()).then_some(value);
@@ -125,7 +125,7 @@ impl Eval<'_> {
             ExprKind::Cmp(CmpOp::Ne, left, right) if self.exprs.as_const(right) == Some(0) => {
                 let left = self.expr(left)?;
                 match self.bounds(left) {
-                    // A truth value already: it stays a symbol.
+                    // Already Boolean, so no split is needed.
                     (0, 1) => left,
                     _ => truth_value(self.compare(CmpOp::Ne, left, Known::Const(0))?),
                 }
@@ -174,7 +174,6 @@ impl Eval<'_> {
         })
     }
 
-    /// The least and the greatest value.
     pub(crate) fn bounds(&self, known: Known) -> (i128, i128) {
         match known {
             Known::Const(value) => (value, value),
@@ -186,7 +185,7 @@ impl Eval<'_> {
         }
     }
 
-    /// The value of an expression; a symbol with few values is split into them.
+    /// Evaluates an expression, enumerating a symbol with few values.
     fn exact(&self, id: ExprId) -> Result<Known, Split> {
         let known = self.expr(id)?;
         if let Known::Sym(symbol, _) = known {
@@ -244,7 +243,7 @@ impl Eval<'_> {
         }
         let (a, b) = (self.exact(left)?, self.exact(right)?);
         if let (Known::Const(a), Known::Const(b)) = (a, b) {
-            // What is undefined in C has any value.
+            // Undefined operations yield top.
             return Ok(binary_value(op, ty, a, b).map_or(any(ty), Known::Const));
         }
         match binary_bounds(op, ty, self.bounds(a), self.bounds(b)) {
@@ -320,7 +319,7 @@ impl Eval<'_> {
         }
     }
 
-    /// Whether one is a number that the other one, a symbol, does not have as its value.
+    /// Whether one operand is a constant that the other, a symbol, excludes.
     fn apart(&self, left: Known, right: Known) -> bool {
         match (left, right) {
             (Known::Sym(symbol, offset), Known::Const(value))
@@ -342,7 +341,7 @@ impl Eval<'_> {
             CmpOp::Lt => match order {
                 Some(Order::Less) => Ok(Some(true)),
                 Some(Order::Greater | Order::GreaterOrEqual) => Ok(Some(false)),
-                // Then `a < b` is `a <= b`, or its opposite is `b <= a`.
+                // For distinct symbols, `a < b` is equivalent to `a <= b`.
                 Some(Order::Different) => Err(Split::Order(a, b)),
                 Some(Order::LessOrEqual) | None => Err(Split::Order(b, a)),
             },
@@ -355,7 +354,7 @@ impl Eval<'_> {
     }
 }
 
-/// The question that decides how a symbol compares with a number.
+/// The split that decides a comparison of a symbol with a constant.
 fn against(op: CmpOp, symbol: Symbol, value: i128) -> Split {
     match op {
         CmpOp::Le => Split::AtMost(symbol, value),
@@ -364,7 +363,7 @@ fn against(op: CmpOp, symbol: Symbol, value: i128) -> Split {
     }
 }
 
-/// What is known of a value that has equal symbols replaced; none if nothing is.
+/// Converts a resolved value; `None` for top.
 pub(crate) fn known(value: Val) -> Option<Known> {
     match value {
         Val::Any => None,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The search through all states, and the search for inputs that lead along a way that it found.
+//! State-space search, with counterexample confirmation and refinement.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::BuildHasher;
@@ -21,39 +21,39 @@ use super::way::{Leg, inputs};
 use crate::playback::{GUESSED_STEPS, counterexample};
 use crate::settled;
 
-/// Steps between two looks at the budget.
+/// Steps between two budget checks.
 const SLICE: u32 = 1 << 12;
 /// States between two progress reports.
 const REPORT_STATES: usize = 1024;
-/// When threads are compared that came from the same state.
+/// Trial lengths for state matching within one expansion.
 const WITHIN: Merging = Merging { looks: 64, all_looks: 1 << 10 };
-/// When threads are compared that came from different states. That pays where several things happen in any order, but only
-/// after many states have been seen.
+/// Trial lengths for matching across expansions, which pays off for interleavings but only after
+/// many states.
 const ACROSS: Merging = Merging { looks: 1 << 13, all_looks: 1 << 16 };
-/// At least one thread of so many has to be the same as another one.
+/// Matching stays enabled while at least one lookup in this many hits.
 const MERGE_RATIO: u32 = 16;
-/// An expansion that found so many states pauses, so that the first of many combinations of inputs lead somewhere soon.
+/// An expansion is suspended after finding this many states, so a wide fan-out cannot starve deeper
+/// states.
 const FAN: usize = 256;
-/// At most so many expansions pause.
+/// The maximum number of suspended expansions.
 const MAX_PAUSED: usize = 16;
-/// About how many bytes a state takes beside its own.
+/// Approximate bookkeeping bytes per state.
 const OVERHEAD: usize = 96;
 
-/// How states are explored.
+/// Configuration of the [`ModelChecker`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Options {
-    /// How many values of a variable are kept apart at first.
+    /// The initial number of distinct values per variable before widening.
     pub values: usize,
-    /// How many times more in each further attempt.
+    /// The factor by which that number grows on each restart.
     pub factor: usize,
-    /// About how many bytes the states may take.
+    /// The approximate limit on the state store, in bytes.
     pub max_bytes: usize,
-    /// Whether values are known of no variable at loop heads at first, and of more of them (refinement) when they exclude
-    /// a way to an error that does not exist; otherwise of all.
+    /// Choose the tracked variables by CEGAR instead of tracking all.
     pub refine: bool,
-    /// After so many steps from a state, threads that meet in the same state are merged.
+    /// Steps into an expansion after which equal states are merged at join points.
     pub merge_after: u64,
-    /// After so many steps altogether, threads from different states, too.
+    /// Total steps after which they are also merged across expansions.
     pub across_after: u64,
 }
 
@@ -70,26 +70,26 @@ impl Default for Options {
     }
 }
 
-/// Counts of what happened.
+/// Counters of the [`ModelChecker`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Statistics {
-    /// Explorations that were begun.
+    /// Explorations started.
     pub attempts: u64,
-    /// Variables and regions of memory whose values the last exploration knew at loop heads.
+    /// Variables and memory regions tracked in the last exploration.
     pub tracked: usize,
     /// States of the last exploration.
     pub states: usize,
-    /// Those of them that were explored further.
+    /// States expanded in the last exploration.
     pub expanded: usize,
     /// Steps in all explorations.
     pub steps: u64,
 }
 
-/// How it is found out whether it pays to compare threads.
+/// The number of lookups after which the hit rate of state matching is assessed.
 struct Merging {
-    /// How often they are compared at a location before that is decided there.
+    /// Per location.
     looks: u32,
-    /// The same for all locations together.
+    /// Over all locations.
     all_looks: u32,
 }
 
@@ -99,86 +99,84 @@ struct Origin {
     taken: Taken,
 }
 
-/// The way from a state to the next loop heads.
+/// The computation of a state's successors at the next loop heads.
 struct Expansion {
-    /// The number of the state.
+    /// The index of the state.
     at: usize,
-    /// The threads that are not there yet.
+    /// The unfinished paths.
     stack: Vec<Thread>,
     steps: u64,
 }
 
-/// What an expansion leads to, apart from other states.
+/// Why an expansion returned.
 enum Found {
-    /// Nothing; it is at its end.
+    /// It is complete.
     Nothing,
-    /// So many states that others should be explored before more of them are looked for.
+    /// It was suspended because of its fan-out.
     Many,
-    /// Maybe a target, behind these branches.
+    /// These decisions may lead to a target.
     Target(NodeId, Taken),
-    /// Maybe an edge that is not supported, behind these branches.
+    /// These decisions may lead to an unsupported operation.
     Unsupported(EdgeId, Taken),
 }
 
-/// The values that a variable has at loop heads.
+/// The values that an lvalue has taken at loop heads.
 #[derive(Clone, Default)]
 struct Values {
-    /// Those that are kept apart, as bounds.
+    /// The values that are kept exact.
     apart: FxHashSet<(i128, i128)>,
-    /// One of them, which mostly is the next one, too.
+    /// Caches the last hit in `apart`.
     recent: Option<(i128, i128)>,
-    /// By intervals of the grid what is between all others, and how often that grew.
+    /// For each threshold interval, the hull of all other values and how often it has grown.
     hulls: FxHashMap<(i128, i128), (i128, i128, usize)>,
 }
 
-/// Verification by exploration of states.
+/// An explicit-state model checker with symbolic inputs. Resumable; gives up on recursion.
 pub struct States {
     walk: Walk,
     grid: Grid,
     options: Options,
     limit: usize,
     seen: IndexMap<Box<[u8]>, Origin, FxBuildHasher>,
-    /// The states in which threads were where branches join, and about how many bytes they take.
+    /// The states seen at join points.
     met: FxHashSet<Box<[u8]>>,
     bytes_met: usize,
-    /// Whether they are those of all expansions, not only of the present one.
+    /// Whether they are kept across expansions.
     across: bool,
-    /// After so many steps they are.
+    /// The step count at which `across` is enabled.
     across_after: u64,
-    /// The states that were not explored further, by their locations, which take turns.
+    /// Unexpanded states by location; locations are served round-robin.
     waiting: BTreeMap<NodeId, VecDeque<u32>>,
-    /// The location whose turn it was.
+    /// The location served last.
     turn: NodeId,
-    /// Expansions that were interrupted.
+    /// Suspended expansions.
     paused: VecDeque<Expansion>,
-    /// When so many states were explored, a paused expansion goes on.
+    /// The value of `expanded` at which a suspended expansion resumes.
     resume_at: usize,
     expanded: usize,
     bytes: usize,
-    /// By locations, how often it was looked up whether a thread had been there in the same state, and how often one had.
+    /// Lookups and hits of state matching, by location.
     merges: Vec<(u32, u32)>,
-    /// The same for all locations, not long ago.
+    /// Recent lookups and hits over all locations.
     all_merges: (u32, u32),
-    /// The steps of an expansion before threads are merged.
+    /// Steps into an expansion before matching starts.
     merge_after: u64,
-    /// By variables.
     values: Vec<Values>,
-    /// By cells of memory.
     values_of_cells: FxHashMap<Place, Values>,
-    /// Whether some value was replaced by an interval around it.
+    /// Whether any value was widened.
     widened: bool,
     /// The targets that this exploration looks for.
     active: BTreeSet<NodeId>,
-    /// The variables whose values are known at loop heads.
+    /// The precision.
     tracked: Tracked,
-    /// Those to which it found a way without inputs; the next one decides.
+    /// Targets with an unconfirmed abstract path, deferred to the next exploration.
     open: BTreeSet<NodeId>,
     statistics: Statistics,
     verdict: Option<Verdict>,
 }
 
 impl States {
-    /// An analysis that looks for the targets.
+    /// Prepares a search for an execution that reaches one of `targets`.
     pub fn new(program: Arc<Program>, targets: &BTreeSet<NodeId>, options: Options) -> Self {
         let grid = Grid::new(&program);
         let tracked = Tracked::new(&program, !options.refine);
@@ -215,7 +213,7 @@ impl States {
         states
     }
 
-    /// Counts of what happened so far.
+    /// The counters so far.
     pub fn statistics(&self) -> Statistics {
         Statistics {
             tracked: self.tracked.count(),
@@ -322,8 +320,8 @@ impl States {
         }
     }
 
-    /// The expansion to go on with: that of a state at the location whose turn it is, or now and then a paused one. Of four
-    /// states one is the oldest, one any, and two the newest, since some errors are near and others far.
+    /// Selects the next expansion. Of every four states one is the oldest, one is random and two
+    /// are the newest, to find both shallow and deep errors.
     fn next(&mut self) -> Option<Expansion> {
         if self.waiting.is_empty() || self.expanded >= self.resume_at {
             self.resume_at = self.resume_at.max(self.expanded).saturating_mul(2);
@@ -360,7 +358,7 @@ impl States {
         Reason::Unsupported { construct, place: program.location(edge.span).to_string() }
     }
 
-    /// Goes from a state to the next loop heads.
+    /// Computes successors up to the next loop heads.
     fn expand(&mut self, cx: &Cx, expansion: &mut Expansion) -> Result<Found, Stop> {
         if self.across_after <= self.statistics.steps && !self.across {
             self.compare(true);
@@ -385,7 +383,7 @@ impl States {
                 }
                 let node = thread.state.node;
                 if self.walk.targets[node.index()] {
-                    // The thread stays: it is looked at again if there is no time now.
+                    // Keep the path, in case confirmation is interrupted.
                     let taken = thread.taken.clone();
                     stack.push(thread);
                     return Ok(Found::Target(node, taken));
@@ -427,7 +425,7 @@ impl States {
         Ok(Found::Nothing)
     }
 
-    /// From now on threads are compared with those of all expansions, or of the present one.
+    /// Resets state matching and sets its scope.
     fn compare(&mut self, across: bool) {
         self.across = across;
         self.forget_met();
@@ -443,8 +441,7 @@ impl States {
         }
     }
 
-    /// Whether no thread was here in the same state before. Locations where hardly any thread was are no joins any more; if that
-    /// is so everywhere, threads are left alone for longer.
+    /// Whether the state is new at this join point. Disables matching where the hit rate is low.
     fn is_new(&mut self, thread: &mut Thread) -> bool {
         let node = thread.state.node.index();
         thread.state.compact();
@@ -477,7 +474,7 @@ impl States {
         is_new
     }
 
-    /// A thread is at the next loop head.
+    /// Abstracts and stores a state that reached a loop head.
     fn reached(&mut self, thread: Thread, parent: usize) {
         let mut state = thread.state;
         self.tracked.forget_others(&mut state);
@@ -496,7 +493,7 @@ impl States {
         }
     }
 
-    /// Replaces values that are new and of which there were too many before.
+    /// Widens all values; returns whether any changed.
     fn widen(&mut self, state: &mut State) -> bool {
         let mut changed = false;
         for index in 0..self.walk.program.vars.len() {
@@ -515,7 +512,7 @@ impl States {
         changed
     }
 
-    /// The value instead of one of a place, if it is another one.
+    /// The widened value, if it differs.
     fn widened(&mut self, state: &mut State, place: Place, ty: IntTy, value: Val) -> Option<Val> {
         let (symbol, bounds) = match value {
             Val::Any => return None,
@@ -538,8 +535,8 @@ impl States {
         })
     }
 
-    /// The bounds themselves as long as there are few, then those of all values in the same intervals of the grid; if these
-    /// grow too often, the intervals.
+    /// Keeps the first `limit` values exact. Later ones become the hull of their threshold
+    /// interval's values, and finally that whole interval.
     fn around(&mut self, place: Place, bounds: (i128, i128), ty: IntTy) -> (i128, i128) {
         let values = match place {
             Place::Var(var) => &mut self.values[var.index()],
@@ -571,7 +568,7 @@ impl States {
         (*low, *high)
     }
 
-    /// The counterexample along a way, if one is found.
+    /// Tries to concretise an abstract path into a replayed counterexample.
     fn confirm(
         &mut self,
         cx: &Cx,
@@ -594,7 +591,7 @@ impl States {
         Ok(found.filter(|found| replay(program, found, target).is_ok()).map(Verdict::False))
     }
 
-    /// The way through a state to a target.
+    /// The abstract path through state `last` to a target.
     fn legs<'a>(&'a self, target: NodeId, last: usize, taken: &'a Taken) -> Vec<Leg<'a>> {
         let mut legs = vec![Leg { end: target, taken }];
         let mut at = last;
@@ -606,7 +603,7 @@ impl States {
         legs
     }
 
-    /// Tracks more variables, so that the way is excluded; says whether there are any that exclude it.
+    /// Tracks more variables to refute the path; returns whether that was possible.
     fn refine(
         &mut self,
         cx: &Cx,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The numbers that a program compares its variables with: between two of them no comparison tells values apart.
+//! Widening thresholds: the constants that the program compares each variable with.
 
 use cfa::{CmpOp, ExprId, ExprKind, IntTy, Op, Program, RegionId, VarId};
 
-/// What has a value.
+/// A variable or memory cell.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Place {
     Var(VarId),
@@ -11,8 +11,7 @@ pub(crate) enum Place {
     Cell(RegionId, u64),
 }
 
-/// For each variable and region of memory the numbers where an interval begins, ascending. Those that are copies of each
-/// other share them.
+/// Ascending interval starts for each variable and region; shared among copy-related ones.
 pub(crate) struct Grid {
     vars: usize,
     of: Vec<u32>,
@@ -80,7 +79,7 @@ impl Grid {
         Self { vars, of, starts }
     }
 
-    /// The smallest union of intervals of a place that contains all numbers from `low` to `high`.
+    /// Extends the bounds to the enclosing thresholds.
     pub(crate) fn around(
         &self,
         place: Place,
@@ -101,7 +100,7 @@ impl Grid {
     }
 }
 
-/// The variables that an expression may be.
+/// The variables that an expression may copy.
 fn sources(program: &Program, expr: ExprId) -> Vec<VarId> {
     match program.exprs.get(expr).kind {
         ExprKind::Cast(arg) => sources(program, arg),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a state knows about memory: values of cells at known addresses, and which bytes are zero.
+//! Abstract memory: cells at known addresses, and zero-filled ranges.
 
 use std::ops::Range;
 
@@ -31,29 +31,29 @@ pub(crate) struct Zeros {
     pub(crate) end: u64,
 }
 
-/// Memory. Bytes without a cell and without zeros hold anything.
+/// The memory of a state. Bytes outside all cells and zero ranges are unconstrained.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Memory {
     /// The address of the next new object, if it is known.
     pub(crate) heap: Option<u64>,
-    /// In the order of regions and addresses, without overlaps.
+    /// Sorted by region and address; disjoint.
     pub(crate) zeros: Vec<Zeros>,
-    /// In the order of regions and addresses, without overlaps.
+    /// Sorted by region and address; disjoint.
     pub(crate) cells: Vec<Cell>,
 }
 
-/// What a load finds.
+/// The result of a load.
 pub(crate) enum Loaded {
     /// A value of this type.
     Value(Val, IntTy),
-    /// Bytes of which nothing is known.
+    /// Unconstrained bytes.
     Unknown,
-    /// Parts of cells, or zeros and other bytes.
+    /// Bytes that partially overlap cells or zero ranges.
     Mixed,
 }
 
 impl Memory {
-    /// Memory that may hold anything.
+    /// Unconstrained memory.
     pub(crate) fn new(heap: u64) -> Self {
         Memory { heap: Some(heap), zeros: Vec::new(), cells: Vec::new() }
     }
@@ -83,24 +83,24 @@ impl Memory {
         self.cells.insert(at, Cell { region, addr, ty, value });
     }
 
-    /// From now on the bytes are zero.
+    /// Zero-fills `start..end`.
     pub(crate) fn zero(&mut self, region: RegionId, start: u64, end: u64) {
         self.clear(region, start, end);
         self.insert(Zeros { region, start, end });
     }
 
-    /// From now on nothing is known about a part of memory.
+    /// Havocs a region.
     pub(crate) fn forget(&mut self, region: RegionId) {
         self.retain(|other| other != region);
     }
 
-    /// Forgets all parts of memory but these.
+    /// Havocs all regions except the selected ones.
     pub(crate) fn retain(&mut self, keep: impl Fn(RegionId) -> bool) {
         self.cells.retain(|cell| keep(cell.region));
         self.zeros.retain(|zeros| keep(zeros.region));
     }
 
-    /// From now on nothing is known about these bytes.
+    /// Havocs `start..end` and every cell that overlaps it.
     fn clear(&mut self, region: RegionId, start: u64, end: u64) {
         self.cells.drain(self.cells_in(region, start, end));
         let cut: Vec<Zeros> = self.zeros.drain(self.zeros_in(region, start, end)).collect();
@@ -117,14 +117,14 @@ impl Memory {
         }
     }
 
-    /// The positions of the cells that share a byte with the given ones.
+    /// The indices of the cells that overlap `start..end`.
     fn cells_in(&self, region: RegionId, start: u64, end: u64) -> Range<usize> {
         let first = self.cells.partition_point(|cell| (cell.region, cell.end()) <= (region, start));
         let last = self.cells.partition_point(|cell| (cell.region, cell.addr) < (region, end));
         first..last.max(first)
     }
 
-    /// The positions of the zeros that share a byte with the given ones.
+    /// The indices of the zero ranges that overlap `start..end`.
     fn zeros_in(&self, region: RegionId, start: u64, end: u64) -> Range<usize> {
         let first =
             self.zeros.partition_point(|zeros| (zeros.region, zeros.end) <= (region, start));
@@ -142,7 +142,7 @@ pub(crate) fn bytes(ty: IntTy) -> u64 {
 mod tests {
     use super::*;
 
-    /// Loads of all types at all addresses agree with an array of bytes of which some are not known.
+    /// Differential test against an array of optional bytes.
     #[test]
     fn memory_is_a_memory_of_bytes() {
         let region = RegionId::new(1);
@@ -190,7 +190,7 @@ mod tests {
                                 assert_eq!(all.unwrap(), value.to_le_bytes()[..there.len()]);
                             }
                             Loaded::Value(value, _) => panic!("{value:?}"),
-                            // Of a cell that was overwritten in part nothing is known any more.
+                            // A partially overwritten cell is forgotten.
                             Loaded::Unknown | Loaded::Mixed => {}
                         }
                     }

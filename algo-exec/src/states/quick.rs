@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Branches on how one variable compares with a number, which are most of the steps of a state machine: side by side in one
-//! table, so that a long chain of them is passed without a look at edges and expressions.
+//! A fast path for branches that compare a variable with a constant, which dominate reactive
+//! systems. A flat table traverses long chains of them without touching edges or expressions.
 
 use cfa::liveness::Dying;
 use cfa::{CmpOp, EdgeId, ExprId, ExprKind, NodeId, Op, Program, VarId};
 
 use super::state::{State, Val};
 
-/// Instead of a location: the step is not one of these.
+/// Sentinel successor: the step needs the general executor.
 const SLOW: u32 = u32::MAX;
 
 /// A location whose next step depends on whether a variable is within bounds.
@@ -22,7 +22,7 @@ struct Test {
     outside: u32,
 }
 
-/// For each location its branch, if it is of this kind.
+/// The test of each location.
 pub(crate) struct Quick {
     tests: Vec<Test>,
 }
@@ -32,7 +32,7 @@ impl Quick {
         Quick { tests: program.node_ids().map(|node| test(program, dying, node)).collect() }
     }
 
-    /// The location behind one, if its branch is of this kind and the state decides it.
+    /// The successor location, if the table decides it.
     pub(crate) fn next(&self, state: &State) -> Option<NodeId> {
         let test = &self.tests[state.node.index()];
         if test.inside == test.outside {
@@ -60,7 +60,7 @@ impl Quick {
 fn test(program: &Program, dying: &Dying, node: NodeId) -> Test {
     let slow = Test { low: 0, high: 0, var: 0, inside: SLOW, outside: SLOW };
     let leaving = &program.node(node).leaving;
-    // What forgets variables has to be done in full.
+    // Edges that kill variables need the general executor.
     let behind = |edge: EdgeId| {
         if dying.behind(edge).is_empty() { program.edge(edge).dst.index() as u32 } else { SLOW }
     };
@@ -70,7 +70,7 @@ fn test(program: &Program, dying: &Dying, node: NodeId) -> Test {
             let Some((var, low, high, within)) = bounds(program, cond) else { return slow };
             let (inside, outside) = if within == truth { (first, second) } else { (second, first) };
             let (inside, outside) = (behind(inside), behind(outside));
-            // Both the same would be no question.
+            // Equal successors encode an unconditional jump.
             if inside == outside {
                 slow
             } else {
@@ -81,8 +81,8 @@ fn test(program: &Program, dying: &Dying, node: NodeId) -> Test {
     }
 }
 
-/// The variable and the bounds within which its value makes the condition true, or false if the last one is. Comparisons with
-/// numbers have no conversions that keep the value, and negations of comparisons are comparisons ([`cfa::Exprs`]).
+/// Returns `(var, low, high, within)` such that `cond` holds iff `(low <= var <= high) == within`.
+/// Relies on the normal form of [`cfa::Exprs`].
 fn bounds(program: &Program, cond: ExprId) -> Option<(VarId, i64, i64, bool)> {
     let exprs = &program.exprs;
     let number = |expr: ExprId| exprs.as_const(expr).and_then(|value| i64::try_from(value).ok());
@@ -118,7 +118,7 @@ fn bounds(program: &Program, cond: ExprId) -> Option<(VarId, i64, i64, bool)> {
         }
         _ => return None,
     };
-    // Numbers of 64 bits without sign may be beyond open bounds.
+    // A `u64` may exceed the bounds that represent infinity.
     let open = low == i64::MIN || high == i64::MAX;
     (!open || i64::try_from(program.var(var).ty.max()).is_ok()).then_some((var, low, high, within))
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! States: where the program is, and a value for each variable and for cells of memory, which may depend on symbols; packed
-//! into bytes, equal states have equal bytes.
+//! Symbolic states and their canonical byte encoding.
 
 use cfa::{EdgeId, IntTy, NodeId, RegionId, VarId};
 
@@ -11,34 +10,33 @@ use super::symbols::{Contradiction, Order, Symbol, Symbols};
 /// The value of a variable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Val {
-    /// Any value; also that of a variable that nobody reads any more.
+    /// Unconstrained, or dead.
     Any,
-    /// This number.
     Const(i128),
     /// The symbol plus this number, as mathematical integers; in the range of the variable's type.
     Sym(Symbol, i128),
 }
 
-/// A question about the symbols of a state on which its next step depends.
+/// A case split that the next step needs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Split {
-    /// Whether a symbol is at most this.
+    /// `symbol <= constant`.
     AtMost(Symbol, i128),
-    /// Whether a symbol is this.
+    /// `symbol == constant`.
     Is(Symbol, i128),
-    /// Whether the first symbol is at most the second one.
+    /// `first <= second`.
     Order(Symbol, Symbol),
-    /// Whether two symbols are equal.
+    /// `first == second`.
     Equal(Symbol, Symbol),
-    /// Which value a variable has of which nothing is known; the answer is a new symbol.
+    /// No fork: an unconstrained variable needs a fresh symbol.
     Named(VarId),
 }
 
-/// A state.
+/// A location, call stack, valuation and path condition.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct State {
     pub(crate) node: NodeId,
-    /// The calls that it is below, the innermost last.
+    /// The call stack, innermost last.
     pub(crate) calls: Vec<EdgeId>,
     pub(crate) vars: Vec<Val>,
     pub(crate) memory: Memory,
@@ -46,12 +44,12 @@ pub(crate) struct State {
 }
 
 impl State {
-    /// The value of a variable, with equal symbols replaced.
+    /// The resolved value of a variable.
     pub(crate) fn var(&self, index: usize) -> Val {
         self.resolve(self.vars[index])
     }
 
-    /// A value, with equal symbols replaced.
+    /// Replaces a symbol by its representative, or by a constant if it has only one value.
     pub(crate) fn resolve(&self, value: Val) -> Val {
         match value {
             Val::Sym(symbol, offset) => {
@@ -68,7 +66,7 @@ impl State {
         if low == high { Val::Const(low) } else { Val::Sym(self.symbols.add(low, high), 0) }
     }
 
-    /// A value of which this is known; a new symbol if that are only bounds.
+    /// Converts an evaluation result, introducing a fresh symbol for an interval.
     pub(crate) fn value(&mut self, known: Known) -> Val {
         match known {
             Known::Const(value) => Val::Const(value),
@@ -77,7 +75,7 @@ impl State {
         }
     }
 
-    /// Assumes the answer to a question.
+    /// Adds one side of a split to the path condition.
     pub(crate) fn assume(&mut self, split: Split, truth: bool) -> Result<(), Contradiction> {
         match (split, truth) {
             (Split::AtMost(symbol, bound), true) => self.symbols.restrict(symbol, i128::MIN, bound),
@@ -94,7 +92,7 @@ impl State {
         }
     }
 
-    /// Forgets the symbols that nothing depends on, and numbers the others in the order of variables and cells.
+    /// Canonicalises: drops unused symbols and renumbers the others by first occurrence.
     pub(crate) fn compact(&mut self) {
         let mut kept: Vec<Symbol> = Vec::new();
         let mut position = vec![Symbol::MAX; self.symbols.count()];
@@ -120,7 +118,7 @@ impl State {
         self.rebase();
     }
 
-    /// Moves symbols that are compared with no other one, such that the first variable or cell that depends on one is that symbol.
+    /// Shifts each symbol without relational constraints so that its first occurrence has offset 0.
     fn rebase(&mut self) {
         let mut shift: Vec<Option<i128>> = vec![None; self.symbols.count()];
         for &(a, b, _) in self.symbols.orders() {
@@ -138,7 +136,7 @@ impl State {
         }
     }
 
-    /// The bytes of a compact state.
+    /// Encodes a compacted state; equal states give equal bytes.
     pub(crate) fn pack(&self) -> Box<[u8]> {
         let mut bytes = Vec::with_capacity(64);
         write(&mut bytes, self.node.index() as i128);
@@ -184,7 +182,7 @@ impl State {
         bytes.into_boxed_slice()
     }
 
-    /// The state that was packed.
+    /// The inverse of [`Self::pack`].
     pub(crate) fn unpack(bytes: &[u8]) -> State {
         let mut reader = Reader { bytes, at: 0 };
         let node = NodeId::new(reader.number());
@@ -212,7 +210,7 @@ impl State {
     }
 }
 
-/// Seven bits a byte, the least ones first; the sign is the lowest bit.
+/// Zigzag LEB128.
 fn write(bytes: &mut Vec<u8>, value: i128) {
     let mut rest = (value << 1 ^ value >> 127).cast_unsigned();
     while rest >= 0x80 {

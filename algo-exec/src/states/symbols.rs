@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What is known about the symbols of a state: mathematical integers within bounds, single values that they do not have, and which
-//! of two is the smaller one.
+//! Path conditions over integer symbols: intervals, excluded values, equalities, disequalities and
+//! order constraints.
 //!
-//! Constraints are closed under transitivity, unless there are very many, and passed on to the bounds, so most contradictions
-//! are noticed at once. One that is not noticed only makes a state stand for more. Left out: distances between symbols.
+//! Orders are closed under transitivity and propagated to the intervals. This is incomplete but
+//! sound: an undetected contradiction only keeps an infeasible state.
 
-/// A symbol: stands for the value of an input, or for one that is not known otherwise.
+/// Names an input or another unknown value.
 pub(crate) type Symbol = u32;
 
-/// Values that are tried to find some that fulfil all constraints.
+/// The maximum number of assignments tried in the search for a model.
 const MAX_TRIES: usize = 20_000;
-/// Transitive orders are kept as long as there are at most so many orders.
+/// Above this many order constraints, the transitive closure is no longer maintained.
 const MAX_CLOSED: usize = 2000;
-/// States keep at most so many excluded values.
+/// The maximum number of excluded values in a stored state.
 const MAX_HOLES: usize = 256;
 
 /// How the first symbol of a pair compares with the second one.
@@ -41,15 +41,15 @@ impl Order {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Contradiction;
 
-/// What a state knows about its symbols.
+/// A conjunction of constraints on symbols.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub(crate) struct Symbols {
     bounds: Vec<(i128, i128)>,
-    /// The symbol that this one is equal to, or itself.
+    /// Union-find parents.
     same: Vec<Symbol>,
     /// At most one entry for each pair.
     orders: Vec<(Symbol, Symbol, Order)>,
-    /// Values that representatives do not have.
+    /// Excluded values of representatives.
     holes: Vec<(Symbol, i128)>,
 }
 
@@ -66,7 +66,7 @@ impl Symbols {
         self.bounds.len()
     }
 
-    /// The symbol that stands for all that are equal to this one.
+    /// The representative of the symbol's equivalence class.
     pub(crate) fn representative(&self, mut symbol: Symbol) -> Symbol {
         while self.same[symbol as usize] != symbol {
             symbol = self.same[symbol as usize];
@@ -74,17 +74,16 @@ impl Symbols {
         symbol
     }
 
-    /// The least and the greatest value.
     pub(crate) fn bounds(&self, symbol: Symbol) -> (i128, i128) {
         self.bounds[self.representative(symbol) as usize]
     }
 
-    /// Whether a symbol, a representative, is known to have another value.
+    /// Whether the value is explicitly excluded for this representative.
     pub(crate) fn excludes(&self, symbol: Symbol, value: i128) -> bool {
         self.holes.contains(&(symbol, value))
     }
 
-    /// How two symbols compare, as far as it is known beside their bounds; `a` and `b` are different representatives.
+    /// The explicit constraint between two distinct representatives.
     pub(crate) fn order(&self, a: Symbol, b: Symbol) -> Option<Order> {
         self.orders.iter().find_map(|&(x, y, order)| {
             if (x, y) == (a, b) {
@@ -97,7 +96,7 @@ impl Symbols {
         })
     }
 
-    /// `a <= b`, or `a < b`.
+    /// Assumes `a < b` if `strict`, otherwise `a <= b`.
     pub(crate) fn less(&mut self, a: Symbol, b: Symbol, strict: bool) -> Result<(), Contradiction> {
         let (a, b) = (self.representative(a), self.representative(b));
         if a == b {
@@ -126,7 +125,7 @@ impl Symbols {
             for &(y, second) in &above {
                 let strict = strict || first || second;
                 if x == y {
-                    // Then `b <= a` was known, and the pair of both is looked at too.
+                    // A cycle; the pair `(a, b)` handles the implied equality.
                     if strict {
                         return Err(Contradiction);
                     }
@@ -153,7 +152,7 @@ impl Symbols {
         self.propagate()
     }
 
-    /// `a = b`.
+    /// Assumes `a == b`.
     pub(crate) fn equal(&mut self, a: Symbol, b: Symbol) -> Result<(), Contradiction> {
         let (a, b) = (self.representative(a), self.representative(b));
         if a == b {
@@ -178,7 +177,6 @@ impl Symbols {
         for (x, y, order) in others {
             let (x, y) = (self.representative(x), self.representative(y));
             match order {
-                // The two themselves.
                 _ if x == y => {}
                 Order::Less => self.less(x, y, true)?,
                 Order::LessOrEqual => self.less(x, y, false)?,
@@ -190,7 +188,7 @@ impl Symbols {
         Ok(())
     }
 
-    /// `a` and `b` differ.
+    /// Assumes `a != b`.
     pub(crate) fn different(&mut self, a: Symbol, b: Symbol) -> Result<(), Contradiction> {
         let (a, b) = (self.representative(a), self.representative(b));
         if a == b {
@@ -207,7 +205,7 @@ impl Symbols {
         }
     }
 
-    /// The value is within the bounds.
+    /// Assumes `low <= symbol <= high`.
     pub(crate) fn restrict(
         &mut self,
         symbol: Symbol,
@@ -221,7 +219,7 @@ impl Symbols {
         if self.bounds[symbol] == old { Ok(()) } else { self.propagate() }
     }
 
-    /// The value is not this one.
+    /// Assumes `symbol != value`.
     pub(crate) fn exclude(&mut self, symbol: Symbol, value: i128) -> Result<(), Contradiction> {
         let symbol = self.representative(symbol);
         let old = self.bounds[symbol as usize];
@@ -238,7 +236,7 @@ impl Symbols {
         Ok(())
     }
 
-    /// Moves the bounds of a representative to values that it may have.
+    /// Moves a representative's bounds past excluded values.
     fn tighten(&mut self, symbol: Symbol) -> Result<(), Contradiction> {
         let (mut low, mut high) = self.bounds[symbol as usize];
         while low <= high && self.excludes(symbol, low) {
@@ -251,7 +249,7 @@ impl Symbols {
         if low > high { Err(Contradiction) } else { Ok(()) }
     }
 
-    /// Adds a number to a symbol of which no order is known.
+    /// Translates a symbol that has no order constraints.
     pub(crate) fn shift(&mut self, symbol: Symbol, by: i128) {
         for hole in &mut self.holes {
             if hole.0 == symbol {
@@ -262,7 +260,7 @@ impl Symbols {
         *bounds = (bounds.0 + by, bounds.1 + by);
     }
 
-    /// Forgets bounds: the symbol has any value between these.
+    /// Extends the symbol's interval and drops its excluded values.
     pub(crate) fn widen(&mut self, symbol: Symbol, low: i128, high: i128) {
         let symbol = self.representative(symbol) as usize;
         let old = self.bounds[symbol];
@@ -284,7 +282,7 @@ impl Symbols {
         self.orders.push((a, b, order));
     }
 
-    /// Passes orders on to the bounds, until nothing changes. Each round moves a bound; long marches are cut short.
+    /// Bounds propagation to a fixpoint, with an iteration limit against slow convergence.
     pub(crate) fn propagate(&mut self) -> Result<(), Contradiction> {
         for _ in 0..64 {
             let mut changed = false;
@@ -322,7 +320,8 @@ impl Symbols {
         Ok(())
     }
 
-    /// The symbols of `kept` (representatives, each once) in this order, without those that the bounds imply.
+    /// Projects onto the distinct representatives `kept`, renumbered in that order. Drops
+    /// constraints implied by the intervals.
     pub(crate) fn select(&self, kept: &[Symbol]) -> Symbols {
         let mut position = vec![Symbol::MAX; self.bounds.len()];
         for (new, &old) in kept.iter().enumerate() {
@@ -373,12 +372,12 @@ impl Symbols {
         &self.orders
     }
 
-    /// All single values that a symbol, a representative, does not have.
+    /// The excluded values of all representatives.
     pub(crate) fn holes(&self) -> &[(Symbol, i128)] {
         &self.holes
     }
 
-    /// The constraints with these bounds, orders and holes, as [`Self::select`] gives them.
+    /// Reassembles the result of [`Self::select`].
     pub(crate) fn restore(
         bounds: Vec<(i128, i128)>,
         orders: Vec<(Symbol, Symbol, Order)>,
@@ -388,7 +387,7 @@ impl Symbols {
         Symbols { bounds, same, orders, holes }
     }
 
-    /// Values for all symbols that fulfil the constraints, if some are found.
+    /// Searches for a model. `None` does not imply unsatisfiability.
     pub(crate) fn solve(&self) -> Option<Vec<i128>> {
         let mut ordered: Vec<Symbol> = self.orders.iter().flat_map(|&(a, b, _)| [a, b]).collect();
         ordered.sort_by_key(|&symbol| (self.bounds(symbol).1 - self.bounds(symbol).0, symbol));
@@ -401,7 +400,7 @@ impl Symbols {
         Some((0..self.count() as Symbol).map(|symbol| solved.bounds(symbol).0).collect())
     }
 
-    /// Gives values to these symbols, with backtracking.
+    /// Assigns the symbols by backtracking search.
     fn search(&self, symbols: &[Symbol]) -> Option<Symbols> {
         let candidates = |known: &Symbols, depth: usize| {
             symbols.get(depth).map(|&symbol| known.candidates(symbol))
@@ -425,10 +424,10 @@ impl Symbols {
         None
     }
 
-    /// Values that a symbol may have, the more likely ones first.
+    /// The values to try for a symbol.
     fn candidates(&self, symbol: Symbol) -> impl Iterator<Item = i128> + use<> {
         let (low, high) = self.bounds(symbol);
-        // Zero is what people expect to see.
+        // Zero gives readable counterexamples.
         let zero = (low <= 0 && 0 <= high).then_some(0);
         let first = low..=high.min(low.saturating_add(300));
         zero.into_iter().chain(first).chain((high - 3).max(low)..=high)
@@ -510,7 +509,7 @@ mod tests {
 
     #[test]
     fn a_solution_is_searched_for() {
-        // Three different ones below another one, which its bounds do not show.
+        // Three distinct values below `top`: bounds propagation alone misses this.
         let mut symbols = Symbols::default();
         let top = symbols.add(-5, 100);
         let below: Vec<Symbol> = (0..3).map(|_| symbols.add(0, 126)).collect();
@@ -523,7 +522,7 @@ mod tests {
         symbols.exclude(top, 3).unwrap();
         let values = symbols.solve().unwrap();
         assert_eq!(values[0], 4);
-        // Four different ones of three.
+        // Pigeonhole.
         let mut symbols = Symbols::default();
         let all: Vec<Symbol> = (0..4).map(|_| symbols.add(0, 2)).collect();
         for (i, &a) in all.iter().enumerate() {

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The variables and regions of memory whose values are known at loop heads: all of them, or those that refinement chose.
+//! The precision (the variables and regions tracked at loop heads) and its refinement.
 //!
-//! Counterexample-guided refinement of the precision, as for the value analysis (Beyer, Löwe, *Explicit-State Software Model
-//! Checking Based on CEGAR and Interpolation*, FASE 2013), with one precision for all loop heads. A way to an error that no
-//! input leads along is excluded by some of them; a smallest set of these, found by bisection (QuickXplain, Junker 2004), is
-//! tracked from then on. What is not tracked may have any value at a loop head. What addresses
-//! are computed from is tracked from the start.
+//! CEGAR for explicit values (Beyer and Löwe, 2013) with a global precision. QuickXplain (Junker,
+//! 2004) finds a minimal set that refutes a spurious path. Everything that addresses depend on is
+//! tracked from the start.
 
 use cfa::{ExprId, Op, Program, RegionId};
 use cpa_core::{Cx, Stop};
@@ -15,15 +13,15 @@ use super::state::{State, Val};
 use super::walk::{Script, Thread, Walk, Went};
 use super::way::{Leg, MAX_THREADS};
 
-/// A set of variables and regions of memory, which have numbers: variables come first.
+/// A set of variables and regions. Variables are numbered first.
 pub(super) struct Tracked {
     holds: Vec<bool>,
-    /// The others, those first whose values are better to track.
+    /// The untracked ones, in order of preference.
     others: Vec<usize>,
 }
 
 impl Tracked {
-    /// All, or those that addresses are computed from.
+    /// Tracks everything if `all`, otherwise the dependencies of addresses.
     pub(super) fn new(program: &Program, all: bool) -> Self {
         let vars = program.vars.len();
         let mut computed = vec![0u32; vars + program.regions.len()];
@@ -37,7 +35,7 @@ impl Tracked {
         }
         let holds = if all { vec![true; computed.len()] } else { addresses(program) };
         let mut others: Vec<usize> = (0..computed.len()).filter(|&number| !holds[number]).collect();
-        // What is only set to constants has few values.
+        // Variables that are assigned only constants have few values.
         others.sort_by_key(|&number| computed[number]);
         Self { holds, others }
     }
@@ -56,8 +54,7 @@ impl Tracked {
         self.others.retain(|number| !numbers.contains(number));
     }
 
-    /// Variables and regions, as few as possible, that exclude a way if their values are known too. None if those in the set
-    /// do or if all together do not.
+    /// A minimal addition that refutes the path. Empty if none is needed or none suffices.
     pub(super) fn missing(&self, cx: &Cx, walk: &Walk, legs: &[Leg]) -> Result<Vec<usize>, Stop> {
         let mut search = Search { cx, walk, legs, holds: self.holds.clone() };
         if self.others.is_empty() || search.excluded()? {
@@ -72,7 +69,7 @@ impl Tracked {
     }
 }
 
-/// The search for what excludes a way.
+/// Minimises a precision that refutes a path.
 struct Search<'a> {
     cx: &'a Cx,
     walk: &'a Walk,
@@ -81,8 +78,8 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// A smallest part of the candidates that excludes the way together with the set; `grown` if the set has grown since it
-    /// was looked whether it does alone.
+    /// A minimal subset of `candidates` that, with the current set, refutes the path. `grown` says
+    /// whether the current set has changed since it was last tested.
     fn explain(&mut self, candidates: &[usize], grown: bool) -> Result<Vec<usize>, Stop> {
         if grown && self.excluded()? {
             return Ok(Vec::new());
@@ -101,8 +98,7 @@ impl Search<'_> {
         Ok(chosen)
     }
 
-    /// Whether no execution follows the way if the values of the set are known at loop heads; `false` too if that takes too
-    /// many threads.
+    /// Whether the current set refutes the path; `false` if the fork limit is exceeded.
     fn excluded(&self) -> Result<bool, Stop> {
         let mut states = vec![self.walk.start()];
         let mut threads = 0;
@@ -128,7 +124,7 @@ impl Search<'_> {
         Ok(states.is_empty())
     }
 
-    /// The state at the end of the leg, if the thread gets there; parts that it was split into are on the stack.
+    /// The state at the end of the segment, if it is reached. Forks are pushed on `stack`.
     fn follow(
         &self,
         mut thread: Thread,
@@ -150,8 +146,7 @@ impl Search<'_> {
     }
 }
 
-/// The variables and regions that the addresses of accesses are computed from. If these are not known, all loads may give
-/// anything.
+/// The variables and regions that addresses depend on; without them every load is unconstrained.
 fn addresses(program: &Program) -> Vec<bool> {
     let exprs = &program.exprs;
     let region = |region: RegionId| program.vars.len() + region.index();
@@ -182,7 +177,7 @@ fn addresses(program: &Program) -> Vec<bool> {
                 }
             }
             Op::Unsupported { .. } => {
-                // The conditions that decide whether it is reached, such as comparisons of a pointer with all functions.
+                // Track its guards, such as the dispatch on a function pointer.
                 let mut at = edge.src;
                 while let [before] = program.node(at).entering[..]
                     && let Op::Assume { cond, .. } = program.edge(before).op

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Steps of the program in a state. Where a step depends on a question about symbols the state is split.
+//! Symbolic execution of CFA edges (King, 1976).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,41 +13,40 @@ use super::memory::{Loaded, Memory, bytes};
 use super::quick::Quick;
 use super::state::{Split, State, Val};
 
-/// The decisions on a way from one loop head to the next that its states did not make.
+/// The nondeterministic decisions along a path between two loop heads.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Taken {
-    /// At which step a branch was taken, and which one.
+    /// Step number and direction of each undecided branch.
     pub(crate) branches: Vec<(u32, bool)>,
-    /// The answers to questions about symbols, one after the other.
+    /// The side taken at each case split.
     pub(crate) answers: Vec<bool>,
 }
 
 impl Taken {
-    /// The number of bytes that it takes beside its own.
+    /// Heap size in bytes.
     pub(crate) fn bytes(&self) -> usize {
         self.branches.len() * size_of::<(u32, bool)>() + self.answers.len()
     }
 }
 
-/// Decisions that a thread has to make.
+/// Recorded decisions that execution must follow.
 #[derive(Clone, Copy)]
 pub(crate) struct Script<'a> {
     pub(crate) taken: &'a Taken,
-    /// Whether not only branches have to be the same but also the answers to questions.
+    /// Whether to follow the case splits as well as the branches.
     pub(crate) answers: bool,
 }
 
-/// A state on its way from one loop head to the next.
+/// A state with its path since the last loop head.
 #[derive(Clone, Debug)]
 pub(crate) struct Thread {
     pub(crate) state: State,
-    /// The number of steps on this way.
+    /// The length of the path.
     pub(crate) steps: u32,
-    /// What the states on this way did not decide.
     pub(crate) taken: Taken,
     /// Whether the state was split for its next step.
     split: bool,
-    /// If inputs are noted: the edges that asked for them. The inputs stand behind the variables.
+    /// The input edges, if inputs are recorded. Their values are appended to the state's variables.
     pub(crate) asked: Option<Vec<EdgeId>>,
 }
 
@@ -56,31 +55,31 @@ impl Thread {
         Thread { state, steps: 0, taken: Taken::default(), split: false, asked }
     }
 
-    /// Whether no answer to a question was assumed since the thread came to its location.
+    /// Whether no case split has happened at the current location.
     pub(crate) fn arrived(&self) -> bool {
         !self.split
     }
 }
 
-/// How a step went.
+/// The result of a step.
 pub(crate) enum Went {
-    /// The thread is at another location.
+    /// The path continues.
     On,
-    /// The thread was split or ended; what is left of it is on the stack.
+    /// The path ended or is infeasible; any forks are on the stack.
     Away,
-    /// The thread reached an edge that is not supported.
+    /// The path reached an unsupported operation.
     Unsupported(EdgeId),
 }
 
-/// The program, prepared.
+/// A program with the side tables for executing it.
 pub(crate) struct Walk {
     pub(crate) program: Arc<Program>,
     pub(crate) targets: Vec<bool>,
     pub(crate) relevant: Vec<bool>,
     pub(crate) heads: Vec<bool>,
-    /// Where ways meet and threads are compared, apart from loop heads.
+    /// The join points, other than loop heads, at which states are matched.
     pub(crate) joins: Vec<bool>,
-    /// Where a thread is looked at: at targets, loop heads, and where no target can be reached any more.
+    /// Targets, loop heads, and locations that cannot reach a target.
     stops: Vec<bool>,
     quick: Quick,
     dying: Dying,
@@ -109,7 +108,7 @@ impl Walk {
         walk
     }
 
-    /// From now on only these targets count, and only locations from which control flow leads to one of them are left.
+    /// Sets the targets and recomputes the locations that can reach them.
     pub(crate) fn look_for(&mut self, targets: &BTreeSet<NodeId>) {
         self.targets = flags(&self.program, targets);
         self.relevant = flags(&self.program, &self.program.leading_to(targets));
@@ -117,7 +116,7 @@ impl Walk {
         self.stops = (0..self.heads.len()).map(stops).collect();
     }
 
-    /// All locations are joins that several edges lead to, apart from loop heads.
+    /// Enables state matching at all join points.
     pub(crate) fn find_joins(&mut self) {
         let several =
             |node: NodeId| self.program.node(node).entering.len() > 1 && !self.heads[node.index()];
@@ -136,18 +135,18 @@ impl Walk {
         }
     }
 
-    /// Whether a thread is at a target, or at the next loop head.
+    /// Whether the path has reached a target or the next loop head.
     pub(crate) fn pauses(&self, thread: &Thread) -> bool {
         let node = thread.state.node.index();
         self.targets[node] || self.heads[node] && thread.steps > 0
     }
 
-    /// Takes up to so many steps that a table decides, at most to the next join if that is asked for; returns how many. The
-    /// thread is behind its first step.
+    /// Takes up to `most` steps from the branch table, stopping at join points if `joins`. Returns
+    /// the number taken.
     pub(crate) fn hurry(&self, thread: &mut Thread, most: u32, joins: bool) -> u32 {
         let before = thread.steps;
         if thread.split {
-            // The branch that it was split for is noted.
+            // The branch that caused the split must be recorded.
             return 0;
         }
         let stops = |node: usize| self.stops[node] || joins && self.joins[node];
@@ -159,7 +158,7 @@ impl Walk {
         thread.steps - before
     }
 
-    /// The next step of a thread, as the script says where it does.
+    /// Executes one step, following `script` if given. Forks are pushed on `stack`.
     pub(crate) fn step(
         &self,
         thread: &mut Thread,
@@ -187,7 +186,7 @@ impl Walk {
             Some(branches[at].1)
         });
         let undecided = decided.is_none() || thread.split;
-        // The thread takes the branch with `truth` and leaves the other one on the stack.
+        // Continue with the first feasible branch and push the other.
         let allowed = |branch: bool| {
             decided.is_none_or(|decided| decided == branch) && wanted.is_none_or(|w| w == branch)
         };
@@ -220,7 +219,7 @@ impl Walk {
         Eval { exprs: &self.program.exprs, sizes: &self.sizes, state }
     }
 
-    /// Goes on with the part of a thread where the answer to a question is yes, and puts the one where it is no on the stack.
+    /// Continues with the true side of a split and pushes the false side.
     fn split(
         &self,
         thread: &mut Thread,
@@ -270,7 +269,6 @@ impl Walk {
         script: Option<Script>,
     ) -> Result<Went, Stop> {
         match &self.program.edge(edge).op {
-            // A branch is not an operation.
             Op::Skip | Op::Free { .. } | Op::Assume { .. } => {}
             Op::Assign { var, value } => match self.eval(&thread.state).value(*value) {
                 Ok(known) => self.set(thread, *var, known),
@@ -304,7 +302,7 @@ impl Walk {
         Ok(Went::On)
     }
 
-    /// An operation on memory; nothing has happened if it depends on a question.
+    /// Executes a memory operation. The state is unchanged if a split is needed.
     fn access(&self, thread: &mut Thread, edge: EdgeId) -> Result<(), Split> {
         let eval = self.eval(&thread.state);
         match self.program.edge(edge).op {
@@ -365,7 +363,7 @@ impl Walk {
         Ok(())
     }
 
-    /// The address of a value of a type, if it is known. An access that wraps around in the address space has none.
+    /// The address of an access, if it is constant and the access does not wrap around.
     fn place(&self, eval: &Eval, addr: ExprId, ty: IntTy) -> Result<Option<u64>, Split> {
         Ok(eval.number(addr)?.filter(|addr| addr.checked_add(bytes(ty)).is_some()))
     }
@@ -400,7 +398,7 @@ impl Walk {
         self.moved(thread, body.entry);
     }
 
-    /// Back from a function, if the thread is at the end of one that was called.
+    /// Returns from the current function if the path is at its exit.
     fn leave(&self, thread: &mut Thread) -> Went {
         let Some(&call) = thread.state.calls.last() else { return Went::Away };
         let Op::Call { callee, result, .. } = &self.program.edge(call).op else {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Ways through the states that were found, and the inputs that lead along one.
+//! Counterexample concretisation: finds inputs that follow an abstract path.
 
 use cfa::{EdgeId, NodeId};
 use cpa_core::{Cx, Stop};
@@ -7,19 +7,18 @@ use cpa_core::{Cx, Stop};
 use super::state::Val;
 use super::walk::{Script, Taken, Thread, Walk, Went};
 
-/// A way is followed by so many threads.
+/// The maximum number of forks while following a path.
 pub(super) const MAX_THREADS: u32 = 20_000;
 
-/// A part of a way.
+/// The part of a path between two stored states.
 pub(super) struct Leg<'a> {
-    /// Where it ends: a loop head, a target, or the begin of an edge that is not supported.
+    /// A loop head, a target, or the source of an unsupported edge.
     pub(super) end: NodeId,
-    /// The decisions on it.
     pub(super) taken: &'a Taken,
 }
 
-/// Inputs that lead along a way, from the start, if there are any that the constraints on symbols describe. They are looked
-/// for first with the same answers to all questions, then along the same branches.
+/// Re-executes the path without abstraction and solves its path condition. Tries the recorded case
+/// splits first, then any with the same branches.
 pub(super) fn inputs(
     cx: &Cx,
     walk: &Walk,
@@ -43,7 +42,7 @@ struct Search<'a> {
 impl Search<'_> {
     fn run(&self) -> Result<Option<Vec<(EdgeId, i128)>>, Stop> {
         let mut stack = vec![Thread::new(self.walk.start(), Some(Vec::new()))];
-        // The leg of each thread on the stack.
+        // The segment index of each stack entry.
         let mut leg_of = vec![0];
         let mut threads = 0;
         while let (Some(mut thread), Some(mut at)) = (stack.pop(), leg_of.pop()) {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use cpa_core::{Budget, CancelToken, Cx, Stop};
 
-/// So many questions whether there is time left.
+/// The number of budget checks left.
 struct Turn(Cell<u32>);
 
 impl Budget for Turn {
@@ -21,7 +21,7 @@ impl Budget for Turn {
     }
 }
 
-/// A turn that ends when it was asked so often whether there is time left.
+/// A context that times out after a number of budget checks.
 pub(crate) fn turn(questions: u32) -> Cx {
     Cx::new(Box::new(Turn(Cell::new(questions))), CancelToken::new())
 }
