@@ -6,7 +6,7 @@ use std::fmt::Write;
 
 use itertools::Itertools;
 
-use crate::aggregate::sum;
+
 use crate::answer::Verdict;
 use crate::result::{Record, Status};
 use crate::summary;

@@ -2,15 +2,16 @@
 //! Parallel execution of jobs on a rayon thread pool.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{Seek, Write};
+
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use std::{fs, io, process};
+use std::{fs, io};
 
 use anyhow::{Context, Error, Result, ensure};
 use itertools::Itertools;
+use rayon::prelude::*;
 use serde_json::json;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::flag;

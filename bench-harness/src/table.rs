@@ -7,7 +7,7 @@ use std::iter::once;
 use clap::ValueEnum;
 use itertools::Itertools;
 
-use crate::aggregate::{Aggregate, mean};
+use crate::aggregate::{Aggregate, mean, sum};
 use crate::answer::Verdict;
 use crate::grid::{Grid, row};
 use crate::matrix::{Matrix, Metric, Row, VerdictFilter};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Writes BenchExec result XML for its `table-generator`.
 
-use std::fmt::Write;
+
 use std::io;
 use std::path::{Path, PathBuf};
 

@@ -6,7 +6,7 @@ mod reproduce;
 mod run;
 mod submit;
 
-use std::io::Write;
+
 use std::path::PathBuf;
 
 use anyhow::Result;

@@ -12,8 +12,8 @@ use crate::files::write;
 use crate::grid::Format;
 use crate::matrix::{Matrix, Metric};
 use crate::plot::PlotOptions;
-use crate::result::{Parameter, ResultFile};
-use crate::table::{Rows, Style};
+use crate::result::{ ResultFile};
+use crate::table::{self, Rows, Style};
 use crate::task::is_selected;
 use crate::{benchexec, html};
 

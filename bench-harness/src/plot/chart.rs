@@ -4,6 +4,7 @@
 use anyhow::{Result, anyhow};
 use itertools::Itertools;
 use plotters::coord::Shift;
+use plotters::prelude::*;
 use plotters::coord::ranged1d::{AsRangedCoord, ValueFormatter};
 use quick_xml::escape::escape;
 
