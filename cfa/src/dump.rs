@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Readable forms of programs: expressions in C's notation, edges one a line, Graphviz.
 
-use std::fmt::{self, Write as _};
+use std::fmt::Write as _;
 
 use crate::floats;
 use crate::ids::{EdgeId, ExprId, FuncId};
-use crate::ir::{AllocKind, BinOp, CmpOp, ExprKind, FloatFn, FloatOp, FloatTy, HavocOrigin, IntTy, Op, UnOp};
+use crate::ir::{AllocKind, BinOp, CmpOp, ExprKind, FloatFn, FloatOp, FloatTy, HavocOrigin, Op, UnOp};
 use crate::program::Program;
 
 impl Program {
@@ -279,17 +279,6 @@ impl Program {
         }
         out.push_str("}\n");
         out
-    }
-}
-
-impl fmt::Display for IntTy {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self.bits, self.signed) {
-            (32, true) => f.write_str("int"),
-            (32, false) => f.write_str("unsigned"),
-            (bits, true) => write!(f, "int{bits}_t"),
-            (bits, false) => write!(f, "uint{bits}_t"),
-        }
     }
 }
 

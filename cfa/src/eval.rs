@@ -2,73 +2,13 @@
 //! Exact concrete evaluation of expressions. Arithmetic wraps around; a division by zero, the division of the least
 //! value by -1 and a shift by a negative or too large amount are reported as undefined.
 
+pub use numeric::machine::{Undefined, binary_value, cmp_value, unary_value};
 use rustc_hash::FxHashMap;
-use thiserror::Error;
 
 use crate::exprs::Exprs;
 use crate::floats;
 use crate::ids::{ExprId, VarId};
-use crate::ir::{BinOp, CmpOp, ExprKind, IntTy, UnOp};
-
-/// Why an expression has no value.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Error)]
-pub enum Undefined {
-    /// The right operand of `/` or `%` is 0.
-    #[error("division by zero")]
-    DivisionByZero,
-    /// The quotient is greater than the greatest value of the type.
-    #[error("overflow in a division")]
-    DivisionOverflow,
-    /// The right operand of `<<` or `>>` is negative or not less than the width.
-    #[error("shift by a negative or too large amount")]
-    ShiftOutOfRange,
-    /// The integral part of a floating-point number is no value of the integer type it is converted to.
-    #[error("conversion of a floating-point number out of the range of the integer type")]
-    ConversionOutOfRange,
-}
-
-/// The value of a unary operator.
-pub fn unary_value(op: UnOp, ty: IntTy, arg: i128) -> i128 {
-    match op {
-        UnOp::Neg => ty.wrap(-arg),
-        UnOp::BitNot => ty.wrap(!arg),
-    }
-}
-
-/// The value of a binary operator whose operands are values of `ty`.
-pub fn binary_value(op: BinOp, ty: IntTy, left: i128, right: i128) -> Result<i128, Undefined> {
-    let value = match op {
-        BinOp::Add => left + right,
-        BinOp::Sub => left - right,
-        // 64-bit operands have a product of at most 128 bits; wrapping keeps the low bits exact.
-        BinOp::Mul => left.wrapping_mul(right),
-        BinOp::Div | BinOp::Rem if right == 0 => return Err(Undefined::DivisionByZero),
-        BinOp::Div | BinOp::Rem if ty.signed && right == -1 && left == ty.min() => {
-            return Err(Undefined::DivisionOverflow);
-        }
-        BinOp::Div => left / right,
-        BinOp::Rem => left % right,
-        BinOp::Shl | BinOp::Shr if right < 0 || right >= i128::from(ty.bits) => {
-            return Err(Undefined::ShiftOutOfRange);
-        }
-        BinOp::Shl => left << right,
-        BinOp::Shr => left >> right,
-        BinOp::BitAnd => left & right,
-        BinOp::BitOr => left | right,
-        BinOp::BitXor => left ^ right,
-    };
-    Ok(ty.wrap(value))
-}
-
-/// The value of a comparison whose operands are values of one type.
-pub fn cmp_value(op: CmpOp, left: i128, right: i128) -> bool {
-    match op {
-        CmpOp::Eq => left == right,
-        CmpOp::Ne => left != right,
-        CmpOp::Lt => left < right,
-        CmpOp::Le => left <= right,
-    }
-}
+use crate::ir::ExprKind;
 
 /// The value of `id` when `value` gives the values of the variables (each in the range of its type). Operands that C
 /// does not evaluate (the right one of `&&`, `||`, the branch of `?:` that is not chosen) are not evaluated either.
