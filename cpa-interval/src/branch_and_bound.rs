@@ -157,7 +157,7 @@ fn found(
     Ok(replay(program, &cex, target).is_ok().then_some(Verdict::False(cex)))
 }
 
-fn gave_up(text: &str) -> Verdict {
+pub(crate) fn gave_up(text: &str) -> Verdict {
     Verdict::Unknown(Reason::Stopped(Stop::GaveUp(text.to_string())))
 }
 

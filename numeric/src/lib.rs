@@ -13,3 +13,7 @@ pub use congruence::Congruence;
 pub use float_interval::FloatInterval;
 pub use interval::Interval;
 pub use interval_set::IntervalSet;
+pub mod affine;
+pub mod gauss;
+pub mod polynomial;
+pub mod ring;
