@@ -6,10 +6,12 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::sync::Arc;
 
-use algo_exec::{Execution, Exhaustive, Options, Ranges, States, StatesOptions};
+use algo_exec::{
+    Fuzzer, FuzzerOptions, InputBounds, InputEnumeration, ModelChecker, ModelCheckerOptions,
+};
 use cfa::ir::Op;
 use cfa::{NodeId, Program, Property, Source};
-use cpa_core::{Cx, Verdict};
+use cpa_core::{Cx, Engine, Verdict};
 use criterion::{BenchmarkId, Criterion};
 
 const MEMORY: usize = 1 << 26;
@@ -59,12 +61,12 @@ fn main() {
     group.sample_size(10);
     let (program, targets) = load(LOCK);
     for max_runs in [1_000, 10_000] {
-        group.bench_function(BenchmarkId::new("chosen inputs", max_runs), |bench| {
+        group.bench_function(BenchmarkId::new("fuzzing", max_runs), |bench| {
             bench.iter(|| {
-                let options = Options { max_runs, ..Options::default() };
-                let mut execution = Execution::new(Arc::clone(&program), targets.clone(), options);
-                execution.run(&mut Cx::unlimited());
-                assert_eq!(execution.statistics().runs, max_runs);
+                let options = FuzzerOptions { max_runs, ..FuzzerOptions::default() };
+                let mut fuzzer = Fuzzer::new(Arc::clone(&program), targets.clone(), options);
+                fuzzer.run(&mut Cx::unlimited());
+                assert_eq!(fuzzer.counters().runs, max_runs);
             });
         });
     }
@@ -72,21 +74,26 @@ fn main() {
         let (program, targets) = load(&pairs(values));
         let inputs =
             program.edge_ids().filter(|&edge| matches!(program.edge(edge).op, Op::Havoc { .. }));
-        let ranges: Ranges = inputs.map(|edge| (edge, (0, values as i128 - 1))).collect();
+        let bounds: InputBounds = inputs.map(|edge| (edge, (0, values as i128 - 1))).collect();
         group.bench_function(BenchmarkId::new("all inputs", values * values), |bench| {
             bench.iter(|| {
-                let mut exhaustive =
-                    Exhaustive::new(Arc::clone(&program), targets.clone(), ranges.clone(), MEMORY);
+                let mut exhaustive = InputEnumeration::new(
+                    Arc::clone(&program),
+                    targets.clone(),
+                    bounds.clone(),
+                    MEMORY,
+                );
                 assert_eq!(*exhaustive.run(&mut Cx::unlimited()).verdict(), Verdict::True);
             });
         });
     }
     for states in [20, 200] {
         let (program, targets) = load(&machine(states));
-        let analysis = || States::new(Arc::clone(&program), &targets, StatesOptions::default());
+        let analysis =
+            || ModelChecker::new(Arc::clone(&program), &targets, ModelCheckerOptions::default());
         let mut first = analysis();
         assert_eq!(*first.run(&mut Cx::unlimited()).verdict(), Verdict::True);
-        group.bench_function(BenchmarkId::new("states", first.statistics().states), |bench| {
+        group.bench_function(BenchmarkId::new("states", first.counters().states), |bench| {
             bench.iter(|| analysis().run(&mut Cx::unlimited()));
         });
     }

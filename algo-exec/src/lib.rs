@@ -1,36 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Verification by execution: a program that asks for no input has one execution, which is run; any other program is run
-//! many times with inputs that are likely to reach new code.
+//! Engines that execute the program: fuzzing, input enumeration and explicit-state model checking.
+//! None needs an SMT solver. Every counterexample is confirmed by replay.
 //!
-//! The random part follows what fuzzers do (a queue of inputs that covered something new, which are mutated); it needs no
-//! instrumentation, because the concrete machine of [`cfa::machine`] runs the automaton. It refutes only.
+//! ```
+//! use algo_exec::{Fuzzer, FuzzerOptions};
+//! use cpa_core::{Cx, Engine, Verdict};
+//!
+//! let text = "int input(void); void reach_error(void);
+//!     int main(void) { if (input() == 123456) reach_error(); }";
+//! let source = cfa::Source { name: "example.c".into(), text: text.into() };
+//! let program = cfa::load(&[source], &Default::default()).unwrap();
+//! let targets = program.targets(&cfa::Property::default_errors());
+//! let mut fuzzer = Fuzzer::new(program.into(), targets, FuzzerOptions::default());
+//! assert!(matches!(fuzzer.run(&mut Cx::unlimited()).verdict(), Verdict::False(_)));
+//! ```
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `fuzzer` | [`Fuzzer`]: coverage-guided fuzzing; dictionary, mutation and restart schedule |
+//! | `input_enumeration` | [`InputEnumeration`]: one run per combination of bounded inputs |
+//! | `explicit_state` | [`ModelChecker`]: state-space search with symbolic inputs and CEGAR |
+//! | `playback` | counterexamples from test vectors |
+//! | `progress`, `verdicts` | reports about running and finished executions |
 
-mod constants;
-mod execution;
-mod exhaustive;
-mod inputs;
-mod lengths;
-mod looks;
+mod explicit_state;
+mod fuzzer;
+mod input_enumeration;
 mod playback;
-mod states;
+mod progress;
+mod verdicts;
 
-pub use execution::{Execution, Options, Statistics};
-pub use exhaustive::{Exhaustive, Ranges};
+pub use explicit_state::{ModelChecker, ModelCheckerCounters, ModelCheckerOptions};
+pub use fuzzer::{Fuzzer, FuzzerCounters, FuzzerOptions};
+pub use input_enumeration::{InputBounds, InputEnumeration};
 pub use playback::counterexample;
-pub use states::{Options as StatesOptions, States, Statistics as StatesStatistics};
-
-use cfa::Program;
-use cpa_core::{Assurance, Outcome, Reason, Stop, Verdict};
-
-/// The outcome of a run that covers all executions. Its verdict, if it has one, is kept for later calls.
-fn settled(
-    kept: &mut Option<Verdict>,
-    result: Result<Verdict, Stop>,
-    program: &Program,
-) -> Outcome {
-    let verdict = match result {
-        Ok(verdict) => kept.insert(verdict).clone(),
-        Err(stop) => Verdict::Unknown(Reason::Stopped(stop)),
-    };
-    Outcome::conclude(verdict, Assurance::full(), program.assumptions.clone())
-}

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! From the inputs of a run to a counterexample: the run is repeated and its steps are kept, up to a limit.
+//! Builds a counterexample from a test vector by re-executing it with tracing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -8,18 +8,22 @@ use cfa::machine::{Asked, Code, End, Inputs, Machine, Setup, Storage};
 use cfa::{EdgeId, IntTy, NodeId, Program};
 use cpa_core::{Counterexample, Cx, Rest, Step, Stop};
 
-/// A counterexample lists at most so many steps.
+/// The maximum number of steps listed in a counterexample.
 const MAX_STEPS: usize = 100_000;
-/// Of one with more steps, which nobody reads, the first ones are listed.
+/// Longer counterexamples list only this many initial steps.
 const FIRST_STEPS: usize = 10_000;
-/// Jumps backwards and calls between two looks at the budget.
+/// Back edges and calls between two budget checks.
 const SLICE: u64 = 1 << 16;
 
-/// Steps of a run of which it is only guessed that it leads to a target, not one that was seen to do so.
+/// The step limit for a test vector that is not yet known to reach a target.
 pub(crate) const GUESSED_STEPS: u64 = 1 << 22;
 
-/// The run with the given inputs, if it leads to the target within about `max_steps` steps and `max_bytes` bytes. Where the
-/// record has no input the run takes 0.
+/// The trace of the execution with the given inputs, if it reaches `target` within about
+/// `max_steps` steps and `max_bytes` bytes. Missing inputs are 0.
+///
+/// # Errors
+///
+/// The budget of `cx` is exhausted.
 pub fn counterexample(
     cx: &Cx,
     program: &Program,
@@ -34,10 +38,11 @@ pub fn counterexample(
     let Ok(code) = Code::new(program, &setup) else { return Ok(None) };
     let mut machine = Machine::new(Rc::new(code), max_bytes);
     machine.limit_steps(MAX_STEPS);
-    let mut tape = Tape { values: values.iter(), memory, inputs: Vec::new(), rest: Vec::new() };
+    let mut playback =
+        Playback { values: values.iter(), memory, inputs: Vec::new(), rest: Vec::new() };
     let end = loop {
         cx.check()?;
-        if let Some(end) = machine.run(&mut tape, SLICE) {
+        if let Some(end) = machine.run(&mut playback, SLICE) {
             break end;
         }
         if machine.step_count() > max_steps {
@@ -48,7 +53,7 @@ pub fn counterexample(
         return Ok(None);
     }
     let mut steps: Vec<Step> = machine.steps().iter().map(|taken| Step::from(*taken)).collect();
-    let Tape { memory, mut inputs, rest: later, .. } = tape;
+    let Playback { memory, mut inputs, rest: later, .. } = playback;
     if machine.step_count() == steps.len() as u64 {
         return Ok(Some(Counterexample { steps, inputs, memory, rest: None }));
     }
@@ -61,18 +66,18 @@ pub fn counterexample(
     Ok(Some(Counterexample { steps, inputs, memory, rest: Some(rest) }))
 }
 
-struct Tape<'a> {
+struct Playback<'a> {
     values: std::slice::Iter<'a, (EdgeId, i128)>,
     memory: BTreeMap<u64, u8>,
     inputs: Vec<(usize, i128)>,
     rest: Vec<(EdgeId, i128)>,
 }
 
-impl Inputs for Tape<'_> {
+impl Inputs for Playback<'_> {
     fn value(&mut self, asked: Asked, _ty: IntTy) -> Option<i128> {
         let value = match self.values.next() {
             Some((edge, value)) if *edge == asked.edge => *value,
-            // Another place asks than in the run that was recorded.
+            // The execution has left the recorded path.
             Some(_) => return None,
             None => 0,
         };

@@ -6,7 +6,6 @@ use std::fmt::Write;
 
 use itertools::Itertools;
 
-
 use crate::answer::Verdict;
 use crate::result::{Record, Status};
 use crate::summary;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, bail};
 use clap::Args;
-use itertools::Itertools;
+
 use serde::Deserialize;
 
 use crate::limits::{Limits, Termination};

@@ -17,7 +17,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use std::{fs, io, process, thread};
 
-use itertools::Itertools;
 use rustix::param::{clock_ticks_per_second, page_size};
 
 use crate::cgroup::{Cgroup, Cgroups};

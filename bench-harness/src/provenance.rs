@@ -21,7 +21,7 @@ pub(crate) fn write(results: &Path, jobs: &[Job], plan: &RunSettings) -> Result<
     }
     let path = results.with_extension("setup.json");
     let text = serde_json::to_string_pretty(&setup(jobs, plan)).unwrap_or_default() + "\n";
-    fs::write(&path, text).map_err(cannot("write", path))
+    fs::write(&path, text).map_err(cannot("write", &path))
 }
 
 fn setup(jobs: &[Job], plan: &RunSettings) -> Value {

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use itertools::Itertools;
+
 use regex::Regex;
 use serde::Deserialize;
 
@@ -127,14 +127,14 @@ impl Tool {
         }
         let bundled = program.is_none() && first == "cpa-verify";
         let program = program.unwrap_or(Path::new(first));
-        let context = || format!("cannot run {}", program.display());
-        let program = find_program(program, bundled).with_context(context)?;
+        let context = format!("cannot run {}", program.display());
+        let program = find_program(program, bundled).context(context.clone())?;
         let name = program.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let mut tool = Tool { name, program, patterns, description };
         match tool.probe(&tool.description.version)? {
             // The dynamic linker, a shell or `env` could not find a file.
             (answer, Termination::Exited(127)) => {
-                bail!("{}: {}", context(), answer.explanation().unwrap_or("exit code 127"))
+                bail!("{context}: {}", answer.explanation().unwrap_or("exit code 127"))
             }
             (Answer { first_line: Some(line), .. }, Termination::Exited(0)) => tool.name = line,
             _ => {}

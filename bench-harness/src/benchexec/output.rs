@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Writes BenchExec result XML for its `table-generator`.
 
-
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -27,7 +26,7 @@ pub(crate) fn write_results(
 ) -> Result<PathBuf> {
     let Column { label, first, source, .. } = &matrix.columns[index];
     let (tool, version) = first.tool.rsplit_once(' ').unwrap_or((&first.tool, ""));
-    let mut xml = Xml::new_with_indent(HEADER.into(), b' ', 0);
+    let mut xml = Xml::new_with_indent(HEADER.into(), ' ', 0);
     let root = xml.create_element("result").with_attributes([
         ("benchmarkname", benchmark),
         ("tool", tool),

@@ -6,7 +6,6 @@ mod reproduce;
 mod run;
 mod submit;
 
-
 use std::path::PathBuf;
 
 use anyhow::Result;

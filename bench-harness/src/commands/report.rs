@@ -12,7 +12,7 @@ use crate::files::write;
 use crate::grid::Format;
 use crate::matrix::{Matrix, Metric};
 use crate::plot::PlotOptions;
-use crate::result::{ ResultFile};
+use crate::result::ResultFile;
 use crate::table::{self, Rows, Style};
 use crate::task::is_selected;
 use crate::{benchexec, html};

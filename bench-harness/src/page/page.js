@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The result page: a table that sorts and filters, a summary of what is shown, the log of a cell.
+// The HTML report: a sortable, filterable table with a summary and per-run logs.
 "use strict";
 
 const data = JSON.parse(document.getElementById("data").textContent);
@@ -12,7 +12,7 @@ function element(tag, text, className) {
   return made;
 }
 
-// Three significant digits, as in the tables on paper.
+// Three significant digits.
 function digits(value) {
   if (value === 0) return "0";
   const magnitude = Math.floor(Math.log10(Math.abs(value)));
@@ -45,7 +45,7 @@ function shown() {
   const key = (row) => {
     if (state.sort < 0) return row.task;
     const cell = row.cells[state.sort];
-    // Solved ones first, by what is looked at; then the others by status.
+    // Solved runs first, by the selected metric; then the others by status.
     if (!cell) return [9, "", 0];
     return [cell.s === "correct" ? 0 : 1, cell.s === "correct" ? "" : cell.s, value(cell) ?? Infinity];
   };

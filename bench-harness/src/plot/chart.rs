@@ -4,8 +4,8 @@
 use anyhow::{Result, anyhow};
 use itertools::Itertools;
 use plotters::coord::Shift;
-use plotters::prelude::*;
 use plotters::coord::ranged1d::{AsRangedCoord, ValueFormatter};
+use plotters::prelude::*;
 use quick_xml::escape::escape;
 
 use crate::units::significant;

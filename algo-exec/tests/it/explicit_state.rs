@@ -1,51 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Model checking of small state machines, each in a safe and an unsafe variant.
 
-mod common;
-
 use std::sync::Arc;
 
-use algo_exec::{States, StatesOptions};
+use algo_exec::{ModelChecker, ModelCheckerOptions};
 use cfa::{Options, Property, Source};
-use cpa_core::{Cx, Reason, Stop, Verdict};
+use cpa_core::{Cx, Engine, Reason, Stop, Verdict};
 
-use common::turn;
+use crate::budget;
 
 /// The verdict and the numbers of explorations and states. Asserts that refinement and state
 /// matching do not change the verdict.
 fn explore(text: &str) -> (String, u64, usize) {
-    let options = StatesOptions::default();
+    let options = ModelCheckerOptions::default();
     let all = explore_with(text, options);
     let (within, across) = (options.merge_after, options.across_after);
-    let manners = [
+    let variants = [
         (true, within, across),
         (false, 0, across),
         (true, 0, across),
         (false, within, 0),
         (true, within, 0),
     ];
-    for (refine, merge_after, across_after) in manners {
-        let other = StatesOptions { refine, merge_after, across_after, ..options };
+    for (refine, merge_after, across_after) in variants {
+        let other = ModelCheckerOptions { refine, merge_after, across_after, ..options };
         assert_eq!(explore_with(text, other).0, all.0);
     }
     all
 }
 
-fn explore_with(text: &str, options: StatesOptions) -> (String, u64, usize) {
+fn explore_with(text: &str, options: ModelCheckerOptions) -> (String, u64, usize) {
     let mut states = analysis(text, options);
     let verdict = states.run(&mut Cx::unlimited()).verdict().to_string();
-    (verdict, states.statistics().attempts, states.statistics().states)
+    (verdict, states.counters().attempts, states.counters().states)
 }
 
-fn analysis(text: &str, options: StatesOptions) -> States {
+fn analysis(text: &str, options: ModelCheckerOptions) -> ModelChecker {
     let head = "void abort(void); void reach_error(void); int __VERIFIER_nondet_int(void);
         char __VERIFIER_nondet_char(void); _Bool __VERIFIER_nondet_bool(void); unsigned __VERIFIER_nondet_uint(void);
         void assume(int c) { if (!c) abort(); } void check(int c) { if (!c) reach_error(); } ";
     let source = Source { name: "t.c".into(), text: format!("{head}{text}") };
     let program = Arc::new(cfa::load(&[source], &Options::default()).unwrap());
     let targets = program.targets(&Property::default_errors());
-    let options = StatesOptions { max_bytes: 1 << 24, ..options };
-    States::new(program, &targets, options)
+    let options = ModelCheckerOptions { max_bytes: 1 << 24, ..options };
+    ModelChecker::new(program, &targets, options)
 }
 
 fn verdict(text: &str) -> String {
@@ -82,7 +80,7 @@ fn machines_with_inputs_that_are_compared_with_constants() {
 }
 
 /// Leader election in a ring of three nodes (Chang and Roberts, 1979).
-fn ring(passes_on: &str, rounds: &str) -> String {
+fn ring(passes_on: &str, restart: &str) -> String {
     format!(
         "char id1, id2, id3, send1, send2, send3, got1, got2, got3, leader1, leader2, leader3;
          unsigned char r = 0;
@@ -95,7 +93,7 @@ fn ring(passes_on: &str, rounds: &str) -> String {
                  if (got1 > id1) send1 = got1; else if (got1 == id1) leader1 = 1; else {passes_on}
                  if (got2 > id2) send2 = got2; else if (got2 == id2) leader2 = 1;
                  if (got3 > id3) send3 = got3; else if (got3 == id3) leader3 = 1;
-                 if (r == 255) r = {rounds};
+                 if (r == 255) r = {restart};
                  r = r + 1;
                  check(leader1 + leader2 + leader3 <= 1 && (r < 3 || leader1 + leader2 + leader3 == 1));
              }}
@@ -121,7 +119,7 @@ fn a_counter_that_wraps_around_needs_its_values() {
     };
     let (verdict, attempts, _) = explore(&machine("n == 77"));
     assert_eq!(verdict, "FALSE");
-    assert!(attempts > 1, "the values around 77 are not told apart at first");
+    assert!(attempts > 1, "the values around 77 are widened at first");
     assert_eq!(explore(&machine("n > 255")).0, "TRUE");
 }
 
@@ -159,7 +157,7 @@ fn arithmetic_wraps_around() {
 }
 
 #[test]
-fn what_is_not_known_exactly_is_no_proof() {
+fn imprecision_gives_unknown() {
     let text =
         "int main(void) { int x = __VERIFIER_nondet_int(); while (__VERIFIER_nondet_bool()) {
         if (x * x == 1522756) reach_error(); } return 0; }";
@@ -190,10 +188,10 @@ fn flags(count: usize, bad: &str) -> String {
 fn variables_without_influence_are_not_tracked() {
     let safe = flags(8, "(seen > 1 || s > 9)");
     let (verdict, attempts, states) =
-        explore_with(&safe, StatesOptions { refine: true, ..StatesOptions::default() });
+        explore_with(&safe, ModelCheckerOptions { refine: true, ..ModelCheckerOptions::default() });
     assert_eq!(verdict, "TRUE");
     assert!(attempts > 1 && states < 40, "{attempts} {states}");
-    let (verdict, _, states) = explore_with(&safe, StatesOptions::default());
+    let (verdict, _, states) = explore_with(&safe, ModelCheckerOptions::default());
     assert_eq!(verdict, "TRUE");
     assert!(states > 400, "{states}");
     // These depend on the flags keeping their values across iterations.
@@ -279,7 +277,7 @@ fn memory_at_known_addresses() {
 
 /// Paths to unsupported operations are refuted like error paths.
 #[test]
-fn what_is_not_supported_is_not_reached() {
+fn unreachable_unsupported_operations_are_refuted() {
     let text = |first: &str| {
         format!(
             "void f(int x) {{ check(x == 2); }} void g(void) {{ }}
@@ -292,7 +290,7 @@ fn what_is_not_supported_is_not_reached() {
 
 /// 2^24 paths converge to a few states.
 #[test]
-fn ways_that_meet_in_the_same_state_are_one() {
+fn converging_paths_are_merged() {
     let machine = |bound: u32| {
         let branches = (0..24)
             .map(|i| format!("k = __VERIFIER_nondet_int(); if (k > {i}) {{ look(s, 1); }} else {{ look(0, s); }} "));
@@ -313,10 +311,10 @@ fn ways_that_meet_in_the_same_state_are_one() {
 }
 
 /// Sets one bit per input, then loops.
-fn bits(count: u32, behind: &str) -> String {
+fn bits(count: u32, body: &str) -> String {
     let bits = (0..count).map(|i| format!("if (__VERIFIER_nondet_bool()) s |= {}; ", 1u32 << i));
     format!(
-        "int main(void) {{ unsigned s = 0, n = 0; {} while (1) {{ {behind} }} }}",
+        "int main(void) {{ unsigned s = 0, n = 0; {} while (1) {{ {body} }} }}",
         bits.collect::<String>()
     )
 }
@@ -338,8 +336,8 @@ fn truth_values_stay_symbols() {
 /// A deep error reachable with any of a million input combinations, and one that needs a single
 /// combination.
 #[test]
-fn combinations_of_inputs_are_not_all_first() {
-    let options = StatesOptions::default();
+fn wide_fan_out_does_not_starve_deep_errors() {
+    let options = ModelCheckerOptions::default();
     let (verdict, _, states) = explore_with(&bits(20, "n++; if (n == 90) reach_error();"), options);
     assert_eq!(verdict, "FALSE");
     assert!(states < 10_000, "{states}");
@@ -350,7 +348,7 @@ fn combinations_of_inputs_are_not_all_first() {
 
 /// An error path whose confirmation is interrupted is found again.
 #[test]
-fn an_error_that_there_was_no_time_for_is_not_lost() {
+fn interrupted_confirmation_loses_no_error() {
     let machines = [
         automaton("a < 108 && input == 5"),
         ring("send1 = got1;", "3"),
@@ -361,16 +359,17 @@ fn an_error_that_there_was_no_time_for_is_not_lost() {
             .to_string(),
     ];
     for (text, refine) in machines.iter().flat_map(|text| [(text, false), (text, true)]) {
-        for questions in 1..40 {
-            let mut states = analysis(text, StatesOptions { refine, ..StatesOptions::default() });
+        for checks in 1..40 {
+            let mut states =
+                analysis(text, ModelCheckerOptions { refine, ..ModelCheckerOptions::default() });
             let mut verdicts =
-                (0..).map(|turns| states.run(&mut turn(questions + turns)).verdict().clone());
+                (0..).map(|slices| states.run(&mut budget(checks + slices)).verdict().clone());
             let verdict = verdicts
                 .find(|verdict| *verdict != Verdict::Unknown(Reason::Stopped(Stop::Timeout)));
             assert_ne!(
                 verdict.map(|verdict| verdict.to_string()).as_deref(),
                 Some("TRUE"),
-                "{questions}: {text}"
+                "{checks}: {text}"
             );
         }
     }
@@ -378,31 +377,31 @@ fn an_error_that_there_was_no_time_for_is_not_lost() {
 
 /// Time slices shorter than one expansion still make progress and repeat no work.
 #[test]
-fn an_exploration_that_is_stopped_goes_on() {
+fn interrupted_explorations_resume() {
     let text = bits(14, "if (n < 2) n++; if (n == 3) reach_error();");
-    let mut states = analysis(&text, StatesOptions::default());
+    let mut states = analysis(&text, ModelCheckerOptions::default());
     let all = {
-        let mut states = analysis(&text, StatesOptions::default());
+        let mut states = analysis(&text, ModelCheckerOptions::default());
         assert_eq!(states.run(&mut Cx::unlimited()).verdict().to_string(), "TRUE");
-        states.statistics()
+        states.counters()
     };
-    let mut turns = 0;
+    let mut slices = 0;
     let outcome = loop {
-        turns += 1;
-        assert!(turns < 100_000, "no progress");
-        let mut cx = turn(3);
+        slices += 1;
+        assert!(slices < 100_000, "no progress");
+        let mut cx = budget(3);
         let outcome = states.run(&mut cx);
         if *outcome.verdict() != Verdict::Unknown(Reason::Stopped(Stop::Timeout)) {
             break outcome;
         }
     };
-    assert!(turns > 3, "{turns}");
+    assert!(slices > 3, "{slices}");
     assert_eq!(outcome.verdict().to_string(), "TRUE");
-    assert_eq!((states.statistics().states, states.statistics().steps), (all.states, all.steps));
+    assert_eq!((states.counters().states, states.counters().steps), (all.states, all.steps));
 }
 
 #[test]
-fn what_happens_in_any_order_is_not_explored_in_all_orders() {
+fn interleavings_are_merged() {
     // In each iteration any waiting task may start.
     let tasks = 9;
     let mut text = String::new();
@@ -418,9 +417,9 @@ fn what_happens_in_any_order_is_not_explored_in_all_orders() {
     text += "check(count0 <= 1); } }";
     let steps = |across_after| {
         let mut states =
-            analysis(&text, StatesOptions { across_after, ..StatesOptions::default() });
+            analysis(&text, ModelCheckerOptions { across_after, ..ModelCheckerOptions::default() });
         assert_eq!(states.run(&mut Cx::unlimited()).verdict().to_string(), "TRUE");
-        states.statistics().steps
+        states.counters().steps
     };
     let (all, few) = (steps(u64::MAX), steps(0));
     assert!(few < all / 3, "{few} instead of {all} steps");
@@ -429,7 +428,7 @@ fn what_happens_in_any_order_is_not_explored_in_all_orders() {
 
 /// Only a more precise exploration shows that the unsupported call is unreachable.
 #[test]
-fn unsupported_where_values_are_lost() {
+fn unsupported_operations_trigger_refinement() {
     let text = "void other(char *); char c; void f(void) {} void (*p)(void) = f; int main(void) { int n = 0; for (;;) {
         if (__VERIFIER_nondet_int() == 1) n = n < 500 ? n + 2 : 0;
         if (n == 101) { other(&c); if (c) reach_error(); } } }";

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Budgets for tests.
+//! End-to-end tests of the engines.
+
+mod explicit_state;
+mod fuzzer;
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -7,9 +10,9 @@ use std::time::Duration;
 use cpa_core::{Budget, CancelToken, Cx, Stop};
 
 /// The number of budget checks left.
-struct Turn(Cell<u32>);
+struct StepBudget(Cell<u32>);
 
-impl Budget for Turn {
+impl Budget for StepBudget {
     fn check(&self) -> Result<(), Stop> {
         let left = self.0.get().checked_sub(1).ok_or(Stop::Timeout)?;
         self.0.set(left);
@@ -22,6 +25,6 @@ impl Budget for Turn {
 }
 
 /// A context that times out after a number of budget checks.
-pub(crate) fn turn(questions: u32) -> Cx {
-    Cx::new(Box::new(Turn(Cell::new(questions))), CancelToken::new())
+pub(crate) fn budget(checks: u32) -> Cx {
+    Cx::new(Box::new(StepBudget(Cell::new(checks))), CancelToken::new())
 }

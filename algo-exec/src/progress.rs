@@ -10,7 +10,7 @@ pub(crate) const SLICE: u64 = (1 << 14) - 3;
 /// Slices between two samples.
 const SLICES: u64 = 64;
 /// A loop is reported once it spans this many consecutive samples and a tenth of the run.
-const LOOKS: u64 = 8;
+const MIN_SAMPLES: u64 = 8;
 /// Runs between two reports.
 const RUNS: u64 = 256;
 /// The number of innermost stack frames searched for loops.
@@ -18,14 +18,14 @@ const MAX_CALLS: usize = 1000;
 
 /// The sampling state of one run.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct Looks {
+pub(crate) struct ProgressSampler {
     /// Slices started so far.
     slices: u64,
     /// The active loops, outermost first, with the slice in which each was first seen.
     loops: Vec<(NodeId, u64)>,
 }
 
-impl Looks {
+impl ProgressSampler {
     /// Starts a slice and returns its number, from 1.
     pub(crate) fn next_slice(&mut self) -> u64 {
         self.slices += 1;
@@ -33,7 +33,7 @@ impl Looks {
     }
 
     /// Ends a slice and takes a sample if one is due. `runs` counts earlier runs.
-    pub(crate) fn look(&mut self, cx: &mut Cx, program: &Program, machine: &Machine, runs: u64) {
+    pub(crate) fn sample(&mut self, cx: &mut Cx, program: &Program, machine: &Machine, runs: u64) {
         if !self.slices.is_multiple_of(SLICES) || !cx.has_listener() {
             return;
         }
@@ -45,7 +45,7 @@ impl Looks {
         };
         let active = machine.active_loops(program, MAX_CALLS);
         self.loops = active.into_iter().map(|head| (head, since(head))).collect();
-        let long = (LOOKS * SLICES).max(self.slices / 10);
+        let long = (MIN_SAMPLES * SLICES).max(self.slices / 10);
         let lasting = self.loops.iter().filter(|&&(_, since)| self.slices - since >= long);
         let loops = lasting.map(|&(head, since)| (head, (self.slices - since) * SLICE)).collect();
         cx.report(&Progress::Executed { runs, jumps: self.slices * SLICE, loops });

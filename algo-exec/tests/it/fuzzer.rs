@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Deterministic execution and fuzzing of small programs.
 
-mod common;
-
 use std::sync::Arc;
 
-use algo_exec::{Execution, Options};
+use algo_exec::{Fuzzer, FuzzerOptions};
 use cfa::{Program, Property, Source};
-use cpa_core::{Cx, Verdict};
+use cpa_core::{Cx, Engine, Verdict};
 use expect_test::{Expect, expect};
 
-use common::turn;
+use crate::budget;
 
 fn program(text: &str) -> Arc<Program> {
     let prefix =
@@ -22,8 +20,8 @@ fn program(text: &str) -> Arc<Program> {
 fn verdict(text: &str) -> Verdict {
     let program = program(text);
     let targets = program.targets(&Property::default_errors());
-    let options = Options { max_runs: 20_000, ..Options::default() };
-    Execution::new(program, targets, options).run(&mut Cx::unlimited()).verdict().clone()
+    let options = FuzzerOptions { max_runs: 20_000, ..FuzzerOptions::default() };
+    Fuzzer::new(program, targets, options).run(&mut Cx::unlimited()).verdict().clone()
 }
 
 fn check(text: &str, expected: Expect) {
@@ -50,7 +48,7 @@ fn programs_without_inputs_are_decided() {
 }
 
 #[test]
-fn a_loop_that_asks_whether_to_go_on_goes_on_for_long() {
+fn nondeterministic_loops_run_many_iterations() {
     check(
         "int main(void) { unsigned short s = 6; while (nondet_int()) s += 18; if (s % 6) reach_error(); return 0; }",
         expect!["FALSE"],
@@ -58,7 +56,7 @@ fn a_loop_that_asks_whether_to_go_on_goes_on_for_long() {
 }
 
 #[test]
-fn one_place_has_the_same_worst_input_in_all_rounds() {
+fn worst_case_input_repeats_in_every_iteration() {
     check(
         "int main(void) { int x0 = nondet_int(), y = 0, n = 0;
         if (x0 < 20 || x0 > 40) return 0;
@@ -72,27 +70,27 @@ fn one_place_has_the_same_worst_input_in_all_rounds() {
 }
 
 #[test]
-fn a_run_that_is_stopped_goes_on() {
+fn interrupted_runs_resume() {
     let program = program(
         "int main(void) { unsigned s = nondet_int(); for (int i = 0; i < 1000000; i++) { s = s * 1103515245 + 12345; s ^= s >> 7; }
         int y = nondet_int(); if (y == 1 && s != 1) reach_error(); return 0; }",
     );
     let targets = program.targets(&Property::default_errors());
-    let mut execution = Execution::new(program, targets, Options::default());
+    let mut fuzzer = Fuzzer::new(program, targets, FuzzerOptions::default());
     // Both a run and its confirmation outlast the first time slices.
-    let mut turns = 0;
+    let mut slices = 0;
     loop {
-        let mut cx = turn(5 + turns);
-        if let Verdict::False(_) = execution.run(&mut cx).verdict() {
+        let mut cx = budget(5 + slices);
+        if let Verdict::False(_) = fuzzer.run(&mut cx).verdict() {
             break;
         }
-        turns += 1;
-        assert!(turns < 70, "turns of 70 slices are longer than the run");
+        slices += 1;
+        assert!(slices < 70, "70 budget checks outlast the run");
     }
 }
 
 #[test]
-fn a_long_run_is_known_by_its_inputs() {
+fn long_counterexamples_keep_all_inputs() {
     let Verdict::False(cex) = verdict(
         "int main(void) { int x = nondet_int(); for (int i = 0; i < 200000; i++) { }
         int y = nondet_int(); if (x == y) reach_error(); return 0; }",
@@ -115,7 +113,7 @@ fn a_long_run_is_known_by_its_inputs() {
 }
 
 #[test]
-fn loops_that_change_nothing_are_endless() {
+fn recurring_states_prove_divergence() {
     check("int main(void) { while (1) { } reach_error(); return 0; }", expect!["TRUE"]);
     check(
         "int main(void) { int x = 0; while (1) { x = 1 - x; if (x > 1) reach_error(); } return 0; }",
@@ -124,7 +122,7 @@ fn loops_that_change_nothing_are_endless() {
 }
 
 #[test]
-fn what_is_not_determined_is_no_proof() {
+fn indeterminate_values_prevent_proofs() {
     check(
         "int main(void) { int x; if (x == 12345) x = 1; return 0; }",
         expect!["UNKNOWN (the analysis gave up: no error was found in 20000 executions)"],

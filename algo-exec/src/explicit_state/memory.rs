@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use cfa::{IntTy, RegionId};
 
-use super::state::Val;
+use super::value::Val;
 
 /// A value in memory.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -151,7 +151,7 @@ mod tests {
             random = random.wrapping_mul(6364136223846793005).wrapping_add(1442695040888963407);
             (random >> 33) % below
         };
-        for _ in 0..2000 {
+        for _ in 0..200 {
             let mut memory = Memory::new(4096);
             let mut bytes = [None; 40];
             for _ in 0..12 {

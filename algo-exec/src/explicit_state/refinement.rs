@@ -7,20 +7,21 @@
 
 use cfa::{ExprId, Op, Program, RegionId};
 use cpa_core::{Cx, Stop};
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashSet;
 
-use super::state::{State, Val};
-use super::walk::{Script, Thread, Walk, Went};
-use super::way::{Leg, MAX_THREADS};
+use super::concretisation::{MAX_FORKS, Segment};
+use super::state::State;
+use super::symbolic_execution::{Path, Script, StepResult, SymbolicExecutor};
+use super::value::Val;
 
 /// A set of variables and regions. Variables are numbered first.
-pub(super) struct Tracked {
+pub(super) struct Precision {
     holds: Vec<bool>,
     /// The untracked ones, in order of preference.
     others: Vec<usize>,
 }
 
-impl Tracked {
+impl Precision {
     /// Tracks everything if `all`, otherwise the dependencies of addresses.
     pub(super) fn new(program: &Program, all: bool) -> Self {
         let vars = program.vars.len();
@@ -49,39 +50,38 @@ impl Tracked {
         keep(state, &self.holds);
     }
 
-    pub(super) fn add(&mut self, numbers: &[usize]) {
-        mark(&mut self.holds, numbers, true);
-        self.others.retain(|number| !numbers.contains(number));
-    }
-
-    /// A minimal addition that refutes the path. Empty if none is needed or none suffices.
-    pub(super) fn missing(&self, cx: &Cx, walk: &Walk, legs: &[Leg]) -> Result<Vec<usize>, Stop> {
-        let mut search = Search { cx, walk, legs, holds: self.holds.clone() };
-        if self.others.is_empty() || search.excluded()? {
-            return Ok(Vec::new());
+    /// Adds a minimal set that refutes the path. Returns false if none is needed or none suffices.
+    pub(super) fn refine(
+        &mut self,
+        cx: &Cx,
+        executor: &SymbolicExecutor,
+        segments: &[Segment],
+    ) -> Result<bool, Stop> {
+        let mut search = QuickXplain { cx, executor, segments, holds: self.holds.clone() };
+        let full = QuickXplain { cx, executor, segments, holds: vec![true; self.holds.len()] };
+        if self.others.is_empty() || search.refutes()? || !full.refutes()? {
+            return Ok(false);
         }
-        mark(&mut search.holds, &self.others, true);
-        if !search.excluded()? {
-            return Ok(Vec::new());
-        }
-        mark(&mut search.holds, &self.others, false);
-        search.explain(&self.others, false)
+        let chosen = search.explain(&self.others, false)?;
+        mark(&mut self.holds, &chosen, true);
+        self.others.retain(|number| !chosen.contains(number));
+        Ok(!chosen.is_empty())
     }
 }
 
 /// Minimises a precision that refutes a path.
-struct Search<'a> {
+struct QuickXplain<'a> {
     cx: &'a Cx,
-    walk: &'a Walk,
-    legs: &'a [Leg<'a>],
+    executor: &'a SymbolicExecutor,
+    segments: &'a [Segment<'a>],
     holds: Vec<bool>,
 }
 
-impl Search<'_> {
+impl QuickXplain<'_> {
     /// A minimal subset of `candidates` that, with the current set, refutes the path. `grown` says
     /// whether the current set has changed since it was last tested.
     fn explain(&mut self, candidates: &[usize], grown: bool) -> Result<Vec<usize>, Stop> {
-        if grown && self.excluded()? {
+        if grown && self.refutes()? {
             return Ok(Vec::new());
         }
         if candidates.len() <= 1 {
@@ -99,20 +99,20 @@ impl Search<'_> {
     }
 
     /// Whether the current set refutes the path; `false` if the fork limit is exceeded.
-    fn excluded(&self) -> Result<bool, Stop> {
-        let mut states = vec![self.walk.start()];
-        let mut threads = 0;
-        for leg in self.legs {
+    fn refutes(&self) -> Result<bool, Stop> {
+        let mut states = vec![self.executor.start()];
+        let mut forks = 0;
+        for segment in self.segments {
             let mut arrived = FxHashSet::default();
             for state in states {
-                let mut stack = vec![Thread::new(state, None)];
-                while let Some(thread) = stack.pop() {
-                    threads += 1;
+                let mut stack = vec![Path::new(state, None)];
+                while let Some(path) = stack.pop() {
+                    forks += 1;
                     self.cx.check()?;
-                    if threads > MAX_THREADS {
+                    if forks > MAX_FORKS {
                         return Ok(false);
                     }
-                    if let Some(mut state) = self.follow(thread, &mut stack, leg)? {
+                    if let Some(mut state) = self.follow(path, &mut stack, segment)? {
                         keep(&mut state, &self.holds);
                         state.compact();
                         arrived.insert(state.pack());
@@ -127,22 +127,19 @@ impl Search<'_> {
     /// The state at the end of the segment, if it is reached. Forks are pushed on `stack`.
     fn follow(
         &self,
-        mut thread: Thread,
-        stack: &mut Vec<Thread>,
-        leg: &Leg,
+        mut path: Path,
+        stack: &mut Vec<Path>,
+        segment: &Segment,
     ) -> Result<Option<State>, Stop> {
-        while !self.walk.pauses(&thread) {
-            match self.walk.step(
-                &mut thread,
-                stack,
-                Some(Script { taken: leg.taken, answers: false }),
-            )? {
-                Went::On => {}
-                Went::Unsupported(_) => break,
-                Went::Away => return Ok(None),
+        while !self.executor.at_cut_point(&path) {
+            let script = Script { decisions: segment.decisions, splits: false };
+            match self.executor.step(&mut path, stack, Some(script))? {
+                StepResult::Continued => {}
+                StepResult::Unsupported(_) => break,
+                StepResult::Ended => return Ok(None),
             }
         }
-        Ok((thread.state.node == leg.end).then_some(thread.state))
+        Ok((path.state.node == segment.end).then_some(path.state))
     }
 }
 
@@ -152,13 +149,13 @@ fn addresses(program: &Program) -> Vec<bool> {
     let region = |region: RegionId| program.vars.len() + region.index();
     let mut holds = vec![false; program.vars.len() + program.regions.len()];
     let mut sources: Vec<Vec<ExprId>> = vec![Vec::new(); holds.len()];
-    let mut loads = Vec::new();
+    let mut copied = vec![Vec::new(); holds.len()];
     let mut todo = Vec::new();
     for edge in &program.edges {
         match &edge.op {
             Op::Assign { var, value } => sources[var.index()].push(*value),
             Op::Load { var, addr, region: from } => {
-                loads.push((var.index(), region(*from)));
+                copied[var.index()].push(region(*from));
                 todo.push(*addr);
             }
             Op::Store { addr, value, region: to } => {
@@ -173,7 +170,7 @@ fn addresses(program: &Program) -> Vec<bool> {
                     sources[param.index()].push(arg);
                 }
                 if let (Some(result), Some(ret)) = (result, callee.ret) {
-                    loads.push((result.index(), ret.index()));
+                    copied[result.index()].push(ret.index());
                 }
             }
             Op::Unsupported { .. } => {
@@ -189,16 +186,13 @@ fn addresses(program: &Program) -> Vec<bool> {
             Op::Skip | Op::Assume { .. } | Op::Havoc { .. } | Op::Free { .. } => {}
         }
     }
-    let mut copied: FxHashMap<usize, Vec<usize>> = FxHashMap::default();
-    for (to, from) in loads {
-        copied.entry(to).or_default().push(from);
-    }
+
     while let Some(expr) = todo.pop() {
         let mut found: Vec<usize> = exprs.vars(expr).into_iter().map(|var| var.index()).collect();
         while let Some(number) = found.pop() {
             if !std::mem::replace(&mut holds[number], true) {
                 todo.append(&mut sources[number]);
-                found.extend(copied.get(&number).into_iter().flatten());
+                found.extend(&copied[number]);
             }
         }
     }

@@ -9,17 +9,19 @@ use cfa::machine::{Asked, Inputs, Random};
 use cfa::{EdgeId, IntTy, MOST_ARGUMENTS, Program};
 use rustc_hash::FxHashMap;
 
-use crate::constants::{Constants, small};
+use super::dictionary::{Dictionary, small};
 
 /// The maximum number of inputs of a run.
 const MAX_INPUTS: usize = 1 << 21;
 
 /// Every `SWEEP`-th run gives all inputs the same value, counting up from 0.
 const SWEEP: u64 = 8;
+const EXTREME_FLOATS: [f64; 8] =
+    [0.0, -0.0, f64::MAX, f64::MIN_POSITIVE, f64::INFINITY, f64::NEG_INFINITY, f64::NAN, 5e-324];
 
 /// A distribution of input values.
 #[derive(Clone, Copy, PartialEq, Debug)]
-enum Way {
+enum Distribution {
     /// Always the same number.
     Same(i128),
     /// From -4 to 15.
@@ -43,46 +45,46 @@ enum Way {
 }
 
 /// The distributions of the initial seed runs.
-const PLAIN: [Way; 15] = [
-    Way::Same(0),
-    Way::Same(1),
-    Way::Same(-1),
-    Way::Same(2),
-    Way::Bit,
-    Way::Small,
-    Way::Rarely(1 << 7),
-    Way::Rarely(1 << 11),
-    Way::Rarely(1 << 13),
-    Way::Rarely(1 << 15),
-    Way::Counting,
-    Way::CountingDown,
-    Way::Extreme,
-    Way::Constant,
-    Way::Any,
+const SEEDS: [Distribution; 15] = [
+    Distribution::Same(0),
+    Distribution::Same(1),
+    Distribution::Same(-1),
+    Distribution::Same(2),
+    Distribution::Bit,
+    Distribution::Small,
+    Distribution::Rarely(1 << 7),
+    Distribution::Rarely(1 << 11),
+    Distribution::Rarely(1 << 13),
+    Distribution::Rarely(1 << 15),
+    Distribution::Counting,
+    Distribution::CountingDown,
+    Distribution::Extreme,
+    Distribution::Constant,
+    Distribution::Any,
 ];
 
 /// How distributions are assigned to the inputs of a run.
 #[derive(Clone, Copy, Debug)]
-enum Plan {
+enum Strategy {
     /// One distribution for all inputs.
-    Uniform(Way),
+    Uniform(Distribution),
     /// One per input edge.
-    PerPlace,
+    PerEdge,
     /// A new one for each input.
     Mixed,
 }
 
 /// Generates and records the inputs of one run.
-pub(crate) struct Chosen {
+pub(crate) struct InputGenerator {
     program: Arc<Program>,
-    constants: Rc<Constants>,
+    dictionary: Rc<Dictionary>,
     random: Random,
-    plan: Plan,
-    ways: FxHashMap<EdgeId, Way>,
+    strategy: Strategy,
+    by_edge: FxHashMap<EdgeId, Distribution>,
     /// The number of inputs read so far.
     count: i128,
     /// The test vector being mutated.
-    earlier: Rc<[(EdgeId, i128)]>,
+    parent: Rc<[(EdgeId, i128)]>,
     /// The length of its prefix that is reused, as long as the same edges read inputs.
     prefix: usize,
     /// The inverse mutation probability of each input in the prefix; 0 for none.
@@ -93,31 +95,33 @@ pub(crate) struct Chosen {
     pub(crate) bytes: Vec<(u64, u8)>,
 }
 
-impl Chosen {
+impl InputGenerator {
     /// The generator for run `number`: a seed run, a sweep, or a random strategy.
     pub(crate) fn new(
         program: &Arc<Program>,
-        constants: &Rc<Constants>,
+        dictionary: &Rc<Dictionary>,
         number: u64,
         mut random: Random,
     ) -> Self {
-        let plan = match PLAIN.get(number as usize) {
-            Some(way) => Plan::Uniform(*way),
-            None if Self::sweeps(number) => Plan::Uniform(Way::Same(i128::from(number / SWEEP))),
+        let strategy = match SEEDS.get(number as usize) {
+            Some(distribution) => Strategy::Uniform(*distribution),
+            None if Self::sweeps(number) => {
+                Strategy::Uniform(Distribution::Same(i128::from(number / SWEEP)))
+            }
             None => match random.below(8) {
-                0 | 1 => Plan::Uniform(way(&mut random)),
-                2..=4 => Plan::PerPlace,
-                _ => Plan::Mixed,
+                0 | 1 => Strategy::Uniform(distribution(&mut random)),
+                2..=4 => Strategy::PerEdge,
+                _ => Strategy::Mixed,
             },
         };
-        Chosen {
+        InputGenerator {
             program: Arc::clone(program),
-            constants: Rc::clone(constants),
+            dictionary: Rc::clone(dictionary),
             random,
-            plan,
-            ways: FxHashMap::default(),
+            strategy,
+            by_edge: FxHashMap::default(),
             count: 0,
-            earlier: Rc::from([]),
+            parent: Rc::from([]),
             prefix: 0,
             change_one_in: 0,
             values: Vec::new(),
@@ -126,7 +130,7 @@ impl Chosen {
     }
 
     /// The number of seed runs.
-    pub(crate) const PLAIN: u64 = PLAIN.len() as u64;
+    pub(crate) const SEEDS: u64 = SEEDS.len() as u64;
 
     /// Whether run `number` is part of the sweep.
     pub(crate) fn sweeps(number: u64) -> bool {
@@ -134,23 +138,23 @@ impl Chosen {
     }
 
     /// Derives the inputs from a corpus entry.
-    pub(crate) fn mutating(mut self, earlier: &Rc<[(EdgeId, i128)]>) -> Self {
-        if earlier.is_empty() {
+    pub(crate) fn mutating(mut self, parent: &Rc<[(EdgeId, i128)]>) -> Self {
+        if parent.is_empty() {
             return self;
         }
         // Either regenerate a suffix or mutate individual inputs.
-        self.earlier = Rc::clone(earlier);
+        self.parent = Rc::clone(parent);
         if self.random.below(2) == 0 {
-            self.prefix = self.random.below(earlier.len() + 1);
+            self.prefix = self.random.below(parent.len() + 1);
         } else {
-            self.prefix = earlier.len();
-            self.change_one_in = [2, 4, 16, earlier.len().max(2)][self.random.below(4)];
+            self.prefix = parent.len();
+            self.change_one_in = [2, 4, 16, parent.len().max(2)][self.random.below(4)];
         }
         self
     }
 
     /// Whether the run read any input.
-    pub(crate) fn was_asked(&self) -> bool {
+    pub(crate) fn read_input(&self) -> bool {
         !self.values.is_empty() || !self.bytes.is_empty()
     }
 
@@ -166,75 +170,72 @@ impl Chosen {
 
     fn choose(&mut self, edge: EdgeId, ty: IntTy) -> i128 {
         let random = &mut self.random;
-        let way = match self.plan {
-            Plan::Uniform(way) => way,
-            Plan::Mixed => way(random),
-            Plan::PerPlace => *self.ways.entry(edge).or_insert_with(|| match random.below(6) {
-                0 | 1 => Way::Same(small(random)),
-                // The worst case of a loop often needs the same input in every iteration.
-                2 => Way::Same(self.constants.integer(random)),
-                _ => way(random),
-            }),
+        let distribution = match self.strategy {
+            Strategy::Uniform(distribution) => distribution,
+            Strategy::Mixed => distribution(random),
+            Strategy::PerEdge => {
+                *self.by_edge.entry(edge).or_insert_with(|| match random.below(6) {
+                    0 | 1 => Distribution::Same(small(random)),
+                    // The worst case of a loop often needs the same input in every iteration.
+                    2 => Distribution::Same(self.dictionary.integer(random)),
+                    _ => distribution(random),
+                })
+            }
         };
         let float = match &self.program.edge(edge).op {
             Op::Havoc { var, .. } => self.program.var(*var).float,
             _ => None,
         };
         match float {
-            Some(float) => self.float(way, float),
-            None => self.integer(way, ty),
+            Some(float) => self.float(distribution, float),
+            None => self.integer(distribution, ty),
         }
     }
 
-    fn integer(&mut self, way: Way, ty: IntTy) -> i128 {
+    fn integer(&mut self, distribution: Distribution, ty: IntTy) -> i128 {
         let random = &mut self.random;
-        let value = match way {
-            Way::Same(value) => value,
-            Way::Small => small(random),
-            Way::Bit => random.below(2) as i128,
-            Way::Medium => random.below(1152) as i128 - 128,
-            Way::Rarely(one_in) => i128::from(random.below(one_in) > 0),
-            Way::Constant => self.constants.integer(random),
-            Way::Extreme => match random.below(6) {
+        let value = match distribution {
+            Distribution::Same(value) => value,
+            Distribution::Small => small(random),
+            Distribution::Bit => random.below(2) as i128,
+            Distribution::Medium => random.below(1152) as i128 - 128,
+            Distribution::Rarely(one_in) => i128::from(random.below(one_in) > 0),
+            Distribution::Constant => self.dictionary.integer(random),
+            Distribution::Extreme => match random.below(6) {
                 0 => ty.max() - 1,
                 1 => ty.min() + 1,
                 2 | 3 => ty.max(),
                 _ => ty.min(),
             },
-            Way::Any => i128::from(random.next()),
-            Way::Counting => self.count,
-            Way::CountingDown => -self.count,
+            Distribution::Any => i128::from(random.next()),
+            Distribution::Counting => self.count,
+            Distribution::CountingDown => -self.count,
         };
         ty.wrap(value)
     }
 
-    fn float(&mut self, way: Way, ty: FloatTy) -> i128 {
+    fn float(&mut self, distribution: Distribution, ty: FloatTy) -> i128 {
         let random = &mut self.random;
-        let value = match way {
-            Way::Same(value) => value as f64,
-            Way::Rarely(one_in) => f64::from(u8::from(random.below(one_in) > 0)),
-            Way::Small | Way::Bit => [-1.0, 0.0, 0.5, 1.0, 2.0, -0.5, 1.5, 10.0][random.below(8)],
-            Way::Medium => (random.next() >> 11) as f64 / (1u64 << 53) as f64 * 200.0 - 100.0,
-            Way::Constant => match self.constants.doubles.len() {
+        let value = match distribution {
+            Distribution::Same(value) => value as f64,
+            Distribution::Rarely(one_in) => f64::from(u8::from(random.below(one_in) > 0)),
+            Distribution::Small | Distribution::Bit => {
+                [-1.0, 0.0, 0.5, 1.0, 2.0, -0.5, 1.5, 10.0][random.below(8)]
+            }
+            Distribution::Medium => {
+                (random.next() >> 11) as f64 / (1u64 << 53) as f64 * 200.0 - 100.0
+            }
+            Distribution::Constant => match self.dictionary.doubles.len() {
                 0 => small(random) as f64,
                 n => {
-                    let value = self.constants.doubles[random.below(n)];
+                    let value = self.dictionary.doubles[random.below(n)];
                     [value, value, value.next_up(), value.next_down(), -value][random.below(5)]
                 }
             },
-            Way::Extreme => [
-                0.0,
-                -0.0,
-                f64::MAX,
-                f64::MIN_POSITIVE,
-                f64::INFINITY,
-                f64::NEG_INFINITY,
-                f64::NAN,
-                5e-324,
-            ][random.below(8)],
-            Way::Any => f64::from_bits(random.next()),
-            Way::Counting => self.count as f64,
-            Way::CountingDown => -self.count as f64,
+            Distribution::Extreme => EXTREME_FLOATS[random.below(8)],
+            Distribution::Any => f64::from_bits(random.next()),
+            Distribution::Counting => self.count as f64,
+            Distribution::CountingDown => -self.count as f64,
         };
         match ty {
             FloatTy::F32 => i128::from((value as f32).to_bits()),
@@ -243,14 +244,14 @@ impl Chosen {
     }
 }
 
-impl Inputs for Chosen {
+impl Inputs for InputGenerator {
     fn value(&mut self, asked: Asked, ty: IntTy) -> Option<i128> {
         let at = self.values.len();
         if at >= MAX_INPUTS {
             return None;
         }
         self.count += 1;
-        let kept = match self.earlier[..self.prefix].get(at) {
+        let kept = match self.parent[..self.prefix].get(at) {
             Some((edge, value)) if *edge == asked.edge => (self.change_one_in == 0
                 || self.random.below(self.change_one_in) != 0)
                 .then_some(*value),
@@ -264,8 +265,8 @@ impl Inputs for Chosen {
         let value = match kept {
             Some(value) => value,
             None => {
-                let truth = matches!(self.program.edge(asked.edge).op,
-                    Op::Havoc { var, .. } if self.program.var(var).truth);
+                let op = &self.program.edge(asked.edge).op;
+                let truth = matches!(op, Op::Havoc { var, .. } if self.program.var(*var).truth);
                 let mut value = self.choose(asked.edge, ty);
                 if self.is_argument_count(asked.edge) {
                     value = value.rem_euclid(MOST_ARGUMENTS as i128);
@@ -295,15 +296,15 @@ impl Inputs for Chosen {
     }
 }
 
-fn way(random: &mut Random) -> Way {
+fn distribution(random: &mut Random) -> Distribution {
     match random.below(16) {
-        0..=3 => Way::Small,
-        4 | 5 => Way::Bit,
-        6 => Way::Medium,
-        7..=11 => Way::Constant,
-        12 | 13 => Way::Extreme,
-        14 => Way::Any,
-        _ if random.below(2) == 0 => Way::CountingDown,
-        _ => Way::Counting,
+        0..=3 => Distribution::Small,
+        4 | 5 => Distribution::Bit,
+        6 => Distribution::Medium,
+        7..=11 => Distribution::Constant,
+        12 | 13 => Distribution::Extreme,
+        14 => Distribution::Any,
+        _ if random.below(2) == 0 => Distribution::CountingDown,
+        _ => Distribution::Counting,
     }
 }

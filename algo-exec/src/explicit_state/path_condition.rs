@@ -5,6 +5,8 @@
 //! Orders are closed under transitivity and propagated to the intervals. This is incomplete but
 //! sound: an undetected contradiction only keeps an infeasible state.
 
+use numeric::Interval;
+
 /// Names an input or another unknown value.
 pub(crate) type Symbol = u32;
 
@@ -26,7 +28,7 @@ pub(crate) enum Order {
 }
 
 impl Order {
-    fn turned(self) -> Order {
+    fn flipped(self) -> Order {
         match self {
             Order::Less => Order::Greater,
             Order::LessOrEqual => Order::GreaterOrEqual,
@@ -43,8 +45,8 @@ pub(crate) struct Contradiction;
 
 /// A conjunction of constraints on symbols.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
-pub(crate) struct Symbols {
-    bounds: Vec<(i128, i128)>,
+pub(crate) struct PathCondition {
+    bounds: Vec<Interval>,
     /// Union-find parents.
     same: Vec<Symbol>,
     /// At most one entry for each pair.
@@ -53,11 +55,11 @@ pub(crate) struct Symbols {
     holes: Vec<(Symbol, i128)>,
 }
 
-impl Symbols {
+impl PathCondition {
     /// A new symbol.
-    pub(crate) fn add(&mut self, low: i128, high: i128) -> Symbol {
+    pub(crate) fn add(&mut self, bounds: Interval) -> Symbol {
         let symbol = self.bounds.len() as Symbol;
-        self.bounds.push((low, high));
+        self.bounds.push(bounds);
         self.same.push(symbol);
         symbol
     }
@@ -74,7 +76,7 @@ impl Symbols {
         symbol
     }
 
-    pub(crate) fn bounds(&self, symbol: Symbol) -> (i128, i128) {
+    pub(crate) fn bounds(&self, symbol: Symbol) -> Interval {
         self.bounds[self.representative(symbol) as usize]
     }
 
@@ -89,7 +91,7 @@ impl Symbols {
             if (x, y) == (a, b) {
                 Some(order)
             } else if (x, y) == (b, a) {
-                Some(order.turned())
+                Some(order.flipped())
             } else {
                 None
             }
@@ -106,7 +108,7 @@ impl Symbols {
         for &(x, y, order) in &self.orders {
             let (x, y, order) = match order {
                 Order::Less | Order::LessOrEqual => (x, y, order),
-                Order::Greater | Order::GreaterOrEqual => (y, x, order.turned()),
+                Order::Greater | Order::GreaterOrEqual => (y, x, order.flipped()),
                 Order::Different => continue,
             };
             if y == a {
@@ -161,18 +163,16 @@ impl Symbols {
         if matches!(self.order(a, b), Some(Order::Less | Order::Greater | Order::Different)) {
             return Err(Contradiction);
         }
-        let (low, high) = self.bounds[b as usize];
+        let bounds = self.bounds[b as usize];
         self.same[b as usize] = a;
-        let (others, orders) =
-            std::mem::take(&mut self.orders).into_iter().partition(|&(x, y, _)| x == b || y == b);
-        self.orders = orders;
-        let others: Vec<(Symbol, Symbol, Order)> = others;
+        let others: Vec<_> =
+            self.orders.extract_if(.., |&mut (x, y, _)| x == b || y == b).collect();
         for hole in &mut self.holes {
             if hole.0 == b {
                 hole.0 = a;
             }
         }
-        self.restrict(a, low, high)?;
+        self.restrict(a, bounds)?;
         self.tighten(a)?;
         for (x, y, order) in others {
             let (x, y) = (self.representative(x), self.representative(y));
@@ -209,12 +209,11 @@ impl Symbols {
     pub(crate) fn restrict(
         &mut self,
         symbol: Symbol,
-        low: i128,
-        high: i128,
+        bounds: Interval,
     ) -> Result<(), Contradiction> {
         let symbol = self.representative(symbol) as usize;
         let old = self.bounds[symbol];
-        self.bounds[symbol] = (old.0.max(low), old.1.min(high));
+        self.bounds[symbol] = old.meet(bounds);
         self.tighten(symbol as Symbol)?;
         if self.bounds[symbol] == old { Ok(()) } else { self.propagate() }
     }
@@ -228,7 +227,7 @@ impl Symbols {
     }
 
     fn puncture(&mut self, symbol: Symbol, value: i128) -> Result<(), Contradiction> {
-        let (low, high) = self.bounds[symbol as usize];
+        let Interval { low, high } = self.bounds[symbol as usize];
         if low <= value && value <= high && !self.excludes(symbol, value) {
             self.holes.push((symbol, value));
             self.tighten(symbol)?;
@@ -238,14 +237,14 @@ impl Symbols {
 
     /// Moves a representative's bounds past excluded values.
     fn tighten(&mut self, symbol: Symbol) -> Result<(), Contradiction> {
-        let (mut low, mut high) = self.bounds[symbol as usize];
+        let Interval { mut low, mut high } = self.bounds[symbol as usize];
         while low <= high && self.excludes(symbol, low) {
             low += 1;
         }
         while low < high && self.excludes(symbol, high) {
             high -= 1;
         }
-        self.bounds[symbol as usize] = (low, high);
+        self.bounds[symbol as usize] = Interval { low, high };
         if low > high { Err(Contradiction) } else { Ok(()) }
     }
 
@@ -257,14 +256,14 @@ impl Symbols {
             }
         }
         let bounds = &mut self.bounds[symbol as usize];
-        *bounds = (bounds.0 + by, bounds.1 + by);
+        *bounds = *bounds + Interval::constant(by);
     }
 
     /// Extends the symbol's interval and drops its excluded values.
-    pub(crate) fn widen(&mut self, symbol: Symbol, low: i128, high: i128) {
+    pub(crate) fn widen(&mut self, symbol: Symbol, bounds: Interval) {
         let symbol = self.representative(symbol) as usize;
         let old = self.bounds[symbol];
-        self.bounds[symbol] = (old.0.min(low), old.1.max(high));
+        self.bounds[symbol] = old.join(bounds);
         self.holes.retain(|&(other, _)| other as usize != symbol);
     }
 
@@ -275,7 +274,7 @@ impl Symbols {
                 return;
             }
             if (entry.0, entry.1) == (b, a) {
-                entry.2 = order.turned();
+                entry.2 = order.flipped();
                 return;
             }
         }
@@ -288,26 +287,22 @@ impl Symbols {
             let mut changed = false;
             for at in 0..self.orders.len() {
                 let (x, y, order) = self.orders[at];
-                let (a, b, order) = match order {
-                    Order::Less | Order::LessOrEqual | Order::Different => {
-                        (x as usize, y as usize, order)
-                    }
-                    Order::Greater | Order::GreaterOrEqual => {
-                        (y as usize, x as usize, order.turned())
-                    }
-                };
+                let descending = matches!(order, Order::Greater | Order::GreaterOrEqual);
+                let (x, y, order) =
+                    if descending { (y, x, order.flipped()) } else { (x, y, order) };
+                let (a, b) = (x as usize, y as usize);
                 let (first, second) = (self.bounds[a], self.bounds[b]);
                 if order == Order::Different {
-                    if first.0 == first.1 {
-                        self.puncture(b as Symbol, first.0)?;
+                    if first.low == first.high {
+                        self.puncture(b as Symbol, first.low)?;
                     }
-                    if second.0 == second.1 {
-                        self.puncture(a as Symbol, second.0)?;
+                    if second.low == second.high {
+                        self.puncture(a as Symbol, second.low)?;
                     }
                 } else {
                     let gap = i128::from(order == Order::Less);
-                    self.bounds[a].1 = first.1.min(second.1 - gap);
-                    self.bounds[b].0 = second.0.max(first.0 + gap);
+                    self.bounds[a].high = first.high.min(second.high - gap);
+                    self.bounds[b].low = second.low.max(first.low + gap);
                     self.tighten(a as Symbol)?;
                     self.tighten(b as Symbol)?;
                 }
@@ -322,7 +317,7 @@ impl Symbols {
 
     /// Projects onto the distinct representatives `kept`, renumbered in that order. Drops
     /// constraints implied by the intervals.
-    pub(crate) fn select(&self, kept: &[Symbol]) -> Symbols {
+    pub(crate) fn select(&self, kept: &[Symbol]) -> PathCondition {
         let mut position = vec![Symbol::MAX; self.bounds.len()];
         for (new, &old) in kept.iter().enumerate() {
             position[old as usize] = new as Symbol;
@@ -334,16 +329,16 @@ impl Symbols {
                 continue;
             }
             if a > b {
-                (a, b, order) = (b, a, order.turned());
+                (a, b, order) = (b, a, order.flipped());
             }
             let (first, second) =
                 (self.bounds[kept[a as usize] as usize], self.bounds[kept[b as usize] as usize]);
             let implied = match order {
-                Order::Less => first.1 < second.0,
-                Order::LessOrEqual => first.1 <= second.0,
-                Order::Different => first.1 < second.0 || second.1 < first.0,
-                Order::GreaterOrEqual => second.1 <= first.0,
-                Order::Greater => second.1 < first.0,
+                Order::Less => first.high < second.low,
+                Order::LessOrEqual => first.high <= second.low,
+                Order::Different => first.high < second.low || second.high < first.low,
+                Order::GreaterOrEqual => second.high <= first.low,
+                Order::Greater => second.high < first.low,
             };
             if !implied {
                 orders.push((a, b, order));
@@ -352,19 +347,14 @@ impl Symbols {
         orders.sort_unstable_by_key(|&(a, b, _)| (a, b));
         let mut holes: Vec<(Symbol, i128)> = Vec::new();
         for &(symbol, value) in &self.holes {
-            let (low, high) = self.bounds[symbol as usize];
+            let Interval { low, high } = self.bounds[symbol as usize];
             if position[symbol as usize] != Symbol::MAX && low < value && value < high {
                 holes.push((position[symbol as usize], value));
             }
         }
         holes.sort_unstable();
         holes.truncate(MAX_HOLES);
-        Symbols {
-            holes,
-            bounds: kept.iter().map(|&old| self.bounds[old as usize]).collect(),
-            same: (0..kept.len() as Symbol).collect(),
-            orders,
-        }
+        Self::restore(kept.iter().map(|&old| self.bounds[old as usize]).collect(), orders, holes)
     }
 
     /// All orders, in which only representatives occur.
@@ -379,30 +369,30 @@ impl Symbols {
 
     /// Reassembles the result of [`Self::select`].
     pub(crate) fn restore(
-        bounds: Vec<(i128, i128)>,
+        bounds: Vec<Interval>,
         orders: Vec<(Symbol, Symbol, Order)>,
         holes: Vec<(Symbol, i128)>,
     ) -> Self {
         let same = (0..bounds.len() as Symbol).collect();
-        Symbols { bounds, same, orders, holes }
+        PathCondition { bounds, same, orders, holes }
     }
 
     /// Searches for a model. `None` does not imply unsatisfiability.
     pub(crate) fn solve(&self) -> Option<Vec<i128>> {
         let mut ordered: Vec<Symbol> = self.orders.iter().flat_map(|&(a, b, _)| [a, b]).collect();
-        ordered.sort_by_key(|&symbol| (self.bounds(symbol).1 - self.bounds(symbol).0, symbol));
+        ordered.sort_by_key(|&symbol| (self.bounds(symbol).high - self.bounds(symbol).low, symbol));
         ordered.dedup();
         let mut solved = self.search(&ordered)?;
         for symbol in 0..self.count() as Symbol {
             let first = solved.candidates(symbol).find(|&value| !solved.excludes(symbol, value))?;
-            solved.restrict(symbol, first, first).ok()?;
+            solved.restrict(symbol, Interval::constant(first)).ok()?;
         }
-        Some((0..self.count() as Symbol).map(|symbol| solved.bounds(symbol).0).collect())
+        Some((0..self.count() as Symbol).map(|symbol| solved.bounds(symbol).low).collect())
     }
 
     /// Assigns the symbols by backtracking search.
-    fn search(&self, symbols: &[Symbol]) -> Option<Symbols> {
-        let candidates = |known: &Symbols, depth: usize| {
+    fn search(&self, symbols: &[Symbol]) -> Option<PathCondition> {
+        let candidates = |known: &PathCondition, depth: usize| {
             symbols.get(depth).map(|&symbol| known.candidates(symbol))
         };
         let Some(first) = candidates(self, 0) else { return Some(self.clone()) };
@@ -415,7 +405,7 @@ impl Symbols {
                 continue;
             };
             let mut next = known.clone();
-            if next.restrict(symbols[depth - 1], value, value).is_err() {
+            if next.restrict(symbols[depth - 1], Interval::constant(value)).is_err() {
                 continue;
             }
             let Some(values) = candidates(&next, depth) else { return Some(next) };
@@ -426,7 +416,7 @@ impl Symbols {
 
     /// The values to try for a symbol.
     fn candidates(&self, symbol: Symbol) -> impl Iterator<Item = i128> + use<> {
-        let (low, high) = self.bounds(symbol);
+        let Interval { low, high } = self.bounds(symbol);
         // Zero gives readable counterexamples.
         let zero = (low <= 0 && 0 <= high).then_some(0);
         let first = low..=high.min(low.saturating_add(300));
@@ -440,14 +430,14 @@ mod tests {
 
     #[test]
     fn orders_are_transitive_and_reach_the_bounds() {
-        let mut symbols = Symbols::default();
-        let [a, b, c] = [0, 0, 0].map(|_| symbols.add(0, 9));
+        let mut symbols = PathCondition::default();
+        let [a, b, c] = [0, 0, 0].map(|_| symbols.add(Interval::new(0, 9)));
         symbols.less(a, b, true).unwrap();
         symbols.less(b, c, false).unwrap();
         assert_eq!(symbols.order(c, a), Some(Order::Greater));
         assert_eq!(
             (symbols.bounds(a), symbols.bounds(b), symbols.bounds(c)),
-            ((0, 8), (1, 9), (1, 9))
+            (Interval::new(0, 8), Interval::new(1, 9), Interval::new(1, 9))
         );
         assert_eq!(symbols.clone().less(c, a, false), Err(Contradiction));
         symbols.less(c, b, false).unwrap();
@@ -457,8 +447,8 @@ mod tests {
 
     #[test]
     fn very_many_orders_are_not_closed() {
-        let mut symbols = Symbols::default();
-        let all: Vec<Symbol> = (0..200).map(|_| symbols.add(0, 999)).collect();
+        let mut symbols = PathCondition::default();
+        let all: Vec<Symbol> = (0..200).map(|_| symbols.add(Interval::new(0, 999))).collect();
         for pair in all.windows(2) {
             symbols.less(pair[0], pair[1], true).unwrap();
         }
@@ -470,9 +460,9 @@ mod tests {
     }
 
     #[test]
-    fn what_differs_and_is_not_greater_is_less() {
-        let mut symbols = Symbols::default();
-        let [a, b] = [0, 0].map(|_| symbols.add(-5, 5));
+    fn disequality_makes_an_order_strict() {
+        let mut symbols = PathCondition::default();
+        let [a, b] = [0, 0].map(|_| symbols.add(Interval::new(-5, 5)));
         symbols.different(a, b).unwrap();
         assert_eq!(symbols.clone().equal(a, b), Err(Contradiction));
         symbols.less(a, b, false).unwrap();
@@ -480,21 +470,21 @@ mod tests {
     }
 
     #[test]
-    fn equal_symbols_share_what_is_known() {
-        let mut symbols = Symbols::default();
-        let [a, b, c] = [0, 0, 0].map(|_| symbols.add(0, 99));
+    fn equal_symbols_share_constraints() {
+        let mut symbols = PathCondition::default();
+        let [a, b, c] = [0, 0, 0].map(|_| symbols.add(Interval::new(0, 99)));
         symbols.less(b, c, true).unwrap();
-        symbols.restrict(a, 50, 99).unwrap();
+        symbols.restrict(a, Interval::new(50, 99)).unwrap();
         symbols.equal(a, b).unwrap();
-        assert_eq!(symbols.bounds(b), (50, 98));
+        assert_eq!(symbols.bounds(b), Interval::new(50, 98));
         assert_eq!(symbols.clone().less(c, a, false), Err(Contradiction));
-        assert_eq!(symbols.bounds(c), (51, 99));
+        assert_eq!(symbols.bounds(c), Interval::new(51, 99));
     }
 
     #[test]
     fn a_solution_fulfils_all_constraints() {
-        let mut symbols = Symbols::default();
-        let all: Vec<Symbol> = (0..4).map(|_| symbols.add(0, 3)).collect();
+        let mut symbols = PathCondition::default();
+        let all: Vec<Symbol> = (0..4).map(|_| symbols.add(Interval::new(0, 3))).collect();
         for (i, &a) in all.iter().enumerate() {
             for &b in &all[i + 1..] {
                 symbols.different(a, b).unwrap();
@@ -510,9 +500,9 @@ mod tests {
     #[test]
     fn a_solution_is_searched_for() {
         // Three distinct values below `top`: bounds propagation alone misses this.
-        let mut symbols = Symbols::default();
-        let top = symbols.add(-5, 100);
-        let below: Vec<Symbol> = (0..3).map(|_| symbols.add(0, 126)).collect();
+        let mut symbols = PathCondition::default();
+        let top = symbols.add(Interval::new(-5, 100));
+        let below: Vec<Symbol> = (0..3).map(|_| symbols.add(Interval::new(0, 126))).collect();
         for &symbol in &below {
             symbols.less(symbol, top, true).unwrap();
         }
@@ -523,8 +513,8 @@ mod tests {
         let values = symbols.solve().unwrap();
         assert_eq!(values[0], 4);
         // Pigeonhole.
-        let mut symbols = Symbols::default();
-        let all: Vec<Symbol> = (0..4).map(|_| symbols.add(0, 2)).collect();
+        let mut symbols = PathCondition::default();
+        let all: Vec<Symbol> = (0..4).map(|_| symbols.add(Interval::new(0, 2))).collect();
         for (i, &a) in all.iter().enumerate() {
             for &b in &all[i + 1..] {
                 symbols.different(a, b).unwrap();

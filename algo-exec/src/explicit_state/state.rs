@@ -2,20 +2,11 @@
 //! Symbolic states and their canonical byte encoding.
 
 use cfa::{EdgeId, IntTy, NodeId, RegionId, VarId};
+use numeric::Interval;
 
-use super::eval::Known;
 use super::memory::{Cell, Memory, Zeros};
-use super::symbols::{Contradiction, Order, Symbol, Symbols};
-
-/// The value of a variable.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Val {
-    /// Unconstrained, or dead.
-    Any,
-    Const(i128),
-    /// The symbol plus this number, as mathematical integers; in the range of the variable's type.
-    Sym(Symbol, i128),
-}
+use super::path_condition::{Contradiction, Order, PathCondition, Symbol};
+use super::value::{Operand, Val};
 
 /// A case split that the next step needs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -29,7 +20,7 @@ pub(crate) enum Split {
     /// `first == second`.
     Equal(Symbol, Symbol),
     /// No fork: an unconstrained variable needs a fresh symbol.
-    Named(VarId),
+    Fresh(VarId),
 }
 
 /// A location, call stack, valuation and path condition.
@@ -40,7 +31,7 @@ pub(crate) struct State {
     pub(crate) calls: Vec<EdgeId>,
     pub(crate) vars: Vec<Val>,
     pub(crate) memory: Memory,
-    pub(crate) symbols: Symbols,
+    pub(crate) symbols: PathCondition,
 }
 
 impl State {
@@ -54,7 +45,7 @@ impl State {
         match value {
             Val::Sym(symbol, offset) => {
                 let symbol = self.symbols.representative(symbol);
-                let (low, high) = self.symbols.bounds(symbol);
+                let Interval { low, high } = self.symbols.bounds(symbol);
                 if low == high { Val::Const(low + offset) } else { Val::Sym(symbol, offset) }
             }
             value => value,
@@ -62,33 +53,38 @@ impl State {
     }
 
     /// A new symbol within the bounds.
-    pub(crate) fn fresh(&mut self, low: i128, high: i128) -> Val {
-        if low == high { Val::Const(low) } else { Val::Sym(self.symbols.add(low, high), 0) }
+    pub(crate) fn fresh(&mut self, bounds: Interval) -> Val {
+        bounds.as_constant().map_or_else(|| Val::Sym(self.symbols.add(bounds), 0), Val::Const)
+    }
+
+    /// The interval of a value; `None` if it is unconstrained.
+    #[inline]
+    pub(crate) fn bounds(&self, value: Val) -> Option<Interval> {
+        value.known().map(|known| known.bounds(&self.symbols))
     }
 
     /// Converts an evaluation result, introducing a fresh symbol for an interval.
-    pub(crate) fn value(&mut self, known: Known) -> Val {
+    pub(crate) fn value(&mut self, known: Operand) -> Val {
         match known {
-            Known::Const(value) => Val::Const(value),
-            Known::Sym(symbol, offset) => Val::Sym(symbol, offset),
-            Known::Range(low, high) => self.fresh(low, high),
+            Operand::Const(value) => Val::Const(value),
+            Operand::Sym(symbol, offset) => Val::Sym(symbol, offset),
+            Operand::Range(bounds) => self.fresh(bounds),
         }
     }
 
     /// Adds one side of a split to the path condition.
     pub(crate) fn assume(&mut self, split: Split, truth: bool) -> Result<(), Contradiction> {
+        let symbols = &mut self.symbols;
         match (split, truth) {
-            (Split::AtMost(symbol, bound), true) => self.symbols.restrict(symbol, i128::MIN, bound),
-            (Split::AtMost(symbol, bound), false) => {
-                self.symbols.restrict(symbol, bound + 1, i128::MAX)
-            }
-            (Split::Is(symbol, value), true) => self.symbols.restrict(symbol, value, value),
-            (Split::Is(symbol, value), false) => self.symbols.exclude(symbol, value),
-            (Split::Order(a, b), true) => self.symbols.less(a, b, false),
-            (Split::Order(a, b), false) => self.symbols.less(b, a, true),
-            (Split::Equal(a, b), true) => self.symbols.equal(a, b),
-            (Split::Equal(a, b), false) => self.symbols.different(a, b),
-            (Split::Named(_), _) => Ok(()),
+            (Split::AtMost(a, bound), true) => symbols.restrict(a, Interval::at_most(bound)),
+            (Split::AtMost(a, bound), false) => symbols.restrict(a, Interval::at_least(bound + 1)),
+            (Split::Is(a, value), true) => symbols.restrict(a, Interval::constant(value)),
+            (Split::Is(symbol, value), false) => symbols.exclude(symbol, value),
+            (Split::Order(a, b), true) => symbols.less(a, b, false),
+            (Split::Order(a, b), false) => symbols.less(b, a, true),
+            (Split::Equal(a, b), true) => symbols.equal(a, b),
+            (Split::Equal(a, b), false) => symbols.different(a, b),
+            (Split::Fresh(_), _) => Ok(()),
         }
     }
 
@@ -146,7 +142,7 @@ impl State {
         }
         write(&mut bytes, self.symbols.count() as i128);
         for symbol in 0..self.symbols.count() {
-            let (low, high) = self.symbols.bounds(symbol as Symbol);
+            let Interval { low, high } = self.symbols.bounds(symbol as Symbol);
             write(&mut bytes, low);
             write(&mut bytes, high);
         }
@@ -187,7 +183,8 @@ impl State {
         let mut reader = Reader { bytes, at: 0 };
         let node = NodeId::new(reader.number());
         let calls = (0..reader.number()).map(|_| EdgeId::new(reader.number())).collect();
-        let bounds = (0..reader.number()).map(|_| (reader.read(), reader.read())).collect();
+        let bounds =
+            (0..reader.number()).map(|_| Interval::new(reader.read(), reader.read())).collect();
         let orders = (0..reader.number())
             .map(|_| (reader.number() as Symbol, reader.number() as Symbol, reader.order()))
             .collect();
@@ -200,13 +197,8 @@ impl State {
         while reader.at < bytes.len() {
             vars.push(reader.value());
         }
-        State {
-            node,
-            calls,
-            vars,
-            memory: Memory { heap, zeros, cells },
-            symbols: Symbols::restore(bounds, orders, holes),
-        }
+        let symbols = PathCondition::restore(bounds, orders, holes);
+        State { node, calls, vars, memory: Memory { heap, zeros, cells }, symbols }
     }
 }
 
@@ -282,14 +274,8 @@ impl Reader<'_> {
     }
 
     fn order(&mut self) -> Order {
-        const ALL: [Order; 5] = [
-            Order::Less,
-            Order::LessOrEqual,
-            Order::Different,
-            Order::GreaterOrEqual,
-            Order::Greater,
-        ];
-        ALL[usize::from(self.byte())]
+        use Order::*;
+        [Less, LessOrEqual, Different, GreaterOrEqual, Greater][usize::from(self.byte())]
     }
 }
 
@@ -298,18 +284,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_packed_state_is_the_same_afterwards() {
+    fn unpack_inverts_pack() {
         let mut state = State {
             node: NodeId::new(1000),
             calls: vec![EdgeId::new(3), EdgeId::new(70000)],
             vars: vec![Val::Any, Val::Const(-1), Val::Const(i128::from(u64::MAX))],
             memory: Memory::new(4096),
-            symbols: Symbols::default(),
+            symbols: PathCondition::default(),
         };
         let region = RegionId::new(300);
         state.memory.zero(region, 1 << 60, (1 << 60) + 12);
-        let unused = state.fresh(0, 7);
-        let (a, b) = (state.fresh(i128::from(i64::MIN), 5), state.fresh(-128, 127));
+        let unused = state.fresh(Interval::new(0, 7));
+        let (a, b) = (
+            state.fresh(Interval::new(i128::from(i64::MIN), 5)),
+            state.fresh(Interval::new(-128, 127)),
+        );
         let (Val::Sym(first, _), Val::Sym(second, _)) = (a, b) else { unreachable!() };
         assert_ne!(unused, a);
         state.vars.extend([b, Val::Sym(first, -4), b]);

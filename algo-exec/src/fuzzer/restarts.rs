@@ -8,17 +8,18 @@ const PATIENCE: u32 = 4;
 /// The binary logarithm of the growth factor.
 const RISE: u32 = 3;
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 enum Schedule {
     /// Equal time for each power of two, after Luby, Sinclair and Zuckerman (1993).
+    #[default]
     Mixed,
     /// Grows geometrically until runs complete, for programs without short executions.
     Rising,
 }
 
 /// Interleaves two schedules with equal shares of time.
-#[derive(Clone, Debug)]
-pub(crate) struct Lengths {
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RestartSchedule {
     longest: u64,
     /// Runs of the mixed schedule so far.
     mixed: u64,
@@ -26,9 +27,9 @@ pub(crate) struct Lengths {
     /// Consecutive cut-off runs at the current rising limit.
     cut: u32,
     /// The number of seed runs, the next one to retry, and how many remain at the current limit.
-    ways: u64,
-    way: u64,
-    ways_left: u64,
+    seeds: u64,
+    seed: u64,
+    seeds_left: u64,
     /// Whether any run has completed.
     ended: bool,
     /// Back edges and calls spent by each schedule.
@@ -36,22 +37,11 @@ pub(crate) struct Lengths {
     current: Schedule,
 }
 
-impl Lengths {
-    /// A schedule with limits up to `longest`, for a fuzzer with `ways` seed runs.
-    pub(crate) fn new(longest: u64, ways: u64) -> Self {
+impl RestartSchedule {
+    /// A schedule with limits up to `longest`, for a fuzzer with `seeds` seed runs.
+    pub(crate) fn new(longest: u64, seeds: u64) -> Self {
         let rising = SHORTEST.min(longest);
-        Lengths {
-            longest,
-            mixed: 0,
-            rising,
-            cut: 0,
-            ways,
-            way: 0,
-            ways_left: 0,
-            ended: false,
-            spent: [0; 2],
-            current: Schedule::Mixed,
-        }
+        RestartSchedule { longest, rising, seeds, ..Self::default() }
     }
 
     /// The length limit of the next run.
@@ -70,14 +60,14 @@ impl Lengths {
 
     /// The seed that the current run should retry, if any. Each is retried once when the limit
     /// grows.
-    pub(crate) fn plain(&mut self) -> Option<u64> {
+    pub(crate) fn retry_seed(&mut self) -> Option<u64> {
         if self.current == Schedule::Mixed {
             return None;
         }
-        self.ways_left = self.ways_left.checked_sub(1)?;
-        let way = self.way;
-        self.way = (way + 1) % self.ways;
-        Some(way)
+        self.seeds_left = self.seeds_left.checked_sub(1)?;
+        let seed = self.seed;
+        self.seed = (seed + 1) % self.seeds;
+        Some(seed)
     }
 
     /// Records the length of the current run and whether it was cut off.
@@ -93,7 +83,7 @@ impl Lengths {
             self.cut = 0;
             let longer = (self.rising << RISE).min(self.longest);
             if longer > self.rising {
-                self.ways_left = self.ways;
+                self.seeds_left = self.seeds;
             }
             self.rising = longer;
         }
@@ -106,7 +96,7 @@ mod tests {
 
     /// The lengths of runs of a program whose every run takes `needed`.
     fn lengths(needed: u64, runs: usize) -> Vec<u64> {
-        let mut lengths = Lengths::new(1 << 20, 7);
+        let mut lengths = RestartSchedule::new(1 << 20, 7);
         (0..runs)
             .map(|_| {
                 let length = lengths.next();
@@ -134,24 +124,24 @@ mod tests {
     }
 
     #[test]
-    fn plain_inputs_are_tried_again_when_runs_become_longer() {
-        let mut lengths = Lengths::new(1 << 30, 7);
+    fn seeds_are_retried_when_the_limit_grows() {
+        let mut lengths = RestartSchedule::new(1 << 30, 7);
         let mut tried = Vec::new();
         for _ in 0..2000 {
             let length = lengths.next();
-            let plain = lengths.plain();
-            tried.extend(plain.filter(|_| length >= 100_000));
+            let retry_seed = lengths.retry_seed();
+            tried.extend(retry_seed.filter(|_| length >= 100_000));
             // Only the last seed completes in under a million steps.
-            let needed = if plain.is_some_and(|way| way < 6) { 1_000_000 } else { 100_000 };
+            let needed = if retry_seed.is_some_and(|seed| seed < 6) { 1_000_000 } else { 100_000 };
             lengths.ended(length.min(needed), length < needed);
         }
-        assert!((0..7).all(|way| tried.contains(&way)), "{tried:?}");
+        assert!((0..7).all(|seed| tried.contains(&seed)), "{tried:?}");
         assert!(tried.len() < 30, "{} of 2000", tried.len());
     }
 
     #[test]
     fn no_run_is_longer_than_allowed() {
-        let mut lengths = Lengths::new(5000, 7);
+        let mut lengths = RestartSchedule::new(5000, 7);
         for _ in 0..2000 {
             let length = lengths.next();
             assert!((1..=5000).contains(&length));

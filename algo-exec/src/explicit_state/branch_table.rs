@@ -4,8 +4,9 @@
 
 use cfa::liveness::Dying;
 use cfa::{CmpOp, EdgeId, ExprId, ExprKind, NodeId, Op, Program, VarId};
+use numeric::Interval;
 
-use super::state::{State, Val};
+use super::state::State;
 
 /// Sentinel successor: the step needs the general executor.
 const SLOW: u32 = u32::MAX;
@@ -23,13 +24,13 @@ struct Test {
 }
 
 /// The test of each location.
-pub(crate) struct Quick {
+pub(crate) struct BranchTable {
     tests: Vec<Test>,
 }
 
-impl Quick {
+impl BranchTable {
     pub(crate) fn new(program: &Program, dying: &Dying) -> Self {
-        Quick { tests: program.node_ids().map(|node| test(program, dying, node)).collect() }
+        BranchTable { tests: program.node_ids().map(|node| test(program, dying, node)).collect() }
     }
 
     /// The successor location, if the table decides it.
@@ -38,14 +39,7 @@ impl Quick {
         if test.inside == test.outside {
             return (test.inside != SLOW).then(|| NodeId::new(test.inside as usize));
         }
-        let (low, high) = match state.vars[test.var as usize] {
-            Val::Any => return None,
-            Val::Const(value) => (value, value),
-            Val::Sym(symbol, offset) => {
-                let (low, high) = state.symbols.bounds(symbol);
-                (low + offset, high + offset)
-            }
-        };
+        let Interval { low, high } = state.bounds(state.vars[test.var as usize])?;
         let next = if i128::from(test.low) <= low && high <= i128::from(test.high) {
             test.inside
         } else if high < i128::from(test.low) || i128::from(test.high) < low {
@@ -61,15 +55,17 @@ fn test(program: &Program, dying: &Dying, node: NodeId) -> Test {
     let slow = Test { low: 0, high: 0, var: 0, inside: SLOW, outside: SLOW };
     let leaving = &program.node(node).leaving;
     // Edges that kill variables need the general executor.
-    let behind = |edge: EdgeId| {
+    let successor = |edge: EdgeId| {
         if dying.behind(edge).is_empty() { program.edge(edge).dst.index() as u32 } else { SLOW }
     };
     match (leaving.as_slice(), leaving.first().map(|&edge| &program.edge(edge).op)) {
-        (&[edge], Some(Op::Skip)) => Test { inside: behind(edge), outside: behind(edge), ..slow },
+        (&[edge], Some(Op::Skip)) => {
+            Test { inside: successor(edge), outside: successor(edge), ..slow }
+        }
         (&[first, second], Some(&Op::Assume { cond, truth })) => {
             let Some((var, low, high, within)) = bounds(program, cond) else { return slow };
             let (inside, outside) = if within == truth { (first, second) } else { (second, first) };
-            let (inside, outside) = (behind(inside), behind(outside));
+            let (inside, outside) = (successor(inside), successor(outside));
             // Equal successors encode an unconditional jump.
             if inside == outside {
                 slow
@@ -93,26 +89,16 @@ fn bounds(program: &Program, cond: ExprId) -> Option<(VarId, i64, i64, bool)> {
             (var, (low, high), !within)
         }
         ExprKind::Cmp(op, left, right) => {
-            let (var, bounds) = match (&exprs.get(left).kind, &exprs.get(right).kind) {
-                (&ExprKind::Var(var), _) => {
-                    let value = number(right)?;
-                    let bounds = match op {
-                        CmpOp::Eq | CmpOp::Ne => (value, value),
-                        CmpOp::Le => (i64::MIN, value),
-                        CmpOp::Lt => (i64::MIN, value.checked_sub(1)?),
-                    };
-                    (var, bounds)
-                }
-                (_, &ExprKind::Var(var)) => {
-                    let value = number(left)?;
-                    let bounds = match op {
-                        CmpOp::Eq | CmpOp::Ne => (value, value),
-                        CmpOp::Le => (value, i64::MAX),
-                        CmpOp::Lt => (value.checked_add(1)?, i64::MAX),
-                    };
-                    (var, bounds)
-                }
+            let (var, value, on_left) = match (exprs.get(left).kind, exprs.get(right).kind) {
+                (ExprKind::Var(var), _) => (var, number(right)?, true),
+                (_, ExprKind::Var(var)) => (var, number(left)?, false),
                 _ => return None,
+            };
+            let gap = i64::from(op == CmpOp::Lt);
+            let bounds = match op {
+                CmpOp::Eq | CmpOp::Ne => (value, value),
+                CmpOp::Le | CmpOp::Lt if on_left => (i64::MIN, value.checked_sub(gap)?),
+                CmpOp::Le | CmpOp::Lt => (value.checked_add(gap)?, i64::MAX),
             };
             (var, bounds, op != CmpOp::Ne)
         }

@@ -5,94 +5,86 @@
 //! it reads, and the next run increments the last one that has values left.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_cegar::replay;
 use cfa::ir::{HavocOrigin, Op};
-use cfa::machine::{Asked, Code, End, Inputs, Machine, Setup, Storage};
+use cfa::machine::{Asked, End, Inputs, Machine, Storage};
 use cfa::{EdgeId, IntTy, NodeId, Program};
-use cpa_core::{Cx, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Cx, Engine, Outcome, Statistics, Stop, Verdict};
 
-use crate::execution::no_answer;
-use crate::looks::{Looks, SLICE, report_runs};
-use crate::playback::counterexample;
-use crate::settled;
+use crate::progress::{ProgressSampler, SLICE, report_runs};
+use crate::verdicts::{Problem, TestVector};
 
 /// Inclusive bounds for the input read at each edge. Reading any other input is inconclusive.
-pub type Ranges = BTreeMap<EdgeId, (i128, i128)>;
+pub type InputBounds = BTreeMap<EdgeId, (i128, i128)>;
 
 /// Executes a program with every combination of inputs. Resumable.
-pub struct Exhaustive {
-    program: Arc<Program>,
-    targets: BTreeSet<NodeId>,
-    max_bytes: usize,
+pub struct InputEnumeration {
+    problem: Problem,
     machine: Option<Machine>,
-    odometer: Odometer,
+    enumerator: Enumerator,
     runs: u64,
     verdict: Option<Verdict>,
 }
 
-impl Exhaustive {
+impl Engine for InputEnumeration {
+    fn run(&mut self, cx: &mut Cx) -> Outcome {
+        let result = self.verdict.take().map_or_else(|| self.search(cx), Ok);
+        self.verdict = result.as_ref().ok().cloned();
+        self.problem.outcome(result)
+    }
+
+    fn statistics(&self) -> Statistics {
+        Statistics::default().with("Number of enumerated executions", self.runs)
+    }
+}
+
+impl InputEnumeration {
     /// Prepares the enumeration; `max_bytes` limits the program's memory. For a proof to be sound,
-    /// no execution with an input outside `ranges` may reach a target.
+    /// no execution with an input outside `bounds` may reach a target.
     pub fn new(
         program: Arc<Program>,
         targets: BTreeSet<NodeId>,
-        ranges: Ranges,
+        bounds: InputBounds,
         max_bytes: usize,
     ) -> Self {
-        let ranges = with_truths(&program, ranges);
-        let odometer = Odometer { ranges, choices: Vec::new(), at: 0 };
-        Exhaustive { program, targets, max_bytes, machine: None, odometer, runs: 0, verdict: None }
+        let bounds = with_boolean_inputs(&program, bounds);
+        let enumerator = Enumerator { bounds, choices: Vec::new(), at: 0 };
+        let problem = Problem { program, targets, max_bytes };
+        Self { problem, machine: None, enumerator, runs: 0, verdict: None }
     }
 
-    /// The number of executions so far.
-    pub fn runs(&self) -> u64 {
-        self.runs
-    }
-
-    /// Runs until there is a verdict. After a timeout or cancellation it can be run again and goes on where it was.
-    pub fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let result = self.verdict.take().map_or_else(|| self.explore(cx), Ok);
-        settled(&mut self.verdict, result, &self.program)
-    }
-
-    fn explore(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
-        let mut machine = match self.machine.take() {
+    fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
+        let machine = match &mut self.machine {
             Some(machine) => machine,
-            None => {
-                let setup = Setup::new(&self.targets, Storage::Untouchable);
-                match Code::new(&self.program, &setup) {
-                    Ok(code) => Machine::new(Rc::new(code), self.max_bytes),
-                    Err(error) => return Ok(gave_up(error.to_string())),
-                }
-            }
+            none => none.insert(self.problem.interpreter(Storage::Untouchable, false)?),
         };
-        let result = self.all_runs(cx, &mut machine);
-        self.machine = Some(machine);
-        result
-    }
-
-    fn all_runs(&mut self, cx: &mut Cx, machine: &mut Machine) -> Result<Verdict, Stop> {
         loop {
-            let mut looks = Looks::default();
+            let mut sampler = ProgressSampler::default();
             let end = loop {
                 cx.check()?;
-                looks.next_slice();
-                if let Some(end) = machine.run(&mut self.odometer, SLICE) {
+                sampler.next_slice();
+                if let Some(end) = machine.run(&mut self.enumerator, SLICE) {
                     break end;
                 }
-                looks.look(cx, &self.program, machine, self.runs);
+                sampler.sample(cx, &self.problem.program, machine, self.runs);
             };
             self.runs += 1;
             report_runs(cx, self.runs);
             match end {
                 End::Returned | End::Halted(_) | End::Diverges => {}
-                End::Target(node) => return self.found(cx, node),
-                end => return Ok(no_answer(&self.program, &end)),
+                End::Target(node) => {
+                    return self.problem.confirm(
+                        cx,
+                        node,
+                        &self.test_vector(cx)?,
+                        BTreeMap::new(),
+                        u64::MAX,
+                    );
+                }
+                end => return Ok(self.problem.inconclusive(&end)),
             }
-            if !self.odometer.advance() {
+            if !self.enumerator.advance() {
                 return Ok(Verdict::True);
             }
             machine.reset();
@@ -100,40 +92,15 @@ impl Exhaustive {
     }
 
     /// The test vector of the last run, including values for uninitialised variables.
-    fn all_values(&self, cx: &Cx) -> Result<Option<Vec<(EdgeId, i128)>>, Stop> {
-        let setup = Setup::new(&self.targets, Storage::Inputs);
-        let Ok(code) = Code::new(&self.program, &setup) else { return Ok(None) };
-        let mut machine = Machine::new(Rc::new(code), self.max_bytes);
-        let choices = self.odometer.choices.iter();
-        let mut recorder = Recorder { program: &self.program, choices, values: Vec::new() };
+    fn test_vector(&self, cx: &Cx) -> Result<TestVector, Stop> {
+        let mut machine = self.problem.interpreter(Storage::Inputs, false)?;
+        let choices = self.enumerator.choices.iter();
+        let mut recorder = Recorder { program: &self.problem.program, choices, values: Vec::new() };
         loop {
             cx.check()?;
             if machine.run(&mut recorder, SLICE).is_some() {
-                return Ok(Some(recorder.values));
+                return Ok(recorder.values);
             }
-        }
-    }
-
-    fn found(&self, cx: &Cx, target: NodeId) -> Result<Verdict, Stop> {
-        let Some(values) = self.all_values(cx)? else {
-            return Ok(gave_up("the run cannot be repeated".to_string()));
-        };
-        let found = counterexample(
-            cx,
-            &self.program,
-            target,
-            &values,
-            BTreeMap::new(),
-            self.max_bytes,
-            u64::MAX,
-        )?;
-        let unconfirmed = |text: String| Ok(Verdict::Unknown(Reason::Unconfirmed(text)));
-        let Some(cex) = found else {
-            return unconfirmed("the same inputs lead somewhere else".to_string());
-        };
-        match replay(&self.program, &cex, target) {
-            Ok(()) => Ok(Verdict::False(cex)),
-            Err(disbelief) => unconfirmed(disbelief.to_string()),
         }
     }
 }
@@ -161,19 +128,15 @@ impl Inputs for Recorder<'_> {
 }
 
 /// Adds the inputs that are only tested against zero.
-fn with_truths(program: &Program, mut ranges: Ranges) -> Ranges {
+fn with_boolean_inputs(program: &Program, mut bounds: InputBounds) -> InputBounds {
     for edge in program.edge_ids() {
         if let Op::Havoc { var, .. } = program.edge(edge).op
             && program.var(var).truth
         {
-            ranges.entry(edge).or_insert((0, 1));
+            bounds.entry(edge).or_insert((0, 1));
         }
     }
-    ranges
-}
-
-fn gave_up(text: String) -> Verdict {
-    Verdict::Unknown(Reason::Stopped(Stop::GaveUp(text)))
+    bounds
 }
 
 struct Choice {
@@ -183,14 +146,14 @@ struct Choice {
 }
 
 /// The current path in the tree of input choices.
-struct Odometer {
-    ranges: Ranges,
+struct Enumerator {
+    bounds: InputBounds,
     choices: Vec<Choice>,
     /// The number of inputs read by the current run.
     at: usize,
 }
 
-impl Odometer {
+impl Enumerator {
     /// Advances to the next combination; false if there is none.
     fn advance(&mut self) -> bool {
         self.choices.truncate(self.at);
@@ -206,10 +169,10 @@ impl Odometer {
     }
 }
 
-impl Inputs for Odometer {
+impl Inputs for Enumerator {
     fn value(&mut self, asked: Asked, _ty: IntTy) -> Option<i128> {
         if self.at == self.choices.len() {
-            let &(low, high) = self.ranges.get(&asked.edge)?;
+            let &(low, high) = self.bounds.get(&asked.edge)?;
             self.choices.push(Choice { edge: asked.edge, value: low, high });
         }
         let choice = &self.choices[self.at];
@@ -239,10 +202,10 @@ mod tests {
             Op::Havoc { origin: HavocOrigin::Nondet { function }, .. } => function.ends_with("int"),
             _ => false,
         });
-        let ranges = inputs.map(|edge| (edge, (low, high))).collect();
-        let mut analysis = Exhaustive::new(Arc::clone(&program), targets, ranges, 1 << 20);
+        let bounds = inputs.map(|edge| (edge, (low, high))).collect();
+        let mut analysis = InputEnumeration::new(Arc::clone(&program), targets, bounds, 1 << 20);
         let verdict = analysis.run(&mut Cx::unlimited()).verdict().to_string();
-        (verdict, analysis.runs())
+        (verdict, analysis.runs)
     }
 
     #[test]
@@ -270,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_no_range_ends_the_analysis() {
+    fn unbounded_inputs_give_unknown() {
         let text = "int main(void) { int x; if (__VERIFIER_nondet_bool()) x = 1; if (x) reach_error(); return 0; }";
         assert!(verify(text, 0, 0).0.starts_with("UNKNOWN"));
     }

@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Coverage-guided fuzzing in the style of AFL (Zalewski, 2014).
+//!
+//! A first run without inputs decides deterministic programs. Other programs are run repeatedly
+//! with generated inputs. Test vectors that cover a new branch join the corpus and are mutated.
+//! Fuzzing can only refute.
+
+mod dictionary;
+mod mutation;
+mod restarts;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use cfa::machine::{End, Machine, NoInputs, Random, Storage};
+use cfa::{EdgeId, NodeId, Program};
+use cpa_core::{Cx, Engine, Outcome, Statistics, Stop, Verdict};
+
+use self::dictionary::Dictionary;
+use self::mutation::InputGenerator;
+use self::restarts::RestartSchedule;
+use crate::progress::{ProgressSampler, SLICE, report_runs};
+use crate::verdicts::Problem;
+
+/// The maximum number of test vectors in the corpus.
+const MAX_CORPUS: usize = 4000;
+/// The maximum total length of the corpus.
+const MAX_CORPUS_INPUTS: usize = 1 << 21;
+
+/// Configuration of the [`Fuzzer`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct FuzzerOptions {
+    /// Whether to fuzz programs that read inputs, rather than give up.
+    pub random: bool,
+    /// The maximum number of fuzzing runs; 0 for no limit.
+    pub max_runs: u64,
+    /// The maximum length of a fuzzing run, in back edges and calls.
+    pub max_length: u64,
+    /// The approximate limit on the program's memory, in bytes.
+    pub max_bytes: usize,
+    /// The seed of the random generator.
+    pub seed: u64,
+}
+
+impl Default for FuzzerOptions {
+    fn default() -> Self {
+        FuzzerOptions {
+            random: true,
+            max_runs: 0,
+            max_length: 1 << 22,
+            max_bytes: 1 << 30,
+            seed: 1,
+        }
+    }
+}
+
+/// Counters of the [`Fuzzer`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct FuzzerCounters {
+    /// Fuzzing runs started.
+    pub runs: u64,
+    /// Runs that ended in undefined or unsupported behaviour.
+    pub failed: u64,
+    /// Runs cut off at their length limit.
+    pub cut: u64,
+    /// Branches covered.
+    pub branches: u64,
+    /// Test vectors in the corpus.
+    pub kept: u64,
+}
+
+/// The state of a fuzzing campaign.
+struct Campaign {
+    machine: Machine,
+    constants: Rc<Dictionary>,
+    random: Random,
+    lengths: RestartSchedule,
+    corpus: Vec<Rc<[(EdgeId, i128)]>>,
+    /// The total length of the corpus.
+    kept: usize,
+    /// An interrupted run.
+    running: Option<Run>,
+}
+
+/// One fuzzing run.
+struct Run {
+    inputs: InputGenerator,
+    /// The length limit.
+    length: u64,
+    left: u64,
+    /// Kept so that an interrupted confirmation can be repeated.
+    end: Option<End>,
+}
+
+/// Decides deterministic programs by executing them and fuzzes all others. Resumable.
+pub struct Fuzzer {
+    problem: Problem,
+    options: FuzzerOptions,
+    /// The run without inputs, until fuzzing starts.
+    deterministic: Option<(Machine, ProgressSampler)>,
+    campaign: Option<Campaign>,
+    counters: FuzzerCounters,
+    verdict: Option<Verdict>,
+}
+
+impl Engine for Fuzzer {
+    fn run(&mut self, cx: &mut Cx) -> Outcome {
+        let result = self.verdict.take().map_or_else(|| self.search(cx), Ok);
+        self.verdict = result.as_ref().ok().cloned();
+        self.problem.outcome(result)
+    }
+
+    fn statistics(&self) -> Statistics {
+        Statistics::default()
+            .with("Number of fuzzing runs", self.counters.runs)
+            .with("Inconclusive fuzzing runs", self.counters.failed)
+            .with("Fuzzing runs cut off", self.counters.cut)
+            .with("Size of the fuzzing corpus", self.counters.kept)
+            .with("Number of covered branches", self.counters.branches)
+    }
+}
+
+impl Fuzzer {
+    /// Prepares a search for an execution that reaches one of `targets`.
+    pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, options: FuzzerOptions) -> Self {
+        let problem = Problem { program, targets, max_bytes: options.max_bytes };
+        let counters = FuzzerCounters::default();
+        Self { problem, options, deterministic: None, campaign: None, counters, verdict: None }
+    }
+
+    /// The counters so far.
+    pub fn counters(&self) -> FuzzerCounters {
+        self.counters
+    }
+
+    fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
+        cx.check()?;
+        let campaign = match &mut self.campaign {
+            Some(campaign) => campaign,
+            None => match self.run_without_inputs(cx)? {
+                End::Returned | End::Halted(_) | End::Diverges => return Ok(Verdict::True),
+                End::Target(node) => {
+                    return self.problem.confirm(cx, node, &[], BTreeMap::new(), u64::MAX);
+                }
+                End::NeedsInput(_) | End::NeedsValue(..) if self.options.random => {
+                    self.deterministic = None;
+                    self.campaign.insert(Campaign::new(&self.problem, self.options)?)
+                }
+                end => return Ok(self.problem.inconclusive(&end)),
+            },
+        };
+        loop {
+            let runs = self.counters.runs;
+            if campaign.running.is_none() {
+                if (1..=runs).contains(&self.options.max_runs) {
+                    return Err(Stop::GaveUp(format!("no error was found in {runs} executions")));
+                }
+                report_runs(cx, runs);
+                campaign.running = Some(campaign.next_run(&self.problem.program, runs));
+                self.counters.runs += 1;
+            }
+            if let Some(verdict) = campaign.finish_run(cx, &self.problem, &mut self.counters)? {
+                return Ok(verdict);
+            }
+        }
+    }
+
+    /// Runs until the program ends or needs an input.
+    fn run_without_inputs(&mut self, cx: &mut Cx) -> Result<End, Stop> {
+        let (machine, sampler) = match &mut self.deterministic {
+            Some(run) => run,
+            none => none.insert((
+                self.problem.interpreter(Storage::Untouchable, false)?,
+                Default::default(),
+            )),
+        };
+        loop {
+            cx.check()?;
+            // Check for a recurring state at exponentially growing intervals.
+            let end = if sampler.next_slice().is_power_of_two() {
+                machine.run_watching(&mut NoInputs, SLICE)
+            } else {
+                machine.run(&mut NoInputs, SLICE)
+            };
+            if let Some(end) = end {
+                return Ok(end);
+            }
+            sampler.sample(cx, &self.problem.program, machine, 0);
+        }
+    }
+}
+
+impl Campaign {
+    fn new(problem: &Problem, options: FuzzerOptions) -> Result<Self, Stop> {
+        Ok(Self {
+            machine: problem.interpreter(Storage::Inputs, true)?,
+            constants: Rc::new(Dictionary::of(&problem.program)),
+            random: Random::new(options.seed),
+            lengths: RestartSchedule::new(options.max_length, InputGenerator::SEEDS),
+            corpus: Vec::new(),
+            kept: 0,
+            running: None,
+        })
+    }
+
+    /// Resets the interpreter and selects the next run's length and inputs.
+    fn next_run(&mut self, program: &Arc<Program>, runs: u64) -> Run {
+        let length = self.lengths.next();
+        let number = self.lengths.retry_seed().unwrap_or(runs);
+
+        let seed = Random::new(self.random.next());
+        let mut inputs = InputGenerator::new(program, &self.constants, number, seed);
+        let parent = match self.corpus.len() {
+            0 => None,
+            // Newer corpus entries reach deeper into the program.
+            n if self.random.below(4) == 0 => Some(n - 1 - self.random.below(n.min(8))),
+            n if self.random.below(3) > 0 => Some(self.random.below(n)),
+            _ => None,
+        };
+        if let Some(at) = parent
+            && number > InputGenerator::SEEDS
+            && !InputGenerator::sweeps(number)
+        {
+            inputs = inputs.mutating(&self.corpus[at]);
+        }
+        self.machine.reset();
+        Run { inputs, length, left: length, end: None }
+    }
+
+    /// Completes the current run and updates the corpus. Returns a verdict if fuzzing should end.
+    fn finish_run(
+        &mut self,
+        cx: &Cx,
+        problem: &Problem,
+        counters: &mut FuzzerCounters,
+    ) -> Result<Option<Verdict>, Stop> {
+        let run = self.running.as_mut().expect("the caller has started a run");
+        while run.end.is_none() {
+            cx.check()?;
+            let slice = run.left.min(SLICE);
+            run.end = self.machine.run(&mut run.inputs, slice);
+            run.left -= slice;
+            if run.left == 0 {
+                break;
+            }
+        }
+        let values = &run.inputs.values[..];
+        match &run.end {
+            Some(End::Target(node)) => {
+                let memory = run.inputs.bytes.iter().copied().collect();
+                match problem.confirm(cx, *node, values, memory, u64::MAX)? {
+                    found @ Verdict::False(_) => return Ok(Some(found)),
+                    Verdict::True | Verdict::Unknown(_) => counters.failed += 1,
+                }
+            }
+            None => counters.cut += 1,
+            Some(End::Returned | End::Halted(_) | End::Diverges | End::NeedsInput(_)) => {}
+            Some(end) => {
+                counters.failed += 1;
+                if !run.inputs.read_input() {
+                    return Ok(Some(problem.inconclusive(end)));
+                }
+            }
+        }
+        self.lengths.ended(run.length - run.left, run.end.is_none());
+        let new = self.machine.take_newly_covered();
+        counters.branches += u64::from(new);
+        let room = self.corpus.len() < MAX_CORPUS && self.kept + values.len() <= MAX_CORPUS_INPUTS;
+        if new > 0 && room && !values.is_empty() {
+            counters.kept += 1;
+            self.kept += values.len();
+            self.corpus.push(values.into());
+        }
+        self.running = None;
+        Ok(None)
+    }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The fuzzing dictionary: constants of the program, which are likely to be interesting inputs.
+
+use std::collections::BTreeSet;
+
+use cfa::ir::{ExprKind, FloatTy, Op};
+use cfa::machine::Random;
+use cfa::{ExprId, Program};
+use rustc_hash::FxHashSet;
+
+/// The maximum number of entries of each type.
+const MAX: usize = 2000;
+
+/// The constants in the conditions and in the assigned values of a program.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Dictionary {
+    pub(crate) integers: Vec<i128>,
+    pub(crate) doubles: Vec<f64>,
+}
+
+impl Dictionary {
+    pub(crate) fn of(program: &Program) -> Self {
+        let mut seen: FxHashSet<ExprId> = FxHashSet::default();
+        let mut integers = BTreeSet::new();
+        let mut doubles = BTreeSet::new();
+        let exprs = &program.exprs;
+        // Conditions are on top of the stack: they take priority if the dictionary overflows.
+        let (mut todo, mut conditions) = (Vec::new(), Vec::new());
+        for edge in &program.edges {
+            match edge.op {
+                Op::Assume { cond, .. } => conditions.push(cond),
+                Op::Assign { value, .. } => todo.push(value),
+                _ => {}
+            }
+        }
+        todo.append(&mut conditions);
+        while let Some(id) = todo.pop() {
+            if !seen.insert(id) {
+                continue;
+            }
+            match exprs.get(id).kind {
+                ExprKind::Const(value) if integers.len() < MAX => _ = integers.insert(value),
+                ExprKind::FloatCmp(_, ty, a, b) | ExprKind::Float(_, ty, a, b)
+                    if doubles.len() < MAX =>
+                {
+                    let constants = [a, b].into_iter().filter_map(|id| exprs.as_const(id));
+                    doubles.extend(constants.map(|bits| match ty {
+                        FloatTy::F32 => f64::from(f32::from_bits(bits as u32)).to_bits(),
+                        FloatTy::F64 => bits as u64,
+                    }));
+                }
+                _ => {}
+            }
+            todo.extend(exprs.operands(id));
+        }
+        Dictionary {
+            integers: integers.into_iter().collect(),
+            doubles: doubles.into_iter().map(f64::from_bits).collect(),
+        }
+    }
+
+    /// A random entry or a neighbour of one; a small number if the dictionary is empty.
+    pub(crate) fn integer(&self, random: &mut Random) -> i128 {
+        match self.integers.len() {
+            0 => small(random),
+            n => self.integers[random.below(n)] + [0, 0, 0, 1, -1][random.below(5)],
+        }
+    }
+}
+
+/// From -4 to 15.
+pub(crate) fn small(random: &mut Random) -> i128 {
+    random.below(20) as i128 - 4
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Turns the end of an execution into a verdict.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use algo_cegar::replay;
+use cfa::machine::{Code, End, Machine, Setup, Storage};
+use cfa::{EdgeId, NodeId, Op, Program};
+use cpa_core::{Assurance, Cx, Outcome, Reason, Stop, Verdict};
+
+use crate::playback::counterexample;
+
+/// The inputs of an execution, each with the edge that reads it.
+pub(crate) type TestVector = Vec<(EdgeId, i128)>;
+
+/// A reachability problem for the interpreter.
+pub(crate) struct Problem {
+    pub(crate) program: Arc<Program>,
+    pub(crate) targets: BTreeSet<NodeId>,
+    /// The limit on the program's memory.
+    pub(crate) max_bytes: usize,
+}
+
+impl Problem {
+    /// An interpreter at the program's entry. Gives up if the program cannot be compiled.
+    pub(crate) fn interpreter(&self, storage: Storage, coverage: bool) -> Result<Machine, Stop> {
+        let setup = Setup { coverage, ..Setup::new(&self.targets, storage) };
+        let code = Code::new(&self.program, &setup).map_err(|e| Stop::GaveUp(e.to_string()))?;
+        Ok(Machine::new(Rc::new(code), self.max_bytes))
+    }
+
+    /// FALSE if replay confirms that the inputs lead to `target`, otherwise unknown.
+    pub(crate) fn confirm(
+        &self,
+        cx: &Cx,
+        target: NodeId,
+        values: &[(EdgeId, i128)],
+        memory: BTreeMap<u64, u8>,
+        max_steps: u64,
+    ) -> Result<Verdict, Stop> {
+        let Problem { program, max_bytes, .. } = self;
+        let reason =
+            match counterexample(cx, program, target, values, memory, *max_bytes, max_steps)? {
+                None => "the inputs do not reproduce the error".to_string(),
+                Some(cex) => match replay(program, &cex, target) {
+                    Ok(()) => return Ok(Verdict::False(cex)),
+                    Err(error) => error.to_string(),
+                },
+            };
+        Ok(Verdict::Unknown(Reason::Unconfirmed(reason)))
+    }
+
+    /// The outcome of a time slice.
+    pub(crate) fn outcome(&self, result: Result<Verdict, Stop>) -> Outcome {
+        let verdict = result.unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        Outcome::conclude(verdict, Assurance::full(), self.program.assumptions.clone())
+    }
+
+    /// The unknown verdict for an execution that could not continue.
+    pub(crate) fn inconclusive(&self, end: &End) -> Verdict {
+        let program = &self.program;
+        let location = |edge: &EdgeId| program.location(program.edge(*edge).span).to_string();
+        let depends =
+            |edge, what: &str| format!("{}: the execution depends on {what}", location(edge));
+        Verdict::Unknown(Reason::Stopped(Stop::GaveUp(match end {
+            End::NeedsInput(edge) => depends(edge, "an input"),
+            End::NeedsValue(edge, Some(var)) => {
+                depends(edge, &format!("the indeterminate value of '{}'", program.var(*var).name))
+            }
+            End::NeedsValue(edge, None) => depends(edge, "uninitialised memory"),
+            End::Undefined(edge, fault) => {
+                format!("{}: undefined behaviour: {fault}", location(edge))
+            }
+            End::Exhausted(edge, what) => {
+                format!("{}: the execution needs too much {what}", location(edge))
+            }
+            End::Unsupported(edge) => {
+                let construct = match &program.edge(*edge).op {
+                    Op::Unsupported { construct } => construct.to_string(),
+                    _ => "recursion of a function with objects at fixed addresses".to_string(),
+                };
+                return Verdict::Unknown(Reason::Unsupported { construct, place: location(edge) });
+            }
+            End::Target(_) | End::Returned | End::Halted(_) | End::Diverges => {
+                "the execution ended".into()
+            }
+        })))
+    }
+}
