@@ -9,10 +9,10 @@ use std::time::Duration;
 use cpa_core::{Cx, Stop};
 use cpa_predicate::Manager;
 use cpa_predicate::manager::limits;
-use smt::algebra::{self, InIntegers};
-use smt::domains::{Domains, Progress};
 use smt::solver::{CheckResult, Limits, Model, Solver};
 use smt::{Term, TermId};
+use smt_algebra::InIntegers;
+use smt_algebra::finite_domain::{FiniteDomainSolver, Progress};
 
 /// The time for a query in which products may have any values.
 const WITHOUT_PRODUCTS: Duration = Duration::from_millis(500);
@@ -88,10 +88,10 @@ pub fn ask<T>(
 
 /// A formula about integers that has a model if the formula has one; none where products of unknowns matter.
 fn integers(manager: &mut Manager, formula: TermId) -> Option<InIntegers> {
-    if algebra::has_product(&manager.terms, formula) {
+    if smt_algebra::has_product(&manager.terms, formula) {
         return None;
     }
-    algebra::in_integers(&mut manager.terms, formula)
+    smt_algebra::in_integers(&mut manager.terms, formula)
 }
 
 /// As [`ask`], about all paths up to a bound. Without a timeout models are searched for, too, where symbols have few values.
@@ -111,7 +111,7 @@ pub(crate) fn ask_unrolled<T>(
     let over = || cx.check().is_err();
     let (mut steps, mut slice) = (SEARCH, SOLVER);
     let mut search = match timeout {
-        None => Domains::new(&mut manager.terms, formula, &over),
+        None => FiniteDomainSolver::new(&mut manager.terms, formula, &over),
         Some(_) => None,
     };
     while let Some(domains) = &mut search {
@@ -147,7 +147,7 @@ fn limited(cx: &Cx, timeout: Option<Duration>) -> Limits {
 
 fn simplified(manager: &mut Manager, formulas: &[TermId]) -> TermId {
     let formula = manager.terms.and_all(formulas);
-    algebra::by_cases(&mut manager.terms, formula)
+    smt_algebra::by_cases(&mut manager.terms, formula)
 }
 
 /// Whether a formula is unsatisfiable even if products may have any values.
@@ -160,8 +160,8 @@ fn refuted(
     if let Term::False = manager.terms.get(formula) {
         return true;
     }
-    let hard = algebra::needs_circuits(&manager.terms, formula);
-    hard && algebra::without_products(&mut manager.terms, formula).is_some_and(|free| {
+    let hard = smt_algebra::needs_circuits(&manager.terms, formula);
+    hard && smt_algebra::without_products(&mut manager.terms, formula).is_some_and(|free| {
         let mut solver = new_solver(manager);
         solver.assert(&manager.terms, free);
         solver.check(&manager.terms, &[], &limits.at_most(WITHOUT_PRODUCTS)).is_unsat()

@@ -2,7 +2,7 @@
 //! What follows in formulas about products of unknowns, without circuits for them.
 //!
 //! A formula is contradictory if each of its cases is, as polynomials modulo 2^width or with free variables for the products,
-//! about which there are lemmas ([`smt::algebra`]). That misses contradictions that need more of multiplication, but it
+//! about which there are lemmas ([`smt_algebra`]). That misses contradictions that need more of multiplication, but it
 //! is soon over, so many candidates for invariants can be tried that would each cost a solver its whole time.
 
 use std::time::Duration;
@@ -10,7 +10,7 @@ use std::time::Duration;
 use algo_bmc::query::{Answer, ask};
 use cpa_core::{Cx, Stop};
 use cpa_predicate::Manager;
-use smt::{TermId, Terms, algebra};
+use smt::{TermId, Terms};
 
 /// The time for a query without products.
 const TIMEOUT: Duration = Duration::from_millis(250);
@@ -19,17 +19,17 @@ const CASES: usize = 12;
 
 /// The cases of a formula that are not contradictory as polynomials; none if there are too many.
 fn cases(manager: &mut Manager, formula: TermId) -> Option<Vec<TermId>> {
-    let cases = algebra::cases(&mut manager.terms, formula).unwrap_or_else(|| vec![formula]);
+    let cases = smt_algebra::cases(&mut manager.terms, formula).unwrap_or_else(|| vec![formula]);
     (cases.len() <= CASES).then_some(cases)
 }
 
 /// Whether a case is found to have no model, whatever the products are that its lemmas leave open.
 fn refuted(cx: &Cx, manager: &mut Manager, case: TermId) -> Result<bool, Stop> {
-    let more = algebra::consequences(&mut manager.terms, case);
+    let more = smt_algebra::consequences(&mut manager.terms, case);
     let all = manager.terms.and_all(&more);
     let all = manager.terms.and(case, all);
-    let free = algebra::without_products(&mut manager.terms, all).unwrap_or(all);
-    if algebra::has_product(&manager.terms, free) {
+    let free = smt_algebra::without_products(&mut manager.terms, all).unwrap_or(all);
+    if smt_algebra::has_product(&manager.terms, free) {
         return Ok(false);
     }
     Ok(ask(cx, manager, &[free], Some(TIMEOUT), |_, _| ())? == Answer::Unsat)
@@ -71,9 +71,9 @@ pub(crate) fn contradictory_in_all_cases(
 fn with_lemmas(cx: &Cx, manager: &mut Manager, formula: TermId) -> Result<TermId, Stop> {
     let mut formula = formula;
     let mut simple = manager.terms.conjuncts(formula);
-    simple.retain(|&part| !algebra::has_product(&manager.terms, part));
+    simple.retain(|&part| !smt_algebra::has_product(&manager.terms, part));
     let mut simple = manager.terms.and_all(&simple);
-    for conjecture in algebra::conjectures(&mut manager.terms, formula) {
+    for conjecture in smt_algebra::conjectures(&mut manager.terms, formula) {
         let not = manager.terms.not(conjecture);
         // Mostly what is known without products is enough.
         let (few, all) = (manager.terms.and(simple, not), manager.terms.and(formula, not));

@@ -19,7 +19,7 @@ use cfa::Program;
 use cfa::ids::NodeId;
 use cpa_core::{ArgId, Counting, Cx, Stop};
 use cpa_predicate::Manager;
-use smt::{TermId, Terms, algebra};
+use smt::{TermId, Terms};
 
 use crate::cutpoints::Cutpoints;
 use crate::invariants::{Invariants, Pointers, still_meant, with_instances};
@@ -182,12 +182,12 @@ impl Step {
 
     /// Whether violations in the first segments depend on products of unknowns.
     pub fn multiplies(&self) -> bool {
-        self.violated_by(algebra::has_product)
+        self.violated_by(smt_algebra::has_product)
     }
 
     /// Whether violations in the first segments depend on quotients or remainders.
     pub fn divides(&self) -> bool {
-        self.violated_by(algebra::has_quotient)
+        self.violated_by(smt_algebra::has_quotient)
     }
 
     /// Whether the condition of a violation in the first segments has such a part.

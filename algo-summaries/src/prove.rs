@@ -11,8 +11,9 @@ use std::time::Duration;
 use cfa::{BinOp, IntTy};
 use cpa_core::{Cx, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
-use smt::solver::{Limits, Solver, Z3Config, Z3Solver};
+use smt::solver::{Limits, Solver};
 use smt::{Sort, TermId, Terms};
+use smt_z3::{Z3Config, Z3Solver};
 
 use crate::poly::{Atom, Poly};
 use crate::pool::{ArrayId, ArrayKind, AtomKind, CondId, CondKind, Name, Pool};

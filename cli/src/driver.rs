@@ -73,7 +73,7 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
         Err(error) => {
             let code = match error.kind() {
                 ErrorKind::DisplayVersion => {
-                    let end = print(&[format!("cpa-verify {VERSION} ({})", smt::solver::version())]);
+                    let end = print(&[format!("cpa-verify {VERSION} ({})", smt_z3::version())]);
                     return ExitCode::from(u8::from(end.is_err()));
                 }
                 ErrorKind::DisplayHelp => 0,

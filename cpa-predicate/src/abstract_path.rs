@@ -7,8 +7,8 @@
 use cpa_core::{Arg, ArgId, Handle, Step, Stop};
 use rustc_hash::FxHashMap;
 use smt::TermId;
-use smt::itp::{BlockDag, DagEdge};
 use smt::path::Stmt;
+use smt_itp::{BlockDag, DagEdge};
 
 use crate::cpa::PredicateCpa;
 use crate::manager::Manager;

@@ -14,10 +14,10 @@ use std::time::Duration;
 
 use cpa_core::{Arg, ArgId, Cx, Forced, ForcedCovering, Handle, Stop, Strengthening};
 use rustc_hash::FxHashMap;
-use smt::itp::{CutHint, Hints, PathQuery, PathResult, Portfolio};
 use smt::path::PathFormula;
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::{SymId, TermId, Terms, Value};
+use smt_itp::{CutHint, Hints, PathQuery, PathResult, Portfolio};
 
 use crate::abstract_path::{Block, abstraction_path, block, inside_block};
 use crate::cpa::PredicateCpa;

@@ -9,8 +9,9 @@ use cfa::Program;
 use cpa_core::{Cx, Step, Stop};
 use rustc_hash::FxHashMap;
 use smt::path::PathFormula;
-use smt::solver::{Limits, Recorded, Solver, TimeLeft, Timed, Z3Config, Z3Solver};
+use smt::solver::{Limits, Recorded, Solver, TimeLeft, Timed};
 use smt::{TermId, Terms};
+use smt_z3::{Z3Config, Z3Solver};
 
 use crate::abstraction::Model;
 use crate::branches::Branches;

@@ -16,8 +16,8 @@ use cfa::Program;
 use cfa::ids::NodeId;
 use cfa::ir::Op;
 use cpa_core::{Arg, ArgId, Counterexample, Cut, Cx, Handle, Refinement, Refiner, Stop};
-use smt::itp::{CutHint, Hints, PathQuery, PathResult, Portfolio, Witness};
 use smt::{TermId, Terms};
+use smt_itp::{CutHint, Hints, PathQuery, PathResult, Portfolio, Witness};
 
 use crate::abstract_path::{Block, abstraction_path, block};
 use crate::cpa::PredicateCpa;

@@ -17,13 +17,13 @@
 //! statically; that needs CMake 3.26, a C++ compiler with `<format>` (GCC 13, Clang 17), Python 3 and about 40 minutes
 //! of CPU time.
 
-pub mod algebra;
-pub mod domains;
 pub mod error;
-pub mod itp;
 pub mod path;
 pub mod solver;
 pub mod term;
+#[cfg(any(test, feature = "testing"))]
+#[path = "../tests/support/mod.rs"]
+pub mod testing;
 
 pub use error::Error;
 pub use path::{PathFormula, Stmt};

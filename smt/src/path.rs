@@ -30,7 +30,7 @@
 //! When branching is deterministic: of the edges that leave a node at most one can be taken in any state. Then a valuation
 //! (s, i) drives at most one path to any node. Counters are merged by maximum, so the inputs along one path are distinct.
 
-pub(crate) mod map;
+pub mod map;
 
 use crate::term::{SymId, Term, TermId, Terms};
 use map::PMap;

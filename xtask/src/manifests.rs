@@ -110,7 +110,7 @@ fn z3_users(workspace: &Workspace) -> Vec<Finding> {
                 todo.extend(member.dependencies.iter().filter_map(|d| by_name.get(d.name.as_str()).copied()));
             }
         }
-        seen.iter().any(|name| *name == "smt")
+        seen.iter().any(|name| *name == "smt-z3")
     };
     let without = |c: &&Crate| uses_smt(c) && c.build_script.as_deref() != Some(Z3_BUILD_SCRIPT);
     let message = format!("its programs or tests do not find libz3 without build = \"../{Z3_BUILD_SCRIPT}\"");
@@ -175,8 +175,8 @@ mod tests {
     fn indirect_users_of_z3() {
         let crates = vec![
             member("cfa", &[], None),
-            member("smt", &[("z3", false)], Some(Z3_BUILD_SCRIPT)),
-            member("cpa-predicate", &[("smt", true)], Some(Z3_BUILD_SCRIPT)),
+            member("smt-z3", &[("z3", false)], Some(Z3_BUILD_SCRIPT)),
+            member("cpa-predicate", &[("smt-z3", true)], Some(Z3_BUILD_SCRIPT)),
             member("cli", &[("cpa-predicate", true)], Some("cli/build.rs")),
         ];
         assert_eq!(

@@ -13,8 +13,8 @@ use std::time::Duration;
 use cfa::Program;
 use cpa_core::{ArgId, Cx, Stop};
 use cpa_predicate::Manager;
+use smt::TermId;
 use smt::path::PathFormula;
-use smt::{TermId, algebra};
 
 use super::Invariants;
 use super::instances::{Goals, with_instances_for};
@@ -58,7 +58,8 @@ impl Induction<'_> {
         known: &Invariants,
         candidates: &mut [Vec<TermId>],
     ) -> Result<Invariants, Stop> {
-        let is_product = |term: &TermId| algebra::has_product(&self.manager.borrow().terms, *term);
+        let is_product =
+            |term: &TermId| smt_algebra::has_product(&self.manager.borrow().terms, *term);
         if !candidates.iter().flatten().any(is_product) && !self.multiplies() {
             return self.prove_together(cx, known, candidates, Manner::Exact);
         }
@@ -101,8 +102,8 @@ impl Induction<'_> {
     pub(crate) fn only_divides(&self) -> bool {
         let divides = |path: &PathFormula| {
             let terms = &self.manager.borrow().terms;
-            path.assignments().any(|(_, value)| algebra::has_quotient(terms, value))
-                || algebra::has_quotient(terms, path.pc)
+            path.assignments().any(|(_, value)| smt_algebra::has_quotient(terms, value))
+                || smt_algebra::has_quotient(terms, path.pc)
         };
         self.ends().any(divides) && !self.multiplies()
     }
@@ -110,7 +111,7 @@ impl Induction<'_> {
     /// Whether there are products of unknowns in the conditions of the first segments.
     pub(crate) fn multiplies(&self) -> bool {
         let terms = &self.manager.borrow().terms;
-        self.ends().any(|path| algebra::has_product(terms, path.pc))
+        self.ends().any(|path| smt_algebra::has_product(terms, path.pc))
     }
 
     /// The first segments, as their ends know them.
@@ -235,14 +236,14 @@ impl Induction<'_> {
     ) -> Result<Vec<K>, Stop> {
         let terms = &mut manager.terms;
         let assumed = terms.and_all(&assumptions);
-        let mut more = algebra::consequences(terms, assumed);
+        let mut more = smt_algebra::consequences(terms, assumed);
         let claimed: Vec<TermId> = claims.iter().map(|claim| claim.1).collect();
-        more.extend(algebra::low_bits_of_products(terms, &claimed));
+        more.extend(smt_algebra::low_bits_of_products(terms, &claimed));
         let assumed: Vec<TermId> = more.into_iter().chain([assumed]).collect();
         let assumed = terms.and_all(&assumed);
         let mut formulas = vec![assumed];
         formulas.extend(claims.iter().map(|claim| claim.1));
-        let free = algebra::all_without_products(terms, &formulas).unwrap_or(formulas);
+        let free = smt_algebra::all_without_products(terms, &formulas).unwrap_or(formulas);
         let together = terms.or_all(&free[1..]);
         let claims: Vec<(K, TermId)> =
             claims.iter().map(|claim| claim.0).zip(free[1..].iter().copied()).collect();

@@ -17,7 +17,7 @@ use cpa_predicate::{
     BlockOperator, BlockOptions, ImpactCovering, Manager, PredicateCpa, PredicateOptions, PredicateRefiner,
     RefinerOptions, Scope, Sharing, Strategy,
 };
-use smt::itp::{EngineKind, Portfolio, PortfolioConfig};
+use smt_itp::{EngineKind, Portfolio, PortfolioConfig};
 
 use super::bmc::seconds;
 use super::domains;

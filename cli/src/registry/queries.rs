@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::rc::Rc;
 
 use cpa_predicate::Scripts;
-use smt::itp::{Portfolio, PortfolioConfig};
+use smt_itp::{Portfolio, PortfolioConfig};
 
 use crate::options::Config;
 

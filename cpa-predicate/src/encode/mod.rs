@@ -22,8 +22,8 @@ use cfa::ir::{CmpOp, Expr, ExprKind, IntTy, Op, Scope};
 use cpa_core::Step;
 use rustc_hash::{FxHashMap, FxHashSet};
 use smt::path::Stmt;
-use smt::solver::{Z3Config, Z3Logic};
 use smt::{Sort, SymId, TermId, Terms, Value};
+use smt_z3::{Z3Config, Z3Logic};
 use thiserror::Error;
 
 /// How machine integers become terms.

@@ -18,7 +18,7 @@ enum Node<V> {
 
 /// A persistent map with keys of type `u32`.
 #[derive(Clone, Debug)]
-pub(crate) struct PMap<V> {
+pub struct PMap<V> {
     root: Option<Arc<Node<V>>>,
     /// Levels above the leaves; keys below 16^(height+1) fit.
     height: u32,
@@ -39,7 +39,8 @@ fn levels_for(key: u32) -> u32 {
 }
 
 impl<V: Copy + PartialEq> PMap<V> {
-    pub(crate) fn get(&self, key: u32) -> Option<V> {
+    /// The value of `key`.
+    pub fn get(&self, key: u32) -> Option<V> {
         if levels_for(key) > self.height {
             return None;
         }
@@ -66,7 +67,7 @@ impl<V: Copy + PartialEq> PMap<V> {
     }
 
     /// Sets the value of `key`; `None` removes it.
-    pub(crate) fn set(&mut self, key: u32, value: Option<V>) {
+    pub fn set(&mut self, key: u32, value: Option<V>) {
         self.grow(levels_for(key));
         let mut level = self.height;
         let mut place = &mut self.root;
@@ -90,7 +91,7 @@ impl<V: Copy + PartialEq> PMap<V> {
     }
 
     /// The entries in the order of the keys.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = V> + '_ {
+    pub fn iter(&self) -> impl Iterator<Item = V> + '_ {
         let mut out = Vec::new();
         let mut stack: Vec<&Arc<Node<V>>> = self.root.iter().collect();
         while let Some(node) = stack.pop() {
@@ -103,7 +104,7 @@ impl<V: Copy + PartialEq> PMap<V> {
     }
 
     /// Calls `visit(key, in self, in other)` for the keys on which the maps differ, in the order of the keys.
-    pub(crate) fn diff(&self, other: &Self, mut visit: impl FnMut(u32, Option<V>, Option<V>)) {
+    pub fn diff(&self, other: &Self, mut visit: impl FnMut(u32, Option<V>, Option<V>)) {
         let (mut a, mut b) = (self.clone(), other.clone());
         let height = a.height.max(b.height);
         a.grow(height);

@@ -13,7 +13,7 @@ pub struct ThreadClock {
 
 /// When a call has to end.
 #[derive(Copy, Clone, Debug)]
-pub(super) struct Deadline {
+pub struct Deadline {
     /// Where the system measures the time of a thread: its clock, and what that shows in the end.
     computed: Option<(ThreadClock, Duration)>,
     /// The same in wall time, for other systems.
@@ -57,14 +57,14 @@ impl ThreadClock {
 
 impl Deadline {
     /// When this thread has computed for so long; none if that never comes.
-    pub(super) fn after(time: Duration) -> Option<Self> {
+    pub fn after(time: Duration) -> Option<Self> {
         let clock = ThreadClock::of_this_thread();
         let computed = clock.and_then(|clock| Some((clock, clock.now()?.checked_add(time)?)));
         Some(Deadline { computed, wall: Instant::now().checked_add(time)? })
     }
 
     /// Whether it is over.
-    pub(super) fn is_over(&self) -> bool {
+    pub fn is_over(&self) -> bool {
         match self.computed.and_then(|(clock, end)| Some(clock.now()? >= end)) {
             Some(over) => over,
             None => Instant::now() >= self.wall,

@@ -12,24 +12,17 @@ mod clock;
 mod limits;
 mod model;
 mod recorded;
-mod sat;
 mod stats;
-#[cfg(test)]
-mod tests;
 mod timed;
-pub mod z3;
 
 pub use audited::{Audited, Finding};
-pub use clock::ThreadClock;
+pub use clock::{Deadline, ThreadClock};
 pub use limits::{Limits, TimeLeft};
 pub use model::{Assignment, Model};
 pub use recorded::Recorded;
 pub use stats::SolverStats;
 pub use timed::Timed;
-pub(crate) use timed::measured;
-pub use z3::{
-    Z3Config, Z3Logic, Z3Solver, eliminate, set_memory_limit, spacer, tactic_apply, version,
-};
+pub use timed::measured;
 
 use crate::term::{TermId, Terms};
 

@@ -154,7 +154,7 @@ impl Terms {
     }
 
     /// Whether two indices are different in all cases, as far as their normal forms show.
-    pub(crate) fn never_equal(&self, a: TermId, b: TermId) -> bool {
+    pub fn never_equal(&self, a: TermId, b: TermId) -> bool {
         match self.distance(a, b) {
             (None, k) => k != 0,
             (Some(twos), k) => k & mask(twos) != 0,

@@ -140,7 +140,7 @@ impl Terms {
     }
 
     /// A condition without its negation, and whether it has one.
-    pub(crate) fn strip_not(&self, t: TermId) -> (TermId, bool) {
+    pub fn strip_not(&self, t: TermId) -> (TermId, bool) {
         match *self.get(t) {
             Term::Not(a) => (a, true),
             _ => (t, false),

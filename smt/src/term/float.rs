@@ -13,7 +13,7 @@ use super::semantics::{from_signed, mask, to_signed};
 use super::store::Terms;
 
 /// The canonical pattern of "not a number".
-pub(crate) fn canonical_nan(width: u32) -> u128 {
+pub fn canonical_nan(width: u32) -> u128 {
     if width == 32 { 0x7fc0_0000 } else { 0x7ff8_0000_0000_0000 }
 }
 
@@ -78,7 +78,7 @@ fn rounded(rounding: Rounding, v: f64) -> f64 {
 
 /// The bits of the least number that fits into an integer type, and of the first one above it that does not; both are powers
 /// of two or 0, so they have both formats. A number fits if its integral part does.
-pub(crate) fn int_limits(width: u32, signed: bool, bits: u32) -> (u128, u128) {
+pub fn int_limits(width: u32, signed: bool, bits: u32) -> (u128, u128) {
     let (least, limit) = if signed {
         let half = 2f64.powi(bits as i32 - 1);
         (-half, half)
@@ -93,7 +93,7 @@ pub(crate) fn int_limits(width: u32, signed: bool, bits: u32) -> (u128, u128) {
 }
 
 /// The pattern that a conversion to an integer has where the number does not fit: that of the x86 instructions.
-pub(crate) fn unfit(bits: u32) -> u128 {
+pub fn unfit(bits: u32) -> u128 {
     1 << (bits - 1)
 }
 

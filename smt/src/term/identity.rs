@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 /// Tells stores apart. A copy of a store is another store, as ids made after the copying differ.
 #[derive(Debug, Default)]
-pub(crate) struct StoreId(Arc<()>);
+pub struct StoreId(Arc<()>);
 
 impl Clone for StoreId {
     fn clone(&self) -> Self {
@@ -15,11 +15,12 @@ impl Clone for StoreId {
 
 impl StoreId {
     /// Another handle on the same identity.
-    pub(crate) fn handle(&self) -> StoreId {
+    pub fn handle(&self) -> StoreId {
         StoreId(Arc::clone(&self.0))
     }
 
-    pub(crate) fn same(&self, other: &StoreId) -> bool {
+    /// Whether both handles identify the same store.
+    pub fn same(&self, other: &StoreId) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
 }

@@ -24,10 +24,10 @@ const MONOMIALS: usize = 60;
 const DEGREE: usize = 8;
 
 /// A product of parts: sorted, with repetitions for powers. The empty one belongs to the constant.
-pub(crate) type Monomial = Vec<TermId>;
+pub type Monomial = Vec<TermId>;
 
 /// Coefficients by monomial, none zero.
-pub(crate) type Polynomial = Arc<BTreeMap<Monomial, u128>>;
+pub type Polynomial = Arc<BTreeMap<Monomial, u128>>;
 
 fn add(to: &mut BTreeMap<Monomial, u128>, ones: u128, monomial: Monomial, c: u128) {
     let slot = to.entry(monomial).or_insert(0);
@@ -35,7 +35,7 @@ fn add(to: &mut BTreeMap<Monomial, u128>, ones: u128, monomial: Monomial, c: u12
 }
 
 /// `a + factor * b`; None if it is too large.
-pub(crate) fn plus(ones: u128, a: &Polynomial, factor: u128, b: &Polynomial) -> Option<Polynomial> {
+pub fn plus(ones: u128, a: &Polynomial, factor: u128, b: &Polynomial) -> Option<Polynomial> {
     let mut sum = BTreeMap::clone(a);
     for (monomial, &c) in b.iter() {
         add(&mut sum, ones, monomial.clone(), factor.wrapping_mul(c));
@@ -45,14 +45,14 @@ pub(crate) fn plus(ones: u128, a: &Polynomial, factor: u128, b: &Polynomial) -> 
 }
 
 /// The product of two monomials.
-pub(crate) fn product(left: &Monomial, right: &Monomial) -> Monomial {
+pub fn product(left: &Monomial, right: &Monomial) -> Monomial {
     let mut product = [left.as_slice(), right.as_slice()].concat();
     product.sort_unstable();
     product
 }
 
 /// The product of two polynomials; none if it is too large.
-pub(crate) fn times(ones: u128, a: &Polynomial, b: &Polynomial) -> Option<Polynomial> {
+pub fn times(ones: u128, a: &Polynomial, b: &Polynomial) -> Option<Polynomial> {
     if a.len() * b.len() > MONOMIALS * MONOMIALS / 4 {
         return None;
     }
@@ -71,7 +71,7 @@ pub(crate) fn times(ones: u128, a: &Polynomial, b: &Polynomial) -> Option<Polyno
 
 impl Terms {
     /// Whether a term is a sum, product or negation, which a polynomial takes apart.
-    pub(crate) fn is_arithmetic(&self, t: TermId) -> bool {
+    pub fn is_arithmetic(&self, t: TermId) -> bool {
         matches!(
             *self.get(t),
             Term::BvBin(BvBin::Add | BvBin::Sub | BvBin::Mul, ..)
@@ -80,7 +80,7 @@ impl Terms {
     }
 
     /// A bit vector as a polynomial over its parts.
-    pub(crate) fn polynomial(&mut self, root: TermId) -> Polynomial {
+    pub fn polynomial(&mut self, root: TermId) -> Polynomial {
         let order = self.post_order(&[root], |t| {
             self.polynomials.contains_key(&t) || !(self.is_arithmetic(t) || self.as_bv(t).is_some())
         });
@@ -125,14 +125,14 @@ impl Terms {
     }
 
     /// `a - b`; None if that is too large.
-    pub(crate) fn polynomial_difference(&mut self, a: TermId, b: TermId) -> Option<Polynomial> {
+    pub fn polynomial_difference(&mut self, a: TermId, b: TermId) -> Option<Polynomial> {
         let (p, q) = (self.polynomial(a), self.polynomial(b));
         let ones = mask(self.width(a));
         plus(ones, &p, ones, &q)
     }
 
     /// Whether a polynomial is zero.
-    pub(crate) fn is_zero(&mut self, width: u32, polynomial: &Polynomial) -> TermId {
+    pub fn is_zero(&mut self, width: u32, polynomial: &Polynomial) -> TermId {
         let sum = self.polynomial_term(width, polynomial);
         let zero = self.bv(width, 0);
         self.eq(sum, zero)
@@ -191,7 +191,7 @@ impl Terms {
 
     /// The sides of an equation of bit vectors with the sums that were there before its normal form was made: `a + k = a + m`
     /// instead of `k = m`, whose parts the rest of a formula has, too. They contain smaller terms only.
-    pub(crate) fn sides_as_written(&self, equation: TermId) -> Option<(TermId, TermId)> {
+    pub fn sides_as_written(&self, equation: TermId) -> Option<(TermId, TermId)> {
         let Term::Eq(a, b) = *self.get(equation) else { return None };
         let (a, b) = self.written.get(&equation).copied().unwrap_or((a, b));
         (self.is_arithmetic(a) || self.is_arithmetic(b)).then_some((a, b))
@@ -238,11 +238,7 @@ impl Terms {
     }
 
     /// The sum of products that a polynomial stands for.
-    pub(crate) fn polynomial_term(
-        &mut self,
-        width: u32,
-        polynomial: &BTreeMap<Monomial, u128>,
-    ) -> TermId {
+    pub fn polynomial_term(&mut self, width: u32, polynomial: &BTreeMap<Monomial, u128>) -> TermId {
         let mut sum = self.bv(width, 0);
         for (monomial, &c) in polynomial {
             let mut product = self.bv(width, 1);

@@ -4,28 +4,28 @@
 use super::node::{BvBin, BvCmp, BvUn};
 
 /// The largest unsigned number of a width.
-pub(crate) fn mask(width: u32) -> u128 {
+pub fn mask(width: u32) -> u128 {
     if width >= 128 { u128::MAX } else { (1 << width) - 1 }
 }
 
 /// The bits read in two's complement.
-pub(crate) fn to_signed(width: u32, bits: u128) -> i128 {
+pub fn to_signed(width: u32, bits: u128) -> i128 {
     let unused = 128 - width;
     ((bits << unused) as i128) >> unused
 }
 
 /// The bits of a signed number, cut to the width.
-pub(crate) fn from_signed(width: u32, v: i128) -> u128 {
+pub fn from_signed(width: u32, v: i128) -> u128 {
     v as u128 & mask(width)
 }
 
 /// The bits of the smallest signed number.
-pub(crate) fn signed_min(width: u32) -> u128 {
+pub fn signed_min(width: u32) -> u128 {
     1 << (width - 1)
 }
 
 /// The bits of the largest signed number.
-pub(crate) fn signed_max(width: u32) -> u128 {
+pub fn signed_max(width: u32) -> u128 {
     mask(width) >> 1
 }
 
@@ -98,7 +98,7 @@ pub(crate) fn int_mod(a: i128, k: i128) -> Option<i128> {
 }
 
 /// The inverse of an odd number modulo 2^width (Newton's iteration doubles the number of right bits).
-pub(crate) fn inverse_odd(width: u32, a: u128) -> u128 {
+pub fn inverse_odd(width: u32, a: u128) -> u128 {
     let mut x = a;
     for _ in 0..7 {
         x = x.wrapping_mul(2u128.wrapping_sub(a.wrapping_mul(x)));
@@ -107,7 +107,7 @@ pub(crate) fn inverse_odd(width: u32, a: u128) -> u128 {
 }
 
 /// The greatest common divisor of the absolute values; 0 for two zeros.
-pub(crate) fn gcd(a: u128, b: u128) -> u128 {
+pub fn gcd(a: u128, b: u128) -> u128 {
     let (mut a, mut b) = (a, b);
     while b != 0 {
         (a, b) = (b, a % b);

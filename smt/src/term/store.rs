@@ -84,7 +84,8 @@ impl Terms {
         terms
     }
 
-    pub(crate) fn id(&self) -> &StoreId {
+    /// The identity of this store.
+    pub fn id(&self) -> &StoreId {
         &self.id
     }
 
@@ -235,14 +236,16 @@ impl Terms {
         }
     }
 
-    pub(crate) fn as_bv(&self, t: TermId) -> Option<u128> {
+    /// The bits of a bit-vector constant.
+    pub fn as_bv(&self, t: TermId) -> Option<u128> {
         match *self.get(t) {
             Term::Bv { bits, .. } => Some(bits),
             _ => None,
         }
     }
 
-    pub(crate) fn as_int(&self, t: TermId) -> Option<i128> {
+    /// The value of an integer constant.
+    pub fn as_int(&self, t: TermId) -> Option<i128> {
         match *self.get(t) {
             Term::Int(v) => Some(v),
             _ => None,

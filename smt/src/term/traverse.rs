@@ -12,16 +12,12 @@ use super::store::Terms;
 impl Terms {
     /// Every subterm once, operands before the terms that use them. Subterms for which `skip` holds are left out
     /// together with what only they reach.
-    pub(crate) fn post_order(
-        &self,
-        roots: &[TermId],
-        skip: impl FnMut(TermId) -> bool,
-    ) -> Vec<TermId> {
+    pub fn post_order(&self, roots: &[TermId], skip: impl FnMut(TermId) -> bool) -> Vec<TermId> {
         self.post_order_by(roots, skip, |t, push| self.get(t).for_each_child(push))
     }
 
     /// As [`Terms::post_order`], with other children than the operands; there must be no cycle.
-    pub(crate) fn post_order_by(
+    pub fn post_order_by(
         &self,
         roots: &[TermId],
         mut skip: impl FnMut(TermId) -> bool,
@@ -118,7 +114,7 @@ impl Terms {
     }
 
     /// The node `t` with its operands replaced, simplified anew.
-    pub(crate) fn rebuild(&mut self, t: TermId, mut map: impl FnMut(TermId) -> TermId) -> TermId {
+    pub fn rebuild(&mut self, t: TermId, mut map: impl FnMut(TermId) -> TermId) -> TermId {
         let mut same = true;
         self.get(t).for_each_child(|c| same &= map(c) == c);
         if same {

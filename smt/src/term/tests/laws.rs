@@ -3,9 +3,9 @@
 
 use proptest::prelude::*;
 
-use super::config;
-use super::reference::{Decoder, Env, Expr, VARS, env_value, var_name};
 use crate::term::{Sort, Substitution, Term, TermId, Terms, Value};
+use crate::testing::config;
+use crate::testing::reference::{Decoder, Env, Expr, VARS, env_value, var_name};
 
 fn env() -> impl Strategy<Value = Env> {
     let special = prop_oneof![any::<u8>(), 0u8..4, Just(127), Just(128), Just(255)];

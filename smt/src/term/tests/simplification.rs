@@ -3,8 +3,8 @@
 
 use proptest::prelude::*;
 
-use super::{Builder, config};
 use crate::term::{BvBin, BvCmp, BvUn, Sort, Term, TermId, Terms, Value};
+use crate::testing::{Builder, config};
 
 #[test]
 fn merged_branches_leave_no_trace() {
