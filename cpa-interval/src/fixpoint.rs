@@ -16,7 +16,7 @@ use cfa::ir::{ExprKind, FloatOp, Op};
 use cpa_core::{Cx, Outcome, Stop, Verdict};
 
 use super::boxes::{Input, InputBox};
-use super::gave_up;
+use super::branch_and_bound::gave_up;
 use super::run::{Path, Runner};
 use super::segment::{self, Flags, Missed, Place, Segment, flags, grouped};
 use super::state::State;

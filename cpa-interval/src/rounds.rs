@@ -15,7 +15,7 @@ use cfa::ids::{NodeId, VarId};
 use cpa_core::{Cx, Outcome, Stop, Verdict};
 
 use super::boxes::InputBox;
-use super::gave_up;
+use super::branch_and_bound::gave_up;
 use super::run::{Path, Runner};
 use super::segment::{Place, Segment, flags, follow};
 use super::state::State;
