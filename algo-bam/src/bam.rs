@@ -180,7 +180,7 @@ impl Bam {
             Refinement::Feasible(cex) => {
                 return self.feasible(flat.arg.target(flat.target).cloned(), &cex).map(Some);
             }
-            Refinement::NotMine => {
+            Refinement::Inconclusive => {
                 return Err(Stop::GaveUp(format!(
                     "no refiner can tell whether {} is reached",
                     self.program.place(node)

@@ -7,7 +7,7 @@
 //! none has exit states that another one has not seen, and only then all of them are settled together.
 
 use cfa::{BlockId, EdgeId};
-use cpa_core::algorithm::{add_successor, explore, next};
+use cpa_core::cpa_algorithm::{add_successor, explore, next};
 use cpa_core::{ArgId, Cx, Exploration, Precision, Site, State, Step, Stop};
 
 use crate::bam::Bam;

@@ -220,10 +220,10 @@ impl Bmc {
         self.unrolling.extend(cx, bound)?;
         let loops =
             self.unrolling.unfinished_loops().into_iter().map(|head| (head, k.into())).collect();
-        cx.report(&Progress::GoingRound { loops });
+        cx.report(&Progress::ActiveLoops { loops });
         if self.unrolling.frontier().is_empty() && self.options.check_targets && self.open.is_none()
         {
-            cx.report(&Progress::LastQuestion);
+            cx.report(&Progress::FinalQuery);
         }
         self.rounds += 1;
         let built = cx.elapsed();

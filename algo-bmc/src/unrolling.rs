@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use cfa::Program;
 use cfa::ids::{EdgeId, NodeId};
-use cpa_core::algorithm::{never, run};
+use cpa_core::cpa_algorithm::{never, run};
 use cpa_core::{
     Arg, ArgId, CallstackCpa, Composite, Counting, Cx, Exploration, Handle, LocationCpa,
     LocationState, LoopBoundCpa, Remerge, Stop, Target, Unrolled,

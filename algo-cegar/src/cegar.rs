@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cfa::{NodeId, Program};
-use cpa_core::algorithm::at_target;
+use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
     Arg, ArgId, Assurance, Composite, Counterexample, Cx, Exploration, ForcedCovering, Outcome,
     Progress, Reason, Refinement, Refiner, Status, Step, Stop, Target, Verdict, run,
@@ -181,7 +181,7 @@ impl Cegar {
                 self.statistics.feasible += 1;
                 return self.feasible(cx, target, cex).map(Some);
             }
-            Refinement::NotMine => {
+            Refinement::Inconclusive => {
                 return Err(Stop::GaveUp(format!(
                     "no refiner can tell whether {} is reached",
                     self.program().place(node)

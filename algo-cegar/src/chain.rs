@@ -33,7 +33,7 @@ impl Refiner for Chain {
         self.answered = None;
         for (index, refiner) in self.refiners.iter_mut().enumerate() {
             match refiner.refine(cx, arg, target)? {
-                Refinement::NotMine => {}
+                Refinement::Inconclusive => {}
                 answer @ (Refinement::Feasible(_)
                 | Refinement::Spurious { .. }
                 | Refinement::Strengthened { .. }) => {
@@ -42,7 +42,7 @@ impl Refiner for Chain {
                 }
             }
         }
-        Ok(Refinement::NotMine)
+        Ok(Refinement::Inconclusive)
     }
 }
 

@@ -58,7 +58,7 @@ fn advice(reason: &Reason) -> Vec<&'static str> {
         Reason::Imprecise(_) => {
             vec!["the default plan instead of a single analysis", "--preset predicate, --preset kinduction"]
         }
-        Reason::Unconfirmed(_) | Reason::NotPrecise(_) => {
+        Reason::Unconfirmed(_) | Reason::NotPrecise(_) | Reason::Skipped => {
             vec!["the default plan instead of a single analysis", "giving uninitialised variables and memory a value"]
         }
         Reason::NotSound(_) => vec!["a larger cpa.loopbound.maxLoopIterationsUpperBound, or --preset kinduction"],

@@ -25,7 +25,7 @@ use self::worker::{Failure, Order, Worker};
 use crate::args::DumpFormat;
 use crate::limits::{Limits, give_back_memory, memory_used};
 use crate::plan::Stage;
-use crate::progress::{GoingRound, Reported};
+use crate::progress::{ActiveLoops, Reported};
 
 /// The part of the memory limit, in per cent, beyond which stages are given up.
 const SCARCE: u64 = 75;
@@ -54,7 +54,7 @@ pub struct Answer {
     pub turns: Vec<(String, Turn)>,
     /// The stages that had a turn, in the same order, with the loops whose end they have not seen; also those that were lost
     /// in a computation and said nothing.
-    pub started: Vec<(String, GoingRound)>,
+    pub started: Vec<(String, ActiveLoops)>,
     /// Whether some stage ended by a panic.
     pub panicked: bool,
     /// What the proof knows, if there is one and if that was asked for.

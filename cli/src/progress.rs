@@ -19,12 +19,12 @@ pub struct Reported {
     /// Whether what it asks the solver decides everything.
     pub last_question: bool,
     /// The loops that it goes round in.
-    pub going_round: GoingRound,
+    pub going_round: ActiveLoops,
 }
 
 /// Loops whose end was not seen yet, by their heads, the outermost first.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
-pub struct GoingRound {
+pub struct ActiveLoops {
     loops: Vec<(NodeId, u64)>,
     /// Whether the numbers are jumps of an execution inside of the loop, and not rounds.
     jumps: bool,
@@ -46,7 +46,7 @@ impl Reported {
                 self.unrolled = *bound;
                 self.last = format!("loops are unrolled {bound} times");
             }
-            Progress::LastQuestion => {
+            Progress::FinalQuery => {
                 self.last_question = true;
                 self.last = format!("loops are unrolled {} times, to their ends", self.unrolled);
             }
@@ -54,14 +54,14 @@ impl Reported {
                 self.refinements = *number;
                 self.last = format!("{number} refinements");
             }
-            Progress::GoingRound { loops } => self.going_round = GoingRound { loops: loops.clone(), jumps: false },
+            Progress::ActiveLoops { loops } => self.going_round = ActiveLoops { loops: loops.clone(), jumps: false },
             Progress::Executed { runs, jumps, loops } => {
                 self.last = match (runs, jumps) {
                     (runs, 0) => format!("{runs} executions"),
                     (0, jumps) => format!("an execution of {jumps} jumps"),
                     (runs, jumps) => format!("{runs} executions and one of {jumps} jumps"),
                 };
-                self.going_round = GoingRound { loops: loops.clone(), jumps: true };
+                self.going_round = ActiveLoops { loops: loops.clone(), jumps: true };
             }
         }
     }
@@ -84,7 +84,7 @@ impl Reported {
     }
 }
 
-impl GoingRound {
+impl ActiveLoops {
     /// Each loop with how long it went on.
     pub fn show(&self, program: &Program, place: impl Fn(Location) -> String) -> Vec<String> {
         let unit = if self.jumps { "jumps" } else { "times" };
@@ -118,7 +118,7 @@ mod tests {
         let mut reported = Reported::default();
         reported.update(&Progress::Unrolled { bound: 9 });
         assert_eq!(reported.line(&program), "loops are unrolled 9 times");
-        reported.update(&Progress::GoingRound { loops: heads[..2].iter().map(|&head| (head, 9)).collect() });
+        reported.update(&Progress::ActiveLoops { loops: heads[..2].iter().map(|&head| (head, 9)).collect() });
         reported.update(&Progress::Explored { iterations: 5, nodes: 6, waiting: 7 });
         assert_eq!(
             reported.line(&program),
@@ -136,8 +136,8 @@ mod tests {
         // When all loops have ended, none is named any more.
         reported.update(&Progress::Executed { runs: 256, jumps: 0, loops: Vec::new() });
         assert_eq!(reported.line(&program), "256 executions");
-        let all = GoingRound { loops: vec![(heads[4], 3)], jumps: false };
-        reported.update(&Progress::LastQuestion);
+        let all = ActiveLoops { loops: vec![(heads[4], 3)], jumps: false };
+        reported.update(&Progress::FinalQuery);
         assert_eq!(reported.line(&program), "loops are unrolled 9 times, to their ends");
         assert_eq!(all.show(&program, |place| place.to_string()), ["some/where/p.c:11:1 (3 times)"]);
     }

@@ -159,3 +159,21 @@ fn bdd_library(choice: BddChoice) -> Result<Library, String> {
         BddChoice::Cudd => Err("cpa.predicate.bdd=cudd: this cpa-verify was built without the feature 'cudd'".into()),
     }
 }
+
+impl<E: cpa_core::Engine> Analysis for E {
+    fn run(&mut self, cx: &mut Cx) -> Outcome {
+        E::run(self, cx)
+    }
+    fn restarts(&self) -> bool {
+        E::restarts(self)
+    }
+    fn graph(&self) -> Option<&Arg> {
+        E::graph(self)
+    }
+    fn invariants(&mut self) -> Invariants {
+        E::invariants(self)
+    }
+    fn statistics(&self) -> Vec<(String, String)> {
+        E::statistics(self).iter().map(|(label, value)| (label.into(), value.to_string())).collect()
+    }
+}

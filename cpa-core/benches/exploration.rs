@@ -8,7 +8,7 @@ use std::hint::black_box;
 use std::sync::Arc;
 
 use cfa::{Options, Program, Source};
-use cpa_core::algorithm::never;
+use cpa_core::cpa_algorithm::never;
 use cpa_core::{
     CallstackCpa, Composite, Counting, Cx, Exploration, LocationCpa, LoopBoundCpa, Remerge,
     ReversePostOrder, Unrolled, Waitlist, run,

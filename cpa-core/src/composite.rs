@@ -13,8 +13,7 @@ use std::sync::Arc;
 use cfa::ids::NodeId;
 use rustc_hash::FxHasher;
 
-use crate::ask::Siblings;
-use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Strengthened, Target};
+use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Target};
 use crate::cx::{Cx, Stop};
 use crate::erased::{
     ComponentPrecision, ComponentState, DynPrecision, DynState, ErasedCpa, Handle, Typed,
@@ -192,31 +191,7 @@ impl Composite {
                 }
             }
         }
-        let node = step.destination(&self.program);
-        let mut result = Vec::with_capacity(product.len());
-        for mut states in product {
-            let target = self.target_of(&states).is_some();
-            if self.strengthen(cx, &mut states, &At { node, step: Some(step), target })? {
-                result.push(State(states.into()));
-            }
-        }
-        Ok(result)
-    }
-
-    /// Strengthens each component with what its siblings know; `false` if the state turns out to stand for nothing.
-    fn strengthen(&mut self, cx: &mut Cx, states: &mut [DynState], at: &At) -> Result<bool, Stop> {
-        for index in 0..self.components.len() {
-            let (before, rest) = self.components.split_at_mut(index);
-            let (cpa, after) =
-                rest.split_first_mut().expect("index is below the number of components");
-            let siblings = Siblings::new(before, after, states);
-            match cpa.strengthen(cx, &states[index], &siblings, at)? {
-                Strengthened::Unchanged => {}
-                Strengthened::Changed(state) => states[index] = state,
-                Strengthened::Bottom => return Ok(false),
-            }
-        }
-        Ok(true)
+        Ok(product.into_iter().map(State::from_parts).collect())
     }
 
     /// Adjusts a new state; `None` if it stands for nothing.

@@ -11,7 +11,6 @@ use std::sync::Arc;
 
 use cfa::ids::{EdgeId, NodeId};
 
-use crate::ask::{Answer, Ask, Siblings};
 use crate::cx::{Cx, Stop};
 use crate::step::Step;
 
@@ -45,17 +44,6 @@ pub enum Adjusted<S, P> {
     /// The state and the precision that go on.
     Keep(S, P),
     /// The state stands for nothing; it is dropped.
-    Bottom,
-}
-
-/// The answer of [`Cpa::strengthen`].
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Strengthened<S> {
-    /// The siblings know nothing new.
-    Unchanged,
-    /// The state that goes on.
-    Changed(S),
-    /// Together with its siblings the state stands for nothing; it is dropped.
     Bottom,
 }
 
@@ -191,22 +179,6 @@ pub trait Cpa {
         _at: &At,
     ) -> Result<Adjusted<Self::State, Self::Precision>, Stop> {
         Ok(Adjusted::Unchanged)
-    }
-
-    /// Uses what the siblings know about the same new state.
-    fn strengthen(
-        &mut self,
-        _cx: &mut Cx,
-        _state: &Self::State,
-        _siblings: &Siblings<'_>,
-        _at: &At,
-    ) -> Result<Strengthened<Self::State>, Stop> {
-        Ok(Strengthened::Unchanged)
-    }
-
-    /// Answers a question of a sibling about a state.
-    fn ask(&self, _state: &Self::State, _question: Ask) -> Answer {
-        Answer::Unknown
     }
 
     /// The partition of a state, if the component tells states apart that way.

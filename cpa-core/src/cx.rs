@@ -108,9 +108,9 @@ pub enum Progress {
         bound: u32,
     },
     /// All executions are in the formula that the solver is asked about next: its answer is the verdict.
-    LastQuestion,
+    FinalQuery,
     /// Loops go on, and nothing says yet that they end.
-    GoingRound {
+    ActiveLoops {
         /// Their heads, the outermost first, and how often the path that is explored now came back to each.
         loops: Vec<(NodeId, u64)>,
     },

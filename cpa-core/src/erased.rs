@@ -10,8 +10,7 @@ use std::fmt::{Debug, Display};
 use std::marker::PhantomData;
 use std::rc::Rc;
 
-use crate::ask::{Answer, Ask, Siblings};
-use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Strengthened, Target};
+use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Target};
 use crate::cx::{Cx, Stop};
 use crate::step::Step;
 
@@ -61,14 +60,6 @@ pub(crate) trait ErasedCpa {
         p: &DynPrecision,
         at: &At,
     ) -> Result<Adjusted<DynState, DynPrecision>, Stop>;
-    fn strengthen(
-        &mut self,
-        cx: &mut Cx,
-        s: &DynState,
-        siblings: &Siblings<'_>,
-        at: &At,
-    ) -> Result<Strengthened<DynState>, Stop>;
-    fn ask(&self, state: &DynState, question: Ask) -> Answer;
     fn partition(&self, state: &DynState) -> Option<PartitionKey>;
     fn target(&self, state: &DynState) -> Option<Target>;
     fn rank(&self, state: &DynState) -> Rank;
@@ -191,24 +182,6 @@ impl<C: Cpa + 'static> ErasedCpa for Typed<C> {
             }
             Adjusted::Keep(state, precision) => Adjusted::Keep(Rc::new(state), Rc::new(precision)),
         })
-    }
-
-    fn strengthen(
-        &mut self,
-        cx: &mut Cx,
-        s: &DynState,
-        siblings: &Siblings<'_>,
-        at: &At,
-    ) -> Result<Strengthened<DynState>, Stop> {
-        Ok(match self.0.strengthen(cx, typed_state::<C>(s), siblings, at)? {
-            Strengthened::Unchanged => Strengthened::Unchanged,
-            Strengthened::Changed(state) => Strengthened::Changed(Rc::new(state)),
-            Strengthened::Bottom => Strengthened::Bottom,
-        })
-    }
-
-    fn ask(&self, state: &DynState, question: Ask) -> Answer {
-        self.0.ask(typed_state::<C>(state), question)
     }
 
     fn partition(&self, state: &DynState) -> Option<PartitionKey> {

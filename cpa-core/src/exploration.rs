@@ -40,7 +40,7 @@ pub const PRUNE_LIMIT: u32 = 64;
 
 /// Counts of what happened during an exploration.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Statistics {
+pub struct Counters {
     /// Nodes taken from the waitlist.
     pub iterations: u64,
     /// States computed by the transfer relation.
@@ -65,7 +65,7 @@ pub struct Statistics {
     pub sum_waiting: u64,
 }
 
-impl Statistics {
+impl Counters {
     /// The average number of waiting nodes.
     pub fn average_waiting(&self) -> f64 {
         if self.iterations == 0 { 0.0 } else { self.sum_waiting as f64 / self.iterations as f64 }
@@ -99,7 +99,7 @@ pub struct Exploration {
     prunes: FxHashMap<PartitionKey, u32>,
     waiting: usize,
     initial: Option<(State, Precision, NodeId)>,
-    pub(crate) statistics: Statistics,
+    pub(crate) statistics: Counters,
     /// After so many iterations it is time to look again which loops go on.
     pub(crate) looked: u64,
 }
@@ -115,7 +115,7 @@ impl Exploration {
             prunes: FxHashMap::default(),
             waiting: 0,
             initial: None,
-            statistics: Statistics::default(),
+            statistics: Counters::default(),
             looked: 0,
         }
     }
@@ -131,7 +131,7 @@ impl Exploration {
     }
 
     /// Counts of what happened so far.
-    pub fn statistics(&self) -> &Statistics {
+    pub fn statistics(&self) -> &Counters {
         &self.statistics
     }
 
@@ -557,7 +557,7 @@ impl Exploration {
             prunes: self.prunes.clone(),
             waiting: self.waiting,
             initial: self.initial.clone(),
-            statistics: Statistics::default(),
+            statistics: Counters::default(),
             looked: 0,
         }
     }

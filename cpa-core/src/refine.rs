@@ -86,7 +86,7 @@ pub enum Refinement {
         remove: Vec<ArgId>,
     },
     /// This refiner has nothing to say; the next one in the chain is asked.
-    NotMine,
+    Inconclusive,
 }
 
 /// Finds out whether a target is really reached, and if not, how the analysis must become more precise.

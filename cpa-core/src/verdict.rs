@@ -26,6 +26,8 @@ pub enum Reason {
     NotSound(String),
     /// A counterexample was found, but on the way it was reasoned imprecisely.
     NotPrecise(String),
+    /// The run stopped at the violation of another check.
+    Skipped,
 }
 
 impl fmt::Display for Reason {
@@ -35,6 +37,7 @@ impl fmt::Display for Reason {
             Reason::Unsupported { construct, place } => {
                 write!(f, "{place}: not supported: {construct}")
             }
+            Reason::Skipped => f.write_str("the run stopped at the violation of another check"),
             Reason::Imprecise(detail) => write!(f, "the abstraction is too imprecise: {detail}"),
             Reason::Unconfirmed(detail) => {
                 write!(f, "the counterexample could not be confirmed: {detail}")
@@ -130,6 +133,11 @@ impl Outcome {
         assumptions.dedup();
         Self { verdict, assurance, assumptions }
     }
+    /// An inconclusive outcome without assumptions.
+    pub fn unknown(reason: Reason) -> Self {
+        Self::conclude(Verdict::Unknown(reason), Assurance::full(), Vec::new())
+    }
+
     /// The verdict.
     pub fn verdict(&self) -> &Verdict {
         &self.verdict

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use cfa::NodeId;
-use cpa_core::{Answer, Ask, Cpa, Cx, Merge, Step, Stop};
+use cpa_core::{Cpa, Cx, Merge, Step, Stop};
 
 use crate::state::{OctagonState, Thresholds};
 use crate::transfer::{Tracked, Transfer};
@@ -119,11 +119,5 @@ impl Cpa for OctagonCpa {
             (Some(new), Some(old)) if new.is_subset(old) => Some(Rc::clone(old)),
             (Some(new), Some(old)) => Some(Rc::new(new.union(old).copied().collect())),
         }
-    }
-
-    fn ask(&self, state: &OctagonState, question: Ask) -> Answer {
-        let (Ask::Constant(expr) | Ask::Interval(expr) | Ask::Truth(expr)) = question;
-        let (low, high) = self.transfer.interval(state, expr);
-        Answer::Interval(low, high)
     }
 }

@@ -114,19 +114,23 @@ impl Refiner for OctagonRefiner {
         let limited = self.time.map(|time| cx.share(time));
         let end = match self.refuted(limited.as_ref().unwrap_or(cx), &path.steps, &None) {
             Ok(Some(end)) => end,
-            Ok(None) => return Ok(Refinement::NotMine),
+            Ok(None) => return Ok(Refinement::Inconclusive),
             Err(stop) => {
                 // Only the time for this path may be over.
                 cx.check()?;
-                return if stop == Stop::Timeout { Ok(Refinement::NotMine) } else { Err(stop) };
+                return if stop == Stop::Timeout {
+                    Ok(Refinement::Inconclusive)
+                } else {
+                    Err(stop)
+                };
             }
         };
         let vars = self.relevant(&path.steps[..=end]);
         let Some(known) = arg.precision(target).get(self.handle) else {
-            return Ok(Refinement::NotMine);
+            return Ok(Refinement::Inconclusive);
         };
         if vars.is_subset(known) {
-            return Ok(Refinement::NotMine);
+            return Ok(Refinement::Inconclusive);
         }
         let program = self.transfer.program();
         let mentions = |step: &Step| {

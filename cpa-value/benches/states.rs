@@ -10,7 +10,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{NodeId, Options, Program, Property, Source};
-use cpa_core::algorithm::at_target;
+use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
     CallstackCpa, Composite, Cx, Exploration, Handle, LocationCpa, Refinement, Refiner, Remerge,
     ReversePostOrder, Status, run,

@@ -6,7 +6,7 @@
 
 use std::rc::Rc;
 
-use cpa_core::{Adjusted, Answer, Ask, At, Cpa, Cx, Fingerprint, Merge, Step, Stop};
+use cpa_core::{Adjusted, At, Cpa, Cx, Fingerprint, Merge, Step, Stop};
 
 use crate::machine::Machine;
 use crate::precision::Precision;
@@ -122,10 +122,5 @@ impl Cpa for ValueCpa {
         } else {
             Adjusted::Keep(restricted, precision.clone())
         })
-    }
-
-    fn ask(&self, state: &ValueState, question: Ask) -> Answer {
-        let (Ask::Constant(expr) | Ask::Interval(expr) | Ask::Truth(expr)) = question;
-        self.machine.eval(state, expr).map_or(Answer::Unknown, Answer::Constant)
     }
 }

@@ -175,7 +175,7 @@ impl Refiner for ValueRefiner {
         let Some(refutation) = self.choose(found) else {
             if self.machine.recurs(&path.steps) {
                 // The search has one instance of each variable.
-                return Ok(Refinement::NotMine);
+                return Ok(Refinement::Inconclusive);
             }
             let states = run(cx, &self.machine, &path.steps, Tracked::All, usize::MAX)?.states;
             return Ok(match search(&self.machine, &path.steps, &states) {
@@ -183,7 +183,7 @@ impl Refiner for ValueRefiner {
                     self.count(|statistics| statistics.feasible += 1);
                     Refinement::Feasible(counterexample)
                 }
-                None => Refinement::NotMine,
+                None => Refinement::Inconclusive,
             });
         };
         let lacking = |position: &usize| {
@@ -192,7 +192,7 @@ impl Refiner for ValueRefiner {
         };
         // At the root nothing is known.
         let Some(pivot) = (1..refutation.needed.len()).find(lacking) else {
-            return Ok(Refinement::NotMine);
+            return Ok(Refinement::Inconclusive);
         };
         self.count(|statistics| {
             statistics.refuted += 1;

@@ -200,13 +200,15 @@ fn two_paths_that_take_turns_end_the_loop_too() {
 fn refiners_that_pass_on_are_skipped() {
     let mut cegar = cegar_with(&guarded(2), 2, &[3], |setup| {
         Box::new(
-            Chain::new().then(Box::new(Always(Refinement::NotMine))).then(toy_refiner(setup, 2)),
+            Chain::new()
+                .then(Box::new(Always(Refinement::Inconclusive)))
+                .then(toy_refiner(setup, 2)),
         )
     });
     assert_eq!(*cegar.run(&mut Cx::unlimited()).verdict(), Verdict::True);
     assert_eq!(cegar.refiner().name(), "toy");
     expect!["UNKNOWN (the analysis gave up: no refiner can tell whether toy.c:1:1 is reached)"]
-        .assert_eq(&always(Refinement::NotMine).to_string());
+        .assert_eq(&always(Refinement::Inconclusive).to_string());
 }
 
 #[test]

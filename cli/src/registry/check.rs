@@ -46,7 +46,7 @@ impl Refiner for PathProgramCheck {
     }
 
     fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop> {
-        let Some(&Target::Violation(node)) = arg.target(target) else { return Ok(Refinement::NotMine) };
+        let Some(&Target::Violation(node)) = arg.target(target) else { return Ok(Refinement::Inconclusive) };
         // Where states were merged, there are several paths.
         let (mut edges, mut seen, mut open) = (BTreeSet::new(), BTreeSet::from([target]), vec![target]);
         while let Some(id) = open.pop() {
@@ -68,7 +68,7 @@ impl Refiner for PathProgramCheck {
             Verdict::Unknown(Reason::Stopped(stop @ (Stop::Timeout | Stop::MemoryOut | Stop::Cancelled))) => {
                 Err(stop.clone())
             }
-            Verdict::Unknown(_) => Ok(Refinement::NotMine),
+            Verdict::Unknown(_) => Ok(Refinement::Inconclusive),
         }
     }
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use algo_kind::{Bound, KInduction, Options, Proposer, Strategy};
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Arg, Counting, Cx, Exploration, Invariants, Outcome, Stop, algorithm};
+use cpa_core::{Arg, Counting, Cx, Exploration, Invariants, Outcome, Stop, cpa_algorithm};
 use cpa_predicate::{Decoder, Manager};
 
 use super::bmc::{options, seconds, statistics};
@@ -91,7 +91,7 @@ impl Proposer for Numerical {
         let handle = composite.add(octagons.cpa());
         let mut exploration = Exploration::new(waitlist(&self.config), octagons.remerge());
         // Targets have no successors towards targets.
-        let done = cpa_core::run(&mut limited, &mut composite, &mut exploration, &mut algorithm::never, None);
+        let done = cpa_core::run(&mut limited, &mut composite, &mut exploration, &mut cpa_algorithm::never, None);
         cx.check()?;
         if done.is_err() {
             // Not all states were seen, so what they have in common need not hold.

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cpa_core::algorithm::{at_target, never};
+use cpa_core::cpa_algorithm::{at_target, never};
 use cpa_core::{
     Arg, ArgId, Bfs, Cut, Cx, Dfs, Exploration, Forced, ForcedCovering, Handle, Remerge, Status,
     Stop, Strengthening, run,

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use cpa_core::algorithm::never;
+use cpa_core::cpa_algorithm::never;
 use cpa_core::{
     Bfs, Cut, Cx, Dfs, Exploration, Remerge, ReversePostOrder, Status, Stop, Waitlist, run,
 };

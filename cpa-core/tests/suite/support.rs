@@ -14,8 +14,8 @@ use cfa::ids::{EdgeId, FuncId, NodeId};
 use cfa::ir::{Body, Edge, Function, Node, Op, Span};
 use cfa::{Options, Program, Source};
 use cpa_core::{
-    Adjusted, Answer, Arg, ArgId, Ask, At, CallstackCpa, Composite, Cpa, Cx, Fingerprint, Handle,
-    LocationCpa, Merge, PartitionKey, Step, Stop,
+    Adjusted, Arg, ArgId, At, CallstackCpa, Composite, Cpa, Cx, Fingerprint, Handle, LocationCpa,
+    Merge, PartitionKey, Step, Stop,
 };
 
 /// Variables take the values 0 to MODULUS - 1.
@@ -333,15 +333,6 @@ impl Cpa for KnownCpa {
         let values = state.0.iter().map(|(&var, &value)| var as u64 * 8 + u64::from(value));
         (self.mode == Mode::Flat)
             .then(|| PartitionKey(values.fold(0, |key, value| key * 64 + value + 1)))
-    }
-
-    /// In questions, expression `x<i>` means variable i.
-    fn ask(&self, state: &Known, question: Ask) -> Answer {
-        let (Ask::Constant(expr) | Ask::Interval(expr) | Ask::Truth(expr)) = question;
-        state
-            .0
-            .get(&expr.index())
-            .map_or(Answer::Unknown, |&value| Answer::Constant(i128::from(value)))
     }
 
     fn join_precision(&self, new: &BTreeSet<usize>, old: &BTreeSet<usize>) -> BTreeSet<usize> {

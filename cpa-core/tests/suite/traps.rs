@@ -4,7 +4,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use cpa_core::algorithm::{at_target, never};
+use cpa_core::cpa_algorithm::{at_target, never};
 use cpa_core::{Cpa, Cx, Dfs, Exploration, Merge, Remerge, Status, Step, Stop, run};
 use expect_test::expect;
 

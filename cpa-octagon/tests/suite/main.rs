@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
 use cfa::{ExprKind, IntTy, Options, Program, Property, Source, VarId};
-use cpa_core::algorithm::at_target;
+use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
     CallstackCpa, Composite, Cx, Exploration, LocationCpa, Remerge, ReversePostOrder, Status, Step,
     run,

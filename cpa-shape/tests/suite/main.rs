@@ -9,7 +9,7 @@ mod random;
 use std::sync::Arc;
 
 use cfa::{Options, Program, Property, Source};
-use cpa_core::algorithm::at_target;
+use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
     CallstackCpa, Composite, Cx, Exploration, LocationCpa, Remerge, ReversePostOrder, Status, Stop,
     run,

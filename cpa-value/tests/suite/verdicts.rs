@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::Property;
-use cpa_core::algorithm::at_target;
+use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
     CallstackCpa, Composite, Cx, Exploration, LocationCpa, Refinement, Refiner, Remerge,
     ReversePostOrder, Status, run,
@@ -56,7 +56,9 @@ fn verify(
                 }
                 assert!(!exploration.arg().is_alive(target));
             }
-            Refinement::NotMine | Refinement::Strengthened { .. } => break "UNKNOWN".to_owned(),
+            Refinement::Inconclusive | Refinement::Strengthened { .. } => {
+                break "UNKNOWN".to_owned();
+            }
         }
     };
     exploration.verify().unwrap();

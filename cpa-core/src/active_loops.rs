@@ -11,7 +11,7 @@ use crate::arg::{Arg, ArgId};
 /// calls itself only the innermost activation does.
 ///
 /// Takes time in proportion to the length of the path.
-pub fn rounds(program: &Program, graph: &Arg, id: ArgId) -> Vec<(NodeId, u64)> {
+pub fn active_loops(program: &Program, graph: &Arg, id: ArgId) -> Vec<(NodeId, u64)> {
     rounds_of_path(program, &path(graph, id))
 }
 
