@@ -89,9 +89,9 @@ fn bounds(program: &Program, cond: ExprId) -> Option<(VarId, i64, i64, bool)> {
             (var, (low, high), !within)
         }
         ExprKind::Cmp(op, left, right) => {
-            let (var, value, on_left) = match (exprs.get(left).kind, exprs.get(right).kind) {
-                (ExprKind::Var(var), _) => (var, number(right)?, true),
-                (_, ExprKind::Var(var)) => (var, number(left)?, false),
+            let (var, value, on_left) = match (&exprs.get(left).kind, &exprs.get(right).kind) {
+                (&ExprKind::Var(var), _) => (var, number(right)?, true),
+                (_, &ExprKind::Var(var)) => (var, number(left)?, false),
                 _ => return None,
             };
             let gap = i64::from(op == CmpOp::Lt);

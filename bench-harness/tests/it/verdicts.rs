@@ -122,10 +122,12 @@ fn the_summary() {
              2  unknown: pointer '_' at FILE:LINE ('p' 1, 'q' 1)
              1  unknown: recursion
 
-        category  tasks correct proofs alarms    wrong  unknown     CPU s
-        a             3       2      1      1        0        1
-        b             2       0      0      0        0        2
-        total         5       2      1      1        0        3"#]]
+        category  tasks  correct  proofs  alarms  wrong  unknown  CPU s
+        ---------------------------------------------------------------
+        a             3        2       1       1      0        1
+        b             2        0       0       0      0        2
+        ---------------------------------------------------------------
+        total         5        2       1       1      0        3"#]]
     .assert_eq(&lines.collect::<Vec<_>>().join("\n"));
     let shown = bench.command(&["show", "results.jsonl"]).output().unwrap();
     assert_eq!(stdout(&shown), text);

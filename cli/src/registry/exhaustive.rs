@@ -8,10 +8,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use algo_bmc::{Unrolling, before_cycles, input_ranges};
-use algo_exec::Exhaustive;
+use algo_exec::InputEnumeration;
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Assurance, Cx, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Assurance, Cx, Engine, Outcome, Reason, Stop, Verdict};
 
 use super::{Analysis, manager};
 use crate::options::Config;
@@ -27,7 +27,7 @@ pub struct ExhaustiveAnalysis {
     targets: BTreeSet<NodeId>,
     unrolling: Unrolling,
     max_bytes: usize,
-    exhaustive: Option<Exhaustive>,
+    exhaustive: Option<InputEnumeration>,
     notes: Vec<String>,
 }
 
@@ -41,7 +41,7 @@ impl ExhaustiveAnalysis {
         Ok(Self { program, targets, unrolling, max_bytes, exhaustive: None, notes })
     }
 
-    fn prepare(&mut self, cx: &mut Cx) -> Result<Exhaustive, Stop> {
+    fn prepare(&mut self, cx: &mut Cx) -> Result<InputEnumeration, Stop> {
         let Some(ranges) = input_ranges(cx, &mut self.unrolling, MOST_VALUES)? else {
             return Err(Stop::GaveUp("the values of the inputs could not be bounded".to_string()));
         };
@@ -53,7 +53,7 @@ impl ExhaustiveAnalysis {
             return Err(Stop::GaveUp(format!("the inputs have {combinations} combinations")));
         }
         let (program, targets) = (Arc::clone(&self.program), self.targets.clone());
-        Ok(Exhaustive::new(program, targets, ranges.of, self.max_bytes))
+        Ok(InputEnumeration::new(program, targets, ranges.of, self.max_bytes))
     }
 }
 
@@ -76,7 +76,12 @@ impl Analysis for ExhaustiveAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        let runs = self.exhaustive.as_ref().map_or(0, Exhaustive::runs);
-        vec![("Number of executions with all inputs".into(), runs.to_string())]
+        self.exhaustive
+            .as_ref()
+            .map(Engine::statistics)
+            .unwrap_or_default()
+            .iter()
+            .map(|(label, value)| (label.into(), value.to_string()))
+            .collect()
     }
 }

@@ -4,29 +4,29 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use algo_exec::{States, StatesOptions};
+use algo_exec::{ModelChecker, ModelCheckerOptions};
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Cx, Outcome};
+use cpa_core::{Cx, Engine, Outcome};
 
 use super::Analysis;
 use crate::options::{Config, InitialPrecision};
 
 /// Exploration of states with its configuration.
 pub struct StatesAnalysis {
-    states: States,
+    states: ModelChecker,
 }
 
 impl StatesAnalysis {
     /// Exploration of the states of `program`, looking for the targets.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, config: &Config) -> Self {
-        let options = StatesOptions {
+        let options = ModelCheckerOptions {
             values: config.states_values as usize,
             max_bytes: usize::try_from(config.states_memory.0).unwrap_or(usize::MAX),
             refine: config.states_precision == InitialPrecision::Empty,
-            ..StatesOptions::default()
+            ..ModelCheckerOptions::default()
         };
-        Self { states: States::new(program, &targets, options) }
+        Self { states: ModelChecker::new(program, &targets, options) }
     }
 }
 
@@ -36,13 +36,6 @@ impl Analysis for StatesAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        let counts = self.states.statistics();
-        vec![
-            ("Number of explorations of states".into(), counts.attempts.to_string()),
-            ("Number of variables with known values".into(), counts.tracked.to_string()),
-            ("Number of states".into(), counts.states.to_string()),
-            ("Number of states explored further".into(), counts.expanded.to_string()),
-            ("Number of steps between states".into(), counts.steps.to_string()),
-        ]
+        self.states.statistics().iter().map(|(label, value)| (label.into(), value.to_string())).collect()
     }
 }
