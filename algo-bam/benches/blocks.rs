@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast programs are analysed in blocks, with no more analyses than those that follow the control flow: functions that
-//! each call the next one twice, whose proof takes every block once and from then on out of the cache, and a path that is
-//! put together from the graphs of as many blocks as it passes. The size is the number of functions, or of calls on the path.
+//! BAM with the control-flow domains only: a proof that reuses cached summaries, and the flattening
+//! of a long error path. The size is the number of functions, or of calls on the path.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -9,20 +8,20 @@ use std::hint::black_box;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_bam::{Bam, Parts, Settings, Strategy};
+use algo_bam::{Bam, Parts, RefinementMode, Settings};
 use cfa::{Blocks, NodeId, Options, Partitioning, Program, Property, Source};
 use cpa_core::{
-    Arg, ArgId, CallstackCpa, Composite, Counterexample, Cx, LocationCpa, Reducers, Refinement,
-    Refiner, Remerge, ReversePostOrder, Stop, Verdict,
+    Arg, ArgId, CallstackCpa, Composite, Counterexample, Cx, Engine, LocationCpa, Reducers,
+    Refinement, Refiner, Remerge, ReversePostOrder, Stop, Verdict,
 };
 use criterion::{BenchmarkId, Criterion};
 
-/// Believes every path.
-struct Believer;
+/// Reports every path as feasible.
+struct AlwaysFeasible;
 
-impl Refiner for Believer {
+impl Refiner for AlwaysFeasible {
     fn name(&self) -> &'static str {
-        "believer"
+        "feasible"
     }
     fn refine(&mut self, _cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop> {
         let steps = arg.path_to(target).steps;
@@ -49,7 +48,7 @@ fn nested(functions: usize) -> String {
     text + "int main(void) { return f0(3); }\n"
 }
 
-/// The error is behind many calls.
+/// The error follows many calls.
 fn calls(count: usize) -> String {
     let calls = "x = f(x); ".repeat(count);
     format!(
@@ -61,15 +60,15 @@ fn analyse(program: &Arc<Program>, targets: &BTreeSet<NodeId>) -> (Bam, Verdict)
     let mut composite = Composite::new(Arc::clone(program));
     let location = composite.add(LocationCpa::new(Arc::clone(program), targets.clone()));
     let callstack = composite.add(CallstackCpa::new(Arc::clone(program)));
-    let reducers = Reducers::new(&composite, location, callstack, program);
+    let reducers = Reducers::new(location, callstack, program);
     let blocks = Rc::new(Blocks::find(program, Partitioning::default()));
     let settings = Settings {
         waitlist: Box::new(|| Box::new(ReversePostOrder::callstack_first())),
         remerge: Remerge::Prune,
-        strategy: Strategy::InPlace,
+        strategy: RefinementMode::InPlace,
         max_cached: 0,
     };
-    let parts = Parts { composite, reducers, blocks, refiner: Box::new(Believer) };
+    let parts = Parts { composite, reducers, blocks, refiner: Box::new(AlwaysFeasible) };
     let mut bam = Bam::new(parts, settings).expect("both analyses have reducers");
     let verdict = bam.run(&mut Cx::unlimited()).verdict().clone();
     (bam, verdict)

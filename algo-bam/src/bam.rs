@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The refinement loop over nested graphs: explore, flatten the path to a target, let the wrapped refiner examine it, cut.
+//! The refinement loop of BAM: explore, flatten the error path, refine, cut.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -7,18 +7,17 @@ use std::sync::Arc;
 use algo_cegar::replay;
 use cfa::{Blocks, Program};
 use cpa_core::{
-    Assurance, Composite, Counterexample, Cx, Outcome, Progress, Reason, Reducers, Refinement,
-    Refiner, Remerge, Step, Stop, Target, Verdict, Waitlist,
+    Composite, Cx, Engine, Outcome, Progress, Reducers, Refinement, Refiner, Remerge,
+    StallDetector, Statistics, Stop, Verdict, Waitlist,
 };
-use rustc_hash::FxHashSet;
 
-use crate::cut::Strategy;
+use crate::block_graph::GraphId;
+use crate::cache::Cache;
+use crate::copy_on_write::RefinementMode;
 use crate::explore::Found;
 use crate::flatten::Flattened;
-use crate::instance::InstanceId;
-use crate::store::Store;
 
-/// What the analysis is put together from.
+/// The wrapped analysis.
 pub struct Parts {
     /// The components that run in the blocks.
     pub composite: Composite,
@@ -30,35 +29,29 @@ pub struct Parts {
     pub refiner: Box<dyn Refiner>,
 }
 
-/// Settings.
+/// The configuration of BAM.
 pub struct Settings {
-    /// Makes the waitlist of a graph.
+    /// Creates the waitlist of a block graph.
     pub waitlist: Box<dyn Fn() -> Box<dyn Waitlist>>,
-    /// What happens behind a node that another state is merged into.
+    /// The treatment of a merged node's descendants.
     pub remerge: Remerge,
-    /// How refinements change graphs.
-    pub strategy: Strategy,
-    /// The greatest number of instances in the cache; 0 for no limit.
+    /// Copy-on-write or in-place refinement.
+    pub strategy: RefinementMode,
+    /// The capacity of the cache in block graphs; 0 means no limit.
     pub max_cached: usize,
 }
 
-/// Counts of what happened.
+/// Event counters.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Statistics {
-    /// Refinements, those that only filled a hole included.
+pub struct Counters {
+    /// Refinements, including those that only filled a hole.
     pub refinements: u64,
-    /// Refinements that only computed a block again whose graph had changed.
+    /// Recomputations of a block whose graph was changed in place.
     pub holes: u64,
-    /// Refuted paths.
-    pub refuted: u64,
-    /// Those that were refuted without a change of any precision.
-    pub unchanged: u64,
     /// Nodes that were expanded.
     pub expanded: u64,
-    /// The greatest depth of nested analyses.
+    /// The maximum depth of nested analyses.
     pub max_depth: usize,
-    /// The number of steps of the longest path that was examined.
-    pub longest_path: usize,
 }
 
 /// Block-abstraction memoization around a composite analysis.
@@ -68,21 +61,24 @@ pub struct Bam {
     pub(crate) reducers: Reducers,
     pub(crate) blocks: Rc<Blocks>,
     pub(crate) settings: Settings,
-    pub(crate) store: Store,
-    pub(crate) main: Option<InstanceId>,
-    pub(crate) statistics: Statistics,
+    pub(crate) store: Cache,
+    pub(crate) main: Option<GraphId>,
+    pub(crate) counters: Counters,
     pub(crate) next_collection: usize,
     refiner: Box<dyn Refiner>,
     pending: Option<Found>,
-    stuck: FxHashSet<Vec<Step>>,
+    stalls: StallDetector,
 }
 
 impl Bam {
-    /// The analysis; fails with the reason if some component has no reducer.
-    pub fn new(parts: Parts, settings: Settings) -> Result<Self, String> {
+    /// Creates the analysis.
+    ///
+    /// # Errors
+    /// If a component has no reducer.
+    pub fn new(parts: Parts, settings: Settings) -> Result<Self, Stop> {
         let Parts { composite, reducers, blocks, refiner } = parts;
-        if !reducers.complete() {
-            return Err(format!("not all of {:?} can be reduced to blocks", composite.names()));
+        if !reducers.cover(&composite) {
+            return Err(Stop::GaveUp(format!("one of {:?} has no BAM reducer", composite.names())));
         }
         Ok(Self {
             program: Arc::clone(composite.program()),
@@ -90,19 +86,14 @@ impl Bam {
             reducers,
             blocks,
             settings,
-            store: Store::default(),
+            store: Cache::default(),
             main: None,
-            statistics: Statistics::default(),
+            counters: Counters::default(),
             next_collection: 0,
             refiner,
             pending: None,
-            stuck: FxHashSet::default(),
+            stalls: StallDetector::default(),
         })
-    }
-
-    /// The components that run in the blocks.
-    pub fn composite(&self) -> &Composite {
-        &self.cpa
     }
 
     /// The blocks.
@@ -111,34 +102,23 @@ impl Bam {
     }
 
     /// All graphs.
-    pub fn store(&self) -> &Store {
+    pub fn store(&self) -> &Cache {
         &self.store
     }
 
     /// The graph of the whole program; none before the first run.
-    pub fn main(&self) -> Option<InstanceId> {
+    pub fn main(&self) -> Option<GraphId> {
         self.main
     }
 
-    /// Counts of what happened so far.
-    pub fn statistics(&self) -> &Statistics {
-        &self.statistics
+    /// The event counters of all runs so far.
+    pub fn counters(&self) -> &Counters {
+        &self.counters
     }
 
     /// The number of nodes of all graphs.
     pub fn nodes(&self) -> usize {
-        self.store.ids().map(|id| self.store.get(id).exploration.arg().len()).sum()
-    }
-
-    /// Runs until there is a verdict. A run that was stopped can be continued by another call.
-    pub fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let verdict =
-            self.verdict(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
-        let mut assurance = Assurance::full();
-        for reason in self.cpa.truncated() {
-            assurance.lower_sound(reason);
-        }
-        Outcome::conclude(verdict, assurance, self.program.assumptions.clone())
+        self.store.ids().map(|id| self.store.get(id).arg().len()).sum()
     }
 
     fn verdict(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
@@ -161,13 +141,13 @@ impl Bam {
         }
     }
 
-    /// Lets the wrapped refiner examine a target and applies its answer; none if the loop goes on.
+    /// Refines the path to a target. Returns `None` if exploration continues.
     fn refine(&mut self, cx: &mut Cx, found: Found) -> Result<Option<Verdict>, Stop> {
-        self.statistics.refinements += 1;
+        self.counters.refinements += 1;
         let mut flat = match self.flatten(cx, found)? {
             Flattened::Path(flat) => flat,
             Flattened::Hole(mut frames, frame, node) => {
-                self.statistics.holes += 1;
+                self.counters.holes += 1;
                 self.fill(&mut frames, frame, node)?;
                 self.collect();
                 return Ok(None);
@@ -175,10 +155,11 @@ impl Bam {
         };
         let steps = flat.arg.path_to(flat.target).steps;
         let node = flat.arg.location(flat.target);
-        self.statistics.longest_path = self.statistics.longest_path.max(steps.len());
-        let what = match self.refiner.refine(cx, &flat.arg, flat.target)? {
+        let cuts = match self.refiner.refine(cx, &flat.arg, flat.target)? {
             Refinement::Feasible(cex) => {
-                return self.feasible(flat.arg.target(flat.target).cloned(), &cex).map(Some);
+                let target = flat.arg.target(flat.target);
+                let target = target.ok_or(Stop::Internal("the path ends at no target".into()))?;
+                return Ok(Some(target.verdict(&self.program, cex, replay)));
             }
             Refinement::Inconclusive => {
                 return Err(Stop::GaveUp(format!(
@@ -193,31 +174,18 @@ impl Bam {
             }
             Refinement::Spurious { cuts } => cuts,
         };
-        self.statistics.refuted += 1;
         let mut changed = false;
-        for cut in &what {
+        for cut in &cuts {
             changed |= self.apply(&mut flat, cut)?;
         }
-        self.statistics.unchanged += u64::from(!changed);
         self.collect();
         let name = self.refiner.name();
         cx.report(&Progress::Refined {
-            number: self.statistics.refinements,
+            number: self.counters.refinements,
             target: flat.target,
             what: format!("{name}: spurious"),
         });
-        if changed {
-            self.stuck.clear();
-            return Ok(None);
-        }
-        if self.stuck.insert(steps) {
-            return Ok(None);
-        }
-        let detail = format!(
-            "the path to {} is refuted again and again without a new precision",
-            self.program.place(node)
-        );
-        Ok(Some(Verdict::Unknown(Reason::Imprecise(detail))))
+        Ok(self.stalls.refuted(&self.program, steps, changed))
     }
 
     fn collect(&mut self) {
@@ -225,31 +193,29 @@ impl Bam {
             self.store.collect(main);
         }
     }
-
-    /// A target is reached by a run of the program, says the refiner.
-    fn feasible(&mut self, target: Option<Target>, cex: &Counterexample) -> Result<Verdict, Stop> {
-        match target {
-            Some(Target::Unsupported { edge, construct }) => {
-                Ok(Verdict::Unknown(Reason::Unsupported {
-                    construct: construct.to_string(),
-                    place: self.program.location(self.program.edge(edge).span).to_string(),
-                }))
-            }
-            Some(Target::Violation(node)) => Ok(match replay(&self.program, cex, node) {
-                Ok(()) => Verdict::False(cex.clone()),
-                Err(disbelief) => Verdict::Unknown(Reason::Unconfirmed(disbelief.to_string())),
-            }),
-            None => Err(Stop::Internal("the end of a path is no target any more".to_owned())),
-        }
-    }
 }
 
-impl std::fmt::Debug for Bam {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Bam")
-            .field("cpa", &self.cpa)
-            .field("refiner", &self.refiner.name())
-            .field("statistics", &self.statistics)
-            .finish_non_exhaustive()
+impl Engine for Bam {
+    fn run(&mut self, cx: &mut Cx) -> Outcome {
+        let verdict = self.verdict(cx);
+        self.cpa.conclude(verdict)
+    }
+
+    fn statistics(&self) -> Statistics {
+        let (run, cache) = (&self.counters, &self.store.counters);
+        Statistics::default()
+            .with("Number of blocks", self.blocks.ids().count())
+            .with("Number of block graphs", self.store.len())
+            .with("Number of block graphs made", self.store.created())
+            .with("Number of abstract states in block graphs", self.nodes())
+            .with("Number of iterations", run.expanded)
+            .with("Depth of nested block analyses", run.max_depth)
+            .with("Cache hits", cache.hits)
+            .with("Cache hits of unfinished blocks", cache.partial)
+            .with("Cache misses", cache.misses)
+            .with("Number of CEGAR refinements", run.refinements)
+            .with("Refinements for missing block abstractions", run.holes)
+            .with("Copies of block graphs", cache.copies)
+            .with("Block graphs dropped from the cache", cache.evicted)
     }
 }

@@ -1,53 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
-//! From nested graphs to one path through the whole program, for the wrapped refiner (section 2.2: the block of a block
-//! abstraction is inlined whenever a concrete program path is needed).
+//! Inlines block graphs into one whole-program path for the wrapped refiner (section 2.2).
 //!
-//! The result is a graph that has everything the path needs: where states were merged inside a block of the wrapped
-//! analysis, all ways that lead there. Each of its nodes knows where it comes from, so that cuts can be applied there.
+//! The result is a DAG that includes all paths merged within a large block. Each node records its
+//! origin, so that cuts can be mapped back.
 
 use cpa_core::{Arg, ArgId, Cx, State, Step, Stop, Unfolding};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::bam::Bam;
+use crate::block_graph::{ExitLink, GraphId};
 use crate::explore::Found;
-use crate::instance::{InstanceId, Link};
 use cfa::BlockKind;
 
-/// One use of an instance on the path.
+/// One activation of a block graph on the path.
 #[derive(Clone, Debug)]
-pub struct Frame {
-    /// The instance; a refinement may put a copy in its place.
-    pub instance: InstanceId,
-    /// The frame around it, and the node there where the block begins; none for the whole program.
-    pub outer: Option<(usize, ArgId)>,
+pub(crate) struct Frame {
+    /// The graph; refinement may replace it by a copy.
+    pub(crate) graph: GraphId,
+    /// The enclosing frame and the block entry in it; `None` for the outermost frame.
+    pub(crate) outer: Option<(usize, ArgId)>,
     /// The node of the path at the entry of the block.
     entry: ArgId,
 }
 
 /// A path through the whole program.
 #[derive(Debug)]
-pub struct Flat {
-    /// The path, with all that meets on it.
-    pub arg: Arg,
+pub(crate) struct FlatPath {
+    /// The path, including merged branches.
+    pub(crate) arg: Arg,
     /// Its end.
-    pub target: ArgId,
-    /// The uses of instances on the path; the first one is the whole program.
-    pub frames: Vec<Frame>,
-    /// For each node of the path, in which frame which node it is.
-    pub origins: Vec<(usize, ArgId)>,
+    pub(crate) target: ArgId,
+    /// The uses of graphs on the path; the first one is the whole program.
+    pub(crate) frames: Vec<Frame>,
+    /// The frame and the original node of each node of the path.
+    pub(crate) origins: Vec<(usize, ArgId)>,
 }
 
-/// What came out of putting a path together.
+/// The result of flattening.
 #[derive(Debug)]
-pub enum Flattened {
+pub(crate) enum Flattened {
     /// The path.
-    Path(Box<Flat>),
-    /// It leads through a block whose graph has changed since: the frames, the frame with the hole, and the node where the
-    /// block begins.
+    Path(Box<FlatPath>),
+    /// The path crosses a graph that was changed in place: all frames, the frame with the hole, and
+    /// the block entry.
     Hole(Vec<Frame>, usize, ArgId),
 }
 
-/// Why a path cannot be put together.
+/// Why flattening failed.
 enum Break {
     Hole(usize, ArgId),
     Stop(Stop),
@@ -60,7 +59,7 @@ impl From<Stop> for Break {
 }
 
 impl Bam {
-    /// The path through the whole program to a node of some instance.
+    /// The path through the whole program to a node of some graph.
     pub(crate) fn flatten(&mut self, cx: &mut Cx, found: Found) -> Result<Flattened, Stop> {
         let chain = self.context(found.0)?;
         let mut flattener =
@@ -68,30 +67,30 @@ impl Bam {
         match flattener.run(cx, &chain, found.1) {
             Ok(target) => {
                 let Flattener { arg, frames, origins, .. } = flattener;
-                Ok(Flattened::Path(Box::new(Flat { arg, target, frames, origins })))
+                Ok(Flattened::Path(Box::new(FlatPath { arg, target, frames, origins })))
             }
             Err(Break::Hole(frame, node)) => Ok(Flattened::Hole(flattener.frames, frame, node)),
             Err(Break::Stop(stop)) => Err(stop),
         }
     }
 
-    /// The blocks around an instance, from the whole program inwards: where they begin, and what they use.
-    fn context(&self, of: InstanceId) -> Result<Vec<(ArgId, Link)>, Stop> {
+    /// The block entries that lead to a graph, outermost first.
+    fn context(&self, of: GraphId) -> Result<Vec<(ArgId, ExitLink)>, Stop> {
         let main = self.main.expect("the exploration has started");
-        let mut came: FxHashMap<InstanceId, (InstanceId, ArgId, Link)> = FxHashMap::default();
+        let mut callers: FxHashMap<GraphId, (GraphId, ArgId, ExitLink)> = FxHashMap::default();
         let mut queue = std::collections::VecDeque::from([main]);
         let mut seen = FxHashSet::from_iter([main]);
         while let Some(id) = queue.pop_front() {
             if id == of {
                 break;
             }
-            let instance = self.store.get(id);
-            for (&node, uses) in &instance.uses {
-                for used in uses.iter().filter(|_| instance.exploration.arg().is_alive(node)) {
+            let graph = self.store.get(id);
+            for (&node, uses) in &graph.uses {
+                for used in uses.iter().filter(|_| graph.arg().is_alive(node)) {
                     if seen.insert(used.inner) {
                         let (entry, precision) = (used.entry.clone(), used.precision.clone());
-                        let link = Link { inner: used.inner, exit: node, entry, precision };
-                        came.insert(used.inner, (id, node, link));
+                        let link = ExitLink { inner: used.inner, exit: node, entry, precision };
+                        callers.insert(used.inner, (id, node, link));
                         queue.push_back(used.inner);
                     }
                 }
@@ -100,7 +99,7 @@ impl Bam {
         let mut chain = Vec::new();
         let mut current = of;
         while current != main {
-            let Some((outer, node, link)) = came.remove(&current) else {
+            let Some((outer, node, link)) = callers.remove(&current) else {
                 return Err(Stop::Internal(format!(
                     "{current} has a target, but the program does not use it"
                 )));
@@ -121,14 +120,19 @@ struct Flattener<'a> {
 }
 
 impl Flattener<'_> {
-    fn run(&mut self, cx: &mut Cx, chain: &[(ArgId, Link)], target: ArgId) -> Result<ArgId, Break> {
+    fn run(
+        &mut self,
+        cx: &mut Cx,
+        chain: &[(ArgId, ExitLink)],
+        target: ArgId,
+    ) -> Result<ArgId, Break> {
         let main = self.bam.main.expect("the exploration has started");
-        let arg = self.bam.store.get(main).exploration.arg();
+        let arg = self.bam.store.get(main).arg();
         let root = arg.root().expect("the exploration has started");
         let (state, precision, location) =
             (arg.state(root).clone(), arg.precision(root).clone(), arg.location(root));
         let entry = self.arg.attach(&self.bam.cpa, (state, precision), location, &[]);
-        self.frames.push(Frame { instance: main, outer: None, entry });
+        self.frames.push(Frame { graph: main, outer: None, entry });
         self.origins.push((0, root));
         let mut frame = 0;
         for (node, link) in chain {
@@ -138,14 +142,14 @@ impl Flattener<'_> {
         self.segment(cx, frame, target)
     }
 
-    /// Begins the block that begins at a node, which is `here` on the path.
-    fn enter(&mut self, frame: usize, node: ArgId, here: ArgId, link: &Link) -> usize {
+    /// Opens a frame for the block at `node`, whose copy on the path is `here`.
+    fn enter(&mut self, frame: usize, node: ArgId, here: ArgId, link: &ExitLink) -> usize {
         let inner = self.bam.store.get(link.inner);
-        let root = inner.exploration.arg().root().expect("the exploration has started");
+        let root = inner.arg().root().expect("the exploration has started");
         let block = self.bam.blocks.get(inner.block);
         let (kind, location) = (block.kind, block.entry);
         let number = self.frames.len();
-        let entry = match (kind, self.bam.call_of(self.frames[frame].instance, node)) {
+        let entry = match (kind, self.bam.call_of(self.frames[frame].graph, node)) {
             (BlockKind::Function(_), Some(edge)) => {
                 let step = Step::Enter(edge);
                 let state = self.unfold(frame, &link.entry, here, step);
@@ -156,40 +160,39 @@ impl Flattener<'_> {
             // The loop begins at the node itself.
             _ => here,
         };
-        self.frames.push(Frame { instance: link.inner, outer: Some((frame, node)), entry });
+        self.frames.push(Frame { graph: link.inner, outer: Some((frame, node)), entry });
         number
     }
 
     /// A state of a frame as part of the path.
     fn unfold(&mut self, frame: usize, state: &State, before: ArgId, step: Step) -> State {
-        let Frame { instance, outer, entry } = self.frames[frame];
+        let Frame { graph, outer, entry } = self.frames[frame];
         if outer.is_none() {
             return state.clone();
         }
-        let block = self.bam.store.get(instance).block;
+        let block = self.bam.store.get(graph).block;
         let (entry, before) = (self.arg.state(entry), self.arg.state(before));
         self.bam.reducers.unfold(&Unfolding { block, entry, before, step }, state)
     }
 
-    /// The parents through which the path goes: all where paths meet in the middle of something, else the first one, which
-    /// is older than the node.
+    /// The parents to follow: all for an intermediate state, otherwise the oldest.
     fn parents(arg: &Arg, id: ArgId) -> &[(ArgId, Step)] {
         let parents = arg.parents(id);
         let one = arg.is_coverable(id) || arg.target(id).is_some();
         if one { &parents[..parents.len().min(1)] } else { parents }
     }
 
-    /// Adds the way from the entry of a frame to one of its nodes.
+    /// Appends the paths from the entry of a frame to one of its nodes.
     fn segment(&mut self, cx: &mut Cx, frame: usize, end: ArgId) -> Result<ArgId, Break> {
         cx.check()?;
-        let number = self.frames[frame].instance;
-        let arg = self.bam.store.get(number).exploration.arg();
+        let number = self.frames[frame].graph;
+        let arg = self.bam.store.get(number).arg();
         let root = arg.root().expect("the exploration has started");
         let order = arg.between(root, end, |id| Ok(Self::parents(arg, id)))?;
         let mut here: FxHashMap<ArgId, ArgId> =
             FxHashMap::from_iter([(root, self.frames[frame].entry)]);
         for id in order.into_iter().filter(|&id| id != root) {
-            let arg = self.bam.store.get(number).exploration.arg();
+            let arg = self.bam.store.get(number).arg();
             let (state, precision, location) =
                 (arg.state(id).clone(), arg.precision(id).clone(), arg.location(id));
             let mut arriving: Vec<(ArgId, Step)> = Vec::new();
@@ -201,7 +204,7 @@ impl Flattener<'_> {
                     arriving.push((from, step));
                     continue;
                 };
-                let exists = self.bam.store.get(link.inner).exploration.arg().is_alive(link.exit);
+                let exists = self.bam.store.get(link.inner).arg().is_alive(link.exit);
                 if !exists {
                     return Err(Break::Hole(frame, parent));
                 }

@@ -144,7 +144,7 @@ impl Unrolling {
             let precision = self.bound.precision(k);
             for id in std::mem::take(&mut self.frontier) {
                 let counters =
-                    self.exploration.arg().state(id).get(self.bound).in_round(self.round);
+                    self.exploration.arg().state(id).get(self.bound).in_epoch(self.round);
                 let state = self.bound.state(counters);
                 self.exploration.reopen(&self.cpa, id, &state, &precision);
             }

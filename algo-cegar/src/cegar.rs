@@ -1,61 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The CEGAR loop: explore until a target, let the refiner examine it, apply what it says, go on.
-//!
-//! Follows *A Unifying View*, Algorithm 4. A path that is refuted again although no precision changed ends the loop (Wendler,
-//! section 5.1.2, saw Cartesian abstraction run for ever there).
+//! The CEGAR loop (Beyer, Dangl, Wendler, 2018, Algorithm 4).
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use cfa::{NodeId, Program};
 use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
-    Arg, ArgId, Assurance, Composite, Counterexample, Cx, Exploration, ForcedCovering, Outcome,
-    Progress, Reason, Refinement, Refiner, Status, Step, Stop, Target, Verdict, run,
+    Arg, ArgId, Composite, Cx, Engine, Exploration, ForcedCovering, Outcome, Progress, Refinement,
+    Refiner, StallDetector, Statistics, Status, Stop, Verdict, run,
 };
-use rustc_hash::FxHashSet;
 
-use crate::check::{Believed, CexCheck};
 use crate::replay::replay;
 
-/// Counts of what happened in a CEGAR loop.
+/// Event counters and timers.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Statistics {
+pub struct Counters {
     /// Targets that a refiner examined.
     pub refinements: u64,
     /// Those that were refuted.
     pub refuted: u64,
-    /// Those that were refuted by strengthening in place.
-    pub strengthened: u64,
     /// Those that were refuted without a change of any precision or state.
     pub unchanged: u64,
     /// Those whose path is feasible.
     pub feasible: u64,
-    /// Nodes of the graph that refinements removed.
-    pub removed_nodes: u64,
-    /// The number of steps of the longest path that was examined.
-    pub longest_path: usize,
-    /// The greatest number of nodes of the graph when a refinement began.
+    /// The maximum size of the ARG before a refinement.
     pub max_reached: usize,
-    /// The time of all refinements, the checks of counterexamples included.
+    /// The time of all refinements, including counterexample replay.
     pub refining: Duration,
     /// The time of the whole loop.
     pub total: Duration,
 }
 
-/// A CEGAR loop with all it works on.
+/// A resumable CEGAR loop.
 pub struct Cegar {
     cpa: Composite,
     exploration: Exploration,
     refiner: Box<dyn Refiner>,
     fcover: Option<Box<dyn ForcedCovering>>,
-    checks: Vec<Box<dyn CexCheck>>,
-    assurance: Assurance,
-    statistics: Statistics,
-    /// The target that is being examined; it is still to be when the run was stopped in between.
+    counters: Counters,
+    /// The target under refinement; kept so that an interrupted refinement is repeated.
     pending: Option<ArgId>,
-    /// The paths that were refuted without any change since something changed last.
-    stuck: FxHashSet<Vec<Step>>,
+    stalls: StallDetector,
 }
 
 impl Cegar {
@@ -66,40 +50,16 @@ impl Cegar {
             exploration,
             refiner,
             fcover: None,
-            checks: Vec::new(),
-            assurance: Assurance::full(),
-            statistics: Statistics::default(),
+            counters: Counters::default(),
             pending: None,
-            stuck: FxHashSet::default(),
+            stalls: StallDetector::default(),
         }
     }
 
-    /// Tries to cover nodes by force before they are expanded.
+    /// Enables forced covering.
     pub fn with_forced_covering(mut self, fcover: Box<dyn ForcedCovering>) -> Self {
         self.fcover = Some(fcover);
         self
-    }
-
-    /// Adds a check that counterexamples must stand after the replay.
-    pub fn with_check(mut self, check: Box<dyn CexCheck>) -> Self {
-        self.checks.push(check);
-        self
-    }
-
-    /// Takes over that some stage before or inside reasons unsoundly or imprecisely.
-    pub fn with_assurance(mut self, assurance: &Assurance) -> Self {
-        self.assurance = self.assurance.and(assurance);
-        self
-    }
-
-    /// The analysed program.
-    pub fn program(&self) -> &Arc<Program> {
-        self.cpa.program()
-    }
-
-    /// The components that run together.
-    pub fn composite(&self) -> &Composite {
-        &self.cpa
     }
 
     /// The graph; after TRUE it is the proof.
@@ -107,32 +67,9 @@ impl Cegar {
         self.exploration.arg()
     }
 
-    /// What was explored.
-    pub fn exploration(&self) -> &Exploration {
-        &self.exploration
-    }
-
-    /// The refiner.
-    pub fn refiner(&self) -> &dyn Refiner {
-        &*self.refiner
-    }
-
-    /// Counts of what happened so far.
-    pub fn statistics(&self) -> &Statistics {
-        &self.statistics
-    }
-
-    /// Runs until there is a verdict. After a timeout or cancellation the loop can be run again and goes on where it was.
-    pub fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let start = cx.elapsed();
-        let verdict =
-            self.verdict(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
-        self.statistics.total += cx.elapsed().saturating_sub(start);
-        let mut assurance = self.assurance.clone();
-        for reason in self.cpa.truncated() {
-            assurance.lower_sound(reason);
-        }
-        Outcome::conclude(verdict, assurance, self.program().assumptions.clone())
+    /// The counters of all runs so far.
+    pub fn counters(&self) -> &Counters {
+        &self.counters
     }
 
     fn verdict(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
@@ -140,13 +77,13 @@ impl Cegar {
             if let Some(target) = self.pending {
                 let start = cx.elapsed();
                 let verdict = self.refine(cx, target);
-                self.statistics.refining += cx.elapsed().saturating_sub(start);
+                self.counters.refining += cx.elapsed().saturating_sub(start);
                 if let Some(verdict) = verdict? {
                     return Ok(verdict);
                 }
                 self.pending = None;
             }
-            // The cast shortens the lifetime inside the option, which the borrow checker does not do by itself.
+            // The cast shortens the lifetime of the trait object inside the option.
             let fcover = self.fcover.as_deref_mut().map(|fcover| fcover as &mut dyn ForcedCovering);
             match run(cx, &mut self.cpa, &mut self.exploration, &mut at_target, fcover)? {
                 Status::Finished => return self.proved(),
@@ -155,7 +92,7 @@ impl Cegar {
         }
     }
 
-    /// Nothing is left to explore, so no target may be left either.
+    /// Concludes a finished exploration, in which no target may remain.
     fn proved(&self) -> Result<Verdict, Stop> {
         self.verify()?;
         match self.arg().ids().find(|&id| self.arg().target(id).is_some()) {
@@ -166,25 +103,24 @@ impl Cegar {
         }
     }
 
-    /// Lets the refiner examine a target and applies its answer; none if the loop goes on.
+    /// Refines the path to a target. Returns `None` if exploration continues.
     fn refine(&mut self, cx: &mut Cx, target: ArgId) -> Result<Option<Verdict>, Stop> {
         let steps = self.arg().path_to(target).steps;
         let node = self.arg().location(target);
-        self.statistics.refinements += 1;
-        self.statistics.max_reached = self.statistics.max_reached.max(self.arg().len());
-        self.statistics.longest_path = self.statistics.longest_path.max(steps.len());
+        self.counters.refinements += 1;
+        self.counters.max_reached = self.counters.max_reached.max(self.arg().len());
         let refinement = self.refiner.refine(cx, self.exploration.arg(), target)?;
-        let removed_before = self.exploration.statistics().removed;
         let (what, changed, covered) = match refinement {
             Refinement::Feasible(cex) => {
                 self.report(cx, target, "feasible".to_owned());
-                self.statistics.feasible += 1;
-                return self.feasible(cx, target, cex).map(Some);
+                self.counters.feasible += 1;
+                let target = self.arg().target(target).expect("exploration stops at targets");
+                return Ok(Some(target.verdict(self.cpa.program(), cex, replay)));
             }
             Refinement::Inconclusive => {
                 return Err(Stop::GaveUp(format!(
                     "no refiner can tell whether {} is reached",
-                    self.program().place(node)
+                    self.cpa.program().place(node)
                 )));
             }
             Refinement::Spurious { cuts } => {
@@ -198,7 +134,6 @@ impl Cegar {
             Refinement::Strengthened { nodes, remove } => {
                 let applied =
                     self.exploration.apply_strengthening(cx, &mut self.cpa, &nodes, &remove)?;
-                self.statistics.strengthened += 1;
                 (
                     format!("spurious, {} nodes strengthened", nodes.len()),
                     applied.changed,
@@ -206,21 +141,20 @@ impl Cegar {
                 )
             }
         };
-        self.statistics.refuted += 1;
-        self.statistics.unchanged += u64::from(!changed);
-        self.statistics.removed_nodes += self.exploration.statistics().removed - removed_before;
+        self.counters.refuted += 1;
+        self.counters.unchanged += u64::from(!changed);
         self.report(cx, target, what);
         self.check_refuted(target, covered)?;
-        Ok(self.repeated(steps, node, changed))
+        Ok(self.stalls.refuted(self.cpa.program(), steps, changed))
     }
 
     fn report(&self, cx: &mut Cx, target: ArgId, what: String) {
         let what = format!("{}: {what}", self.refiner.name());
-        cx.report(&Progress::Refined { number: self.statistics.refinements, target, what });
+        cx.report(&Progress::Refined { number: self.counters.refinements, target, what });
     }
 
-    /// Trap: a refinement that leaves the target in place or nothing to explore would end in a wrong proof. Only a node
-    /// that is now covered may leave nothing to explore.
+    /// Guards against wrong proofs: a refinement must remove the target and leave work to do,
+    /// unless it covered a node.
     fn check_refuted(&self, target: ArgId, covered: bool) -> Result<(), Stop> {
         self.verify()?;
         if self.arg().is_alive(target) {
@@ -243,65 +177,32 @@ impl Cegar {
         }
         Ok(())
     }
-
-    /// Ends the loop when the same path is refuted for the second time without any change. Other paths may come in between:
-    /// two that take turns would go on for ever as well.
-    fn repeated(&mut self, steps: Vec<Step>, node: NodeId, changed: bool) -> Option<Verdict> {
-        if changed {
-            self.stuck.clear();
-            return None;
-        }
-        if self.stuck.insert(steps) {
-            return None;
-        }
-        let detail = format!(
-            "the path to {} is refuted again and again without a new precision",
-            self.program().place(node)
-        );
-        Some(Verdict::Unknown(Reason::Imprecise(detail)))
-    }
-
-    /// A target is reached by a run of the program, says the refiner.
-    fn feasible(
-        &mut self,
-        cx: &mut Cx,
-        target: ArgId,
-        cex: Counterexample,
-    ) -> Result<Verdict, Stop> {
-        let program = Arc::clone(self.program());
-        let unconfirmed = |text: String| Ok(Verdict::Unknown(Reason::Unconfirmed(text)));
-        match self.arg().target(target) {
-            Some(Target::Unsupported { edge, construct }) => {
-                Ok(Verdict::Unknown(Reason::Unsupported {
-                    construct: construct.to_string(),
-                    place: program.location(program.edges[edge.index()].span).to_string(),
-                }))
-            }
-            Some(Target::Violation(node)) => {
-                if let Err(disbelief) = replay(&program, &cex, *node) {
-                    return unconfirmed(disbelief.to_string());
-                }
-                for check in &mut self.checks {
-                    match check.check(cx, &program, &cex)? {
-                        Believed::Yes => {}
-                        Believed::No(why) => {
-                            return unconfirmed(format!("{}: {why}", check.name()));
-                        }
-                    }
-                }
-                Ok(Verdict::False(cex))
-            }
-            None => Err(Stop::Internal(format!("{target} was examined, but it is no target"))),
-        }
-    }
 }
 
-impl std::fmt::Debug for Cegar {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Cegar")
-            .field("cpa", &self.cpa)
-            .field("refiner", &self.refiner.name())
-            .field("statistics", &self.statistics)
-            .finish_non_exhaustive()
+impl Engine for Cegar {
+    fn run(&mut self, cx: &mut Cx) -> Outcome {
+        let start = cx.elapsed();
+        let verdict = self.verdict(cx);
+        self.counters.total += cx.elapsed().saturating_sub(start);
+        self.cpa.conclude(verdict)
+    }
+
+    fn graph(&self) -> Option<&Arg> {
+        Some(self.arg())
+    }
+
+    fn statistics(&self) -> Statistics {
+        let Counters { refinements, refuted, max_reached, refining, total, .. } = self.counters;
+        Statistics::default()
+            .with("Size of reached set", self.arg().len())
+            .and(self.exploration.statistics().report())
+            .with("Number of CEGAR refinements", refinements)
+            .with("Number of successful refinements", refuted)
+            .with("Number of failed refinements", refinements - refuted)
+            .with("Max. size of reached set before ref.", max_reached)
+            .with("Total time for CPA algorithm", total.saturating_sub(refining))
+            .with("Time for refinements", refining)
+            .with("Average time for refinement", refining.div_f64(refinements.max(1) as f64))
+            .with("Total time for CEGAR algorithm", total)
     }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Several refiners one after the other: the first one that does not pass on answers.
+//! A sequence of refiners; the first conclusive answer counts.
 
 use cpa_core::{Arg, ArgId, Cx, Refinement, Refiner, Stop};
 
@@ -11,12 +11,12 @@ pub struct Chain {
 }
 
 impl Chain {
-    /// A chain that passes everything on.
+    /// An empty chain, which is always inconclusive.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Adds a refiner that is asked when all those before it passed on.
+    /// Appends a refiner that is tried if all earlier ones are inconclusive.
     pub fn then(mut self, refiner: Box<dyn Refiner>) -> Self {
         self.refiners.push(refiner);
         self
@@ -34,20 +34,12 @@ impl Refiner for Chain {
         for (index, refiner) in self.refiners.iter_mut().enumerate() {
             match refiner.refine(cx, arg, target)? {
                 Refinement::Inconclusive => {}
-                answer @ (Refinement::Feasible(_)
-                | Refinement::Spurious { .. }
-                | Refinement::Strengthened { .. }) => {
+                answer => {
                     self.answered = Some(index);
                     return Ok(answer);
                 }
             }
         }
         Ok(Refinement::Inconclusive)
-    }
-}
-
-impl std::fmt::Debug for Chain {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_list().entries(self.refiners.iter().map(|refiner| refiner.name())).finish()
     }
 }

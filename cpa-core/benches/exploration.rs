@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast the CPA++ algorithm explores with the analyses that follow the control flow: a large program once, where ways
-//! that meet are covered, and a small one with nested loops unrolled. The size is the number of nodes of the graph.
+//! CPA++ with the control-flow domains: a large program with covering, and the unrolling of nested
+//! loops. The size is the number of ARG nodes.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast waiting nodes go in and out, in each order. The size is the number of nodes.
+//! The throughput of each waitlist order. The size is the number of nodes.
 
 use std::hint::black_box;
 use std::rc::Rc;
@@ -10,7 +10,7 @@ use criterion::{BenchmarkId, Criterion};
 /// Makes an empty list.
 type Make = fn() -> Box<dyn Waitlist>;
 
-/// Puts nodes in by threes and takes two out, until all are through.
+/// Alternates three pushes with two pops, then drains the waitlist.
 fn pass(list: &mut dyn Waitlist, ranks: &[Rank]) -> usize {
     let mut taken = 0;
     for (at, rank) in ranks.iter().enumerate() {

@@ -1,42 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The loops that a path is in, and how often it went round in them: what a run that does not end says about where it is.
+//! The active loops of an ARG path and their iteration counts, for progress reports.
 
 use cfa::Program;
 use cfa::ids::NodeId;
 
 use crate::arg::{Arg, ArgId};
 
-/// The loops that the path to a node of the graph is in, by their heads, the outermost first, and how often the path came
-/// back to each head since it entered the loop. Where paths were merged, the one that came first counts. Of a function that
-/// calls itself only the innermost activation does.
-///
-/// Takes time in proportion to the length of the path.
+/// The heads of the loops that enclose a node, outermost first, with the iterations since each was
+/// entered. Follows the oldest parents; of a recursive function only the innermost activation
+/// counts. Takes time linear in the length of the path.
 pub fn active_loops(program: &Program, graph: &Arg, id: ArgId) -> Vec<(NodeId, u64)> {
-    rounds_of_path(program, &path(graph, id))
+    iterations_on_path(program, &path(graph, id))
 }
 
 /// The locations on the first path to a node, up to it.
 fn path(graph: &Arg, id: ArgId) -> Vec<NodeId> {
     let first = |&id: &ArgId| graph.parents(id).first().map(|&(parent, _)| parent);
-    // Merges can make cycles of parents; then this is a part of the path.
+    // Merges can create cycles; the path is then truncated.
     let ids = std::iter::successors(Some(id), first).take(graph.created());
     let mut path: Vec<NodeId> = ids.map(|id| graph.location(id)).collect();
     path.reverse();
     path
 }
 
-fn rounds_of_path(program: &Program, path: &[NodeId]) -> Vec<(NodeId, u64)> {
+fn iterations_on_path(program: &Program, path: &[NodeId]) -> Vec<(NodeId, u64)> {
     let mut inside: Vec<(NodeId, u64)> = Vec::new();
     for &node in path {
         let func = program.node(node).func;
-        // The path has left the loops of this function that are not around the location.
+        // Drops the loops of this function that do not enclose the location.
         inside.retain(|&(head, _)| {
             program.node(head).func != func
                 || program.loops.around(node).any(|around| around.head == head)
         });
         if program.loops.is_head(node) {
             match inside.iter_mut().find(|(head, _)| *head == node) {
-                Some((_, rounds)) => *rounds += 1,
+                Some((_, iterations)) => *iterations += 1,
                 None => inside.push((node, 0)),
             }
         }
@@ -50,7 +48,7 @@ mod tests {
     use cfa::{Options, Source};
     use expect_test::expect;
 
-    /// Follows the first or the second branch, as the digits say, and shows the rounds at the end.
+    /// Follows the branches selected by the digits and prints the active loops.
     fn after(text: &str, branches: &str) -> String {
         let source = Source { name: "t.c".into(), text: text.into() };
         let program = cfa::load(&[source], &Options::default()).unwrap();
@@ -77,8 +75,11 @@ mod tests {
         }
         let line =
             |head: NodeId| program.location(program.edge(program.node(head).leaving[0]).span).line;
-        let rounds = rounds_of_path(&program, &path);
-        rounds.iter().map(|&(head, rounds)| format!("line {}: {rounds}\n", line(head))).collect()
+        let iterations = iterations_on_path(&program, &path);
+        iterations
+            .iter()
+            .map(|&(head, iterations)| format!("line {}: {iterations}\n", line(head)))
+            .collect()
     }
 
     const NESTED: &str = "int input(void);
@@ -96,7 +97,8 @@ mod tests {
 
     #[test]
     fn loops_that_were_left_do_not_count() {
-        // The outer loop is entered; then the inner one is entered and left; then the one of the called function.
+        // The outer loop is entered; then the inner one is entered and left; then the one of the
+        // called function.
         expect![[r#"
             line 7: 0
         "#]]

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The abstract reachability graph: an arena of nodes with parents, children and coverings.
+//! The abstract reachability graph (ARG; Beyer, Dangl, Wendler, 2018, section 2.2.2), as an arena.
 //!
-//! Follows *A Unifying View*, section 2.2.2 (ARG CPA), as a data structure of the algorithm instead of a component. A node
-//! has several parents when states were merged, and the graph has cycles when a state was merged into one of its
-//! ancestors. Identifiers are never used twice; a removed node gives its memory back.
+//! Merging gives a node several parents and may create cycles. Identifiers are never reused.
+//! Accessors panic on a removed node; see [`Arg::is_alive`].
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::fmt::Write as _;
 
 use cfa::ids::NodeId;
@@ -17,32 +15,9 @@ use crate::cpa::{Fingerprint, PartitionKey, Rank, Target};
 use crate::cx::Stop;
 use crate::step::Step;
 
-/// A node of the abstract reachability graph.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct ArgId(u32);
+cfa::entity!(/** A node of the abstract reachability graph. */ ArgId, "a");
 
-impl ArgId {
-    /// The node with the given position in the arena.
-    pub fn new(index: usize) -> Self {
-        Self(u32::try_from(index).expect("fewer than 2^32 nodes"))
-    }
-    /// The position of the node in the arena.
-    pub fn index(self) -> usize {
-        self.0 as usize
-    }
-}
-impl fmt::Display for ArgId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "a{}", self.0)
-    }
-}
-impl fmt::Debug for ArgId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(self, f)
-    }
-}
-
-/// Which steps of a node have still to be explored.
+/// The unexplored steps of a node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Todo {
     /// All of them: the node is new, or its state has grown.
@@ -67,7 +42,7 @@ impl Todo {
     }
 }
 
-/// What the graph knows about a node.
+/// The data of a node.
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
     pub(crate) state: State,
@@ -84,12 +59,12 @@ pub(crate) struct Node {
     pub(crate) rank: Rank,
     pub(crate) todo: Todo,
     pub(crate) queued: bool,
-    /// The node lost its covering; another one is looked for before it is expanded.
+    /// The node lost its covering and is checked again before its expansion.
     pub(crate) uncovered: bool,
 }
 
 impl Node {
-    /// A node without edges of which nothing is to be done.
+    /// A node without edges or pending steps.
     pub(crate) fn new(
         cpa: &Composite,
         state: State,
@@ -139,7 +114,7 @@ impl Arg {
         Self::default()
     }
 
-    /// Where the exploration started; none before it did.
+    /// The root; `None` before the exploration starts.
     pub fn root(&self) -> Option<ArgId> {
         self.root
     }
@@ -159,18 +134,14 @@ impl Arg {
         self.alive == 0
     }
 
-    /// The number of nodes that were ever made.
+    /// The number of nodes ever created.
     pub fn created(&self) -> usize {
         self.slots.len()
     }
 
     /// All nodes that are part of the graph, the oldest first.
     pub fn ids(&self) -> impl DoubleEndedIterator<Item = ArgId> + '_ {
-        self.slots
-            .iter()
-            .enumerate()
-            .filter(|(_, slot)| slot.is_some())
-            .map(|(index, _)| ArgId::new(index))
+        (0..self.slots.len()).filter(|&index| self.slots[index].is_some()).map(ArgId::new)
     }
 
     /// The state of a node.
@@ -198,8 +169,11 @@ impl Arg {
         &self.node(id).parents
     }
 
-    /// The nodes on the paths from one node to another, each behind its parents; these are what `parents` says, which
-    /// may leave some out. Gives up when there is a cycle among them.
+    /// The nodes on the paths from `start` to `end` along the edges that `parents` selects, in
+    /// topological order.
+    ///
+    /// # Errors
+    /// If these paths contain a cycle, or `parents` fails.
     pub fn between<'a>(
         &'a self,
         start: ArgId,
@@ -207,7 +181,7 @@ impl Arg {
         parents: impl Fn(ArgId) -> Result<&'a [(ArgId, Step)], Stop>,
     ) -> Result<Vec<ArgId>, Stop> {
         let mut order = vec![start];
-        // Whether all parents of a node are in the order; those that were only seen are on the way from the end to here.
+        // `false` while a node is on the DFS stack, `true` once it is in `order`.
         let mut done: FxHashMap<ArgId, bool> = FxHashMap::from_iter([(start, true)]);
         let mut stack = vec![end];
         while let Some(&id) = stack.last() {
@@ -244,31 +218,27 @@ impl Arg {
         &self.node(id).children
     }
 
-    /// Who covers a node.
+    /// The node that covers this one.
     pub fn covered_by(&self, id: ArgId) -> Option<ArgId> {
         self.node(id).covered_by
     }
 
-    /// Whom a node covers.
+    /// The nodes that this one covers.
     pub fn covers(&self, id: ArgId) -> impl Iterator<Item = ArgId> + '_ {
         self.node(id).covers.iter().copied()
     }
 
-    /// Whether the node or one of its steps waits to be explored.
+    /// Whether the node is in the waitlist.
     pub fn is_waiting(&self, id: ArgId) -> bool {
         self.node(id).queued
     }
 
     pub(crate) fn node(&self, id: ArgId) -> &Node {
-        self.slots[id.index()]
-            .as_ref()
-            .expect("whoever keeps an ArgId across a removal asks is_alive first")
+        self.slots[id.index()].as_ref().expect("the node is alive")
     }
 
     pub(crate) fn node_mut(&mut self, id: ArgId) -> &mut Node {
-        self.slots[id.index()]
-            .as_mut()
-            .expect("whoever keeps an ArgId across a removal asks is_alive first")
+        self.slots[id.index()].as_mut().expect("the node is alive")
     }
 
     pub(crate) fn insert(&mut self, node: Node) -> ArgId {
@@ -282,7 +252,7 @@ impl Arg {
         self.root = Some(id);
     }
 
-    /// Adds a node to a graph that is put together by hand, such as a path for a refiner. The first node is the root.
+    /// Adds a node to a graph built outside an exploration. The first node becomes the root.
     pub fn attach(
         &mut self,
         cpa: &Composite,
@@ -296,7 +266,7 @@ impl Arg {
         id
     }
 
-    /// Puts another state and precision in the place of those of a node that was attached.
+    /// Replaces the state and precision of an attached node.
     pub fn replace(&mut self, cpa: &Composite, id: ArgId, state: State, precision: Precision) {
         let (target, coverable) = (cpa.target(&state), cpa.coverable(&state));
         let node = self.node_mut(id);
@@ -304,29 +274,25 @@ impl Arg {
             (state, precision, target, coverable);
     }
 
-    /// Adds an edge between attached nodes.
-    pub fn link(&mut self, parent: ArgId, step: Step, child: ArgId) {
-        self.connect(parent, step, child);
-    }
-
-    /// Notes that an attached node is covered by another one.
+    /// Records that a node is covered by another.
     pub fn note_cover(&mut self, id: ArgId, by: ArgId) {
         self.node_mut(id).covered_by = Some(by);
         self.node_mut(by).covers.insert(id);
     }
 
-    /// Whether the node takes part in covering; if not, it is in the middle of something.
+    /// Whether the node takes part in covering; intermediate states do not.
     pub fn is_coverable(&self, id: ArgId) -> bool {
         self.node(id).coverable
     }
 
-    /// Takes a node out of the arena; the caller has already taken care of its neighbours.
+    /// Removes a node; the caller updates its neighbours.
     pub(crate) fn take(&mut self, id: ArgId) -> Box<Node> {
         self.alive -= 1;
         self.slots[id.index()].take().expect("a node is removed once")
     }
 
-    pub(crate) fn connect(&mut self, parent: ArgId, step: Step, child: ArgId) {
+    /// Adds an edge unless it exists.
+    pub fn connect(&mut self, parent: ArgId, step: Step, child: ArgId) {
         if !self.node(child).parents.contains(&(parent, step)) {
             self.node_mut(child).parents.push((parent, step));
             self.node_mut(parent).children.push((child, step));
@@ -367,8 +333,8 @@ impl Arg {
         seen
     }
 
-    /// Whether `to` is reachable from `from` along children. Searches from both ends in turn, so the cost is bounded by the
-    /// smaller side; either side alone can be most of the graph.
+    /// Whether `to` is a descendant of `from` or equal to it. The search is bidirectional, since
+    /// either side alone can be most of the graph.
     pub fn is_reachable(&self, from: ArgId, to: ArgId) -> bool {
         let mut sides = [(from, to), (to, from)].map(|(start, goal)| {
             let mut seen = FxHashSet::default();
@@ -393,7 +359,7 @@ impl Arg {
         }
     }
 
-    /// A shortest path from the root to a node; among several the one along the oldest parents. Cycles do no harm.
+    /// A shortest path from the root to a node, preferring older parents.
     pub fn path_to(&self, id: ArgId) -> ArgPath {
         let root = self.root.expect("a node exists, so the exploration has started");
         let mut next: FxHashMap<ArgId, (ArgId, Step)> = FxHashMap::default();
@@ -443,7 +409,7 @@ impl Arg {
         text
     }
 
-    /// The graph in the language of Graphviz: children solid, coverings dashed, targets double-framed.
+    /// The graph in DOT: coverings are dashed, targets double-framed.
     pub fn dot(&self) -> String {
         let quote =
             |text: &str| text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
@@ -464,7 +430,10 @@ impl Arg {
         text
     }
 
-    /// Checks the invariants of the graph itself; says which one is broken.
+    /// Checks the structural invariants.
+    ///
+    /// # Errors
+    /// Describes the first violated invariant.
     pub fn verify(&self) -> Result<(), String> {
         let Some(root) = self.root else {
             return if self.is_empty() {

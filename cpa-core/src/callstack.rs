@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The call-stack analysis: a function returns to where it was called (*A Unifying View*, section 2.2.3).
+//! The call-stack CPA, which matches returns with calls (Beyer, Dangl, Wendler, 2018, section
+//! 2.2.3).
 //!
-//! Most other domains have one instance of each local variable, so a function that calls itself, directly or not, is
-//! reported as not supported unless the analysis is told to follow recursion.
+//! Most domains have one instance of each local variable, so recursion is reported as unsupported
+//! by default.
 
 use std::fmt;
 use std::hash::Hasher;
@@ -121,15 +122,15 @@ impl CallstackCpa {
         Self { program, recursion: false }
     }
 
-    /// The same analysis, but recursive calls are followed, to any depth. Right where all other domains tell activations
-    /// of a function apart and something else bounds the depth.
+    /// Follows recursive calls. All other domains must distinguish activations, and something else
+    /// must bound the depth.
     #[must_use]
     pub fn following_recursion(mut self) -> Self {
         self.recursion = true;
         self
     }
 
-    /// The state below the given calls, the outermost first.
+    /// The stack after the given calls, outermost first.
     pub fn below(&self, calls: &[EdgeId]) -> Callstack {
         calls
             .iter()
@@ -205,16 +206,10 @@ impl Cpa for CallstackCpa {
     }
 }
 
-/// The reducer of call stacks: a block does not see who called it. Recursive calls run blocks, so no stack inside a block
-/// grows without end; only the entry function is still not called again.
+/// Hides the callers from a block. Recursive functions are blocks, so stacks stay bounded; only
+/// recursion of the entry function remains unsupported.
 pub(crate) struct CallstackReducer {
-    program: Arc<Program>,
-}
-
-impl CallstackReducer {
-    pub(crate) fn new(program: Arc<Program>) -> Self {
-        Self { program }
-    }
+    pub(crate) program: Arc<Program>,
 }
 
 impl Reducer for CallstackReducer {
@@ -229,8 +224,6 @@ impl Reducer for CallstackReducer {
         Ok(Callstack { top: None, recursion: entry.recursion.clone() })
     }
 
-    fn reduce_precision(&mut self, _block: BlockId, _precision: &()) {}
-
     fn expand(
         &mut self,
         _cx: &mut Cx,
@@ -242,8 +235,6 @@ impl Reducer for CallstackReducer {
         }
         Ok(site.entry.clone())
     }
-
-    fn expand_precision(&mut self, _outer: &(), _inner: &()) {}
 
     fn unfold(&mut self, at: &Unfolding<'_, Callstack>, inner: &Callstack) -> Callstack {
         let stack = match (at.step, &self.program.edge(at.step.edge()).op) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The composite analysis: a list of components put together at run time, ordered by the product order.
+//! The composite CPA: the product of components chosen at run time (Beyer, Dangl, Wendler, 2018,
+//! section 2.2.3).
 //!
-//! Follows *A Unifying View*, section 2.2.3. Merging is merge-agree: two states are merged only if every component either
-//! merges them or says that its part of the reached state already stands for its part of the new one. So a merged state
-//! always stands for both, and the new state need not be kept.
+//! The merge operator is merge-agree: every component must either merge or already cover its part
+//! of the new state. A merged state therefore over-approximates both operands.
 
 use std::fmt;
 use std::hash::Hasher;
@@ -16,9 +16,9 @@ use rustc_hash::FxHasher;
 use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Target};
 use crate::cx::{Cx, Stop};
 use crate::erased::{
-    ComponentPrecision, ComponentState, DynPrecision, DynState, ErasedCpa, Handle, Typed,
+    ComponentPrecision, ComponentState, DynPrecision, DynState, ErasedCpa, Handle, Typed, downcast,
 };
-use crate::step::Step;
+use crate::{Assurance, Outcome, Reason, Step, Verdict};
 use cfa::Program;
 
 /// A composite state: one state for each component. Cheap to clone.
@@ -28,7 +28,7 @@ pub struct State(Rc<[DynState]>);
 impl State {
     /// The part of the component with the given handle.
     pub fn get<C: Cpa + 'static>(&self, handle: Handle<C>) -> &C::State {
-        handle.read_state(&self.0)
+        downcast(&*self.0[handle.index()])
     }
 
     pub(crate) fn parts(&self) -> &[DynState] {
@@ -54,30 +54,19 @@ impl State {
 
 impl fmt::Display for State {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut first = true;
-        for state in self.0.iter() {
-            let text = state.to_string();
-            if text.is_empty() {
-                continue;
-            }
-            if !first {
-                f.write_str(" | ")?;
-            }
-            first = false;
-            f.write_str(&text)?;
-        }
-        Ok(())
+        let parts = self.0.iter().map(ToString::to_string).filter(|text| !text.is_empty());
+        f.write_str(&parts.collect::<Vec<_>>().join(" | "))
     }
 }
 
 /// A composite precision: one precision for each component. Cheap to clone.
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq, Debug)]
 pub struct Precision(Rc<[DynPrecision]>);
 
 impl Precision {
     /// The part of the component with the given handle.
     pub fn get<C: Cpa + 'static>(&self, handle: Handle<C>) -> &C::Precision {
-        handle.read_precision(&self.0)
+        downcast(&*self.0[handle.index()])
     }
 
     pub(crate) fn parts(&self) -> &[DynPrecision] {
@@ -88,9 +77,10 @@ impl Precision {
         Self(parts.into())
     }
 
-    /// Whether both are the same object.
-    fn same(&self, other: &Precision) -> bool {
-        Rc::ptr_eq(&self.0, &other.0)
+    /// The precision with these parts, shared with `self` if all parts are, and whether it is new.
+    fn updated(&self, parts: Vec<DynPrecision>) -> (Precision, bool) {
+        let shared = parts.iter().zip(self.0.iter()).all(|(new, old)| Rc::ptr_eq(new, old));
+        if shared { (self.clone(), false) } else { (Precision(parts.into()), true) }
     }
 }
 
@@ -106,8 +96,7 @@ impl Composite {
         Self { program, components: Vec::new() }
     }
 
-    /// Adds a component and gives out the handle that reads its states. All components are added before the first state
-    /// is made.
+    /// Adds a component and returns its handle. Must precede the creation of any state.
     pub fn add<C: Cpa + 'static>(&mut self, cpa: C) -> Handle<C> {
         let handle = Handle::new(self.components.len());
         self.components.push(Box::new(Typed(cpa)));
@@ -121,14 +110,13 @@ impl Composite {
 
     /// The component with the given handle.
     pub fn cpa<C: Cpa + 'static>(&self, handle: Handle<C>) -> &C {
-        let any = self.components[handle.index()].as_any();
-        any.downcast_ref().expect("a handle is used with the composite that gave it out")
+        &downcast::<Typed<C>>(&*self.components[handle.index()]).0
     }
 
     /// The component with the given handle, to change its settings.
     pub fn cpa_mut<C: Cpa + 'static>(&mut self, handle: Handle<C>) -> &mut C {
-        let any = self.components[handle.index()].as_any_mut();
-        any.downcast_mut().expect("a handle is used with the composite that gave it out")
+        let any: &mut dyn std::any::Any = &mut *self.components[handle.index()];
+        &mut any.downcast_mut::<Typed<C>>().expect("a handle stays with its composite").0
     }
 
     /// The names of the components.
@@ -137,6 +125,9 @@ impl Composite {
     }
 
     /// The state and precision at the program's entry, and that location.
+    ///
+    /// # Errors
+    /// If the budget is exhausted or a component fails.
     pub fn initial(&mut self, cx: &mut Cx) -> Result<(State, Precision, NodeId), Stop> {
         let mut states = Vec::with_capacity(self.components.len());
         let mut precisions = Vec::with_capacity(self.components.len());
@@ -148,15 +139,14 @@ impl Composite {
         Ok((State(states.into()), Precision(precisions.into()), self.program.entry))
     }
 
-    /// The steps from a state: the union of what the components offer, in their order. A target has none: nothing that
-    /// comes after it matters.
+    /// The union of the steps that the components offer, in their order. Targets have none.
     pub fn steps(&self, state: &State) -> Vec<Step> {
         if self.target(state).is_some() {
             return Vec::new();
         }
         let mut steps: Vec<Step> = Vec::new();
-        for (cpa, state) in self.components.iter().zip(state.0.iter()) {
-            // Mostly one component has steps: a function that is called often has many ways back.
+        for (cpa, state) in self.paired(state) {
+            // Deduplicates only across components: a function exit may have very many return steps.
             let known = steps.len();
             let more = cpa.steps(state).into_iter();
             let more: Vec<Step> = more.filter(|step| !steps[..known].contains(step)).collect();
@@ -165,7 +155,10 @@ impl Composite {
         steps
     }
 
-    /// The strengthened successors along a step.
+    /// The product of the components' successors along a step.
+    ///
+    /// # Errors
+    /// If the budget is exhausted or a component fails.
     pub fn transfer(
         &mut self,
         cx: &mut Cx,
@@ -194,7 +187,10 @@ impl Composite {
         Ok(product.into_iter().map(State::from_parts).collect())
     }
 
-    /// Adjusts a new state; `None` if it stands for nothing.
+    /// Precision adjustment; `None` if the state is bottom.
+    ///
+    /// # Errors
+    /// If the budget is exhausted or a component fails.
     pub fn adjust(
         &mut self,
         cx: &mut Cx,
@@ -219,20 +215,14 @@ impl Composite {
         }
         Ok(Some(match changed {
             None => (state, precision.clone()),
-            Some((states, precisions)) => {
-                let shared = precisions
-                    .iter()
-                    .zip(precision.0.iter())
-                    .all(|(new, old)| Rc::ptr_eq(new, old));
-                (
-                    State(states.into()),
-                    if shared { precision.clone() } else { Precision(precisions.into()) },
-                )
-            }
+            Some((states, precisions)) => (State(states.into()), precision.updated(precisions).0),
         }))
     }
 
     /// The product order.
+    ///
+    /// # Errors
+    /// If the budget is exhausted or a component fails.
     pub fn leq(&mut self, cx: &mut Cx, lesser: &State, greater: &State) -> Result<bool, Stop> {
         for (index, cpa) in self.components.iter_mut().enumerate() {
             if !cpa.leq(cx, &lesser.0[index], &greater.0[index])? {
@@ -242,12 +232,18 @@ impl Composite {
         Ok(true)
     }
 
-    /// Whether two states stand for the same.
+    /// Whether two states cover each other.
+    ///
+    /// # Errors
+    /// If the budget is exhausted or a component fails.
     pub fn equal(&mut self, cx: &mut Cx, one: &State, other: &State) -> Result<bool, Stop> {
         Ok(self.leq(cx, one, other)? && self.leq(cx, other, one)?)
     }
 
     /// Merges a new state into a reached one, if all components agree.
+    ///
+    /// # Errors
+    /// If the budget is exhausted or a component fails.
     pub fn merge(
         &mut self,
         cx: &mut Cx,
@@ -270,7 +266,7 @@ impl Composite {
         if changed.is_none() && !contained {
             return Ok(Merge::Separate);
         }
-        // The comparisons come last because most pairs of states are not merged by anybody.
+        // Compared last, because no component merges most pairs.
         for index in separate {
             if !self.components[index].leq(cx, &new.0[index], &reached.0[index])? {
                 return Ok(Merge::Separate);
@@ -286,23 +282,17 @@ impl Composite {
 
     /// The combination of the fingerprints of the components that have some.
     pub fn fingerprint(&self, state: &State) -> Option<Fingerprint> {
-        let parts = self
-            .components
-            .iter()
-            .zip(state.0.iter())
-            .filter_map(|(cpa, state)| cpa.fingerprint(state));
+        let parts = self.paired(state).filter_map(|(cpa, state)| cpa.fingerprint(state));
         parts.reduce(|all, part| Fingerprint {
             shape: combine(all.shape, part.shape),
             content: combine(all.content, part.content),
         })
     }
 
-    /// The content of those states of the shape of `example` that may be greater or equal to `state`.
+    /// The combination of [`Cpa::project`] over the components.
     pub fn project(&self, state: &State, example: &State) -> Option<u64> {
         let mut content = None;
-        for ((cpa, state), example) in
-            self.components.iter().zip(state.0.iter()).zip(example.0.iter())
-        {
+        for ((cpa, state), example) in self.paired(state).zip(example.0.iter()) {
             if cpa.fingerprint(example).is_some() {
                 let part = cpa.project(state, example)?;
                 content = Some(content.map_or(part, |all| combine(all, part)));
@@ -311,20 +301,12 @@ impl Composite {
         content
     }
 
-    /// The precision of a node with precision `old` that takes up `new`, and whether that differs from `old`.
+    /// The join of two precisions, and whether it differs from `old`.
     pub fn join_precision(&self, new: &Precision, old: &Precision) -> (Precision, bool) {
-        if new.same(old) {
+        if Rc::ptr_eq(&new.0, &old.0) {
             return (old.clone(), false);
         }
-        let mut joined = old.0.to_vec();
-        let mut changed = false;
-        for (index, cpa) in self.components.iter().enumerate() {
-            if let Some(precision) = cpa.join_precision(&new.0[index], &old.0[index]) {
-                joined[index] = precision;
-                changed = true;
-            }
-        }
-        if changed { (Precision(joined.into()), true) } else { (old.clone(), false) }
+        self.join_parts(new.0.iter().enumerate(), old)
     }
 
     /// The precision `old` refined by the given parts, and whether that differs from `old`.
@@ -333,28 +315,30 @@ impl Composite {
         parts: &[ComponentPrecision],
         old: &Precision,
     ) -> (Precision, bool) {
-        let mut joined = old.0.to_vec();
-        let mut changed = false;
-        for part in parts {
-            let cpa = &self.components[part.index];
-            if let Some(precision) = cpa.join_precision(&part.precision, &joined[part.index]) {
-                joined[part.index] = precision;
-                changed = true;
-            }
-        }
-        if changed { (Precision(joined.into()), true) } else { (old.clone(), false) }
+        self.join_parts(parts.iter().map(|part| (part.index, &part.precision)), old)
     }
 
-    /// Whether a state takes part in covering: all components agree, and it is no target.
+    fn join_parts<'a>(
+        &self,
+        parts: impl Iterator<Item = (usize, &'a DynPrecision)>,
+        old: &Precision,
+    ) -> (Precision, bool) {
+        let mut joined = old.0.to_vec();
+        for (index, new) in parts {
+            joined[index] = self.components[index].join_precision(new, &joined[index]);
+        }
+        old.updated(joined)
+    }
+
+    /// Whether a state takes part in covering: all components agree, and it is not a target.
     pub fn coverable(&self, state: &State) -> bool {
-        self.target(state).is_none()
-            && self.components.iter().zip(state.0.iter()).all(|(cpa, s)| cpa.coverable(s))
+        self.target(state).is_none() && self.paired(state).all(|(cpa, s)| cpa.coverable(s))
     }
 
     /// The combination of the partition keys of all components.
     pub fn partition(&self, state: &State) -> PartitionKey {
         let mut hasher = FxHasher::default();
-        for (cpa, state) in self.components.iter().zip(state.0.iter()) {
+        for (cpa, state) in self.paired(state) {
             match cpa.partition(state) {
                 None => hasher.write_u8(0),
                 Some(PartitionKey(key)) => {
@@ -366,15 +350,11 @@ impl Composite {
         PartitionKey(hasher.finish())
     }
 
-    /// Why the state is a target. An unsupported construct comes before a violation: what is unknown may also concern
-    /// whether the violation happens.
+    /// Why the state is a target. An unsupported construct takes precedence, since it may affect
+    /// whether the violation occurs.
     pub fn target(&self, state: &State) -> Option<Target> {
-        self.target_of(&state.0)
-    }
-
-    fn target_of(&self, states: &[DynState]) -> Option<Target> {
         let mut first = None;
-        for (cpa, state) in self.components.iter().zip(states) {
+        for (cpa, state) in self.paired(state) {
             match cpa.target(state) {
                 Some(unsupported @ Target::Unsupported { .. }) => return Some(unsupported),
                 Some(violation @ Target::Violation(_)) => first = first.or(Some(violation)),
@@ -384,9 +364,9 @@ impl Composite {
         first
     }
 
-    /// What the waitlists order by.
+    /// The waitlist priority of a state.
     pub fn rank(&self, state: &State) -> Rank {
-        let ranks = self.components.iter().zip(state.0.iter()).map(|(cpa, state)| cpa.rank(state));
+        let ranks = self.paired(state).map(|(cpa, state)| cpa.rank(state));
         ranks.fold(Rank::default(), |sum, rank| Rank {
             depth: sum.depth.max(rank.depth),
             rpo: sum.rpo.max(rank.rpo),
@@ -395,7 +375,22 @@ impl Composite {
         })
     }
 
-    /// Why components left out concrete states so far.
+    fn paired<'a>(
+        &'a self,
+        s: &'a State,
+    ) -> impl Iterator<Item = (&'a dyn ErasedCpa, &'a DynState)> {
+        self.components.iter().map(Box::as_ref).zip(s.0.iter())
+    }
+
+    /// The outcome of an exploration. A proof is void if a component truncated the state space.
+    pub fn conclude(&self, verdict: Result<Verdict, Stop>) -> Outcome {
+        let verdict = verdict.unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        let mut assurance = Assurance::full();
+        self.truncated().into_iter().for_each(|reason| assurance.lower_sound(reason));
+        Outcome::conclude(verdict, assurance, self.program.assumptions.clone())
+    }
+
+    /// The reasons for which components have truncated the state space.
     pub fn truncated(&self) -> Vec<String> {
         self.components.iter().filter_map(|cpa| cpa.truncated()).collect()
     }
@@ -407,10 +402,4 @@ fn combine(first: u64, second: u64) -> u64 {
     hasher.write_u64(first);
     hasher.write_u64(second);
     hasher.finish()
-}
-
-impl fmt::Debug for Composite {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Composite").field(&self.names()).finish()
-    }
 }

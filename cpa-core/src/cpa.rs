@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The interface of a configurable program analysis: domain, transfer relation, merge, stop and precision adjustment.
-//!
-//! Follows Beyer, Dangl, Wendler, *A Unifying View on SMT-Based Software Verification*, section 2.2 (CPA+) and 3.4. The
-//! stop operator is always stop-sep over [`Cpa::leq`]; merge says whether anything changed. Reducers of block-abstraction
-//! memoization are in [`crate::reducer`].
+//! The interface of a configurable program analysis (Beyer, Dangl, Wendler, 2018, sections 2.2 and
+//! 3.4). The stop operator is always stop-sep over [`Cpa::leq`].
 
 use std::fmt::{Debug, Display};
 use std::rc::Rc;
@@ -21,18 +18,18 @@ pub struct At {
     pub node: NodeId,
     /// The step that led there; none for an initial state.
     pub step: Option<Step>,
-    /// Whether some component says that the new state is a target.
+    /// Whether some component marks the new state as a target.
     pub target: bool,
 }
 
 /// The answer of [`Cpa::merge`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Merge<S> {
-    /// The two states stay apart (merge-sep).
+    /// The states are not merged (merge-sep).
     Separate,
-    /// The reached state already stands for everything the new one stands for; nothing changes.
+    /// The reached state already covers the new one.
     Contained,
-    /// This state takes the place of the reached one and stands for both.
+    /// An upper bound of both states, which replaces the reached one.
     Changed(S),
 }
 
@@ -41,18 +38,18 @@ pub enum Merge<S> {
 pub enum Adjusted<S, P> {
     /// State and precision stay as they are.
     Unchanged,
-    /// The state and the precision that go on.
+    /// The adjusted state and precision.
     Keep(S, P),
-    /// The state stands for nothing; it is dropped.
+    /// The state is bottom and is dropped.
     Bottom,
 }
 
-/// Why a state is worth stopping for.
+/// Why a state is a target.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Target {
     /// The property is violated here.
     Violation(NodeId),
-    /// What happens on this edge is not supported, so nothing can be said about what comes after it.
+    /// The edge has an unsupported construct, so its successors are unknown.
     Unsupported {
         /// The edge with the construct.
         edge: EdgeId,
@@ -65,16 +62,16 @@ pub enum Target {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct PartitionKey(pub u64);
 
-/// What a state can be looked up by among many: states of one shape cover each other only if their contents are equal too.
+/// An index key: states of equal shape cover each other only if their contents are equal.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Fingerprint {
-    /// A hash of what the state knows something about. There should be few shapes in a partition.
+    /// A hash of which variables the state constrains. A partition should have few shapes.
     pub shape: u64,
-    /// A hash of what it knows.
+    /// A hash of their values.
     pub content: u64,
 }
 
-/// What the waitlists order by. Components contribute the field they know; the composite takes the maximum of each.
+/// The waitlist priority. The composite takes the maximum of each field over its components.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Rank {
     /// Number of functions on the call stack.
@@ -83,15 +80,18 @@ pub struct Rank {
     pub rpo: u32,
     /// Whether the location is inside a large block of a summarised automaton.
     pub inside: bool,
-    /// Place in an unrolled program, if some component unrolls it.
+    /// The position in the unrolled program, if a component unrolls it.
     pub position: Option<Rc<[u32]>>,
 }
 
-/// A configurable program analysis. States are immutable values and cheap to clone (reference counters inside).
+/// A configurable program analysis. States are immutable and cheap to clone.
 ///
-/// The composite calls, for each new state and in this order: [`transfer`](Cpa::transfer) of all components,
-/// [`strengthen`](Cpa::strengthen), [`adjust`](Cpa::adjust); then, against reached states with the same partition keys,
-/// [`merge`](Cpa::merge) and [`leq`](Cpa::leq). The order of the components is the order in which they were added.
+/// For each successor the algorithm calls [`transfer`](Cpa::transfer) and [`adjust`](Cpa::adjust),
+/// then [`merge`](Cpa::merge) and [`leq`](Cpa::leq) against the reached states of its partition.
+///
+/// # Errors
+/// Operators fail with [`Stop`] when the budget is exhausted or the domain gives up. A failed call
+/// is repeated when the exploration resumes.
 pub trait Cpa {
     /// An abstract state.
     type State: Clone + Debug + Display + 'static;
@@ -104,8 +104,7 @@ pub trait Cpa {
     /// The state and precision at the program's entry.
     fn initial(&mut self, cx: &mut Cx) -> Result<(Self::State, Self::Precision), Stop>;
 
-    /// The successors of a state along a step; empty if there is none. Together they must stand for all concrete
-    /// successors.
+    /// The successors along a step. Together they must over-approximate the concrete successors.
     fn transfer(
         &mut self,
         cx: &mut Cx,
@@ -114,7 +113,7 @@ pub trait Cpa {
         precision: &Self::Precision,
     ) -> Result<Vec<Self::State>, Stop>;
 
-    /// Whether the first state stands for no more than the second one. `false` may also mean "don't know".
+    /// The partial order. `true` must imply inclusion of the concretisations.
     fn leq(
         &mut self,
         cx: &mut Cx,
@@ -122,14 +121,13 @@ pub trait Cpa {
         greater: &Self::State,
     ) -> Result<bool, Stop>;
 
-    /// The steps this component offers from a state; the composite takes the union over all components. Only components
-    /// that know the control flow offer any.
+    /// The steps this component offers from a state; the composite takes the union over all
+    /// components. Only components that know the control flow offer any.
     fn steps(&self, _state: &Self::State) -> Vec<Step> {
         Vec::new()
     }
 
-    /// Combines a new state with a reached one of the same partition. A changed state must stand for everything that
-    /// either of the two stands for; it takes the place of the reached one.
+    /// Merges a new state into a reached one of the same partition, by join or widening.
     fn merge(
         &mut self,
         _cx: &mut Cx,
@@ -140,32 +138,32 @@ pub trait Cpa {
         Ok(Merge::Separate)
     }
 
-    /// Whether [`merge`](Cpa::merge) may answer anything but [`Merge::Separate`]. If no component does, no state is ever
-    /// compared for merging.
+    /// Whether [`merge`](Cpa::merge) can return anything but [`Merge::Separate`]. If no component
+    /// can, merging is skipped.
     fn merges(&self) -> bool {
         true
     }
 
-    /// What the state can be looked up by. A component gives all of its states a fingerprint or none, and only if it never
-    /// merges. It saves comparing a new state with all reached states of its partition.
+    /// An index key that avoids a linear scan of the partition. A component gives one to all its
+    /// states or to none, and only if it never merges.
     fn fingerprint(&self, _state: &Self::State) -> Option<Fingerprint> {
         None
     }
 
-    /// The content of those states of the shape of `example` that may be greater or equal to `state`; none if no such state
-    /// can be. Only asked of components with fingerprints.
+    /// The content hash that a state of the shape of `example` must have to cover `state`; `None`
+    /// if no such state can. Called only on components with fingerprints.
     fn project(&self, _state: &Self::State, _example: &Self::State) -> Option<u64> {
         None
     }
 
-    /// The precision of a node that was merged from two, or whose precision is refined: `new` is the precision of the
-    /// new state or the refined one, `old` the one the node has. Precisions that only grow answer the union; the default
-    /// is the new one, as in Algorithm 2.
+    /// The precision of a node after a merge or refinement brings `new`. Monotone precisions return
+    /// the union; the default is `new`, as in Algorithm 2.
     fn join_precision(&self, new: &Self::Precision, _old: &Self::Precision) -> Self::Precision {
         new.clone()
     }
 
-    /// Whether the state takes part in covering. Intermediate states of a block neither cover nor are covered.
+    /// Whether the state takes part in covering. Intermediate states of a block neither cover nor
+    /// are covered.
     fn coverable(&self, _state: &Self::State) -> bool {
         true
     }
@@ -181,7 +179,7 @@ pub trait Cpa {
         Ok(Adjusted::Unchanged)
     }
 
-    /// The partition of a state, if the component tells states apart that way.
+    /// The partition of a state, if the component partitions the reached set.
     fn partition(&self, _state: &Self::State) -> Option<PartitionKey> {
         None
     }
@@ -191,12 +189,12 @@ pub trait Cpa {
         None
     }
 
-    /// What the waitlists order by.
+    /// The waitlist priority of a state.
     fn rank(&self, _state: &Self::State) -> Rank {
         Rank::default()
     }
 
-    /// Why this component left out concrete states so far, if it did (a bound that was reached). A proof is then no proof.
+    /// Why this component has dropped concrete states, if it has. This voids any proof.
     fn truncated(&self) -> Option<String> {
         None
     }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The CPA++ algorithm: explores the abstract states of a composite, resumably.
+//! The CPA++ algorithm (Beyer, Dangl, Wendler, 2018, section 3.4, Algorithm 2).
 //!
-//! Follows *A Unifying View*, section 3.4, Algorithm 2, with these refinements that do not change what it computes: a
-//! state that was merged is not compared any further, because merge-agree makes the merged state stand for it; a node
-//! remembers which of its steps are left, so a resumed run repeats none; covered states are kept as leaves of the graph, so
-//! that they can be expanded when their covering breaks.
+//! Three deviations leave its result unchanged. A merged state is not compared further, because of
+//! merge-agree. Nodes record their unexplored steps, so a resumed run repeats none. Covered states
+//! stay in the ARG as leaves, so they can be expanded if their covering is lost.
 
 use cfa::Program;
 use cfa::ids::NodeId;
@@ -18,10 +17,10 @@ use crate::exploration::Exploration;
 use crate::refine::ForcedCovering;
 use crate::step::Step;
 
-/// How many iterations lie between two progress reports.
+/// The number of iterations between progress reports.
 const REPORT_INTERVAL: u64 = 1024;
-/// How often a path goes round in a loop that is worth reporting; a proof rarely needs as many rounds.
-const MANY_ROUNDS: u64 = 8;
+/// Loops with fewer iterations on the current path are not reported.
+const MIN_REPORTED_ITERATIONS: u64 = 8;
 
 /// Why a run of the algorithm ended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -42,8 +41,11 @@ pub fn never(_arg: &Arg, _id: ArgId) -> bool {
     false
 }
 
-/// Explores until nothing is left or `abort` stops at a node that is new or has changed. The run can be resumed in any case,
-/// also after an error: whatever was not finished waits again.
+/// Explores until the waitlist is empty or `abort` accepts a new or changed node.
+///
+/// # Errors
+/// If the budget is exhausted or a component fails. Unfinished work is requeued, so the run can be
+/// resumed.
 pub fn run(
     cx: &mut Cx,
     cpa: &mut Composite,
@@ -52,30 +54,15 @@ pub fn run(
     mut fcover: Option<&mut dyn ForcedCovering>,
 ) -> Result<Status, Stop> {
     exploration.start(cx, cpa)?;
-    loop {
-        // Before a node is taken from the waitlist, so that nothing is lost.
-        cx.check()?;
-        let Some(id) = exploration.pop() else {
-            return Ok(Status::Finished);
-        };
-        exploration.statistics.iterations += 1;
-        exploration.statistics.sum_waiting += exploration.waiting() as u64;
-        report(cx, cpa.program(), exploration, id);
-        match try_cover(cx, cpa, exploration, &mut fcover, id) {
-            Ok(true) => continue,
-            Ok(false) => {}
-            Err(stop) => {
-                exploration.requeue_steps(id, []);
-                return Err(stop);
-            }
-        }
+    while let Some(id) = next(cx, cpa, exploration, &mut fcover)? {
         if let Some(target) = expand(cx, cpa, exploration, abort, id)? {
             return Ok(Status::Target(target));
         }
     }
+    Ok(Status::Finished)
 }
 
-/// Reports progress once in a while; `id` is the node that is explored next.
+/// Reports progress periodically; `id` is the next node to expand.
 fn report(cx: &mut Cx, program: &Program, exploration: &mut Exploration, id: ArgId) {
     let iterations = exploration.statistics.iterations;
     if !iterations.is_multiple_of(REPORT_INTERVAL) || !cx.has_listener() {
@@ -83,29 +70,33 @@ fn report(cx: &mut Cx, program: &Program, exploration: &mut Exploration, id: Arg
     }
     let (nodes, waiting) = (exploration.arg().len(), exploration.waiting());
     cx.report(&Progress::Explored { iterations, nodes, waiting });
-    if iterations < exploration.looked {
+    if iterations < exploration.next_loop_report {
         return;
     }
     let mut loops = active_loops(program, exploration.arg(), id);
-    loops.retain(|&(_, rounds)| rounds >= MANY_ROUNDS);
+    loops.retain(|&(_, iterations)| iterations >= MIN_REPORTED_ITERATIONS);
     cx.report(&Progress::ActiveLoops { loops });
-    // A path may be as long as there are nodes. Waiting for as many iterations keeps the costs of looking linear.
-    exploration.looked = iterations + nodes as u64;
+    // Amortises the traversal of the path, which may be as long as the graph is large.
+    exploration.next_loop_report = iterations + nodes as u64;
 }
 
-/// Takes the next waiting node that no other one covers, for algorithms that expand nodes in a way of their own. All its
-/// steps are to be explored or made to wait again.
+/// Pops the next node that cannot be covered. The caller must explore or requeue all its steps.
+///
+/// # Errors
+/// If the budget is exhausted or a component fails.
 pub fn next(
     cx: &mut Cx,
     cpa: &mut Composite,
     exploration: &mut Exploration,
+    fcover: &mut Option<&mut dyn ForcedCovering>,
 ) -> Result<Option<ArgId>, Stop> {
     loop {
         cx.check()?;
         let Some(id) = exploration.pop() else { return Ok(None) };
         exploration.statistics.iterations += 1;
+        exploration.statistics.sum_waiting += exploration.waiting() as u64;
         report(cx, cpa.program(), exploration, id);
-        match try_cover(cx, cpa, exploration, &mut None, id) {
+        match try_cover(cx, cpa, exploration, fcover, id) {
             Ok(true) => {}
             Ok(false) => return Ok(Some(id)),
             Err(stop) => {
@@ -116,7 +107,10 @@ pub fn next(
     }
 }
 
-/// Explores one step of a node until it is done or a target is found. What is left waits again.
+/// Explores one step of a node, stopping at the first target. An unfinished step is requeued.
+///
+/// # Errors
+/// If the budget is exhausted or a component fails.
 pub fn explore(
     cx: &mut Cx,
     cpa: &mut Composite,
@@ -126,44 +120,34 @@ pub fn explore(
 ) -> Result<Option<ArgId>, Stop> {
     let state = exploration.arg().state(id).clone();
     let precision = exploration.arg().precision(id).clone();
-    let mut explorer = Explorer { cx, cpa, exploration, abort: &mut at_target, id, step };
-    match explorer.explore(&state, &precision) {
-        Ok(Explored::All) => Ok(None),
-        Ok(Explored::Until { target, complete }) => {
-            if !complete {
-                exploration.requeue_steps(id, [step]);
-            }
-            Ok(Some(target))
-        }
-        Err(stop) => {
-            exploration.requeue_steps(id, [step]);
-            Err(stop)
-        }
-    }
+    Explorer { cx, cpa, exploration, abort: &mut at_target, id, step }.run(&state, &precision)
 }
 
-/// What became of a successor.
+/// How a successor entered the graph.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Added {
     /// It is a new node.
     New(ArgId),
     /// It was merged into this node, which changed.
     Merged(ArgId),
-    /// This node already stands for it.
+    /// This node already subsumes it.
     Known(ArgId),
     /// It is a new node that is covered.
     Covered(ArgId),
 }
 
 impl Added {
-    /// The node that stands for the successor.
+    /// The node that represents the successor.
     pub fn node(self) -> ArgId {
         let (Added::New(id) | Added::Merged(id) | Added::Known(id) | Added::Covered(id)) = self;
         id
     }
 }
 
-/// Adds an adjusted successor that was computed elsewhere; `parent` is its predecessor and the step that led to it.
+/// Adds an adjusted successor of node `id` along `step` that was computed elsewhere.
+///
+/// # Errors
+/// If the budget is exhausted or a component fails.
 pub fn add_successor(
     cx: &mut Cx,
     cpa: &mut Composite,
@@ -200,7 +184,7 @@ fn try_cover(
             exploration.statistics.covered += 1;
             return Ok(true);
         }
-        exploration.found_no_cover(id);
+        exploration.arg.node_mut(id).uncovered = false;
     }
     if let Some(fcover) = fcover {
         let candidates: Vec<ArgId> =
@@ -221,7 +205,7 @@ fn try_cover(
     Ok(false)
 }
 
-/// Explores the steps that are left for a node; stops early at a node where `abort` says so.
+/// Explores the pending steps of a node until `abort` accepts a successor.
 fn expand(
     cx: &mut Cx,
     cpa: &mut Composite,
@@ -243,31 +227,15 @@ fn expand(
     let before = exploration.statistics.successors;
     for (index, &step) in steps.iter().enumerate() {
         let mut explorer = Explorer { cx, cpa, exploration, abort, id, step };
-        match explorer.explore(&state, &precision) {
-            Ok(Explored::All) => {}
-            // A step that stops early pushes the node back: what was not explored waits again.
-            Ok(Explored::Until { target, complete }) => {
-                let rest = if complete { index + 1 } else { index };
-                exploration.requeue_steps(id, steps[rest..].iter().copied());
-                return Ok(Some(target));
-            }
-            Err(stop) => {
-                exploration.requeue_steps(id, steps[index..].iter().copied());
-                return Err(stop);
-            }
+        let result = explorer.run(&state, &precision);
+        if result != Ok(None) {
+            exploration.requeue_steps(id, steps[index + 1..].iter().copied());
+            return result;
         }
     }
     let statistics = &mut exploration.statistics;
     statistics.max_successors = statistics.max_successors.max(statistics.successors - before);
     Ok(None)
-}
-
-/// How far the exploration of a step went.
-enum Explored {
-    /// All successors were handled.
-    All,
-    /// Only until the abort predicate stopped; `complete` if that was at the last successor.
-    Until { target: ArgId, complete: bool },
 }
 
 /// The exploration of one step of one node.
@@ -281,7 +249,13 @@ struct Explorer<'a> {
 }
 
 impl Explorer<'_> {
-    fn explore(&mut self, state: &State, precision: &Precision) -> Result<Explored, Stop> {
+    /// Explores the step until `abort` accepts a node. An unfinished step is requeued.
+    fn run(&mut self, state: &State, precision: &Precision) -> Result<Option<ArgId>, Stop> {
+        let result = self.explore(state, precision);
+        result.inspect_err(|_| self.exploration.requeue_steps(self.id, [self.step]))
+    }
+
+    fn explore(&mut self, state: &State, precision: &Precision) -> Result<Option<ArgId>, Stop> {
         let location = self.step.destination(self.cpa.program());
         let successors = self.cpa.transfer(self.cx, state, self.step, precision)?;
         let count = successors.len();
@@ -298,10 +272,11 @@ impl Explorer<'_> {
                 self.handle(successor, precision, location)?
                 && (self.abort)(self.exploration.arg(), changed)
             {
-                return Ok(Explored::Until { target: changed, complete: index + 1 == count });
+                self.exploration.requeue_steps(self.id, (index + 1 < count).then_some(self.step));
+                return Ok(Some(changed));
             }
         }
-        Ok(Explored::All)
+        Ok(None)
     }
 
     fn children_of_step(&self) -> Vec<ArgId> {
@@ -340,18 +315,14 @@ impl Explorer<'_> {
         if self.cpa.coverable(&state)
             && let Some(by) = self.find_cover(key, &state)?
         {
-            return Ok(Added::Covered(self.exploration.add_covered(
-                self.cpa,
-                (state, precision),
-                location,
-                parent,
-                by,
-            )));
+            let id =
+                self.exploration.add_covered(self.cpa, (state, precision), location, parent, by);
+            return Ok(Added::Covered(id));
         }
         Ok(Added::New(self.exploration.add(self.cpa, state, precision, location, Some(parent))))
     }
 
-    /// The most recent reached node that the state can be merged with, and what that changes its state to.
+    /// The most recent reached node that merges with the state, and its new state if it changes.
     fn find_merge(
         &mut self,
         key: PartitionKey,
@@ -361,8 +332,9 @@ impl Explorer<'_> {
         if !self.cpa.merges() {
             return Ok(None);
         }
-        // Components with fingerprints do not merge, so they agree only if the reached state covers the new one.
-        for other in self.exploration.reached().greater(self.cpa, key, state) {
+        // Components with fingerprints do not merge, so they agree only if the reached state covers
+        // the new one.
+        for other in self.exploration.reached.greater(self.cpa, key, state) {
             match self.cpa.merge(self.cx, state, self.exploration.arg().state(other), precision)? {
                 Merge::Separate => {}
                 Merge::Contained => return Ok(Some((other, None))),

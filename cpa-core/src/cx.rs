@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The context that every operation gets first: budget, cancellation and progress reports.
+//! The context passed to every operation: budget, cancellation and progress reports.
 //!
-//! This crate reads no clock and no memory counter; the binaries bring a [`Budget`] that does.
+//! This crate reads no clock; the caller supplies a [`Budget`] that does.
 
 use std::fmt;
 use std::rc::Rc;
@@ -22,24 +22,27 @@ pub enum Stop {
     /// The memory budget is used up.
     #[error("the memory limit was reached")]
     MemoryOut,
-    /// Somebody cancelled the run.
+    /// The run was cancelled.
     #[error("the run was cancelled")]
     Cancelled,
-    /// A part of the analysis cannot go on, for a reason that is no fault of the tool.
+    /// The technique does not apply or cannot continue.
     #[error("the analysis gave up: {0}")]
     GaveUp(String),
-    /// An invariant of the tool is broken; no verdict may be built on what was computed.
+    /// An internal invariant is broken; no verdict may rest on the results.
     #[error("internal error: {0}")]
     Internal(String),
 }
 
 /// How much time and memory is left.
 pub trait Budget {
-    /// Fails when the budget is used up. Called once per expanded state, so it must be cheap.
+    /// Called once per expanded state, so it must be cheap.
+    ///
+    /// # Errors
+    /// If the budget is exhausted.
     fn check(&self) -> Result<(), Stop>;
     /// The time that is left, if it is limited.
     fn remaining(&self) -> Option<Duration>;
-    /// The time that the run has used, for statistics; zero if nobody measures.
+    /// The time consumed so far; zero if it is not measured.
     fn elapsed(&self) -> Duration {
         Duration::ZERO
     }
@@ -58,12 +61,12 @@ impl Budget for Unlimited {
     }
 }
 
-/// A flag that tells a run, possibly in another thread, to end soon.
+/// A flag for cancelling a run from any thread.
 #[derive(Clone, Debug, Default)]
 pub struct CancelToken(Arc<AtomicBool>);
 
 impl CancelToken {
-    /// A token that nobody has cancelled yet.
+    /// A token that is not cancelled.
     pub fn new() -> Self {
         Self::default()
     }
@@ -71,7 +74,7 @@ impl CancelToken {
     pub fn cancel(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
-    /// Whether somebody asked the run to end.
+    /// Whether cancellation was requested.
     pub fn is_cancelled(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
@@ -81,7 +84,7 @@ impl CancelToken {
     }
 }
 
-/// What a run reports while it works.
+/// A progress report.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Progress {
     /// Another batch of states was expanded.
@@ -90,7 +93,7 @@ pub enum Progress {
         iterations: u64,
         /// Nodes of the abstract reachability graph.
         nodes: usize,
-        /// States that wait to be expanded.
+        /// The size of the waitlist.
         waiting: usize,
     },
     /// A refinement ended.
@@ -99,7 +102,7 @@ pub enum Progress {
         number: u64,
         /// The target state whose path was examined.
         target: ArgId,
-        /// Which refiner answered, and what.
+        /// The name of the refiner and its result.
         what: String,
     },
     /// Loops are unrolled further.
@@ -107,21 +110,21 @@ pub enum Progress {
         /// The new bound.
         bound: u32,
     },
-    /// All executions are in the formula that the solver is asked about next: its answer is the verdict.
+    /// The next solver query covers all executions and decides the verdict.
     FinalQuery,
-    /// Loops go on, and nothing says yet that they end.
+    /// The current path is in long-running loops.
     ActiveLoops {
-        /// Their heads, the outermost first, and how often the path that is explored now came back to each.
+        /// Their heads, outermost first, with iteration counts.
         loops: Vec<(NodeId, u64)>,
     },
     /// The program is executed.
     Executed {
         /// Executions that have ended.
         runs: u64,
-        /// Jumps backwards and calls of the present one, if it is long.
+        /// Backward jumps and calls of the current execution, if it is long.
         jumps: u64,
-        /// The heads of the loops that it is in, the outermost first, and how many of these jumps there were since it was
-        /// first seen there.
+        /// The heads of its active loops, outermost first, with the jumps since each was first
+        /// sampled.
         loops: Vec<(NodeId, u64)>,
     },
 }
@@ -153,7 +156,7 @@ type Listener = Box<dyn FnMut(&Progress)>;
 /// The context of a run.
 pub struct Cx {
     budget: Rc<dyn Budget>,
-    /// Whether the budget is a part of one: nobody who watches the whole cancels the run when the part is used up.
+    /// Whether the budget is a share, whose expiry triggers no cancellation.
     is_share: bool,
     cancel: CancelToken,
     listener: Option<Listener>,
@@ -165,7 +168,8 @@ impl Cx {
         Self { budget: Rc::from(budget), is_share: false, cancel, listener: None }
     }
 
-    /// A context that shares budget and cancellation with this one and ends after the given time at the latest.
+    /// A context that shares budget and cancellation with this one and ends after the given time at
+    /// the latest.
     pub fn share(&self, time: Duration) -> Self {
         let end = self.elapsed() + time;
         let share = Share { budget: Rc::clone(&self.budget), end };
@@ -182,7 +186,10 @@ impl Cx {
         self.listener = Some(Box::new(listener));
     }
 
-    /// Fails when the run shall end: cancelled, or out of budget.
+    /// Checks whether the run may continue.
+    ///
+    /// # Errors
+    /// If it is cancelled or its budget is exhausted.
     pub fn check(&self) -> Result<(), Stop> {
         if self.cancel.is_cancelled() {
             return Err(Stop::Cancelled);
@@ -195,14 +202,14 @@ impl Cx {
         self.budget.remaining()
     }
 
-    /// Tells what is left of a share; none if this context is not one. Whoever cannot ask [`Cx::check`] for a while, such as
-    /// the caller of a solver, has to limit itself: only the whole budget is watched.
+    /// A probe for the remaining time if this context is a share. Nothing interrupts a solver when
+    /// a share expires, so its caller must set a timeout.
     pub fn left_of_share(&self) -> Option<impl Fn() -> Duration + 'static> {
         let budget = Rc::clone(&self.budget);
         self.is_share.then_some(move || budget.remaining().unwrap_or(Duration::MAX))
     }
 
-    /// The time that the run has used, for statistics; zero if nobody measures.
+    /// The time consumed so far; zero if it is not measured.
     pub fn elapsed(&self) -> Duration {
         self.budget.elapsed()
     }
@@ -212,7 +219,7 @@ impl Cx {
         &self.cancel
     }
 
-    /// Whether somebody listens to progress reports. What is not cheap to tell is told only then.
+    /// Whether progress is observed. Expensive reports should be skipped otherwise.
     pub fn has_listener(&self) -> bool {
         self.listener.is_some()
     }
@@ -254,13 +261,13 @@ mod tests {
                 None
             }
             fn elapsed(&self) -> Duration {
-                // Every look takes a second.
+                // Each reading advances the clock by a second.
                 self.0.set(self.0.get() + 1);
                 Duration::from_secs(self.0.get())
             }
         }
         let whole = Cx::new(Box::new(Clock(std::cell::Cell::new(0))), CancelToken::new());
-        assert!(whole.left_of_share().is_none(), "whoever watches the whole cancels it");
+        assert!(whole.left_of_share().is_none());
         let share = whole.share(Duration::from_secs(3));
         let left = share.left_of_share().expect("this is a share");
         assert_eq!(left(), Duration::from_secs(2));

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What an exploration has found so far and what is left to do: graph, reached set and waitlist, kept consistent.
+//! The resumable state of the CPA algorithm: ARG, reached set and waitlist.
 //!
-//! The algorithm is resumable because all of its state is here. This module also applies what refiners decide (*A Unifying
-//! View*, section 3.2.4): removing subtrees with new precisions for the remaining parents, and strengthening nodes in
-//! place.
+//! This module also applies refinements (Beyer, Dangl, Wendler, 2018, section 3.2.4), by pruning
+//! subgraphs (lazy abstraction) or strengthening nodes in place (IMPACT).
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use cfa::ids::NodeId;
 use rustc_hash::FxHashMap;
@@ -21,54 +19,60 @@ use crate::refine::{Cut, Strengthening};
 use crate::step::Step;
 use crate::waitlist::Waitlist;
 
-/// What happens to the children of a node when another state is merged into it. They were computed from the smaller state.
-/// When the node is an ancestor of the one that is being expanded, they are kept in any case.
+/// The treatment of a node's descendants after a merge enlarges its state. They are always kept if
+/// the node under expansion is among them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Remerge {
-    /// They are removed with everything below them and computed anew. Right for path formulas, which would otherwise
-    /// contain the same path twice. When merges go around in circles this need not end, so after [`PRUNE_LIMIT`] times in
-    /// one partition the children are kept.
+    /// Recompute them, as path formulas require to avoid duplicate paths. To ensure termination
+    /// this happens at most [`PRUNE_LIMIT`] times per partition.
     #[default]
     Prune,
-    /// They stay, and the new successors merge with them. Right for domains whose merge is a join or widening, which would
-    /// otherwise lose what they have gained.
+    /// Keep them and merge the new successors into them, as join and widening require.
     Keep,
 }
 
-/// How often children are pruned in one partition.
+/// The maximum number of prunings per partition.
 pub const PRUNE_LIMIT: u32 = 64;
 
-/// Counts of what happened during an exploration.
+/// Event counters of an exploration.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Counters {
     /// Nodes taken from the waitlist.
     pub iterations: u64,
     /// States computed by the transfer relation.
     pub successors: u64,
-    /// The greatest number of successors of one node.
+    /// The maximum number of successors of one node.
     pub max_successors: u64,
     /// States that changed the node they were merged into.
     pub merges: u64,
-    /// States that the node they were merged with already stood for.
+    /// States absorbed by a merge without changing the node.
     pub contained: u64,
     /// States that were covered (stop).
     pub covered: u64,
-    /// Nodes covered by force.
+    /// Successful forced coverings.
     pub forced: u64,
     /// States that became waiting nodes.
     pub added: u64,
     /// Nodes removed, by refinements or merges.
     pub removed: u64,
-    /// The greatest number of waiting nodes.
+    /// The maximum size of the waitlist.
     pub max_waiting: usize,
     /// Sum over all iterations of the number of waiting nodes.
     pub sum_waiting: u64,
 }
 
 impl Counters {
-    /// The average number of waiting nodes.
-    pub fn average_waiting(&self) -> f64 {
-        if self.iterations == 0 { 0.0 } else { self.sum_waiting as f64 / self.iterations as f64 }
+    /// The counters as labelled statistics.
+    pub fn report(&self) -> crate::Statistics {
+        let average = self.sum_waiting as f64 / self.iterations.max(1) as f64;
+        crate::Statistics::default()
+            .with("Number of iterations", self.iterations)
+            .with("Number of computed successors", self.successors)
+            .with("Max successors for one state", self.max_successors)
+            .with("Number of times merged", self.merges)
+            .with("Number of times stopped", self.covered)
+            .with("Max size of waitlist", self.max_waiting)
+            .with("Average size of waitlist", average)
     }
 }
 
@@ -81,27 +85,27 @@ pub struct Applied {
     pub covered: Option<ArgId>,
 }
 
-/// What a removal does with the nodes that the removed ones covered.
+/// The treatment of nodes whose covering node is removed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Covered {
-    /// They are expanded themselves unless another node covers them: their own states are not in question.
+    /// Requeue them; their states remain valid.
     Requeue,
-    /// They are removed too and computed anew with the new precision, which their states were too weak for.
+    /// Remove them too, so that they are recomputed with the refined precision.
     Remove,
 }
 
 /// A resumable exploration.
 pub struct Exploration {
-    arg: Arg,
-    reached: Reached,
+    pub(crate) arg: Arg,
+    pub(crate) reached: Reached,
     waitlist: Box<dyn Waitlist>,
     remerge: Remerge,
     prunes: FxHashMap<PartitionKey, u32>,
     waiting: usize,
     initial: Option<(State, Precision, NodeId)>,
     pub(crate) statistics: Counters,
-    /// After so many iterations it is time to look again which loops go on.
-    pub(crate) looked: u64,
+    /// The iteration at which active loops are reported next.
+    pub(crate) next_loop_report: u64,
 }
 
 impl Exploration {
@@ -116,7 +120,7 @@ impl Exploration {
             waiting: 0,
             initial: None,
             statistics: Counters::default(),
-            looked: 0,
+            next_loop_report: 0,
         }
     }
 
@@ -125,22 +129,20 @@ impl Exploration {
         &self.arg
     }
 
-    /// The reached set.
-    pub fn reached(&self) -> &Reached {
-        &self.reached
-    }
-
-    /// Counts of what happened so far.
+    /// The event counters.
     pub fn statistics(&self) -> &Counters {
         &self.statistics
     }
 
-    /// The number of nodes that wait.
+    /// The size of the waitlist.
     pub fn waiting(&self) -> usize {
         self.waiting
     }
 
-    /// Starts at the program's entry, unless the exploration has already started. The algorithm calls this.
+    /// Starts at the program's entry unless the exploration has already started.
+    ///
+    /// # Errors
+    /// If the budget is exhausted or a component fails.
     pub fn start(&mut self, cx: &mut Cx, cpa: &mut Composite) -> Result<(), Stop> {
         if self.arg.root().is_none() {
             let (state, precision, location) = cpa.initial(cx)?;
@@ -149,8 +151,8 @@ impl Exploration {
         Ok(())
     }
 
-    /// Explores again from a node that was not left because of a precision that has changed. Its state may change such that
-    /// it stands for the same but is in another partition.
+    /// Requeues a node that its old precision had blocked. The new state must be equivalent to the
+    /// old one but may lie in another partition.
     pub fn reopen(
         &mut self,
         cpa: &Composite,
@@ -166,7 +168,8 @@ impl Exploration {
         self.requeue(id);
     }
 
-    /// Starts from a given state instead of the program's entry, for nested analyses. The exploration must be new.
+    /// Starts from a given state instead of the program's entry, for nested analyses. The
+    /// exploration must be new.
     pub fn start_at(
         &mut self,
         cpa: &Composite,
@@ -181,7 +184,7 @@ impl Exploration {
         root
     }
 
-    /// Adds a node that waits.
+    /// Adds a node to the graph, the reached set and the waitlist.
     pub(crate) fn add(
         &mut self,
         cpa: &Composite,
@@ -207,8 +210,7 @@ impl Exploration {
         by: ArgId,
     ) -> ArgId {
         let id = self.insert(cpa, state, precision, location, Some(parent));
-        self.arg.node_mut(id).covered_by = Some(by);
-        self.arg.node_mut(by).covers.insert(id);
+        self.arg.note_cover(id, by);
         self.statistics.covered += 1;
         id
     }
@@ -235,7 +237,7 @@ impl Exploration {
         id
     }
 
-    /// Makes a node wait, once.
+    /// Adds a node to the waitlist unless it is there.
     fn enqueue(&mut self, id: ArgId) {
         let node = self.arg.node_mut(id);
         if !node.queued {
@@ -255,7 +257,7 @@ impl Exploration {
         }
     }
 
-    /// Makes a node wait for the given steps, in addition to what it already waits for.
+    /// Requeues a node with additional pending steps.
     pub fn requeue_steps(&mut self, id: ArgId, steps: impl IntoIterator<Item = Step>) {
         let node = self.arg.node_mut(id);
         steps.into_iter().for_each(|step| node.todo.add(step));
@@ -264,7 +266,7 @@ impl Exploration {
         }
     }
 
-    /// Makes a node wait for all its steps.
+    /// Requeues a node with all its steps.
     pub fn requeue(&mut self, id: ArgId) {
         self.arg.node_mut(id).todo = Todo::All;
         self.enqueue(id);
@@ -273,7 +275,8 @@ impl Exploration {
     /// Takes the next node from the waitlist.
     pub(crate) fn pop(&mut self) -> Option<ArgId> {
         while let Some(id) = self.waitlist.pop() {
-            // An entry is stale when its node was removed, covered, or expanded through another entry meanwhile.
+            // An entry is stale when its node was removed, covered, or expanded through another
+            // entry meanwhile.
             if self.arg.is_alive(id) && self.arg.node(id).queued {
                 self.dequeue(id);
                 return Some(id);
@@ -283,7 +286,7 @@ impl Exploration {
         None
     }
 
-    /// The steps that are left for a node that is about to be expanded; afterwards none are noted.
+    /// Takes the pending steps of a node that is about to be expanded.
     pub fn take_steps(&mut self, cpa: &Composite, id: ArgId) -> Vec<Step> {
         let node = self.arg.node_mut(id);
         match std::mem::replace(&mut node.todo, Todo::none()) {
@@ -292,7 +295,7 @@ impl Exploration {
         }
     }
 
-    /// Puts a bigger state in the place of the state of `node`, reached again from `from` (the node being expanded).
+    /// Replaces the state of `node` by the result of merging a successor of `from` into it.
     pub(crate) fn merge_into(
         &mut self,
         cpa: &Composite,
@@ -316,9 +319,9 @@ impl Exploration {
         self.statistics.merges += 1;
     }
 
-    /// Whether what is below a node may be removed while `from` is expanded.
+    /// Whether the descendants of `node` may be removed while `from` is expanded.
     fn may_prune(&mut self, node: ArgId, from: ArgId) -> bool {
-        // Trap: a merge into an ancestor must not remove the node that is being expanded.
+        // A merge into an ancestor must not remove the node under expansion.
         if self.arg.children(node).is_empty() || self.arg.is_reachable(node, from) {
             return false;
         }
@@ -327,7 +330,7 @@ impl Exploration {
         *prunes <= PRUNE_LIMIT
     }
 
-    /// A new state that `node` already stands for arrived from `from`.
+    /// Records an edge to `node`, which subsumes the new state.
     pub(crate) fn absorb(
         &mut self,
         cpa: &Composite,
@@ -336,8 +339,7 @@ impl Exploration {
         from: (ArgId, Step),
     ) {
         self.arg.connect(from.0, from.1, node);
-        // What was already expanded with the old precision is left alone: precisions need not grow, so requeueing here could
-        // go on forever.
+        // No requeueing: precisions need not be monotone, so it might not terminate.
         let (joined, _) = cpa.join_precision(precision, self.arg.precision(node));
         self.arg.node_mut(node).precision = joined;
         self.statistics.contained += 1;
@@ -357,7 +359,8 @@ impl Exploration {
         }
     }
 
-    /// The nodes whose states may cover a node or a new state with the given key, the most recent first.
+    /// The nodes whose states may cover a node or a new state with the given key, the most recent
+    /// first.
     pub(crate) fn covering_candidates(
         &self,
         key: PartitionKey,
@@ -365,8 +368,7 @@ impl Exploration {
         self.reached.partition(key).filter(|&id| self.arg.node(id).coverable)
     }
 
-    /// The nodes whose states may cover a state with the given key, the most recent first, but for those of which the
-    /// fingerprints say that they do not.
+    /// Like [`Self::covering_candidates`], filtered by fingerprint.
     pub(crate) fn covering_states<'a>(
         &'a self,
         cpa: &Composite,
@@ -376,7 +378,8 @@ impl Exploration {
         self.reached.greater(cpa, key, state).filter(|&id| self.arg.node(id).coverable)
     }
 
-    /// Looks for a node that covers the given one; `older` restricts the search to nodes made before it.
+    /// Looks for a node that covers the given one; `older` restricts the search to nodes made
+    /// before it.
     pub(crate) fn find_cover(
         &self,
         cx: &mut Cx,
@@ -392,7 +395,7 @@ impl Exploration {
             if candidate == id || (older && candidate > id) {
                 continue;
             }
-            // Covering removes what is below the node, so its own descendants cannot cover it.
+            // Covering removes the descendants of the node, so they cannot cover it.
             if !node.children.is_empty() && self.arg.is_reachable(id, candidate) {
                 continue;
             }
@@ -403,7 +406,7 @@ impl Exploration {
         Ok(None)
     }
 
-    /// Marks a node as covered: it no longer waits, and what is below it is removed.
+    /// Covers a node, dequeues it and removes its descendants.
     pub(crate) fn cover(&mut self, id: ArgId, by: ArgId) {
         self.prune_below(id);
         self.dequeue(id);
@@ -423,16 +426,17 @@ impl Exploration {
         by.covers.insert(id);
     }
 
-    /// Notes that no other node covers a node that lost its covering, so it is expanded.
-    pub(crate) fn found_no_cover(&mut self, id: ArgId) {
-        self.arg.node_mut(id).uncovered = false;
-    }
-
-    /// Makes the nodes that a node covers wait.
+    /// Requeues the nodes that a node covers.
     fn uncover_all(&mut self, id: ArgId) {
         for covered in std::mem::take(&mut self.arg.node_mut(id).covers) {
             self.uncover(covered);
         }
+    }
+
+    fn descendants(&self, id: ArgId) -> BTreeSet<ArgId> {
+        let mut nodes = self.arg.reachable(&[id]);
+        nodes.remove(&id);
+        nodes
     }
 
     fn uncover(&mut self, id: ArgId) {
@@ -443,27 +447,24 @@ impl Exploration {
         self.requeue(id);
     }
 
-    /// Removes what is below a node but keeps the node itself, also when it is its own descendant.
+    /// Removes the descendants of a node other than itself.
     fn prune_below(&mut self, id: ArgId) {
-        let children: Vec<ArgId> = self.arg.children(id).iter().map(|&(child, _)| child).collect();
-        let mut removed = self.arg.reachable(&children);
-        removed.remove(&id);
+        let removed = self.descendants(id);
         self.remove(removed, Covered::Requeue, |_, _| {});
-        // The node may be its own child; that edge goes too, for it stands for a step that has to be done again.
+        // Also removes self-loops, whose steps must be explored again.
         self.arg.disconnect_children(id);
     }
 
-    /// Removes a set of nodes that contains all children of its members (but for a node that prunes what is below it).
-    /// Every remaining parent waits again for the steps that led to removed nodes; `touch` is called for it before.
+    /// Removes a set of nodes that is closed under children, except for a pruning node. Each
+    /// surviving parent is passed to `touch` and requeued for the removed edges.
     fn remove(
         &mut self,
-        set: BTreeSet<ArgId>,
+        mut set: BTreeSet<ArgId>,
         covered: Covered,
         mut touch: impl FnMut(&mut Arg, ArgId),
     ) {
-        let mut set = set;
         if covered == Covered::Remove {
-            // Covered nodes have no children and cover nothing, so one round is enough.
+            // Covered nodes have no children and cover nothing, so one pass suffices.
             let more: Vec<ArgId> = set.iter().flat_map(|&id| self.arg.covers(id)).collect();
             set.extend(more);
         }
@@ -498,7 +499,7 @@ impl Exploration {
         }
     }
 
-    /// Applies a cut of a refinement. Says whether the precision of some remaining parent changed.
+    /// Applies a cut. Returns whether the precision of a surviving parent changed.
     pub fn cut(&mut self, cpa: &Composite, cut: &Cut) -> bool {
         if !self.arg.is_alive(cut.pivot) {
             return false;
@@ -516,20 +517,15 @@ impl Exploration {
         changed
     }
 
-    /// Removes everything below a node, which waits again with its precision refined by the given parts. Says whether the
-    /// precision changed.
+    /// Removes the descendants of a node and requeues it with a refined precision. Returns whether
+    /// the precision changed.
     pub fn cut_below(
         &mut self,
         cpa: &Composite,
         id: ArgId,
         precisions: &[ComponentPrecision],
     ) -> bool {
-        let children: Vec<ArgId> = self.arg.children(id).iter().map(|&(child, _)| child).collect();
-        let mut removed = self.arg.reachable(&children);
-        if removed.contains(&id) {
-            // The node is its own descendant; its parents remain, so it is found again.
-            removed.remove(&id);
-        }
+        let removed = self.descendants(id);
         if self.arg.root().is_some_and(|root| removed.contains(&root)) {
             return self.restart(cpa, precisions);
         }
@@ -544,7 +540,7 @@ impl Exploration {
         changed
     }
 
-    /// An independent copy: new nodes with the same names, which share their states with the old ones.
+    /// An independent copy with the same identifiers and shared states.
     pub fn duplicate(&self, mut waitlist: Box<dyn Waitlist>) -> Self {
         for id in self.arg.ids().filter(|&id| self.arg.is_waiting(id)) {
             waitlist.push(id, self.arg.node(id).rank.clone());
@@ -558,11 +554,11 @@ impl Exploration {
             waiting: self.waiting,
             initial: self.initial.clone(),
             statistics: Counters::default(),
-            looked: 0,
+            next_loop_report: 0,
         }
     }
 
-    /// Starts again from the initial state. Its precision takes up the given parts, on top of what the root already has.
+    /// Restarts from the initial state with a refined precision. Returns whether it changed.
     pub fn restart(&mut self, cpa: &Composite, precisions: &[ComponentPrecision]) -> bool {
         let (Some(root), Some((state, _, location))) = (self.arg.root(), self.initial.clone())
         else {
@@ -576,7 +572,7 @@ impl Exploration {
         changed
     }
 
-    /// Strengthens nodes in place. What they covered may no longer be covered, so it waits again.
+    /// Strengthens nodes in place and requeues the nodes they covered.
     pub(crate) fn strengthen(&mut self, cpa: &Composite, nodes: &[Strengthening]) -> bool {
         let mut changed = false;
         for Strengthening { node, state } in nodes {
@@ -590,8 +586,11 @@ impl Exploration {
         changed
     }
 
-    /// Applies a refinement in the style of IMPACT: strengthens nodes, removes those that became empty, and covers the first
-    /// strengthened node that an older node now stands for.
+    /// Applies an IMPACT refinement (McMillan, 2006): strengthens nodes, removes those that became
+    /// bottom, and covers the first strengthened node that an older one subsumes.
+    ///
+    /// # Errors
+    /// If a coverage check fails or the root would be removed.
     pub fn apply_strengthening(
         &mut self,
         cx: &mut Cx,
@@ -626,7 +625,10 @@ impl Exploration {
         Ok(applied)
     }
 
-    /// Checks the invariants of graph, reached set and waitlist; says which one is broken.
+    /// Checks the invariants of graph, reached set and waitlist.
+    ///
+    /// # Errors
+    /// Describes the first violated invariant.
     pub fn verify(&self) -> Result<(), String> {
         self.arg.verify()?;
         let mut uncovered = 0;
@@ -649,14 +651,5 @@ impl Exploration {
             return Err(format!("{waiting} nodes wait, but {} are counted", self.waiting));
         }
         Ok(())
-    }
-}
-
-impl fmt::Debug for Exploration {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Exploration")
-            .field("nodes", &self.arg.len())
-            .field("waiting", &self.waiting)
-            .finish_non_exhaustive()
     }
 }

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a proof knows about locations, in terms of the program: the evidence behind TRUE.
+//! Location invariants over program variables: the form in which provers export proofs.
 
 use std::collections::BTreeMap;
 
 use cfa::{ExprId, Exprs, NodeId, VarId};
 
-/// Above so many cases at a location only what they have in common is kept.
+/// With more disjuncts at a location, only their common conjuncts are kept.
 const MAX_CASES: usize = 64;
 
-/// Invariants of locations. At each location that has cases, one of them holds whenever control is there: all its
-/// expressions are non-zero. Nothing is said about locations without cases.
+/// Location invariants in disjunctive normal form. An expression holds if it is non-zero. A
+/// location without cases is unconstrained.
 #[derive(Clone, Debug, Default)]
 pub struct Invariants {
     /// The expressions; they do not read memory.
@@ -18,13 +18,12 @@ pub struct Invariants {
 }
 
 impl Invariants {
-    /// Invariants that say nothing.
+    /// The trivial invariants.
     pub fn new() -> Self {
         Self { exprs: Exprs::new(), cases: BTreeMap::new() }
     }
 
-    /// Adds a case at a location: there are executions of which no more is known there than these expressions. What is said
-    /// of a location holds only when all its cases were added.
+    /// Adds a disjunct. The invariant of a location holds only once all its disjuncts are added.
     pub fn add_case(&mut self, node: NodeId, mut conjuncts: Vec<ExprId>) {
         conjuncts.sort_unstable();
         conjuncts.dedup();
@@ -41,7 +40,7 @@ impl Invariants {
         }
     }
 
-    /// What is said of some variables, which may differ between locations, and of them alone.
+    /// Drops the conjuncts that mention a variable which `vars` rejects at their location.
     pub fn about(&self, vars: impl Fn(NodeId, VarId) -> bool) -> Self {
         let mut about = Self { exprs: self.exprs.clone(), cases: BTreeMap::new() };
         for (&node, cases) in &self.cases {
@@ -55,7 +54,7 @@ impl Invariants {
         about
     }
 
-    /// The locations about which something is said.
+    /// The locations with a non-trivial invariant.
     pub fn locations(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.cases
             .iter()
@@ -86,7 +85,7 @@ mod tests {
         let facts: Vec<ExprId> = (0..200).map(&mut is).collect();
         let node = NodeId::new(3);
         invariants.add_case(node, vec![facts[0], facts[1], facts[2]]);
-        // Less is known in this case, so it contains the first one.
+        // This case is weaker and subsumes the first.
         invariants.add_case(node, vec![facts[1]]);
         invariants.add_case(node, vec![facts[1], facts[5]]);
         assert_eq!(invariants.at(node), [vec![facts[1]]]);
@@ -98,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_said_of_some_variables() {
+    fn projection_drops_conjuncts() {
         let mut invariants = Invariants::new();
         let mut is_not = |var, value| {
             let x = invariants.exprs.var(VarId::new(var), IntTy::INT);
@@ -112,7 +111,7 @@ mod tests {
         invariants.add_case(NodeId::new(4), vec![y1]);
         let about = invariants.about(|_, var| var == VarId::new(0));
         assert_eq!(about.at(NodeId::new(3)), [vec![x1], vec![x2]]);
-        // One of the cases says nothing.
+        // One disjunct is trivial.
         assert_eq!(about.locations().collect::<Vec<_>>(), [NodeId::new(3)]);
     }
 }

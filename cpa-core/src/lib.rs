@@ -1,9 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Configurable program analysis: the interfaces of domains and refiners, and the algorithm that runs them.
+//! Configurable program analysis (Beyer, Henzinger, Théoduloz, 2007): the interfaces of domains,
+//! refiners and algorithms, and the CPA++ algorithm (Beyer, Dangl, Wendler, 2018).
 //!
-//! A domain implements [`Cpa`]; a [`Composite`] is put together from several at run time; [`cpa_algorithm::run`] explores the
-//! program with it and leaves an [`Arg`] behind. Nothing here knows any particular domain but the three that follow the
-//! control flow: [`LocationCpa`], [`CallstackCpa`] and [`LoopBoundCpa`].
+//! ```
+//! # use std::sync::Arc;
+//! use cpa_core::*;
+//!
+//! let text = "void f(void) {} int main(void) { f(); f(); }".into();
+//! let source = cfa::Source { name: "a.c".into(), text };
+//! let program = Arc::new(cfa::load(&[source], &Default::default())?);
+//! let targets = program.targets(&cfa::Property::default_errors());
+//! let mut composite = Composite::new(program.clone());
+//! let location = composite.add(LocationCpa::new(program.clone(), targets));
+//! let callstack = composite.add(CallstackCpa::new(program.clone()));
+//! let mut exploration = Exploration::new(Box::new(Dfs::default()), Remerge::Prune);
+//! let (cx, abort) = (&mut Cx::unlimited(), &mut cpa_algorithm::at_target);
+//! assert_eq!(run(cx, &mut composite, &mut exploration, abort, None)?, Status::Finished);
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | [`algorithm`], [`check`] | the interfaces of engines and algorithms; proof obligations |
+//! | [`verdict`], [`invariants`], [`statistics`] | results |
+//! | [`cx`] | budget, cancellation and progress |
+//! | [`cpa`], [`refine`], [`reducer`] | the interfaces of domains, refiners and BAM reducers |
+//! | [`composite`], [`erased`] | the product of domains chosen at run time |
+//! | [`cpa_algorithm`] | CPA++, with a hook for forced covering |
+//! | [`exploration`], [`arg`], [`waitlist`] | its resumable state |
+//! | [`location`], [`callstack`], [`loopbound`] | the control-flow domains |
 
 mod active_loops;
 pub mod algorithm;
@@ -19,7 +44,7 @@ pub mod exploration;
 pub mod invariants;
 pub mod location;
 pub mod loopbound;
-pub mod reached;
+mod reached;
 pub mod reducer;
 pub mod refine;
 pub mod statistics;
@@ -41,10 +66,10 @@ pub use crate::exploration::{Applied, Exploration, Remerge};
 pub use crate::invariants::Invariants;
 pub use crate::location::{LocationCpa, LocationState};
 pub use crate::loopbound::{Counting, LoopBoundCpa, LoopCounters};
-pub use crate::reached::Reached;
 pub use crate::reducer::{Reducer, Reducers, Site, Unfolding};
 pub use crate::refine::{
-    Counterexample, Cut, Forced, ForcedCovering, Refinement, Refiner, Rest, Strengthening,
+    Counterexample, Cut, Forced, ForcedCovering, Refinement, Refiner, Rest, StallDetector,
+    Strengthening,
 };
 pub use crate::statistics::{Metric, Statistics};
 pub use crate::step::Step;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The location analysis: tracks the program counter (*A Unifying View*, section 2.2.2).
+//! The location CPA, which tracks the program counter (Beyer, Dangl, Wendler, 2018, section 2.2.2).
 //!
-//! It offers the steps that the automaton has and follows any step that begins where it is, also one that another
-//! component offers: detached edges are taken only by whoever knows them.
+//! It offers the steps of the CFA and also follows detached edges that other components offer.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -14,11 +13,11 @@ use rustc_hash::FxHashMap;
 
 use crate::cpa::{Cpa, PartitionKey, Rank, Target};
 use crate::cx::{Cx, Stop};
-use crate::reducer::{Reducer, Site, Unfolding};
+use crate::reducer::{Reducer, Site};
 use crate::step::Step;
 use cfa::Program;
 
-/// A location, and how it was reached if that was by an edge that is not supported.
+/// A program location.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LocationState {
     /// The location.
@@ -41,7 +40,7 @@ impl fmt::Display for LocationState {
 pub struct LocationCpa {
     program: Arc<Program>,
     targets: BTreeSet<NodeId>,
-    /// The locations that are left, if not all.
+    /// If set, only these locations have successors.
     relevant: Option<BTreeSet<NodeId>>,
     /// The locations between large blocks, if the automaton is summarised.
     between: Option<BTreeSet<NodeId>>,
@@ -62,14 +61,14 @@ impl LocationCpa {
         Self { program, targets, relevant: None, between: None, callers }
     }
 
-    /// The same analysis on a summarised automaton with these locations; all others are inside its large blocks.
+    /// Ranks states for a summarised CFA with these locations; all others are inside large blocks.
     #[must_use]
     pub fn summarized(mut self, locations: BTreeSet<NodeId>) -> Self {
         self.between = Some(locations);
         self
     }
 
-    /// The same analysis, but locations from which no control flow leads to a target, whatever the data, are not left.
+    /// Prunes locations from which all targets are syntactically unreachable.
     #[must_use]
     pub fn towards_targets(mut self) -> Self {
         self.relevant = Some(self.program.leading_to(&self.targets));
@@ -98,16 +97,7 @@ impl Cpa for LocationCpa {
         let leaving = self.program.nodes[state.node.index()].leaving.iter();
         let forward = leaving.map(|&edge| match &self.program.edges[edge.index()].op {
             Op::Call { .. } => Step::Enter(edge),
-            Op::Skip
-            | Op::Assume { .. }
-            | Op::Assign { .. }
-            | Op::Havoc { .. }
-            | Op::Unsupported { .. } => Step::Edge(edge),
-            Op::Load { .. }
-            | Op::Store { .. }
-            | Op::Alloc { .. }
-            | Op::Free { .. }
-            | Op::Zero { .. } => Step::Edge(edge),
+            _ => Step::Edge(edge),
         });
         let back =
             self.callers.get(&state.node).into_iter().flatten().map(|&call| Step::Leave(call));
@@ -182,8 +172,6 @@ impl Reducer for LocationReducer {
         Ok(entry.clone())
     }
 
-    fn reduce_precision(&mut self, _block: BlockId, _precision: &()) {}
-
     fn expand(
         &mut self,
         _cx: &mut Cx,
@@ -191,15 +179,5 @@ impl Reducer for LocationReducer {
         exit: &LocationState,
     ) -> Result<LocationState, Stop> {
         Ok(exit.clone())
-    }
-
-    fn expand_precision(&mut self, _outer: &(), _inner: &()) {}
-
-    fn unfold(
-        &mut self,
-        _at: &Unfolding<'_, LocationState>,
-        inner: &LocationState,
-    ) -> LocationState {
-        inner.clone()
     }
 }

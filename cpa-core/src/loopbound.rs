@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The loop-bound analysis: cuts every path at a given number of loop iterations.
+//! The loop-bound CPA (Beyer, Dangl, Wendler, 2018, section 4.1): a state whose loop counter
+//! reaches the bound has no successors, which deliberately under-approximates.
 //!
-//! Follows *A Unifying View*, section 4.1: a counter for each loop head, from -1, incremented on every visit; a state with
-//! a counter that equals the bound has no successors, which is unsound on purpose. Three refinements keep unrollings
-//! small. A counter belongs to one entry into the loop and is dropped where the loop is left, so that the paths that leave a
-//! loop after different numbers of iterations meet again. Deeper activations of a recursive function count as its
-//! iterations. And states carry the round in which the bound was raised last, so that an unrolling that goes on where the
-//! bound stopped it does not mix new paths with those that were examined before.
+//! It extends the paper in three respects. A counter is dropped at the loop exit, so paths with
+//! different iteration counts merge again. Recursive activations count as iterations. States carry
+//! the epoch of the last bound increase, so incremental unrolling does not merge new paths with
+//! those already checked.
 //!
-//! States are separated such that no path visits two states of one partition: every cycle of the automaton passes, without
-//! leaving its body, a loop head whose counter it increments, and a call adds a frame.
+//! No path visits a partition twice: every CFA cycle increments the counter of a loop that it does
+//! not leave, and every call adds a frame.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -28,21 +27,23 @@ use crate::step::Step;
 /// What is counted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Counting {
-    /// The iterations of each loop since it was entered, and the activations of each function on the call stack.
+    /// The iterations of each loop since it was entered, and the activations of each function on
+    /// the call stack.
     #[default]
     Iterations,
-    /// The visits of loop heads, whichever they are, since the first one: the segments of the path between heads.
+    /// The visits of any loop head after the first.
     Visits,
 }
 
-/// The loops around the location in one activation of a function.
+/// The loops enclosing the location in one activation of a function.
 struct Frame {
     func: FuncId,
     /// The number of other activations of the function below.
     activation: u32,
     /// The length of the part of the position that names the activation.
     base: usize,
-    /// The heads visited since their loop was entered, outermost first, with the number of visits minus one.
+    /// The heads visited since their loop was entered, outermost first, with the number of visits
+    /// minus one.
     loops: Vec<(NodeId, u32)>,
     below: Option<Rc<Frame>>,
 }
@@ -54,8 +55,8 @@ pub struct LoopCounters {
     /// Whether the state is at the entry of its function.
     entering: bool,
     visits: u32,
-    round: u32,
-    /// Where the state is on the unrolled program; smaller positions never come after greater ones on a path.
+    epoch: u32,
+    /// The position in the unrolled program; non-decreasing along every path.
     position: Rc<[u32]>,
 }
 
@@ -64,7 +65,8 @@ impl LoopCounters {
         std::iter::successors(Some(&*self.frame), |frame| frame.below.as_deref())
     }
 
-    /// The counter of a loop head around the location; none (the -1 of the paper) before its first visit.
+    /// The counter of a loop head enclosing the location; none (the -1 of the paper) before its
+    /// first visit.
     pub fn get(&self, head: NodeId) -> Option<u32> {
         self.frame.loops.iter().find(|(known, _)| *known == head).map(|&(_, count)| count)
     }
@@ -80,8 +82,7 @@ impl LoopCounters {
         }
     }
 
-    /// The heads of the loops in which the bound `k` stops a path here, the outermost first; none if what stops it is
-    /// recursion.
+    /// The heads of the loops that have reached the bound `k`, outermost first.
     pub fn loops_at_bound(&self, k: u32) -> impl Iterator<Item = NodeId> {
         self.frame.loops.iter().filter(move |&&(_, count)| count >= k).map(|&(head, _)| head)
     }
@@ -91,21 +92,16 @@ impl LoopCounters {
         self.visits
     }
 
-    /// The round in which the state was made.
-    pub fn round(&self) -> u32 {
-        self.round
-    }
-
-    /// The same counters in a later round: what follows is kept apart from what was explored before.
+    /// The same counters in a later epoch, and thus in a fresh partition.
     #[must_use]
-    pub fn in_round(&self, round: u32) -> Self {
-        Self { round, ..self.clone() }
+    pub fn in_epoch(&self, epoch: u32) -> Self {
+        Self { epoch, ..self.clone() }
     }
 }
 
 impl PartialEq for LoopCounters {
     fn eq(&self, other: &Self) -> bool {
-        self.round == other.round
+        self.epoch == other.epoch
             && self.visits == other.visits
             && self.frames().map(|frame| &frame.loops).eq(other.frames().map(|frame| &frame.loops))
     }
@@ -114,7 +110,7 @@ impl Eq for LoopCounters {}
 
 impl fmt::Debug for LoopCounters {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{self} round {}", self.round)
+        write!(f, "{self} epoch {}", self.epoch)
     }
 }
 
@@ -132,9 +128,9 @@ impl fmt::Display for LoopCounters {
 pub struct LoopBoundCpa {
     program: Arc<Program>,
     loops: Loops,
-    /// For each node the heads of all loops whose bodies it is in, the outermost first. Bodies of irreducible loops may
-    /// overlap, so this is more than the chain of parents.
-    around: Vec<Vec<NodeId>>,
+    /// For each node the heads of all loops whose bodies it is in, the outermost first. Bodies of
+    /// irreducible loops may overlap, so this is more than the chain of parents.
+    enclosing: Vec<Vec<NodeId>>,
     counting: Counting,
     k: u32,
     truncated: bool,
@@ -145,15 +141,15 @@ impl LoopBoundCpa {
     pub fn new(program: Arc<Program>, counting: Counting, k: u32) -> Self {
         assert!(k > 0, "the bound of an unrolling is positive");
         let loops = Loops::find(&program);
-        let mut around = vec![Vec::new(); program.nodes.len()];
+        let mut enclosing = vec![Vec::new(); program.nodes.len()];
         let mut ordered: Vec<_> = loops.loops.iter().collect();
         ordered.sort_by_key(|l| {
             (std::cmp::Reverse(l.body.len()), program.nodes[l.head.index()].rpo, l.head)
         });
         for l in ordered {
-            l.body.iter().for_each(|node| around[node.index()].push(l.head));
+            l.body.iter().for_each(|node| enclosing[node.index()].push(l.head));
         }
-        Self { program, loops, around, counting, k, truncated: false }
+        Self { program, loops, enclosing, counting, k, truncated: false }
     }
 
     /// The bound for explorations that start from now on.
@@ -168,7 +164,7 @@ impl LoopBoundCpa {
         self.counting
     }
 
-    /// The counters of a path that begins at `node`, below the given calls (the outermost first).
+    /// The counters of a path that starts at `node` inside the given calls, outermost first.
     pub fn start(&self, calls: &[EdgeId], node: NodeId) -> LoopCounters {
         // The number of visits comes before everything else in a position.
         let base = usize::from(self.counting == Counting::Visits);
@@ -176,7 +172,7 @@ impl LoopBoundCpa {
             Frame { func: self.program.main, activation: 0, base, loops: Vec::new(), below: None };
         let position = Rc::from(vec![0; base]);
         let mut state =
-            LoopCounters { frame: Rc::new(frame), entering: false, visits: 0, round: 0, position };
+            LoopCounters { frame: Rc::new(frame), entering: false, visits: 0, epoch: 0, position };
         for &call in calls {
             state = self.moved(&state, self.program.edges[call.index()].src, false);
             state = self.entered(&state, call);
@@ -212,7 +208,7 @@ impl LoopBoundCpa {
     fn moved(&self, state: &LoopCounters, node: NodeId, visit: bool) -> LoopCounters {
         let mut loops: Vec<(NodeId, u32)> = Vec::new();
         if self.counting == Counting::Iterations {
-            for &head in &self.around[node.index()] {
+            for &head in &self.enclosing[node.index()] {
                 match state.get(head) {
                     Some(count) if head == node && visit => loops.push((head, count + 1)),
                     Some(count) => loops.push((head, count)),
@@ -286,7 +282,7 @@ impl Cpa for LoopBoundCpa {
 
     fn partition(&self, state: &LoopCounters) -> Option<PartitionKey> {
         let mut hasher = FxHasher::default();
-        (state.round, state.visits).hash(&mut hasher);
+        (state.epoch, state.visits).hash(&mut hasher);
         state.frames().for_each(|frame| frame.loops.hash(&mut hasher));
         Some(PartitionKey(hasher.finish()))
     }

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The reached set: the nodes that new states are merged with and covered by, partitioned by key.
-//!
-//! It is a view of the graph: exactly the nodes that are part of it and not covered. States with fingerprints are also
-//! indexed by these, so that a domain with many states at one location need not compare a new one with all of them.
+//! The reached set: the uncovered nodes of the ARG, partitioned by key and indexed by fingerprint.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +11,7 @@ use crate::cpa::{Fingerprint, PartitionKey};
 
 /// The partitioned reached set.
 #[derive(Clone, Debug, Default)]
-pub struct Reached {
+pub(crate) struct Reached {
     partitions: FxHashMap<PartitionKey, Partition>,
     len: usize,
 }
@@ -75,48 +72,37 @@ impl Partition {
 }
 
 impl Reached {
-    /// The nodes of a partition, the most recent first: it is the most likely one to merge with or to cover.
-    pub fn partition(&self, key: PartitionKey) -> impl Iterator<Item = ArgId> + '_ {
+    /// The nodes of a partition, the most recent first: it is the most likely one to merge with or
+    /// to cover.
+    pub(crate) fn partition(&self, key: PartitionKey) -> impl Iterator<Item = ArgId> + '_ {
         self.partitions
             .get(&key)
             .into_iter()
             .flat_map(|partition| partition.nodes.iter().rev().copied())
     }
 
-    /// The nodes of a partition whose states may be greater or equal to the given one, the most recent first.
+    /// The nodes of a partition whose states may be greater or equal to the given one, the most
+    /// recent first.
     pub(crate) fn greater<'a>(
         &'a self,
         cpa: &Composite,
         key: PartitionKey,
         state: &State,
-    ) -> Greater<'a> {
-        match self.partitions.get(&key) {
-            None => Greater::Few(Vec::new()),
-            Some(partition) if partition.shapes.is_empty() => Greater::All(partition.nodes.iter()),
-            Some(partition) => {
-                let mut few = Vec::new();
-                for shape in &partition.shapes {
-                    if let Some(nodes) = cpa
-                        .project(state, &shape.example)
-                        .and_then(|content| shape.contents.get(&content))
-                    {
-                        few.extend_from_slice(nodes);
-                    }
-                }
-                few.sort_unstable();
-                Greater::Few(few)
-            }
+    ) -> impl Iterator<Item = ArgId> + use<'a> {
+        let partition = self.partitions.get(&key);
+        let mut indexed: Vec<ArgId> = Vec::new();
+        for Shape { example, contents, .. } in partition.iter().flat_map(|p| &p.shapes) {
+            let nodes = cpa.project(state, example).and_then(|content| contents.get(&content));
+            indexed.extend(nodes.into_iter().flatten());
         }
+        indexed.sort_unstable();
+        let unindexed = partition.filter(|p| p.shapes.is_empty()).map(|p| p.nodes.iter());
+        unindexed.unwrap_or_default().copied().chain(indexed).rev()
     }
 
     /// The number of nodes.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.len
-    }
-
-    /// Whether there is no node.
-    pub fn is_empty(&self) -> bool {
-        self.len == 0
     }
 
     pub(crate) fn contains(&self, key: PartitionKey, id: ArgId) -> bool {
@@ -147,24 +133,6 @@ impl Reached {
         }
         if partition.nodes.is_empty() {
             self.partitions.remove(&key);
-        }
-    }
-}
-
-/// The answer of [`Reached::greater`].
-pub(crate) enum Greater<'a> {
-    All(std::collections::btree_set::Iter<'a, ArgId>),
-    /// Ascending.
-    Few(Vec<ArgId>),
-}
-
-impl Iterator for Greater<'_> {
-    type Item = ArgId;
-
-    fn next(&mut self) -> Option<ArgId> {
-        match self {
-            Greater::All(nodes) => nodes.next_back().copied(),
-            Greater::Few(nodes) => nodes.pop(),
         }
     }
 }

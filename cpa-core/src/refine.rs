@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a refiner is asked and what it answers. A refiner decides; the CEGAR loop applies.
-//!
-//! Follows *A Unifying View*, section 3.2.
+//! The interfaces of refinement and forced covering (Beyer, Dangl, Wendler, 2018, sections 3.2 and
+//! 3.3). A refiner only computes changes; the CEGAR loop applies them.
 
 use std::collections::BTreeMap;
 
@@ -10,18 +9,17 @@ use cfa::{EdgeId, NodeId, Program};
 use crate::arg::{Arg, ArgId};
 use crate::cx::{Cx, Stop};
 use crate::erased::{ComponentPrecision, ComponentState};
-use crate::step::Step;
+use crate::{Reason, Step, Target, Verdict};
 
-/// A concrete run of the program from its entry to a target.
+/// A concrete execution from the program's entry to a target.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Counterexample {
-    /// The steps of the run; only the first ones if there is a `rest`.
+    /// Its steps; only a prefix if there is a `rest`.
     pub steps: Vec<Step>,
-    /// The values that steps along havoc edges give to their variables: index into `steps` and value, ascending. Each such
-    /// step has one. A step along an allocation may have one too, the address of the new object; without it the replay
-    /// takes the one that the concrete machine gives.
+    /// The value of each havoc step, by ascending index into `steps`. An allocation may have an
+    /// entry too, its address; otherwise the interpreter chooses one.
     pub inputs: Vec<(usize, i128)>,
-    /// What bytes of memory hold that are read but were never written, by address; those that are missing hold 0.
+    /// The contents of uninitialised memory by address; missing bytes are 0.
     pub memory: BTreeMap<u64, u8>,
     /// The part of a very long run that is not listed step by step.
     pub rest: Option<Rest>,
@@ -38,23 +36,24 @@ impl Counterexample {
     }
 }
 
-/// The end of a run that is known by its inputs only; the steps follow from them.
+/// The suffix of a long execution, given by its inputs only.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Rest {
     /// Where the run ends.
     pub target: NodeId,
     /// The number of steps.
     pub steps: u64,
-    /// The havoc edges on the way and the values that they give to their variables, in the order of execution.
+    /// Its havoc edges and their values, in execution order.
     pub inputs: Vec<(EdgeId, i128)>,
 }
 
-/// A part of the graph that must be explored anew, with better precisions.
+/// A subgraph to be re-explored with refined precisions.
 #[derive(Clone, Debug)]
 pub struct Cut {
-    /// The root of the subtree that is removed. Cutting at the root of the graph restarts the exploration.
+    /// The root of the subtree that is removed. Cutting at the root of the graph restarts the
+    /// exploration.
     pub pivot: ArgId,
-    /// Precisions that the remaining parents of removed nodes take up, by [`crate::Cpa::join_precision`].
+    /// Joined into the precisions of the surviving parents by [`crate::Cpa::join_precision`].
     pub precisions: Vec<ComponentPrecision>,
 }
 
@@ -63,7 +62,7 @@ pub struct Cut {
 pub struct Strengthening {
     /// The node.
     pub node: ArgId,
-    /// What the component's part of its state becomes. It must be less or equal to what it was and still stand for all
+    /// The new component state. It must be at most the old one and still over-approximate the
     /// concrete states that reach the node.
     pub state: ComponentState,
 }
@@ -73,27 +72,30 @@ pub struct Strengthening {
 pub enum Refinement {
     /// The target is reached by this run.
     Feasible(Counterexample),
-    /// No run follows the abstract path; explore anew below these pivots. The target is below one of them.
+    /// The path is infeasible; prune at these pivots, one of which is an ancestor of the target.
     Spurious {
         /// Where to cut. A pivot that an earlier cut removed is skipped.
         cuts: Vec<Cut>,
     },
-    /// No run follows the abstract path; these nodes are strengthened in place (IMPACT).
+    /// The path is infeasible; strengthen these nodes in place (IMPACT).
     Strengthened {
         /// The stronger states, in the order of the path.
         nodes: Vec<Strengthening>,
-        /// Nodes whose state became empty, removed together with what is below them; the target is among them.
+        /// Nodes that became bottom, including the target; removed with their descendants.
         remove: Vec<ArgId>,
     },
-    /// This refiner has nothing to say; the next one in the chain is asked.
+    /// This refiner cannot decide the path; the next one in the chain is tried.
     Inconclusive,
 }
 
-/// Finds out whether a target is really reached, and if not, how the analysis must become more precise.
+/// Checks the feasibility of abstract error paths and refines the abstraction.
 pub trait Refiner {
     /// A short name for messages and statistics.
     fn name(&self) -> &'static str;
     /// Examines the paths to `target`.
+    ///
+    /// # Errors
+    /// If the budget is exhausted or a component fails.
     fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop>;
 }
 
@@ -102,15 +104,17 @@ pub trait Refiner {
 pub struct Forced {
     /// The node that covers now; one of the candidates.
     pub by: ArgId,
-    /// The stronger states that make it so.
+    /// The strengthenings that establish the covering.
     pub strengthened: Vec<Strengthening>,
 }
 
-/// Operator `fcover` (*A Unifying View*, section 3.3): tries to strengthen a node before it is expanded such that another
-/// node covers it.
+/// The operator `fcover`: strengthens a node before its expansion so that another node covers it.
 pub trait ForcedCovering {
-    /// Tries to cover `node`. The candidates are in the same partition, older, not covered, and not below `node`; the most
-    /// recent comes first. Whoever answers `Some` guarantees that afterwards the node is less or equal to the covering one.
+    /// Tries to cover `node`. The candidates are older, uncovered non-descendants in its partition,
+    /// most recent first. After the strengthenings, `node` must be at most the covering node.
+    ///
+    /// # Errors
+    /// If the budget is exhausted or a component fails.
     fn cover(
         &mut self,
         cx: &mut Cx,
@@ -118,4 +122,50 @@ pub trait ForcedCovering {
         node: ArgId,
         candidates: &[ArgId],
     ) -> Result<Option<Forced>, Stop>;
+}
+
+impl Target {
+    /// The verdict for a target that a refiner found feasible. A violation must pass `replay`.
+    pub fn verdict<E: ToString>(
+        &self,
+        program: &Program,
+        cex: Counterexample,
+        replay: impl FnOnce(&Program, &Counterexample, NodeId) -> Result<(), E>,
+    ) -> Verdict {
+        match self {
+            Target::Unsupported { edge, construct } => Verdict::Unknown(Reason::Unsupported {
+                construct: construct.to_string(),
+                place: program.location(program.edge(*edge).span).to_string(),
+            }),
+            Target::Violation(node) => match replay(program, &cex, *node) {
+                Ok(()) => Verdict::False(cex),
+                Err(error) => Verdict::Unknown(Reason::Unconfirmed(error.to_string())),
+            },
+        }
+    }
+}
+
+/// Detects that refinement makes no progress, as can happen with Cartesian abstraction (Wendler,
+/// 2010, section 5.1.2).
+#[derive(Debug, Default)]
+pub struct StallDetector(rustc_hash::FxHashSet<Vec<Step>>);
+
+impl StallDetector {
+    /// Records a refuted path. Returns an unknown verdict if the path was refuted before and no
+    /// refinement has `changed` anything since.
+    pub fn refuted(
+        &mut self,
+        program: &Program,
+        path: Vec<Step>,
+        changed: bool,
+    ) -> Option<Verdict> {
+        let end = path.last().map_or(program.entry, |step| step.destination(program));
+        if changed {
+            self.0.clear();
+        }
+        (!changed && !self.0.insert(path)).then(|| {
+            let detail = format!("refining the path to {} makes no progress", program.place(end));
+            Verdict::Unknown(Reason::Imprecise(detail))
+        })
+    }
 }

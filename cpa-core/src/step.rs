@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Steps: how an analysis moves along the control-flow automata.
-//!
-//! A call is one edge of the automaton; the two moves into the callee and back are steps of their own (Wendler, section
-//! 2.1, leaves calls out; this is the usual interprocedural reading).
+//! Interprocedural steps. A call is one CFA edge but two steps: into the callee and back.
 
 use std::fmt;
 
@@ -12,19 +9,20 @@ use cfa::machine::Move;
 
 use cfa::Program;
 
-/// One move of an analysis.
+/// One transition of an analysis.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Step {
     /// Along an edge with any operation but a call.
     Edge(EdgeId),
-    /// From the call site of a call edge to the entry of the callee; the parameters take the values of the arguments.
+    /// From the call site of a call edge to the entry of the callee; the parameters take the values
+    /// of the arguments.
     Enter(EdgeId),
-    /// From the exit of the callee to the return site of a call edge; the result variable takes the returned value.
+    /// From the exit of the callee to the return site of a call edge; the result variable takes the
+    /// returned value.
     Leave(EdgeId),
 }
 
 impl From<Move> for Step {
-    /// The step that the concrete machine took.
     fn from(taken: Move) -> Step {
         match taken {
             Move::Edge(edge) => Step::Edge(edge),

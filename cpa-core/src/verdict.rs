@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Verdicts, what they are worth, and the one place where a verdict that is not worth it becomes `Unknown`.
+//! Verdicts, and the clamp that turns an unjustified verdict into `Unknown`.
 
 use std::fmt;
 
 use crate::cx::Stop;
 use crate::refine::Counterexample;
 
-/// Why there is no answer.
+/// Why the verdict is unknown.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Reason {
     /// The run ended early.
@@ -20,11 +20,11 @@ pub enum Reason {
     },
     /// Refinement makes no progress; the text says where.
     Imprecise(String),
-    /// The counterexample did not stand up to a precise check.
+    /// The counterexample failed the replay.
     Unconfirmed(String),
-    /// A proof was found, but states were left out on the way.
+    /// A proof was found for an under-approximation.
     NotSound(String),
-    /// A counterexample was found, but on the way it was reasoned imprecisely.
+    /// A counterexample was found for an over-approximation.
     NotPrecise(String),
     /// The run stopped at the violation of another check.
     Skipped,
@@ -73,7 +73,7 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// What a verdict is worth. Every stage may lower it; nobody can raise it.
+/// Whether an analysis was sound and precise. It can only be lowered.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Assurance {
     not_sound: Vec<String>,
@@ -81,11 +81,11 @@ pub struct Assurance {
 }
 
 impl Assurance {
-    /// All states are covered and all counterexamples are real, until somebody says otherwise.
+    /// Sound and precise.
     pub fn full() -> Self {
         Self::default()
     }
-    /// Whether a proof is a proof.
+    /// Whether a proof is valid.
     pub fn sound(&self) -> bool {
         self.not_sound.is_empty()
     }
@@ -93,15 +93,15 @@ impl Assurance {
     pub fn precise(&self) -> bool {
         self.not_precise.is_empty()
     }
-    /// States were left out.
+    /// Records that states were dropped.
     pub fn lower_sound(&mut self, why: impl Into<String>) {
         self.not_sound.push(why.into());
     }
-    /// Counterexamples may be spurious.
+    /// Records that counterexamples may be spurious.
     pub fn lower_precise(&mut self, why: impl Into<String>) {
         self.not_precise.push(why.into());
     }
-    /// The worse of both.
+    /// The meet of two assurances.
     pub fn and(mut self, other: &Assurance) -> Self {
         self.not_sound.extend(other.not_sound.iter().cloned());
         self.not_precise.extend(other.not_precise.iter().cloned());
@@ -109,7 +109,7 @@ impl Assurance {
     }
 }
 
-/// A verdict that is worth what it says, and what was assumed for it.
+/// A clamped verdict with its assumptions.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Outcome {
     verdict: Verdict,
@@ -118,7 +118,8 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Clamps the verdict: a proof that is not sound and a counterexample that is not precise become `Unknown`.
+    /// Clamps the verdict: a proof that is not sound and a counterexample that is not precise
+    /// become `Unknown`.
     pub fn conclude(verdict: Verdict, assurance: Assurance, mut assumptions: Vec<String>) -> Self {
         let verdict = match verdict {
             Verdict::True if !assurance.sound() => {
@@ -142,11 +143,11 @@ impl Outcome {
     pub fn verdict(&self) -> &Verdict {
         &self.verdict
     }
-    /// What it is worth.
+    /// The assurance of the analysis.
     pub fn assurance(&self) -> &Assurance {
         &self.assurance
     }
-    /// What was assumed, sorted, without duplicates.
+    /// The assumptions, sorted and without duplicates.
     pub fn assumptions(&self) -> &[String] {
         &self.assumptions
     }

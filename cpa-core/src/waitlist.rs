@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The orders in which waiting nodes are expanded.
+//! Waitlist orders.
 //!
-//! Depth-first, breadth-first, and "topological": reverse post-order of the locations, so that paths meet and merge before
-//! what comes after them is explored (Wendler, section 2.7.1). With the call stack first, a called function is finished
-//! before its caller goes on, for the same reason.
+//! Reverse post-order lets paths merge before their successors are explored (Wendler, 2010, section
+//! 2.7.1). Ordering by call depth first does the same across calls.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
@@ -12,12 +11,11 @@ use std::rc::Rc;
 use crate::arg::ArgId;
 use crate::cpa::Rank;
 
-/// A container of waiting nodes. It may hand out nodes that no longer wait or were removed; the exploration knows and skips
-/// them, so nothing has to be searched when a node is taken back.
+/// A priority queue of nodes with lazy deletion: the exploration skips stale entries.
 pub trait Waitlist {
-    /// Puts in a node.
+    /// Inserts a node.
     fn push(&mut self, id: ArgId, rank: Rank);
-    /// Takes out the next node.
+    /// Removes the next node.
     fn pop(&mut self) -> Option<ArgId>;
 }
 
@@ -77,9 +75,7 @@ impl Waitlist for ReversePostOrder {
     }
 }
 
-/// Large blocks one at a time, for summarised automata: states inside a block come first, in reverse post-order, so that the
-/// edge of the summarised automaton is followed as a whole before any other one. States between blocks come in the order of
-/// another waitlist.
+/// For summarised CFAs: finishes each large block in reverse post-order before the next one starts.
 pub struct Blockwise {
     inside: ReversePostOrder,
     between: Box<dyn Waitlist>,
@@ -101,14 +97,14 @@ impl Waitlist for Blockwise {
     }
 }
 
-/// A place in the unrolled program, if it is unrolled.
-type Place = Option<Rc<[u32]>>;
+/// A position in the unrolled program.
+type Position = Option<Rc<[u32]>>;
 
-/// The place in the unrolled program: the smallest position is next, so that everything that can meet at a location has met
-/// before the location is left, also behind loops and calls; among several the newest node.
+/// Topological order of the unrolled program, so that all paths to a state merge before it is
+/// expanded. Ties go to the newest node.
 #[derive(Clone, Debug, Default)]
 pub struct Unrolled {
-    heap: BinaryHeap<(Reverse<Place>, u64, ArgId)>,
+    heap: BinaryHeap<(Reverse<Position>, u64, ArgId)>,
     pushed: u64,
 }
 

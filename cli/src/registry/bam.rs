@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_bam::{Bam, Parts, Settings, Strategy};
+use algo_bam::{Bam, Parts, RefinementMode as Strategy, Settings};
 use algo_cegar::Chain;
 use cfa::ids::NodeId;
 use cfa::{Blocks, Partitioning, Program};
@@ -62,7 +62,7 @@ impl BamAnalysis {
             strategy: if config.bam_copy { Strategy::CopyOnWrite } else { Strategy::InPlace },
             max_cached: config.bam_max_cached as usize,
         };
-        Ok(Self { bam: Bam::new(parts, settings)?, notes })
+        Ok(Self { bam: Bam::new(parts, settings).map_err(|stop| stop.to_string())?, notes })
     }
 
     /// The analysis itself.
@@ -83,7 +83,7 @@ struct Builder<'a> {
 
 impl Builder<'_> {
     fn reducers(&self) -> Reducers {
-        Reducers::new(&self.composite, self.frame.location, self.frame.callstack, &self.program)
+        Reducers::new(self.frame.location, self.frame.callstack, &self.program)
     }
 
     fn values(mut self) -> (Parts, Remerge) {
@@ -142,25 +142,6 @@ impl Analysis for BamAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        let run = self.bam.statistics();
-        let cache = self.bam.store().statistics();
-        let mut entries = vec![
-            ("Number of blocks", self.bam.blocks().ids().count().to_string()),
-            ("Number of block graphs", self.bam.store().len().to_string()),
-            ("Number of block graphs made", self.bam.store().created().to_string()),
-            ("Number of abstract states in block graphs", self.bam.nodes().to_string()),
-            ("Number of iterations", run.expanded.to_string()),
-            ("Depth of nested block analyses", run.max_depth.to_string()),
-            ("Cache hits", cache.hits.to_string()),
-            ("Cache hits of unfinished blocks", cache.partial.to_string()),
-            ("Cache misses", cache.misses.to_string()),
-            ("Number of CEGAR refinements", run.refinements.to_string()),
-            ("Refinements for missing block abstractions", run.holes.to_string()),
-            ("Copies of block graphs", cache.copies.to_string()),
-        ];
-        if cache.evicted > 0 {
-            entries.push(("Block graphs dropped from the cache", cache.evicted.to_string()));
-        }
-        entries.into_iter().map(|(label, value)| (label.to_string(), value)).collect()
+        self.bam.statistics()
     }
 }

@@ -105,7 +105,7 @@ impl CegarAnalysis {
 
     /// The number of refinements.
     pub fn refinements(&self) -> u64 {
-        self.cegar.statistics().refinements
+        self.cegar.counters().refinements
     }
 }
 
@@ -245,29 +245,8 @@ pub(super) fn refiner_options(config: &Config) -> RefinerOptions {
     }
 }
 
-/// Labels and values of the statistics of the exploration and the refinements.
 pub(super) fn explored(cegar: &Cegar) -> Vec<(String, String)> {
-    let core = cegar.exploration().statistics();
-    let loops = cegar.statistics();
-    let average = loops.refining / u32::try_from(loops.refinements.max(1)).unwrap_or(u32::MAX);
-    vec![
-        ("Size of reached set".into(), cegar.arg().len().to_string()),
-        ("Number of iterations".into(), core.iterations.to_string()),
-        ("Number of computed successors".into(), core.successors.to_string()),
-        ("Max successors for one state".into(), core.max_successors.to_string()),
-        ("Number of times merged".into(), core.merges.to_string()),
-        ("Number of times stopped".into(), core.covered.to_string()),
-        ("Max size of waitlist".into(), core.max_waiting.to_string()),
-        ("Average size of waitlist".into(), format!("{:.2}", core.average_waiting())),
-        ("Number of CEGAR refinements".into(), loops.refinements.to_string()),
-        ("Number of successful refinements".into(), loops.refuted.to_string()),
-        ("Number of failed refinements".into(), (loops.refinements - loops.refuted).to_string()),
-        ("Max. size of reached set before ref.".into(), loops.max_reached.to_string()),
-        ("Total time for CPA algorithm".into(), seconds(loops.total.saturating_sub(loops.refining))),
-        ("Time for refinements".into(), seconds(loops.refining)),
-        ("Average time for refinement".into(), seconds(average)),
-        ("Total time for CEGAR algorithm".into(), seconds(loops.total)),
-    ]
+    cegar.statistics()
 }
 
 pub(super) fn waitlist(config: &Config) -> Box<dyn Waitlist> {

@@ -2,8 +2,6 @@
 //! Block-abstraction memoization with all its presets on programs where a summary that keeps too much, or restores the wrong
 //! thing, gives a wrong answer.
 
-mod figures;
-
 use cli::registry::{Analysis, BamAnalysis};
 use cpa_core::{Cx, Verdict};
 
@@ -215,7 +213,7 @@ fn summaries_are_reused() {
     for preset in ["value-bam", "predicate-bam"] {
         let ran = run(&text, preset, "0");
         assert_eq!(ran.verdict, "TRUE", "{preset}");
-        let cache = ran.analysis.bam().store().statistics();
+        let cache = ran.analysis.bam().store().counters();
         assert!(cache.hits >= 18, "{preset}: {cache:?}");
     }
 }

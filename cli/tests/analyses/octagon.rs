@@ -28,7 +28,7 @@ const BRANCHES: &str = "int main(void) { int a = __VERIFIER_nondet_int(); int b,
 #[test]
 fn counterexamples_are_checked_by_another_configuration() {
     assert_eq!(verdict(BRANCHES, "octagon", &[]), "TRUE");
-    assert!(verdict(BRANCHES, "octagon-join", &[]).contains("refuted again and again"));
+    assert!(verdict(BRANCHES, "octagon-join", &[]).contains("makes no progress"));
     for preset in ["octagon-join-cex", "octagon-widening-cex"] {
         let reason = verdict(BRANCHES, preset, &[]);
         assert!(reason.ends_with("does not exist, says 'octagon'"), "{preset}: {reason}");

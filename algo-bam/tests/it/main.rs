@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Blocks with explicit values: figures 2 and 3 of the paper on the graphs themselves, recursion, and proofs that an
-//! independent checker accepts.
+//! BAM with explicit values: Figures 2 and 3 of Beyer and Friedberger (2018), recursion, eviction
+//! and proof export.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_bam::{Bam, InstanceId, Parts, Settings, Strategy};
+use algo_bam::{Bam, GraphId, Parts, RefinementMode, Settings};
 use cfa::{Blocks, Options, Partitioning, Program, Property, Source};
 use cpa_core::waitlist::ReversePostOrder;
 use cpa_core::{
-    Arg, ArgId, CallstackCpa, Composite, Cx, Handle, LocationCpa, Progress, Reducers, Remerge, Step, Verdict,
+    Arg, ArgId, CallstackCpa, Composite, Cx, Engine, Handle, LocationCpa, Progress, Reducers,
+    Remerge, Step, Verdict,
 };
 use cpa_value::{
-    Machine, MergeKind, Precision, Preference, Sharing, ValueCpa, ValueReducer, ValueRefiner, ValueTracker,
+    Machine, MergeKind, Precision, Preference, Sharing, ValueCpa, ValueReducer, ValueRefiner,
+    ValueTracker,
 };
 
 struct Setup {
@@ -22,7 +24,7 @@ struct Setup {
     location: Handle<LocationCpa>,
 }
 
-fn setup(text: &str, strategy: Strategy, max_cached: usize) -> Setup {
+fn setup(text: &str, strategy: RefinementMode, max_cached: usize) -> Setup {
     let source = Source { name: "t.c".into(), text: text.into() };
     let program = Arc::new(cfa::load(&[source], &Options::default()).unwrap());
     let blocks = Rc::new(Blocks::find(&program, Partitioning::default()));
@@ -33,7 +35,7 @@ fn setup(text: &str, strategy: Strategy, max_cached: usize) -> Setup {
     let callstack = composite.add(CallstackCpa::new(Arc::clone(&program)));
     let nothing = Precision::Everywhere(Rc::default());
     let value = composite.add(ValueCpa::new(Rc::clone(&machine), MergeKind::Separate, nothing));
-    let mut reducers = Reducers::new(&composite, location, callstack, &program);
+    let mut reducers = Reducers::new(location, callstack, &program);
     reducers.add(value, ValueReducer::new(Rc::clone(&machine), Rc::clone(&blocks)));
     let tracker = ValueTracker::new(value, Rc::clone(&machine), Sharing::Everywhere);
     let refiner = Box::new(ValueRefiner::new(machine, Box::new(tracker), Preference::Best));
@@ -65,25 +67,26 @@ fn until_refined(setup: &mut Setup) {
         }
     });
     setup.bam.run(&mut cx);
-    assert_eq!(setup.bam.statistics().refinements, 1);
+    assert_eq!(setup.bam.counters().refinements, 1);
 }
 
-/// Figure 2: `h` is used at s2 by `main` and at s4 by `k`, which begins at s3; s2 and s4 are the same when reduced. The
-/// value that refutes the error in `k` arises in `h`, so the cut is in the graph that both use.
+/// Figure 2: `h` is used at s2 by `main` and at s4 by `k`, which begins at s3; s2 and s4 are the
+/// same when reduced. The value that refutes the error in `k` arises in `h`, so the cut is in the
+/// graph that both use.
 const FIGURE_2: &str = "void reach_error(void);
     int h(void) { int y = 4; return y; }
     int k(void) { int b = h(); if (b != 4) { reach_error(); } return b; }
     int main(void) { int r = h(); int s = k(); if (r != 4) { reach_error(); } return s; }";
 
-/// The instance that a call in another one uses.
-fn used(setup: &Setup, by: InstanceId, callee: &str) -> Option<InstanceId> {
+/// The graph that a call in another one uses.
+fn used(setup: &Setup, by: GraphId, callee: &str) -> Option<GraphId> {
     let block = setup.bam.blocks().of_function(setup.program.find_func(callee).unwrap()).unwrap();
     let uses = setup.bam.store().get(by).uses.values().flatten();
     uses.map(|of| of.inner).find(|&inner| setup.bam.store().get(inner).block == block)
 }
 
-/// The instance that the cache has for a function.
-fn cached(setup: &Setup, callee: &str) -> InstanceId {
+/// The graph that the cache has for a function.
+fn cached(setup: &Setup, callee: &str) -> GraphId {
     let block = setup.bam.blocks().of_function(setup.program.find_func(callee).unwrap()).unwrap();
     let store = setup.bam.store();
     let mut found = store.ids().filter(|&id| store.get(id).block == block && store.is_cached(id));
@@ -94,11 +97,15 @@ fn cached(setup: &Setup, callee: &str) -> InstanceId {
 
 #[test]
 fn figure_3b_copies_what_is_cut() {
-    let mut setup = setup(FIGURE_2, Strategy::CopyOnWrite, 0);
+    let mut setup = setup(FIGURE_2, RefinementMode::CopyOnWrite, 0);
     until_refined(&mut setup);
     let store = setup.bam.store();
     let main = setup.bam.main().unwrap();
-    assert_eq!(store.statistics().copies, 2, "the graphs that begin at s2 (and s4) and at s3 are copied");
+    assert_eq!(
+        store.counters().copies,
+        2,
+        "the graphs that begin at s2 (and s4) and at s3 are copied"
+    );
     assert_eq!(used(&setup, main, "k"), None, "behind s3 the outermost graph is cut");
     let old = used(&setup, main, "h").unwrap();
     let new = cached(&setup, "h");
@@ -114,22 +121,25 @@ fn figure_3b_copies_what_is_cut() {
     let link = store.get(main).links.values().next().unwrap();
     assert!(store.get(link.inner).exploration.arg().is_alive(link.exit), "there is no hole");
     assert_eq!(verdict(&mut setup), "TRUE");
-    assert_eq!(setup.bam.statistics().holes, 0);
+    assert_eq!(setup.bam.counters().holes, 0);
 }
 
 #[test]
 fn figure_3a_leaves_a_hole() {
-    let mut setup = setup(FIGURE_2, Strategy::InPlace, 0);
+    let mut setup = setup(FIGURE_2, RefinementMode::InPlace, 0);
     until_refined(&mut setup);
     let store = setup.bam.store();
     let main = setup.bam.main().unwrap();
-    assert_eq!(store.statistics().copies, 0);
+    assert_eq!(store.counters().copies, 0);
     assert_eq!(used(&setup, main, "k"), None, "behind s3 the outermost graph is cut");
     assert_eq!(used(&setup, main, "h").unwrap(), cached(&setup, "h"), "there is one graph of h");
     let link = store.get(main).links.values().next().unwrap();
-    assert!(!store.get(link.inner).exploration.arg().is_alive(link.exit), "the block abstraction at s2 lost its graph");
+    assert!(
+        !store.get(link.inner).exploration.arg().is_alive(link.exit),
+        "the block abstraction at s2 lost its graph"
+    );
     assert_eq!(verdict(&mut setup), "TRUE");
-    assert_eq!(setup.bam.statistics().holes, 1, "the second error path crosses the hole");
+    assert_eq!(setup.bam.counters().holes, 1, "the second error path crosses the hole");
 }
 
 #[test]
@@ -139,11 +149,11 @@ fn one_refinement_does_the_same() {
     let run = |strategy| {
         let mut setup = setup(text, strategy, 0);
         assert_eq!(verdict(&mut setup), "TRUE");
-        let statistics = setup.bam.statistics().clone();
-        assert_eq!(statistics.refinements, 1);
-        (statistics, setup.bam.nodes())
+        let counters = setup.bam.counters().clone();
+        assert_eq!(counters.refinements, 1);
+        (counters, setup.bam.nodes())
     };
-    assert_eq!(run(Strategy::CopyOnWrite), run(Strategy::InPlace));
+    assert_eq!(run(RefinementMode::CopyOnWrite), run(RefinementMode::InPlace));
 }
 
 const RECURSIVE: [(&str, &str); 7] = [
@@ -153,7 +163,7 @@ const RECURSIVE: [(&str, &str); 7] = [
         "int f(int x) { if (x <= 0) { return 3; } int r = f(x - 1); return r; }
         int main(void) { int r = f(nondet()); if (r != 3) { reach_error(); } return 0; }",
     ),
-    // The caller's own variable is what it was.
+    // The caller's local variable is preserved.
     (
         "TRUE",
         "int f(int x) { int l = 5; if (x > 0) { f(x - 1); if (l != 5) { reach_error(); } } l = 6; return 0; }
@@ -164,8 +174,7 @@ const RECURSIVE: [(&str, &str); 7] = [
         "int f(int x) { int l = x; if (x > 0) { f(x - 1); if (l == 2) { reach_error(); } } return 0; }
         int main(void) { return f(2); }",
     ),
-    // A summary that is only known after the second round: the deeper activation returns 1, which makes the outer one
-    // return 2.
+    // The summary needs two iterations: the inner activation returns 1, so the outer returns 2.
     (
         "FALSE",
         "int f(int x) { if (x <= 0) { return 1; } int r = f(x - 1); if (r == 1) { return 2; } return 1; }
@@ -194,7 +203,7 @@ const RECURSIVE: [(&str, &str); 7] = [
 
 #[test]
 fn recursion_without_bound() {
-    for strategy in [Strategy::CopyOnWrite, Strategy::InPlace] {
+    for strategy in [RefinementMode::CopyOnWrite, RefinementMode::InPlace] {
         for (number, (expected, text)) in RECURSIVE.iter().enumerate() {
             let text = format!(
                 "void reach_error(void); int nondet(void) {{ extern int __VERIFIER_nondet_int(void); \
@@ -211,14 +220,15 @@ fn recursion_without_bound() {
 
 #[test]
 fn blocks_are_forgotten_and_computed_again() {
-    let calls: String = (0..6).map(|n| format!("g = {n}; r = h(); if (r != {n}) {{ reach_error(); }} ")).collect();
+    let calls: String =
+        (0..6).map(|n| format!("g = {n}; r = h(); if (r != {n}) {{ reach_error(); }} ")).collect();
     let text = format!(
         "void reach_error(void); int g; int h(void) {{ int y = g; return y; }}
         int main(void) {{ int r; int i; for (i = 0; i < 2; i++) {{ {calls} }} return 0; }}"
     );
-    let mut setup = setup(&text, Strategy::CopyOnWrite, 2);
+    let mut setup = setup(&text, RefinementMode::CopyOnWrite, 2);
     assert_eq!(verdict(&mut setup), "TRUE");
-    assert!(setup.bam.store().cached() <= 2 && setup.bam.store().statistics().evicted > 0);
+    assert!(setup.bam.store().cached() <= 2 && setup.bam.store().counters().evicted > 0);
 }
 
 /// The steps that control flow has from a location.
@@ -229,8 +239,8 @@ fn steps(program: &Program, setup: &Setup, arg: &Arg, id: ArgId) -> Vec<Step> {
     leaving.map(|edge| if call(edge) { Step::Enter(*edge) } else { Step::Edge(*edge) }).collect()
 }
 
-/// Checks a proof without the code that made it: the root is the program's entry, no target is in it, and each state that is
-/// reached has for each step successors that stand for what the values say, or a state that covers it.
+/// Checks a proof independently: it starts at the entry, has no target, and each reachable state is
+/// covered or has successors.
 fn check_proof(setup: &Setup) {
     let proof = setup.bam.proof().expect("the proof has no holes");
     let (arg, program) = (&proof.arg, &setup.program);
@@ -241,7 +251,8 @@ fn check_proof(setup: &Setup) {
     while let Some(id) = open.pop() {
         assert!(arg.target(id).is_none(), "{id} is a target");
         let children: Vec<(ArgId, Step)> = arg.children(id).to_vec();
-        let next: Vec<ArgId> = children.iter().map(|&(child, _)| child).chain(arg.covered_by(id)).collect();
+        let next: Vec<ArgId> =
+            children.iter().map(|&(child, _)| child).chain(arg.covered_by(id)).collect();
         open.extend(next.into_iter().filter(|&next| reached.insert(next)));
         if let Some(by) = arg.covered_by(id) {
             assert_eq!(arg.location(id), arg.location(by));
@@ -251,16 +262,21 @@ fn check_proof(setup: &Setup) {
             if children.iter().any(|&(_, taken)| taken == step) {
                 continue;
             }
-            // Nothing follows: only because an assumption is impossible, which another branch then is not.
+            // Only an infeasible assumption may lack a successor.
             let is_assume = matches!(program.edge(step.edge()).op, cfa::Op::Assume { .. });
             let sibling = !children.is_empty();
-            assert!(is_assume && sibling, "{id} at {} has no successor by {step}", arg.location(id));
+            assert!(
+                is_assume && sibling,
+                "{id} at {} has no successor by {step}",
+                arg.location(id)
+            );
         }
         for &(child, step) in &children {
             assert_eq!(step.source(program), arg.location(id), "{id} {step}");
             assert_eq!(step.destination(program), arg.location(child), "{child} {step}");
         }
-        let exit = program.funcs.iter().any(|f| f.body.is_some_and(|body| body.exit == arg.location(id)));
+        let exit =
+            program.funcs.iter().any(|f| f.body.is_some_and(|body| body.exit == arg.location(id)));
         assert!(exit || !children.is_empty(), "{id} has no successors");
     }
     assert_eq!(reached.len(), arg.len(), "everything in the proof is reached");
@@ -275,7 +291,7 @@ fn proofs_are_complete() {
         int f(int x) { if (x <= 0) { return 3; } int r = f(x - 1); return r; }
         int main(void) { int r = f(__VERIFIER_nondet_int()); if (r != 3) { reach_error(); } return 0; }";
     for text in [FIGURE_2, loops, recursive] {
-        let mut setup = setup(text, Strategy::CopyOnWrite, 0);
+        let mut setup = setup(text, RefinementMode::CopyOnWrite, 0);
         assert_eq!(verdict(&mut setup), "TRUE");
         check_proof(&setup);
     }

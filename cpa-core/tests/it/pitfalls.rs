@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The traps known from a prototype, each a permanent test. Trap 4 concerns the CEGAR loop and is tested there.
+//! Regression tests for pitfalls of merging, pruning and resuming.
 
 use std::fmt;
 use std::sync::Arc;
@@ -56,7 +56,7 @@ fn explore(setup: &mut Setup, remerge: Remerge) -> Exploration {
 }
 
 #[test]
-fn trap_1_detached_edges_are_taken_only_by_who_offers_them() {
+fn detached_edges_are_taken_only_if_offered() {
     let mut builder = Builder::new(3);
     builder.edge(0, 1, Toy::Add(0, 1));
     let detached = builder.detached(0, 2, Toy::Set(0, 4));
@@ -77,7 +77,7 @@ fn trap_1_detached_edges_are_taken_only_by_who_offers_them() {
 }
 
 #[test]
-fn trap_2_merging_into_an_ancestor_does_not_prune_the_node_being_expanded() {
+fn merging_into_an_ancestor_does_not_prune_the_node_being_expanded() {
     // n0 -> n1 (loop head) -> n2 -> n1, and n1 -> n3.
     let mut builder = Builder::new(4);
     builder.edge(0, 1, Toy::Skip);
@@ -88,7 +88,8 @@ fn trap_2_merging_into_an_ancestor_does_not_prune_the_node_being_expanded() {
     for remerge in [Remerge::Prune, Remerge::Keep] {
         let exploration = explore(&mut setup(&toys, Mode::Join, 1, &[]), remerge);
         assert_eq!(exploration.statistics().removed, 0);
-        // The loop head was merged with its own descendant, and its children were merged with their new versions.
+        // The loop head was merged with its own descendant, and its children were merged with their
+        // new versions.
         expect![[r#"
             a0 n0: n0, e0 -> a1
             a1 n1: n1, e1 -> a2
@@ -100,7 +101,7 @@ fn trap_2_merging_into_an_ancestor_does_not_prune_the_node_being_expanded() {
 }
 
 #[test]
-fn trap_2_merging_a_node_into_itself() {
+fn merging_a_node_into_itself() {
     let mut builder = Builder::new(3);
     builder.edge(0, 1, Toy::Skip);
     builder.edge(1, 1, Toy::Add(0, 1));
@@ -117,8 +118,8 @@ fn trap_2_merging_a_node_into_itself() {
     }
 }
 
-/// Depth-first, the last edge comes first: n1 makes n4 and n5; n2 merges into n5; n3 merges into n4, whose child n5 is
-/// also a child of n2.
+/// Depth-first, the last edge comes first: n1 makes n4 and n5; n2 merges into n5; n3 merges into
+/// n4, whose child n5 is also a child of n2.
 fn merged_late() -> Toys {
     let mut builder = Builder::new(6);
     builder.edge(0, 3, Toy::Set(0, 3));
@@ -132,10 +133,10 @@ fn merged_late() -> Toys {
 }
 
 #[test]
-fn trap_3_pruning_a_merged_node_requeues_every_surviving_parent() {
+fn pruning_a_merged_node_requeues_every_surviving_parent() {
     let exploration = explore(&mut setup(&merged_late(), Mode::Join, 2, &[]), Remerge::Prune);
     assert_eq!(exploration.statistics().removed, 1);
-    // n5 was removed together with what n2 had brought to it; n2 has brought it again.
+    // n5 was removed, and the contribution of n2 was recomputed.
     expect![[r#"
         a0 n0: n0 | v0=0 v1=0, e0 -> a1, e1 -> a2, e2 -> a3
         a1 n3: n3 | v0=3 v1=0, e6 -> a4
@@ -148,7 +149,7 @@ fn trap_3_pruning_a_merged_node_requeues_every_surviving_parent() {
 }
 
 #[test]
-fn trap_3_children_that_are_kept_merge_with_their_new_versions() {
+fn children_that_are_kept_merge_with_their_new_versions() {
     let exploration = explore(&mut setup(&merged_late(), Mode::Join, 2, &[]), Remerge::Keep);
     assert_eq!(exploration.statistics().removed, 0);
     expect![[r#"
@@ -163,7 +164,7 @@ fn trap_3_children_that_are_kept_merge_with_their_new_versions() {
 }
 
 #[test]
-fn trap_5_a_step_that_stops_early_pushes_the_expanded_node_back() {
+fn a_step_that_stops_early_pushes_the_expanded_node_back() {
     let mut builder = Builder::new(4);
     builder.edge(0, 1, Toy::Skip);
     builder.edge(0, 2, Toy::Skip);
@@ -180,7 +181,7 @@ fn trap_5_a_step_that_stops_early_pushes_the_expanded_node_back() {
 }
 
 #[test]
-fn trap_5_an_error_loses_nothing() {
+fn an_error_loses_nothing() {
     let toys = merged_late();
     let whole = explore(&mut setup(&toys, Mode::Separate, 2, &[]), Remerge::Prune);
     let mut setup = setup(&toys, Mode::Separate, 2, &[]);
@@ -246,7 +247,7 @@ impl Cpa for Split {
 }
 
 #[test]
-fn trap_5_several_targets_of_one_step_are_all_found() {
+fn several_targets_of_one_step_are_all_found() {
     let mut builder = Builder::new(2);
     builder.edge(0, 1, Toy::Skip);
     let toys = builder.build();

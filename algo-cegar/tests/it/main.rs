@@ -3,5 +3,5 @@
 
 mod cegar;
 mod replay;
-#[path = "../../../cpa-core/tests/suite/support.rs"]
+#[path = "../../../cpa-core/tests/it/support.rs"]
 mod support;

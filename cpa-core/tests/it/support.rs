@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Hand-made automata and a toy domain for the tests of this crate and of `algo-cegar`.
+//! Hand-built CFAs and a toy domain for the tests of this crate and of `algo-cegar`.
 //!
-//! The operations of the toy stand beside the automaton, one for each edge, so no C is needed. Variables hold values
-//! modulo [`MODULUS`], so the concrete states can be enumerated.
+//! Each edge has a toy operation in a side table. Variables hold values modulo [`MODULUS`], so the
+//! concrete states can be enumerated.
 #![allow(dead_code, unreachable_pub, missing_docs, reason = "each test crate uses a part of this")]
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,14 +64,16 @@ pub fn a(index: usize) -> ArgId {
 }
 
 impl Builder {
-    /// An automaton of one function with locations 0 to `nodes - 1`, numbered in reverse post-order.
+    /// An automaton of one function with locations 0 to `nodes - 1`, numbered in reverse
+    /// post-order.
     pub fn new(nodes: usize) -> Self {
         let mut builder = Self::default();
         builder.func("main", nodes);
         builder
     }
 
-    /// Adds a function with `nodes` more locations, the first one its entry and the last one its exit.
+    /// Adds a function with `nodes` more locations, the first one its entry and the last one its
+    /// exit.
     pub fn func(&mut self, name: &str, nodes: usize) -> FuncId {
         let func = FuncId::new(self.funcs.len());
         let first = self.nodes.len();
@@ -100,7 +102,7 @@ impl Builder {
         self.any(src, dst, Op::Unsupported { construct: construct.into() }, Toy::Skip)
     }
 
-    /// An edge that its source does not know.
+    /// A detached edge, which its source does not list.
     pub fn detached(&mut self, src: usize, dst: usize, toy: Toy) -> EdgeId {
         let id = EdgeId::new(self.edges.len());
         self.edges.push(Edge { src: n(src), dst: n(dst), op: Op::Skip, span: NOWHERE });
@@ -117,7 +119,7 @@ impl Builder {
     }
 
     pub fn build(self) -> Toys {
-        // Only `cfa` can make a program; its tables are replaced, and all places are the first character of this text.
+        // Replaces the tables of a loaded program; all spans point to its first character.
         let source =
             Source { name: "toy.c".to_owned(), text: "int main(void) { return 0; }".to_owned() };
         let mut program = cfa::load(&[source], &Options::default()).unwrap();
@@ -177,7 +179,7 @@ impl Toys {
     }
 }
 
-/// Knows the values of some variables.
+/// A partial valuation.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Known(pub BTreeMap<usize, u8>);
 
@@ -196,7 +198,8 @@ impl Known {
     pub fn leq(&self, greater: &Known) -> bool {
         greater.0.iter().all(|(var, value)| self.0.get(var) == Some(value))
     }
-    /// A bad hash of the values of the variables that `example` knows, so that there are collisions.
+    /// A bad hash of the values of the variables that `example` knows, so that there are
+    /// collisions.
     fn content(&self, example: &Known) -> u64 {
         example.0.keys().map(|var| u64::from(self.0[var])).sum()
     }
@@ -209,7 +212,7 @@ pub enum Mode {
     /// Separate, and states are only compared with equal ones.
     Flat,
     Join,
-    /// Join states that know the same about this variable.
+    /// Joins states that agree on this variable.
     JoinIfEqual(usize),
 }
 
@@ -355,7 +358,8 @@ impl Cpa for KnownCpa {
     }
 }
 
-/// A component without information whose states at all but the given locations take no part in covering.
+/// A component without information whose states at all but the given locations take no part in
+/// covering.
 pub struct OnlyCoverableAt {
     pub program: Arc<Program>,
     pub nodes: BTreeSet<NodeId>,
@@ -421,18 +425,15 @@ pub fn at(arg: &Arg, node: usize) -> Vec<ArgId> {
     arg.ids().filter(|&id| arg.location(id) == n(node)).collect()
 }
 
-/// Small pseudo-random numbers (an xorshift generator), the same in every run.
-pub struct Random(u64);
+/// A deterministic pseudo-random generator.
+pub struct Random(rand_pcg::Pcg32);
 
 impl Random {
     pub fn new(seed: u64) -> Self {
-        Self(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15))
+        Self(rand::SeedableRng::seed_from_u64(seed))
     }
     pub fn below(&mut self, bound: usize) -> usize {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        usize::try_from(self.0 >> 33).unwrap() % bound
+        rand::RngExt::random_range(&mut self.0, 0..bound)
     }
 }
 

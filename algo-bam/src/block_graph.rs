@@ -1,56 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The graph of one block that was entered with one reduced state and precision (section 2.2 of the paper: an ARG with the
-//! block abstraction that it stands for).
+//! The ARG of a block for one reduced entry state and precision (section 2.2).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 use cfa::BlockId;
 use cpa_core::{ArgId, Exploration, Precision, State, Waitlist};
 
-/// An instance of a block.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct InstanceId(u32);
+cfa::entity!(/** Identifies a block graph. */ GraphId, "g");
 
-impl InstanceId {
-    pub(crate) fn new(index: usize) -> Self {
-        Self(u32::try_from(index).expect("fewer than 2^32 instances"))
-    }
-    pub(crate) fn index(self) -> usize {
-        self.0 as usize
-    }
-}
-impl fmt::Display for InstanceId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "i{}", self.0)
-    }
-}
-impl fmt::Debug for InstanceId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(self, f)
-    }
-}
-
-/// What a node knows about a block that begins there.
+/// The application of a block summary at a node.
 #[derive(Clone, Debug)]
-pub struct Use {
+pub struct BlockUse {
     /// The graph of the block.
-    pub inner: InstanceId,
+    pub inner: GraphId,
     /// The state at the entry of the block, not reduced.
     pub entry: State,
     /// The precision there.
     pub precision: Precision,
-    /// The exit nodes whose states have been expanded here, with these states.
+    /// The exit nodes already expanded here, with their states at that time.
     pub done: Vec<(ArgId, State)>,
-    /// Whether that is all there will be: the block was finished. Later changes of its graph do not matter any more.
+    /// Whether the complete summary was applied, so that later changes of the graph are irrelevant.
     pub sealed: bool,
 }
 
-/// Where a child that stands behind a block comes from.
+/// The origin of a node that results from applying a summary.
 #[derive(Clone, Debug)]
-pub struct Link {
+pub struct ExitLink {
     /// The graph of the block.
-    pub inner: InstanceId,
+    pub inner: GraphId,
     /// The node at the end of the block.
     pub exit: ArgId,
     /// The state at the entry of the block, not reduced.
@@ -60,33 +37,32 @@ pub struct Link {
 }
 
 /// The graph of a block.
-#[derive(Debug)]
-pub struct Instance {
+pub struct BlockGraph {
     /// The block.
     pub block: BlockId,
     /// The reduced state that it was entered with.
     pub entry: State,
     /// The reduced precision that it was entered with.
     pub precision: Precision,
-    /// The graph and what is left to explore.
+    /// The ARG and its waitlist.
     pub exploration: Exploration,
     /// The blocks that begin at nodes of the graph.
-    pub uses: BTreeMap<ArgId, Vec<Use>>,
-    /// For a node and its child behind a block, how the child came about.
-    pub links: BTreeMap<(ArgId, ArgId), Link>,
-    /// The nodes at the end of the block; some may be covered or gone.
+    pub uses: BTreeMap<ArgId, Vec<BlockUse>>,
+    /// The origin of each summary edge, by parent and child.
+    pub links: BTreeMap<(ArgId, ArgId), ExitLink>,
+    /// The exit nodes, possibly covered or removed.
     pub(crate) exits: BTreeSet<ArgId>,
-    /// The targets that were found; some may be gone.
+    /// The targets found, possibly removed.
     pub(crate) targets: BTreeSet<ArgId>,
-    /// The nodes with blocks that are not finished.
+    /// The nodes that use an unsettled graph.
     pub(crate) pending: BTreeSet<ArgId>,
-    /// Whether this graph, and all that it uses, is finished and has no target.
+    /// Whether this graph and all graphs it uses are fully explored and free of targets.
     pub settled: bool,
-    /// When it was asked for last, for eviction.
+    /// The logical time of the last lookup, for LRU eviction.
     pub(crate) used: u64,
 }
 
-impl Instance {
+impl BlockGraph {
     pub(crate) fn new(
         block: BlockId,
         entry: State,
@@ -108,7 +84,11 @@ impl Instance {
         }
     }
 
-    /// A flat copy: new nodes, the same states.
+    pub(crate) fn arg(&self) -> &cpa_core::Arg {
+        self.exploration.arg()
+    }
+
+    /// A shallow copy that shares the states.
     pub(crate) fn duplicate(&self, waitlist: Box<dyn Waitlist>) -> Self {
         Self {
             block: self.block,
@@ -125,7 +105,7 @@ impl Instance {
         }
     }
 
-    /// Forgets what was known about nodes that were removed, and about those that wait to be looked at again.
+    /// Drops the entries of removed and requeued nodes.
     pub(crate) fn purge(&mut self) {
         let arg = self.exploration.arg();
         let stays = |id: &ArgId| arg.is_alive(*id);
@@ -137,26 +117,26 @@ impl Instance {
         self.links.retain(|(from, to), _| stays(from) && stays(to));
     }
 
-    /// A target that is still there.
+    /// A target that has not been removed.
     pub(crate) fn target(&self) -> Option<ArgId> {
-        let arg = self.exploration.arg();
+        let arg = self.arg();
         self.targets.iter().copied().find(|&id| arg.is_alive(id) && arg.target(id).is_some())
     }
 
-    /// The nodes at the end of the block that stand for all of its exit states.
+    /// The uncovered exit nodes: the summary of the block.
     pub fn exits(&self) -> impl Iterator<Item = ArgId> + '_ {
-        let arg = self.exploration.arg();
+        let arg = self.arg();
         self.exits
             .iter()
             .copied()
             .filter(move |&id| arg.is_alive(id) && arg.covered_by(id).is_none())
     }
 
-    /// The exit nodes that a use has not taken up.
-    pub(crate) fn news(&self, of: &Use) -> Vec<ArgId> {
-        let arg = self.exploration.arg();
+    /// The exit nodes whose current state has not been applied at `usage`.
+    pub(crate) fn new_exits(&self, usage: &BlockUse) -> Vec<ArgId> {
+        let arg = self.arg();
         let known = |id: ArgId| {
-            of.done.iter().any(|(done, state)| *done == id && state.same(arg.state(id)))
+            usage.done.iter().any(|(done, state)| *done == id && state.same(arg.state(id)))
         };
         self.exits().filter(|&id| !known(id)).collect()
     }

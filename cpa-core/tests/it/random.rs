@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random automata, explored with interruptions, random cuts and strange waitlist orders: at the end every concrete state
-//! is contained in the graph, and all invariants hold on the way.
+//! Random CFAs explored with interruptions, random cuts and random waitlist orders: the ARG keeps
+//! its invariants and finally contains every concrete state.
 
 use std::collections::BTreeSet;
 
@@ -32,7 +32,7 @@ fn check_contains_all(toys: &Toys, setup: &Setup, exploration: &Exploration, var
 }
 
 #[test]
-fn every_concrete_state_is_contained_whatever_happens_on_the_way() {
+fn exploration_is_sound_under_interruptions_and_cuts() {
     let variables = 3;
     for seed in 1..=200 {
         let mut random = Random::new(seed);

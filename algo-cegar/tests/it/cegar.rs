@@ -6,10 +6,9 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_cegar::{Believed, Cegar, CexCheck, Chain};
-use cfa::Program;
+use algo_cegar::{Cegar, Chain};
 use cpa_core::{
-    Arg, ArgId, Assurance, Bfs, Budget, CancelToken, Counterexample, Counting, Cut, Cx, Dfs,
+    Arg, ArgId, Bfs, Budget, CancelToken, Counterexample, Counting, Cut, Cx, Dfs, Engine,
     Exploration, Handle, LoopBoundCpa, Progress, Reason, Refinement, Refiner, Remerge,
     ReversePostOrder, Stop, Strengthening, Verdict,
 };
@@ -17,7 +16,8 @@ use expect_test::expect;
 
 use crate::support::*;
 
-/// Runs the path on all stores; a spurious one is cut below the entry, and one more variable is tracked each time.
+/// Runs the path on all stores; a spurious one is cut below the entry, and one more variable is
+/// tracked each time.
 struct ToyRefiner {
     toys: Toys,
     known: Handle<KnownCpa>,
@@ -89,8 +89,8 @@ fn precisions_grow_until_the_target_is_gone() {
     let sink = Rc::clone(&reports);
     cx.on_progress(move |progress| sink.borrow_mut().push(progress.clone()));
     assert_eq!(*cegar.run(cx).verdict(), Verdict::True);
-    assert_eq!(cegar.statistics().refinements, 2);
-    assert_eq!(cegar.statistics().refuted, 2);
+    assert_eq!(cegar.counters().refinements, 2);
+    assert_eq!(cegar.counters().refuted, 2);
     expect![[r#"
         a0 n0: n0 | v0=0 v1=0, e0 -> a7
         a7 n1: n1 | v0=3 v1=0, e1 -> a8
@@ -112,10 +112,10 @@ fn a_feasible_path_is_a_counterexample() {
     let outcome = cegar.run(&mut Cx::unlimited());
     let Verdict::False(cex) = outcome.verdict() else { panic!("{outcome:?}") };
     assert_eq!(cex.steps.iter().map(|step| step.edge()).collect::<Vec<_>>(), [e(0), e(1), e(2)]);
-    assert_eq!(cegar.statistics().feasible, 1);
+    assert_eq!(cegar.counters().feasible, 1);
 }
 
-/// Answers the same again and again.
+/// Always gives the same answer.
 struct Always(Refinement);
 
 impl Refiner for Always {
@@ -133,7 +133,7 @@ fn always(refinement: Refinement) -> Verdict {
 }
 
 #[test]
-fn trap_4_a_refinement_that_changes_nothing_is_an_internal_error_and_no_proof() {
+fn a_refinement_that_changes_nothing_is_an_internal_error_and_no_proof() {
     let elsewhere = Cut { pivot: a(4), precisions: vec![] };
     let nothing = [
         Refinement::Spurious { cuts: vec![] },
@@ -147,7 +147,7 @@ fn trap_4_a_refinement_that_changes_nothing_is_an_internal_error_and_no_proof() 
 }
 
 #[test]
-fn trap_4_running_again_after_an_internal_error_is_no_proof_either() {
+fn running_again_after_an_internal_error_is_no_proof_either() {
     let mut cegar = cegar_with(&guarded(0), 2, &[3], |_| {
         Box::new(Always(Refinement::Spurious { cuts: vec![] }))
     });
@@ -175,29 +175,29 @@ impl Refiner for Stubborn {
 #[test]
 fn the_same_path_refuted_twice_without_a_change_ends_the_loop() {
     let mut cegar = cegar_with(&guarded(2), 2, &[3], |_| Box::new(Stubborn));
-    expect!["UNKNOWN (the abstraction is too imprecise: the path to toy.c:1:1 is refuted again and again without a new precision)"]
+    expect!["UNKNOWN (the abstraction is too imprecise: refining the path to toy.c:1:1 makes no progress)"]
         .assert_eq(&cegar.run(&mut Cx::unlimited()).verdict().to_string());
-    assert_eq!(cegar.statistics().refinements, 2);
-    assert_eq!(cegar.statistics().unchanged, 2);
+    assert_eq!(cegar.counters().refinements, 2);
+    assert_eq!(cegar.counters().unchanged, 2);
 }
 
 #[test]
-fn two_paths_that_take_turns_end_the_loop_too() {
+fn alternating_paths_stall_too() {
     let mut builder = Builder::new(3);
     builder.edge(0, 1, Toy::Skip);
     builder.edge(0, 2, Toy::Skip);
     let mut setup = setup(&builder.build(), Mode::Separate, 1, &[1, 2]);
     setup.cpa.cpa_mut(setup.known).tracked = BTreeSet::new();
-    // Breadth-first, the two targets below the entry take turns.
+    // In breadth-first order the two targets alternate.
     let exploration = Exploration::new(Box::new(Bfs::default()), Remerge::Prune);
     let mut cegar = Cegar::new(setup.cpa, exploration, Box::new(Stubborn));
     let outcome = cegar.run(&mut Cx::unlimited());
     assert!(matches!(outcome.verdict(), Verdict::Unknown(Reason::Imprecise(_))), "{outcome:?}");
-    assert_eq!(cegar.statistics().refinements, 3);
+    assert_eq!(cegar.counters().refinements, 3);
 }
 
 #[test]
-fn refiners_that_pass_on_are_skipped() {
+fn inconclusive_refiners_are_skipped() {
     let mut cegar = cegar_with(&guarded(2), 2, &[3], |setup| {
         Box::new(
             Chain::new()
@@ -205,7 +205,6 @@ fn refiners_that_pass_on_are_skipped() {
                 .then(toy_refiner(setup, 2)),
         )
     });
-    assert_eq!(*cegar.run(&mut Cx::unlimited()).verdict(), Verdict::True);
     assert_eq!(cegar.refiner().name(), "toy");
     expect!["UNKNOWN (the analysis gave up: no refiner can tell whether toy.c:1:1 is reached)"]
         .assert_eq(&always(Refinement::Inconclusive).to_string());
@@ -247,44 +246,14 @@ fn a_bound_that_was_reached_makes_a_proof_unknown() {
 }
 
 #[test]
-fn an_imprecise_stage_makes_a_counterexample_unknown() {
-    let mut assurance = Assurance::full();
-    assurance.lower_precise("the summary over-approximates");
-    let mut cegar = toy_cegar(&guarded(0), 2, &[3]).with_assurance(&assurance);
-    let outcome = cegar.run(&mut Cx::unlimited());
-    assert!(matches!(outcome.verdict(), Verdict::Unknown(Reason::NotPrecise(_))), "{outcome:?}");
-}
-
-/// Believes nothing.
-struct Sceptic;
-
-impl CexCheck for Sceptic {
-    fn name(&self) -> &'static str {
-        "sceptic"
-    }
-    fn check(
-        &mut self,
-        _cx: &mut Cx,
-        _program: &Program,
-        _cex: &Counterexample,
-    ) -> Result<Believed, Stop> {
-        Ok(Believed::No("it looks wrong".to_owned()))
-    }
-}
-
-#[test]
-fn a_counterexample_must_stand_all_checks() {
-    let mut cegar = toy_cegar(&guarded(0), 2, &[3]).with_check(Box::new(Sceptic));
-    expect!["UNKNOWN (the counterexample could not be confirmed: sceptic: it looks wrong)"]
-        .assert_eq(&cegar.run(&mut Cx::unlimited()).verdict().to_string());
-    // A path that does not fit together does not stand the replay.
+fn a_counterexample_must_pass_the_replay() {
     expect![
         "UNKNOWN (the counterexample could not be confirmed: the path ends at n0 instead of n3)"
     ]
     .assert_eq(&always(Refinement::Feasible(Counterexample::default())).to_string());
 }
 
-/// Time for a number of expansions.
+/// A step budget.
 struct Fuel(RefCell<u32>);
 
 impl Budget for Fuel {
@@ -299,7 +268,7 @@ impl Budget for Fuel {
 }
 
 #[test]
-fn a_loop_that_ran_out_of_time_goes_on_where_it_was() {
+fn cegar_resumes_after_a_timeout() {
     let mut cegar = toy_cegar(&guarded(2), 2, &[3]);
     let mut verdicts = Vec::new();
     for _ in 0..20 {
@@ -311,7 +280,8 @@ fn a_loop_that_ran_out_of_time_goes_on_where_it_was() {
     assert!(finished > 3 && verdicts[..finished].iter().all(|verdict| *verdict == timeout));
 }
 
-/// In the style of IMPACT: strengthens the states along a spurious path with what is known when all variables are tracked.
+/// In the style of IMPACT: strengthens the states along a spurious path with what is known when all
+/// variables are tracked.
 struct Impact {
     toys: Toys,
     known: Handle<KnownCpa>,

@@ -13,7 +13,7 @@ use expect_test::expect;
 
 use crate::support::*;
 
-/// Two ways lead to n3 with the same values, and n3 leads to n4.
+/// Two paths reach n3 with the same values, and n3 leads to n4.
 fn diamond(left: Toy, right: Toy) -> Toys {
     let mut builder = Builder::new(5);
     builder.edge(0, 1, Toy::Skip);
@@ -108,7 +108,7 @@ fn a_cut_removes_what_the_subtree_covered_and_requeues_all_parents_with_the_prec
         assert_eq!(*exploration.arg().precision(parent).get(setup.known), BTreeSet::from([0, 1]));
     }
     finish(&mut setup, &mut exploration);
-    // Only the left way assigns a constant; what n1 and n2 know about variable 0 is as before.
+    // Only the left path assigns a constant; variable 0 is unchanged at n1 and n2.
     expect![[r#"
         a0 n0: n0 | v0=0 v1=0, e0 -> a1, e1 -> a2
         a1 n1: n1 | v1=0, e2 -> a6
@@ -170,7 +170,7 @@ fn a_node_whose_coverer_was_pruned_is_covered_by_another_one() {
 }
 
 #[test]
-fn a_node_whose_coverer_was_pruned_is_expanded_if_nobody_else_covers_it() {
+fn an_uncovered_node_is_expanded() {
     let mut setup = setup(&merged_after_covering([2, 1, 3]), Mode::JoinIfEqual(1), 2, &[]);
     let mut exploration = Exploration::new(Box::new(Dfs::default()), Remerge::Prune);
     finish(&mut setup, &mut exploration);

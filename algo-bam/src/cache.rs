@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The cache of block graphs, keyed by block, reduced state and reduced precision.
+//!
+//! A graph that was replaced by a copy or evicted stays alive while another graph refers to it.
+
+use std::collections::BTreeSet;
+
+use cfa::BlockId;
+use cpa_core::{Composite, Cx, Precision, Reducers, State, Stop};
+use rustc_hash::FxHashMap;
+
+use crate::block_graph::{BlockGraph, GraphId};
+
+/// Event counters of the cache.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct CacheCounters {
+    /// Lookups that found a settled graph.
+    pub hits: u64,
+    /// Lookups that found an unsettled graph.
+    pub partial: u64,
+    /// Lookups that found nothing.
+    pub misses: u64,
+    /// Graphs evicted because of the capacity.
+    pub evicted: u64,
+    /// Copies made by refinements.
+    pub copies: u64,
+}
+
+/// The arena of block graphs and its index.
+#[derive(Default)]
+pub struct Cache {
+    slots: Vec<Option<Box<BlockGraph>>>,
+    cache: FxHashMap<(BlockId, u64), Vec<GraphId>>,
+    /// The key that each cached graph is found by.
+    keys: FxHashMap<GraphId, (BlockId, u64)>,
+    clock: u64,
+    pub(crate) counters: CacheCounters,
+}
+
+impl Cache {
+    /// A graph. Panics if it has been collected.
+    pub fn get(&self, id: GraphId) -> &BlockGraph {
+        self.slots[id.index()].as_ref().expect("referenced graphs are alive")
+    }
+
+    pub(crate) fn get_mut(&mut self, id: GraphId) -> &mut BlockGraph {
+        self.slots[id.index()].as_mut().expect("referenced graphs are alive")
+    }
+
+    /// All graphs that are alive.
+    pub fn ids(&self) -> impl Iterator<Item = GraphId> + '_ {
+        (0..self.slots.len()).filter(|&index| self.slots[index].is_some()).map(GraphId::new)
+    }
+
+    /// The number of graphs that are alive.
+    pub(crate) fn len(&self) -> usize {
+        self.slots.iter().flatten().count()
+    }
+
+    /// The number of graphs ever created.
+    pub fn created(&self) -> usize {
+        self.slots.len()
+    }
+
+    /// The number of graphs in the cache.
+    pub fn cached(&self) -> usize {
+        self.keys.len()
+    }
+
+    /// Whether a lookup can return this graph.
+    pub fn is_cached(&self, id: GraphId) -> bool {
+        self.keys.contains_key(&id)
+    }
+
+    /// The event counters.
+    pub fn counters(&self) -> CacheCounters {
+        self.counters
+    }
+
+    pub(crate) fn insert(&mut self, graph: BlockGraph) -> GraphId {
+        let id = GraphId::new(self.slots.len());
+        self.slots.push(Some(Box::new(graph)));
+        id
+    }
+
+    /// The graph for a block with the given reduced state and precision, if there is one.
+    pub(crate) fn find(
+        &mut self,
+        cx: &mut Cx,
+        cpa: &mut Composite,
+        reducers: &mut Reducers,
+        (block, state, precision): (BlockId, &State, &Precision),
+    ) -> Result<Option<GraphId>, Stop> {
+        self.clock += 1;
+        let key = key(cpa, reducers, block, state);
+        let candidates = self.cache.get(&key).cloned().unwrap_or_default();
+        for id in candidates {
+            let known = self.get(id);
+            if known.precision == *precision && cpa.equal(cx, &known.entry, state)? {
+                let clock = self.clock;
+                let known = self.get_mut(id);
+                known.used = clock;
+                let settled = known.settled;
+                self.counters.hits += u64::from(settled);
+                self.counters.partial += u64::from(!settled);
+                return Ok(Some(id));
+            }
+        }
+        self.counters.misses += 1;
+        Ok(None)
+    }
+
+    /// Indexes a graph, replacing older copies of it.
+    pub(crate) fn register(&mut self, cpa: &Composite, reducers: &mut Reducers, id: GraphId) {
+        let graph = self.get(id);
+        let key = key(cpa, reducers, graph.block, &graph.entry);
+        let bucket = self.cache.get(&key).cloned().unwrap_or_default();
+        let copy = |other: &GraphId| self.get(*other).entry.same(&graph.entry);
+        let (replaced, mut kept): (Vec<GraphId>, Vec<GraphId>) = bucket.into_iter().partition(copy);
+        for old in replaced {
+            self.keys.remove(&old);
+        }
+        kept.push(id);
+        self.cache.insert(key, kept);
+        self.keys.insert(id, key);
+        let clock = self.clock;
+        self.get_mut(id).used = clock;
+    }
+
+    /// Evicts the least recently used graphs until at most `bound` remain.
+    pub(crate) fn evict(&mut self, bound: usize) {
+        if self.keys.len() <= bound {
+            return;
+        }
+        let mut order: Vec<(u64, GraphId)> =
+            self.keys.keys().map(|&id| (self.get(id).used, id)).collect();
+        order.sort_unstable();
+        for &(_, id) in order.iter().take(self.keys.len() - bound) {
+            if let Some(key) = self.keys.remove(&id)
+                && let Some(bucket) = self.cache.get_mut(&key)
+            {
+                bucket.retain(|&other| other != id);
+                if bucket.is_empty() {
+                    self.cache.remove(&key);
+                }
+                self.counters.evicted += 1;
+            }
+        }
+    }
+
+    /// Frees the graphs that are unreachable from the index and from `root`.
+    pub(crate) fn collect(&mut self, root: GraphId) {
+        let mut alive: BTreeSet<GraphId> = BTreeSet::new();
+        let mut open: Vec<GraphId> = self.keys.keys().copied().chain([root]).collect();
+        while let Some(id) = open.pop() {
+            if alive.insert(id) {
+                let graph = self.get(id);
+                open.extend(graph.uses.values().flatten().map(|usage| usage.inner));
+                open.extend(graph.links.values().map(|link| link.inner));
+            }
+        }
+        for (index, slot) in self.slots.iter_mut().enumerate() {
+            if !alive.contains(&GraphId::new(index)) {
+                *slot = None;
+            }
+        }
+    }
+}
+
+fn key(cpa: &Composite, reducers: &mut Reducers, block: BlockId, state: &State) -> (BlockId, u64) {
+    (block, cpa.partition(state).0 ^ reducers.hash(state).rotate_left(17))
+}
