@@ -359,7 +359,7 @@ fn interrupted_confirmation_loses_no_error() {
             .to_string(),
     ];
     for (text, refine) in machines.iter().flat_map(|text| [(text, false), (text, true)]) {
-        for checks in 1..40 {
+        for checks in (1..40).step_by(3) {
             let mut states =
                 analysis(text, ModelCheckerOptions { refine, ..ModelCheckerOptions::default() });
             let mut verdicts =

@@ -130,7 +130,7 @@ fn indeterminate_values_prevent_proofs() {
     check(
         "int main(void) { int x = 1; int y = 5 / (x - 1); return y; }",
         expect![
-            "UNKNOWN (the analysis gave up: test.c:2:33: division by zero; what happens then is not defined)"
+            "UNKNOWN (the analysis gave up: test.c:2:33: undefined behaviour: division by zero)"
         ],
     );
     // Unused indeterminate values do not matter.
@@ -181,7 +181,7 @@ fn addresses_of_new_objects_do_not_matter() {
             "{declared} int main(void) {{ int *p = malloc(4), *q = malloc(4); if (p < q) reach_error(); return 0; }}"
         ),
         expect![
-            "UNKNOWN (the analysis gave up: test.c:2:89: the execution depends on 'main::__layout', which has no certain value)"
+            "UNKNOWN (the analysis gave up: test.c:2:89: the execution depends on the indeterminate value of 'main::__layout')"
         ],
     );
     check(
