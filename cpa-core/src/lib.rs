@@ -15,6 +15,7 @@ pub mod cpa;
 pub mod cpa_algorithm;
 pub mod cx;
 pub mod erased;
+pub mod evaluator;
 pub mod exploration;
 pub mod invariants;
 pub mod location;

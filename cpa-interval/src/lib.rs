@@ -1,40 +1,51 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Interval analysis.
+//! Interval analysis of machine integers, floats and memory cells, refined by affine forms.
+//!
+//! ```
+//! use cpa_core::{Cx, Engine, Verdict};
+//!
+//! let text = "void reach_error(void); int more(void); int main(void) {
+//!     double x = 0; while (more()) x = x / 2 + 1; if (x > 2) reach_error(); }";
+//! let source = cfa::Source { name: "filter.c".into(), text: text.into() };
+//! let program = cfa::load(&[source], &Default::default()).unwrap();
+//! let targets = program.targets(&cfa::Property::default_errors());
+//! let mut prover = cpa_interval::IntervalProver::new(program.into(), targets);
+//! assert_eq!(*prover.run(&mut Cx::unlimited()).verdict(), Verdict::True);
+//! assert_eq!(prover.invariants().locations().count(), 1);
+//! ```
+//!
+//! | Modules | Contents |
+//! |---|---|
+//! | `state`, `memory`, `eval`, `assume` | [`IntervalState`] and its operations |
+//! | `widening` | inclusion, join, widening with thresholds |
+//! | `affine`, `zonotope` | affine arithmetic; inclusion and widening of zonotopes |
+//! | `transfer` | the transfer relation, shared by everything below |
+//! | `cpa` | [`IntervalCpa`], for composite analyses |
+//! | `prover`, `fixpoint`, `zonotope_fixpoint`, `trace_partitioning` | [`IntervalProver`] |
+//! | `branch_and_bound`, `input_box` | [`BranchAndBound`] |
+//! | [`dataflow`], `set_state` | invariant candidates over interval sets and congruences |
 
 mod affine;
-mod boxes;
+mod assume;
 mod branch_and_bound;
+mod cpa;
 pub mod dataflow;
-mod env;
+mod eval;
 mod fixpoint;
-mod forms;
-mod relate;
-mod rounds;
-mod run;
-mod segment;
-mod set;
+mod input_box;
+mod memory;
+mod prover;
+mod set_state;
 mod state;
-mod value;
+mod trace_partitioning;
+mod transfer;
 mod widening;
+mod zonotope;
+mod zonotope_fixpoint;
 
-pub use fixpoint::Fixpoint;
-pub use rounds::Rounds;
-
-pub use branch_and_bound::Subdivision;
-pub use env::Env;
-
-use cfa::Program;
-use cpa_core::{Assurance, Outcome, Reason, Stop, Verdict};
-
-/// The outcome of a run that covers all executions. Its verdict, if it has one, is kept for later calls.
-fn settled(
-    kept: &mut Option<Verdict>,
-    result: Result<Verdict, Stop>,
-    program: &Program,
-) -> Outcome {
-    let verdict = match result {
-        Ok(verdict) => kept.insert(verdict).clone(),
-        Err(stop) => Verdict::Unknown(Reason::Stopped(stop)),
-    };
-    Outcome::conclude(verdict, Assurance::full(), program.assumptions.clone())
-}
+pub use branch_and_bound::BranchAndBound;
+pub use cpa::IntervalCpa;
+pub use prover::{IntervalProver, Strategy};
+pub use set_state::SetState;
+pub use state::IntervalState;
+pub use transfer::Point;

@@ -1,231 +1,154 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Union and widening of states.
-//!
-//! Widening to thresholds follows Blanchet et al., *A Static Analyzer for Large Safety-Critical Software* (PLDI 2003,
-//! section 7.1.2): a bound that does not hold moves to the next constant of the program, or to the next step of a ladder.
+//! Inclusion, join and widening with thresholds on interval states.
 
-use std::collections::hash_map::Entry;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use cfa::Program;
-use cfa::ids::{ExprId, VarId};
-use cfa::ir::{ExprKind, FloatTy, IntTy};
+use cfa::{ExprKind, FloatTy, IntTy, Program};
+use numeric::{Interval, ValueInterval};
 use rustc_hash::FxHashMap;
 
-use super::state::{State, Value};
-use super::value::{Floats, Range, bits, neighbour, number};
+use crate::state::{IntervalState, Value};
 
-/// Bounds of floating-point numbers that are tried in every program, of both signs.
-const LADDER: [f64; 15] =
+/// Magnitudes that serve as floating-point thresholds in every program.
+const MAGNITUDES: [f64; 15] =
     [0.0, 1.0, 2.0, 4.0, 10.0, 20.0, 50.0, 100.0, 1e3, 1e4, 1e5, 1e6, 1e10, 1e20, f32::MAX as f64];
 
-/// How far a bound that does not hold is moved.
-#[derive(Clone, Copy)]
-pub(crate) enum Widening<'a> {
-    /// To the new value.
-    None,
-    /// To the next threshold.
-    Thresholds(&'a Thresholds),
-    /// As far as the type allows.
-    Limits,
-}
-
-/// Bounds that may hold, in ascending order.
+/// Candidate bounds in ascending order.
+#[derive(Debug, Default)]
 pub(crate) struct Thresholds {
     integers: Vec<i128>,
-    singles: Vec<f64>,
-    doubles: Vec<f64>,
+    /// Indexed by format.
+    floats: [Vec<f64>; 2],
 }
 
 impl Thresholds {
-    /// The constants that a program compares with, their negations, and what is next to them.
+    /// The constants in comparisons, their negations and their neighbours.
     pub(crate) fn new(program: &Program) -> Self {
         let exprs = &program.exprs;
-        let mut integers = BTreeSet::from([-1, 0, 1]);
-        let mut numbers = LADDER.to_vec();
+        let (mut integers, mut floats) = (BTreeSet::from([-1, 0, 1]), MAGNITUDES.to_vec());
         for id in exprs.ids() {
-            let constant = |id: ExprId| exprs.as_const(id);
-            match exprs.get(id).kind {
-                ExprKind::Cmp(_, left, right) => {
-                    let constants = [left, right].into_iter().filter_map(constant);
-                    integers
-                        .extend(constants.flat_map(|c| [c, -c]).flat_map(|c| [c - 1, c, c + 1]));
+            for c in exprs.operands(id).filter_map(|operand| exprs.as_const(operand)) {
+                match exprs.get(id).kind {
+                    ExprKind::Cmp(..) => integers.extend([c - 1, c, c + 1, -c - 1, -c, 1 - c]),
+                    ExprKind::FloatCmp(_, ty, ..) => floats.push(ty.decode(c)),
+                    _ => {}
                 }
-                ExprKind::FloatCmp(_, ty, left, right) => {
-                    let constants =
-                        [left, right].into_iter().filter_map(constant).map(|c| number(ty, c));
-                    numbers.extend(constants.filter(|x| x.is_finite()));
-                }
-                _ => {}
             }
         }
-        let of_format = |ty: FloatTy| {
-            let rounded = numbers.iter().map(|&x| number(ty, bits(ty, x)));
-            let near = rounded.flat_map(|x| [neighbour(ty, x, false), x, neighbour(ty, x, true)]);
-            let mut both: Vec<f64> = near.flat_map(|x| [x, -x]).filter(|x| x.is_finite()).collect();
-            both.sort_by(f64::total_cmp);
-            both.dedup();
-            both
-        };
-        let (singles, doubles) = (of_format(FloatTy::F32), of_format(FloatTy::F64));
-        Thresholds { integers: integers.into_iter().collect(), singles, doubles }
+        let floats = [FloatTy::F32, FloatTy::F64].map(|ty| {
+            let near = floats.iter().flat_map(|&x| [ty.next_down(x), ty.round(x), ty.next_up(x)]);
+            let mut all: Vec<f64> = near.flat_map(|x| [x, -x]).filter(|x| x.is_finite()).collect();
+            all.sort_by(f64::total_cmp);
+            all
+        });
+        Self { integers: integers.into_iter().collect(), floats }
     }
+
+    /// Delayed widening: joins for `delay` updates, then uses thresholds up to update `limit`.
+    pub(crate) fn schedule(&self, updates: u32, delay: u32, limit: u32) -> Widening<'_> {
+        match updates {
+            _ if updates < delay => Widening::None,
+            _ if updates < limit => Widening::Thresholds(self),
+            _ => Widening::Limits,
+        }
+    }
+}
+
+/// How far an unstable bound moves.
+#[derive(Clone, Copy)]
+pub(crate) enum Widening<'a> {
+    /// To the new value: a plain join.
+    None,
+    /// To the next threshold.
+    Thresholds(&'a Thresholds),
+    /// To the limit of the type.
+    Limits,
 }
 
 impl Widening<'_> {
-    pub(super) fn integers(self, ty: IntTy, old: (i128, i128), new: (i128, i128)) -> Range {
-        let (mut low, mut high) = new;
-        let thresholds = match self {
-            Widening::None => return Range::Int { low, high },
-            Widening::Thresholds(thresholds) => &thresholds.integers[..],
-            Widening::Limits => &[],
+    /// Extrapolates from `old` to its upper bound `joined`.
+    pub(crate) fn apply(
+        self,
+        old: ValueInterval,
+        joined: ValueInterval,
+        ty: IntTy,
+    ) -> ValueInterval {
+        let Thresholds { integers, floats } = match self {
+            _ if old == joined => return joined,
+            Widening::None => return joined,
+            Widening::Thresholds(thresholds) => thresholds,
+            Widening::Limits => &Thresholds::default(),
         };
-        if low < old.0 {
-            let below = thresholds.partition_point(|&at| at <= low).checked_sub(1);
-            low = below.map_or(ty.min(), |at| thresholds[at]).max(ty.min()).min(low);
-        }
-        if high > old.1 {
-            let above = thresholds.get(thresholds.partition_point(|&at| at < high));
-            high = above.map_or(ty.max(), |&at| at).min(ty.max()).max(high);
-        }
-        Range::Int { low, high }
-    }
-
-    pub(super) fn floats(self, old: Floats, new: Floats) -> Range {
-        let thresholds = match (self, new.ty) {
-            (Widening::None, _) => return Range::Float(new),
-            (Widening::Thresholds(thresholds), FloatTy::F32) => &thresholds.singles[..],
-            (Widening::Thresholds(thresholds), FloatTy::F64) => &thresholds.doubles[..],
-            (Widening::Limits, _) => &[],
-        };
-        let Floats { mut low, mut high, .. } = new;
-        // A set without any number grows to one with numbers.
-        if low < old.low && !old.is_empty() {
-            let below = thresholds.partition_point(|&at| at <= low).checked_sub(1);
-            low = below.map_or(f64::NEG_INFINITY, |at| thresholds[at]);
-        }
-        if high > old.high && !old.is_empty() {
-            high = thresholds
-                .get(thresholds.partition_point(|&at| at < high))
-                .copied()
-                .unwrap_or(f64::INFINITY);
-        }
-        Range::Float(Floats { low, high, ..new })
-    }
-}
-
-/// Numbers for values in a union: the same one for what has the same number in both states.
-#[derive(Default)]
-struct Numbers {
-    pairs: FxHashMap<(u32, u32), u32>,
-    last: u32,
-}
-
-impl Numbers {
-    fn of(&mut self, old: Value, new: Value) -> u32 {
-        if old.number == 0 || new.number == 0 {
-            return 0;
-        }
-        *self.pairs.entry((old.number, new.number)).or_insert_with(|| {
-            self.last += 1;
-            self.last
-        })
-    }
-}
-
-/// The type of integers of a cell: unsigned only if it has values that no signed integer has.
-pub(super) fn cell_type(width: u32, (low, high): (i128, i128)) -> IntTy {
-    let signed = IntTy { bits: width, signed: true };
-    if low < 0 || high <= signed.max() { signed } else { IntTy { signed: false, ..signed } }
-}
-
-impl State {
-    /// Whether all that the other state stands for is in this one, too.
-    pub(crate) fn covers(&self, program: &Program, other: &State) -> bool {
-        // What has the same number here has the same number there.
-        let mut numbers: FxHashMap<u32, u32> = FxHashMap::default();
-        let mut same = |old: Value, new: Value| match numbers.entry(old.number) {
-            _ if old.number == 0 => true,
-            Entry::Vacant(entry) => {
-                entry.insert(new.number);
-                true
+        match joined {
+            ValueInterval::Int(new) => {
+                ValueInterval::Int(old.integers().widen(new, integers, Interval::of_type(ty)))
             }
-            Entry::Occupied(entry) => *entry.get() == new.number && new.number != 0,
-        };
-        let vars = self.vars.iter().zip(&other.vars).enumerate();
-        let mut covered = |(at, (old, new)): (usize, (&Value, &Value))| {
-            let format = program.var(VarId::new(at)).float;
-            (old.range == new.range || old.range.union(new.range, format) == old.range)
-                && same(*old, *new)
-        };
-        if !vars.into_iter().all(&mut covered) {
-            return false;
+            ValueInterval::Float(new) => {
+                ValueInterval::Float(old.floats(new.ty).widen(new, &floats[new.ty as usize]))
+            }
         }
-        self.memory.iter().all(|(&addr, &(width, old))| {
-            other
-                .cell(addr, width)
-                .is_some_and(|new| old.range.join(new.range) == old.range && same(old, new))
-        })
+    }
+}
+
+/// A type of `width` bits that holds the values of two cells, preferably the signed one.
+pub(crate) fn cell_type(width: u32, old: Value, new: Value) -> Option<IntTy> {
+    let joined = old.interval.join(new.interval, None);
+    [true, false]
+        .map(|signed| IntTy { bits: width, signed })
+        .into_iter()
+        .find(|&ty| joined.fits(ty))
+}
+
+impl IntervalState {
+    /// Whether this state includes `other`, ignoring affine forms.
+    pub(crate) fn covers(&self, program: &Program, other: &Self) -> bool {
+        // Values that share a number here must share one in `other`.
+        let mut numbers = FxHashMap::default();
+        let mut covers = |old: Value, new: Value, format| {
+            let consistent = |earlier| earlier == new.number && earlier != 0;
+            old.interval.join(new.interval, format) == old.interval
+                && (old.number == 0
+                    || numbers.insert(old.number, new.number).is_none_or(consistent))
+        };
+        let mut vars = self.vars.iter().zip(&other.vars).zip(&program.vars);
+        vars.all(|((&old, &new), data)| covers(old, new, data.float))
+            && self.memory.iter().all(|(&addr, &(width, old))| {
+                other.cell(addr, width).is_some_and(|new| covers(old, new, None))
+            })
     }
 
-    /// This state becomes one that stands for all that both do.
-    pub(crate) fn unite(&mut self, program: &Program, other: &State, widening: Widening<'_>) {
-        let mut numbers = Numbers::default();
-        let memory = self.common_cells(other, widening, &mut numbers);
-        self.memory = Rc::new(memory);
-        for (at, (old, new)) in self.vars.iter_mut().zip(&other.vars).enumerate() {
-            let data = program.var(VarId::new(at));
-            let range = match (old.range, old.range.union(new.range, data.float)) {
-                (old, same) if same == old => same,
-                (old, Range::Float(new)) => widening.floats(old.floats(new.ty), new),
-                (old, Range::Int { low, high }) => {
-                    widening.integers(data.ty, old.integers(data.ty), (low, high))
-                }
+    /// Replaces this state by an upper bound of both, without affine relations.
+    pub(crate) fn widen(&mut self, program: &Program, other: &Self, widening: Widening<'_>) {
+        // Values share a number in the result if they do in both operands.
+        let mut numbers = FxHashMap::default();
+        let mut combine = |old: Value, new: Value, format, ty| {
+            let fresh = numbers.len() as u32 + 1;
+            let number = match (old.number, new.number) {
+                (0, _) | (_, 0) => 0,
+                pair => *numbers.entry(pair).or_insert(fresh),
             };
-            *old = Value { number: numbers.of(*old, *new), ..Value::free(range) };
+            let joined = old.interval.join(new.interval, format);
+            Value { number, ..Value::new(widening.apply(old.interval, joined, ty)) }
+        };
+        // Of overlapping cells, the widest survives.
+        let cells = self.memory.iter().chain(other.memory.iter());
+        let cells: BTreeSet<_> = cells.map(|(&addr, &(width, _))| (Reverse(width), addr)).collect();
+        let mut memory: BTreeMap<u64, (u32, Value)> = BTreeMap::new();
+        for (Reverse(width), addr) in cells {
+            let before = memory.range(..addr + u64::from(width / 8)).next_back();
+            if before.is_none_or(|(start, (width, _))| start + u64::from(width / 8) <= addr)
+                && let Some((old, new)) = self.cell(addr, width).zip(other.cell(addr, width))
+                && let Some(ty) = cell_type(width, old, new)
+            {
+                memory.insert(addr, (width, combine(old, new, None, ty)));
+            }
         }
-        self.numbers = numbers.last;
+        for ((old, new), data) in self.vars.iter_mut().zip(&other.vars).zip(&program.vars) {
+            *old = combine(*old, *new, data.float, data.ty);
+        }
+        (self.memory, self.numbers) = (Rc::new(memory), numbers.len() as u32);
         self.forget_forms();
-    }
-
-    /// The cells that are known in both states; where some overlap the wide ones.
-    fn common_cells(
-        &self,
-        other: &State,
-        widening: Widening<'_>,
-        numbers: &mut Numbers,
-    ) -> BTreeMap<u64, (u32, Value)> {
-        let both = self.memory.iter().chain(other.memory.iter());
-        let mut cells: Vec<(u64, u32)> = both.map(|(&addr, &(width, _))| (addr, width)).collect();
-        cells.sort_by_key(|&(addr, width)| (std::cmp::Reverse(width), addr));
-        cells.dedup();
-        let mut common: BTreeMap<u64, (u32, Value)> = BTreeMap::new();
-        for (addr, width) in cells {
-            let end = addr + u64::from(width / 8);
-            let before = common.range(..end).next_back();
-            if before.is_some_and(|(&start, &(width, _))| start + u64::from(width / 8) > addr) {
-                continue;
-            }
-            let (Some(old), Some(new)) = (self.cell(addr, width), other.cell(addr, width)) else {
-                continue;
-            };
-            let range = match old.range.join(new.range) {
-                same if same == old.range => same,
-                Range::Float(new) => widening.floats(old.range.floats(new.ty), new),
-                Range::Int { low, high } => {
-                    let ty = cell_type(width, (low, high));
-                    if low < ty.min() || high > ty.max() {
-                        continue;
-                    }
-                    widening.integers(ty, old.range.integers(ty), (low, high))
-                }
-            };
-            common.insert(
-                addr,
-                (width, Value { number: numbers.of(old, new), ..Value::free(range) }),
-            );
-        }
-        common
     }
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast the operations of octagons are: closure of a whole matrix, closure after one constraint, join, widening. The size
-//! is the number of variables.
+//! Full and incremental closure, join and widening of octagons, by number of variables.
 
 use std::hint::black_box;
 

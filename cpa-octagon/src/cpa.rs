@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The Octagon CPA (document 001, section 3.1).
+//! The Octagon CPA (Stieglmaier, 2014, section 3.1).
 //!
 //! Merge is separate, join or widening, everywhere or at loop heads only. The precision is the set of tracked variables:
 //! all, or a set that starts empty and is refined.
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use cfa::NodeId;
 use cpa_core::{Cpa, Cx, Merge, Step, Stop};
 
 use crate::state::{OctagonState, Thresholds};
@@ -16,10 +14,10 @@ use crate::transfer::{Tracked, Transfer};
 /// How states at one location are merged.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum MergeKind {
-    /// They stay apart.
+    /// Merge-sep: states are never combined.
     #[default]
     Separate,
-    /// To the smallest octagon around both. Need not end.
+    /// By join, which may not terminate.
     Join,
     /// By widening.
     Widening,
@@ -41,18 +39,16 @@ pub struct OctagonOptions {
 pub struct OctagonCpa {
     transfer: Rc<Transfer>,
     options: OctagonOptions,
-    heads: BTreeSet<NodeId>,
     thresholds: Thresholds,
 }
 
 impl OctagonCpa {
     /// The analysis with the given settings.
     pub fn new(transfer: Rc<Transfer>, options: OctagonOptions) -> Self {
-        let heads = transfer.program().loops.heads.clone();
-        Self { transfer, options, heads, thresholds: Thresholds::default() }
+        Self { transfer, options, thresholds: Thresholds::default() }
     }
 
-    /// The same analysis; widening stops at these bounds.
+    /// Sets the widening thresholds.
     pub fn with_thresholds(self, thresholds: Thresholds) -> Self {
         Self { thresholds, ..self }
     }
@@ -77,8 +73,9 @@ impl Cpa for OctagonCpa {
         step: Step,
         precision: &Tracked,
     ) -> Result<Vec<OctagonState>, Stop> {
+        let program = self.transfer.program();
         let merging = !self.options.only_at_loop_heads
-            || self.heads.contains(&step.destination(self.transfer.program()));
+            || program.loops.heads.contains(&step.destination(program));
         let next = self.transfer.post(state, step, precision);
         Ok(next.into_iter().map(|state| state.merging_here(merging)).collect())
     }

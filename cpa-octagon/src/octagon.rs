@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The octagon abstract domain: conjunctions of constraints `±x ±y <= c` over integer variables.
+//! The octagon domain: conjunctions of constraints `±x ±y <= c`, as difference-bound matrices.
 //!
-//! Follows Miné, *The Octagon Abstract Domain* (2006), with the tight closure for integers of Bagnara, Hill, Zaffanella,
-//! *Weakly-Relational Shapes for Numeric Abstractions* (2009), and the closure after one new constraint of Chawdhary,
-//! Robbins, King, *Incrementally Closing Octagons* (2018). Nothing here knows programs; the dimensions are numbers.
-//!
-//! A constraint whose bound leaves the range of entries is dropped, never wrapped around, which makes the octagon bigger.
-//! n is the number of dimensions in the stated complexities.
+//! Follows Miné, *The Octagon Abstract Domain* (2006), with the tight closure of Bagnara, Hill and
+//! Zaffanella (2009) and the incremental closure of Chawdhary, Robbins and King (2018). A bound
+//! that overflows is dropped. In the stated complexities, n is the number of dimensions.
 
-use crate::entry::{Entry, LIMIT};
+use std::ops::Neg;
+
+use crate::bound::{Bound, LIMIT};
 
 /// A dimension with a sign: `+x` or `-x`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -33,11 +32,18 @@ impl Signed {
     }
 }
 
-/// An octagon. All operations keep it tightly closed, but for [`Octagon::widen`]; with floating-point numbers as entries it
-/// is strongly closed as far as rounding allows.
+impl Neg for Signed {
+    type Output = Self;
+    fn neg(self) -> Self {
+        Self { negative: !self.negative, ..self }
+    }
+}
+
+/// An octagon. All operations except [`Octagon::widen`] keep it tightly closed; with floating-point
+/// bounds, strongly closed up to rounding.
 ///
-/// Rows and columns 2k and 2k+1 of the matrix stand for `+x_k` and `-x_k`; entry (i, j) bounds `v_j - v_i`. Entries (i, j)
-/// and (j^1, i^1) are the same constraint, so only those with j <= i|1 are stored.
+/// Rows and columns 2k and 2k+1 represent `+x_k` and `-x_k`, and entry (i, j) bounds `v_j - v_i`.
+/// By coherence, (i, j) equals (j^1, i^1), so only entries with j <= i|1 are stored.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Octagon<E = i64> {
     dims: usize,
@@ -54,7 +60,7 @@ fn position(i: usize, j: usize) -> usize {
     if j > (i | 1) { (i ^ 1) + row(j ^ 1) } else { j + row(i) }
 }
 
-impl<E: Entry> Octagon<E> {
+impl<E: Bound> Octagon<E> {
     /// All points. O(n²).
     pub fn top(dims: usize) -> Self {
         let mut octagon = Self { dims, entries: vec![E::INF; 2 * dims * (dims + 1)], empty: false };
@@ -62,11 +68,6 @@ impl<E: Entry> Octagon<E> {
             octagon.entries[position(i, i)] = E::ZERO;
         }
         octagon
-    }
-
-    /// The number of dimensions.
-    pub fn dims(&self) -> usize {
-        self.dims
     }
 
     /// Whether there is no point. O(1).
@@ -89,7 +90,7 @@ impl<E: Entry> Octagon<E> {
         buffer.extend((0..2 * self.dims).map(|j| self.at(i, j)));
     }
 
-    /// Lowers row i of the half matrix to what leads over two other nodes.
+    /// Relaxes row i of the half matrix by the paths through two intermediate nodes.
     fn lower_row(&mut self, i: usize, (to_one, one): (E, &[E]), (to_two, two): (E, &[E])) {
         let width = (i | 1) + 1;
         let entries = &mut self.entries[row(i)..row(i) + width];
@@ -109,12 +110,12 @@ impl<E: Entry> Octagon<E> {
         }
     }
 
-    /// Closes the matrix. O(n³).
+    /// Floyd-Warshall closure followed by tightening. O(n³).
     pub fn close(&mut self) {
         let size = 2 * self.dims;
         let (mut direct, mut mirrored) = (Vec::with_capacity(size), Vec::with_capacity(size));
         for k in 0..size {
-            // Half of the entries are stored, so the way through k must be tried in both directions at once.
+            // Only half of the matrix is stored, so k and its negation are relaxed together.
             self.fill_row(k, &mut direct);
             self.fill_row(k ^ 1, &mut mirrored);
             for i in 0..size {
@@ -124,8 +125,7 @@ impl<E: Entry> Octagon<E> {
         self.tighten();
     }
 
-    /// Closes a matrix whose differences are closed: rounds bounds of single dimensions, detects emptiness, and derives
-    /// bounds of pairs from them. O(n²).
+    /// Tightening, consistency check and strengthening of a shortest-path closed matrix. O(n²).
     fn tighten(&mut self) {
         let size = 2 * self.dims;
         for i in 0..size {
@@ -171,7 +171,7 @@ impl<E: Entry> Octagon<E> {
         }
         self.lower(from, to, bound);
         let size = 2 * self.dims;
-        // The new path, its coherent twin, and both behind each other.
+        // A new shortest path uses the new edge, its coherent twin, or both.
         let (mut onwards, mut twin_onwards) = (Vec::with_capacity(size), Vec::with_capacity(size));
         self.fill_row(to, &mut onwards);
         self.fill_row(from ^ 1, &mut twin_onwards);
@@ -188,7 +188,7 @@ impl<E: Entry> Octagon<E> {
         self.tighten();
     }
 
-    /// The least upper bound of `a + b`; [`Entry::INF`] if there is none. O(1).
+    /// The least upper bound of `a + b`; [`Bound::INF`] if there is none. O(1).
     pub fn upper_entry(&self, a: Signed, b: Signed) -> E {
         self.at(b.index() ^ 1, a.index())
     }
@@ -218,7 +218,7 @@ impl<E: Entry> Octagon<E> {
         self.entries.swap(position(plus, minus), position(minus, plus));
     }
 
-    /// The smallest octagon around both. O(n²).
+    /// The least upper bound. O(n²).
     pub fn join(&self, other: &Self) -> Self {
         if self.empty {
             return other.clone();
@@ -230,7 +230,7 @@ impl<E: Entry> Octagon<E> {
         Self { entries, ..self.clone() }
     }
 
-    /// The points of both. O(n³).
+    /// The intersection. O(n³).
     pub fn meet(&self, other: &Self) -> Self {
         let entries = self.entries.iter().zip(&other.entries).map(|(a, b)| a.lesser(*b)).collect();
         let mut result = Self { entries, dims: self.dims, empty: self.empty || other.empty };
@@ -240,14 +240,13 @@ impl<E: Entry> Octagon<E> {
         result
     }
 
-    /// Whether all points are points of the other one; exact if this one is closed. O(n²).
+    /// Inclusion; exact if `self` is closed. O(n²).
     pub fn leq(&self, other: &Self) -> bool {
         self.empty || (!other.empty && self.entries.iter().zip(&other.entries).all(|(a, b)| a <= b))
     }
 
-    /// Drops the constraints that `other` does not fulfil, or weakens them to a threshold; the thresholds are bounds of
-    /// dimensions and of sums, ascending. The result is not closed: chains
-    /// of widenings are finite only if each goes on from the result of the one before, as it is. O(n² log thresholds).
+    /// Widening with ascending thresholds. The result is not closed, and iteration stabilises only
+    /// if it stays so. O(n² log thresholds).
     pub fn widen(&self, other: &Self, thresholds: &[E]) -> Self {
         if self.empty {
             return other.clone();
@@ -276,7 +275,7 @@ impl<E: Entry> Octagon<E> {
         result
     }
 
-    /// Takes over from `other`, which is contained in this one, the bounds that this one lost. O(n³).
+    /// Narrowing: replaces infinite bounds by those of `other`. Requires `other.leq(self)`. O(n³).
     pub fn narrow(&self, other: &Self) -> Self {
         if self.empty || other.empty {
             return other.clone();
@@ -291,7 +290,7 @@ impl<E: Entry> Octagon<E> {
         result
     }
 
-    /// Adds dimensions without constraints behind the others. O(n²).
+    /// Appends unconstrained dimensions. O(n²).
     pub fn add_dims(&mut self, count: usize) {
         let mut bigger = Self::top(self.dims + count);
         bigger.entries[..self.entries.len()].copy_from_slice(&self.entries);
@@ -330,7 +329,7 @@ impl<E: Entry> Octagon<E> {
     }
 }
 
-/// What is only there for integers; bounds are given as wide numbers, and those that are too great to be entries are dropped.
+/// Operations on integer octagons. Bounds of 2^60 or more are dropped.
 impl Octagon<i64> {
     /// Adds `a + b <= bound`; both may be the same, which bounds twice the dimension. O(n²).
     pub fn constrain(&mut self, a: Signed, b: Signed, bound: i128) {
@@ -351,15 +350,6 @@ impl Octagon<i64> {
     pub fn upper(&self, a: Signed, b: Signed) -> Option<i64> {
         let bound = self.upper_entry(a, b);
         (bound != i64::INF).then_some(bound)
-    }
-
-    /// The least and greatest value of a dimension. O(1).
-    pub fn bounds(&self, dim: usize) -> (Option<i64>, Option<i64>) {
-        let (plus, minus) = (Signed::plus(dim), Signed::minus(dim));
-        (
-            self.upper(minus, minus).map(|bound| -(bound / 2)),
-            self.upper(plus, plus).map(|bound| bound / 2),
-        )
     }
 
     /// `x := x + c` for some c between the bounds. O(n).
@@ -390,8 +380,7 @@ impl Octagon<i64> {
     /// `x := ±y + c` for some c between the bounds, where y is another dimension. O(n²).
     pub fn copy(&mut self, dim: usize, from: Signed, least: i128, greatest: i128) {
         self.forget(dim);
-        let minus_from = Signed { negative: !from.negative, ..from };
-        self.constrain(Signed::plus(dim), minus_from, greatest);
+        self.constrain(Signed::plus(dim), -from, greatest);
         self.constrain(Signed::minus(dim), from, -least);
     }
 }
@@ -407,6 +396,8 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::domain::Domain;
+    use numeric::Interval;
 
     const DIMS: usize = 3;
     const SIDE: i64 = 4;
@@ -528,7 +519,7 @@ mod tests {
     }
 
     #[test]
-    fn widening_ends_and_overflow_drops_bounds() {
+    fn widening_stabilises_and_overflow_drops_bounds() {
         let mut state = boxed();
         for step in 1..1000 {
             let mut next = state.clone();
@@ -536,14 +527,14 @@ mod tests {
             next.shift(0, 1, i128::from(step));
             let widened = state.widen(&state.join(&next), &[10, 100]);
             if widened == state {
-                assert_eq!(state.bounds(0), (Some(-4), None));
+                assert_eq!(state.bounds(0), Interval::at_least(-4));
                 let mut far = boxed();
                 far.shift(1, 0, i128::from(i64::MAX));
-                assert_eq!(far.bounds(1), (Some(-4), None));
+                assert_eq!(far.bounds(1), Interval::at_least(-4));
                 return;
             }
             state = widened;
         }
-        panic!("the widening does not end");
+        panic!("the widening does not stabilise");
     }
 }

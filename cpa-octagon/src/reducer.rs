@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Blocks and octagons: a block sees the variables that it accesses. Behind it, what it decides comes from inside, and what it
-//! does not write keeps its relations (block-abstraction memoization).
+//! Reduce and expand for block-abstraction memoization: a block sees the variables that it
+//! accesses, and relations among those that it does not write are preserved.
 
 use std::rc::Rc;
 
@@ -55,7 +55,7 @@ impl Reducer for OctagonReducer {
     ) -> Result<OctagonState, Stop> {
         let (block, program) = (self.blocks.get(site.block), self.transfer.program());
         let other = |var: VarId| match program.var(var).scope {
-            // The parameters are not what they were, and without recursion nothing else is known of local variables.
+            // The callee's locals at entry say nothing about their values at exit.
             Scope::Local(func) if site.call.is_some() && func == block.func => true,
             Scope::Local(_) | Scope::Global => {
                 block.writes.contains(&var) && block.decides(program, var)
@@ -88,7 +88,7 @@ impl Reducer for OctagonReducer {
         let own = |var: VarId| program.var(var).scope == Scope::Local(func) && Some(var) != result;
         let written =
             self.blocks.of_call(program, call).map(|block| &self.blocks.get(block).writes);
-        let dead = self.transfer.dead_behind(call);
+        let dead = self.transfer.dead_after(call);
         let mut kept = caller.clone();
         kept.forget(&|var| {
             let global = program.var(var).scope == Scope::Global;

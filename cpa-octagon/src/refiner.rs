@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The part of the delegating refiner that knows octagons (document 001, sections 3.3.1 and 4.3.1).
+//! The octagon stage of the delegating refiner (Stieglmaier, 2014, sections 3.3.1 and 4.3.1).
 //!
-//! A path that explicit values could not refute is run with all variables tracked. If the octagons refute it, the variables
-//! of the assumptions in the feasible prefix and those that these depend on are tracked from then on. Otherwise the next
-//! refiner is asked.
+//! The path is executed at full precision. If it is infeasible, the variables of its assumptions
+//! and their data dependencies are added to the precision.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -15,8 +14,8 @@ use cpa_core::{Arg, ArgId, ComponentPrecision, Cut, Cx, Handle, Refinement, Refi
 use crate::cpa::OctagonCpa;
 use crate::transfer::{Tracked, Transfer};
 
-/// How many states a path is followed with at the same time.
-const MOST_STATES: usize = 256;
+/// The most simultaneous states on a path.
+const MAX_STATES: usize = 256;
 
 /// Refutes paths with octagons.
 pub struct OctagonRefiner {
@@ -44,7 +43,7 @@ impl OctagonRefiner {
         )
     }
 
-    /// The step that is not possible when these variables are tracked.
+    /// The index of the first infeasible step.
     fn refuted(&self, cx: &Cx, steps: &[Step], tracked: &Tracked) -> Result<Option<usize>, Stop> {
         let mut states = vec![self.transfer.top()];
         for (index, &step) in steps.iter().enumerate() {
@@ -56,7 +55,7 @@ impl OctagonRefiner {
             if states.is_empty() {
                 return Ok(Some(index));
             }
-            if states.len() > MOST_STATES {
+            if states.len() > MAX_STATES {
                 return Ok(None);
             }
         }
@@ -116,7 +115,7 @@ impl Refiner for OctagonRefiner {
             Ok(Some(end)) => end,
             Ok(None) => return Ok(Refinement::Inconclusive),
             Err(stop) => {
-                // Only the time for this path may be over.
+                // Distinguish the time limit of this path from the global one.
                 cx.check()?;
                 return if stop == Stop::Timeout {
                     Ok(Refinement::Inconclusive)
@@ -146,11 +145,5 @@ impl Refiner for OctagonRefiner {
         let pivot = path.nodes[first + 1];
         let precision = Self::track(self.handle, arg, target, vars);
         Ok(Refinement::Spurious { cuts: vec![Cut { pivot, precisions: vec![precision] }] })
-    }
-}
-
-impl std::fmt::Debug for OctagonRefiner {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("OctagonRefiner").finish_non_exhaustive()
     }
 }

@@ -1,24 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Abstract states: an octagon over some of the program's variables. All other variables have any value of their types.
+//! Abstract states: a numerical domain over some variables. The others are unconstrained.
 
 use std::fmt;
 use std::rc::Rc;
 
 use cfa::{BinOp, CmpOp, ExprId, Exprs, IntTy, Program, VarId};
+use numeric::Interval;
 
+use crate::domain::{DomainKind, Element};
 use crate::floats::Floats;
 use crate::linear::Linear;
-use crate::numeric::{Kind, Numeric};
 
 /// An abstract state.
 #[derive(Clone, Debug)]
 pub struct OctagonState {
-    /// The variables behind the dimensions, ascending.
+    /// The variable of each dimension, ascending.
     vars: Rc<[VarId]>,
-    pub(crate) octagon: Rc<Numeric>,
-    /// The result of a widening as it is, for the next widening; `octagon` is its closure.
-    widened: Option<Rc<Numeric>>,
-    /// What is known of floating-point variables; they have no dimensions in `octagon`.
+    pub(crate) octagon: Rc<Element>,
+    /// The unclosed result of the last widening, from which the next one must start.
+    widened: Option<Rc<Element>>,
+    /// The floating-point variables, which have no dimensions in `octagon`.
     pub(crate) floats: Rc<Floats>,
     /// Whether states are merged at this location.
     pub(crate) merging: bool,
@@ -32,28 +33,24 @@ impl PartialEq for OctagonState {
 
 impl fmt::Display for OctagonState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let show = |bound: Option<i128>| bound.map_or("?".to_owned(), |bound| bound.to_string());
-        let bounds = self.vars.iter().enumerate().map(|(dim, var)| {
-            let (low, high) = self.octagon.bounds(dim);
-            format!("{var}:{}..{}", show(low), show(high))
-        });
-        f.write_str(&bounds.chain(self.floats.shown()).collect::<Vec<_>>().join(" "))
+        let bounds = (0..).zip(self.vars()).map(|(dim, var)| format!("{var}:{}", self.bounds(dim)));
+        f.write_str(&bounds.chain(self.floats.describe()).collect::<Vec<_>>().join(" "))
     }
 }
 
 impl OctagonState {
     /// All concrete states, in a domain.
-    pub fn top(kind: Kind) -> Self {
+    pub fn top(kind: DomainKind) -> Self {
         Self {
             vars: Rc::new([]),
-            octagon: Rc::new(Numeric::new(kind)),
+            octagon: Rc::new(Element::new(kind)),
             widened: None,
             floats: Rc::new(Floats::top()),
             merging: true,
         }
     }
 
-    /// The same state; `merging` says whether states are merged where it is.
+    /// Sets whether the state may be merged.
     pub(crate) fn merging_here(self, merging: bool) -> Self {
         Self { merging, ..self }
     }
@@ -63,9 +60,14 @@ impl OctagonState {
         &self.vars
     }
 
-    /// The same, to keep while the state changes.
-    pub(crate) fn shared_vars(&self) -> Rc<[VarId]> {
-        Rc::clone(&self.vars)
+    /// The bounds of the type of each dimension.
+    pub(crate) fn types<'a>(&self, program: &'a Program) -> impl Fn(usize) -> Interval + use<'a> {
+        let vars = Rc::clone(&self.vars);
+        move |dim| Interval::of_type(program.var(vars[dim]).ty)
+    }
+
+    pub(crate) fn interval(&self, program: &Program, form: &Linear) -> Interval {
+        self.octagon.interval(form, &self.types(program))
     }
 
     /// The dimension of a variable.
@@ -73,12 +75,12 @@ impl OctagonState {
         self.vars.binary_search(&var).ok()
     }
 
-    /// The least and greatest value of a dimension, as far as they are known.
-    pub fn bounds(&self, dim: usize) -> (Option<i128>, Option<i128>) {
+    /// The values of a dimension.
+    pub fn bounds(&self, dim: usize) -> Interval {
         self.octagon.bounds(dim)
     }
 
-    /// Whether a run in which variables have the given values may be here; none is any value.
+    /// Whether the state is consistent with a partial assignment.
     pub fn contains(&self, program: &Program, value: &dyn Fn(VarId) -> Option<i128>) -> bool {
         let known = |var: VarId| value(var).and_then(|value| i64::try_from(value).ok());
         let dims: Vec<usize> =
@@ -87,130 +89,79 @@ impl OctagonState {
         self.octagon.project(&dims).contains(&point) && self.floats.contains(program, value)
     }
 
-    /// What the state says beyond the types of the variables, as expressions; sums and differences only where they fit into
-    /// 64 bits.
+    /// The constraints of [`Self::upper_bounds`] as conditions, except those that could overflow.
     pub fn facts(&self, program: &Program, exprs: &mut Exprs) -> Vec<ExprId> {
         const LONG: IntTy = IntTy { bits: 64, signed: true };
-        let mut facts = Vec::new();
-        let bounds: Vec<(i128, i128)> = self
-            .vars
-            .iter()
-            .enumerate()
-            .map(|(dim, &var)| {
-                let ty = program.var(var).ty;
-                let (low, high) = self.octagon.bounds(dim);
-                (low.unwrap_or(ty.min()).max(ty.min()), high.unwrap_or(ty.max()).min(ty.max()))
-            })
-            .collect();
-        for (&var, &(low, high)) in self.vars.iter().zip(&bounds) {
-            let ty = program.var(var).ty;
-            let value = exprs.var(var, ty);
-            let (least, greatest) = (exprs.constant(ty, low), exprs.constant(ty, high));
-            if low == high {
-                facts.push(exprs.cmp(CmpOp::Eq, value, least));
-                continue;
-            }
-            if low > ty.min() {
-                facts.push(exprs.cmp(CmpOp::Le, least, value));
-            }
-            if high < ty.max() {
-                facts.push(exprs.cmp(CmpOp::Le, value, greatest));
-            }
-        }
-        let fits = |value: i128| value >= LONG.min() && value <= LONG.max();
-        for (a, &(low_a, high_a)) in bounds.iter().enumerate() {
-            for (b, &(low_b, high_b)) in bounds.iter().enumerate().take(a) {
-                if low_a == high_a || low_b == high_b {
-                    continue;
+        let values = |var| {
+            let known = self.dim(var).map_or(Interval::TOP, |dim| self.bounds(dim));
+            known.meet(Interval::of_type(program.var(var).ty))
+        };
+        let fact = |(terms, bound): (Vec<(VarId, bool)>, i128)| {
+            let mut read = |var, ty| {
+                let value = exprs.var(var, program.var(var).ty);
+                exprs.cast(value, ty)
+            };
+            match terms[..] {
+                [(x, negative)] => {
+                    let ty = program.var(x).ty;
+                    let (value, limit) =
+                        (read(x, ty), exprs.constant(ty, if negative { -bound } else { bound }));
+                    Some(match values(x).as_constant() {
+                        Some(_) => exprs.cmp(CmpOp::Eq, value, limit),
+                        None if negative => exprs.cmp(CmpOp::Le, limit, value),
+                        None => exprs.cmp(CmpOp::Le, value, limit),
+                    })
                 }
-                for (plus_a, plus_b) in [(true, true), (true, false), (false, true), (false, false)]
-                {
-                    let factor = |plus| if plus { 1 } else { -1 };
-                    let sum = Linear {
-                        terms: vec![(b, factor(plus_b)), (a, factor(plus_a))],
-                        low: 0,
-                        high: 0,
-                    };
-                    let (_, bound) = self.octagon.range(&sum, &|dim| bounds[dim]);
-                    let ends = |plus, low: i128, high: i128| {
-                        if plus { (low, high) } else { (-high, -low) }
-                    };
-                    let (one, two) = (ends(plus_a, low_a, high_a), ends(plus_b, low_b, high_b));
-                    if bound >= one.1 + two.1 || !fits(one.0 + two.0) || !fits(one.1 + two.1) {
-                        continue;
-                    }
-                    let mut value = |dim: usize| {
-                        let var = exprs.var(self.vars[dim], program.var(self.vars[dim]).ty);
-                        exprs.cast(var, LONG)
-                    };
-                    let (x, y) = (value(a), value(b));
-                    let fact = match (plus_a, plus_b) {
-                        (true, true) | (false, false) => {
-                            let sum = exprs.binary(BinOp::Add, x, y);
-                            let limit = exprs.constant(LONG, if plus_a { bound } else { -bound });
-                            if plus_a {
-                                exprs.cmp(CmpOp::Le, sum, limit)
-                            } else {
-                                exprs.cmp(CmpOp::Le, limit, sum)
-                            }
-                        }
-                        (true, false) | (false, true) => {
-                            let (x, y) = if plus_a { (x, y) } else { (y, x) };
-                            let limit = exprs.constant(LONG, bound);
-                            let limit = exprs.binary(BinOp::Add, y, limit);
-                            exprs.cmp(CmpOp::Le, x, limit)
-                        }
-                    };
-                    facts.push(fact);
+                _ if !terms.iter().all(|term| values(term.0).abs().high < 1 << 61) => None,
+                [(x, false), (y, true)] | [(y, true), (x, false)] => {
+                    let (x, y, limit) = (read(x, LONG), read(y, LONG), exprs.constant(LONG, bound));
+                    let limit = exprs.binary(BinOp::Add, y, limit);
+                    Some(exprs.cmp(CmpOp::Le, x, limit))
+                }
+                _ => {
+                    let (x, y, negative) =
+                        (read(terms[1].0, LONG), read(terms[0].0, LONG), terms[0].1);
+                    let sum = exprs.binary(BinOp::Add, x, y);
+                    let limit = exprs.constant(LONG, if negative { -bound } else { bound });
+                    let (left, right) = if negative { (limit, sum) } else { (sum, limit) };
+                    Some(exprs.cmp(CmpOp::Le, left, right))
                 }
             }
-        }
+        };
+        // Unary constraints first, and lower bounds before upper bounds.
+        let mut bounds = self.upper_bounds(program);
+        bounds.sort_by_key(|(terms, _)| {
+            (terms.len(), terms[terms.len() - 1].0, terms.len() == 1 && !terms[0].1)
+        });
+        let mut facts: Vec<_> = bounds.into_iter().filter_map(fact).collect();
+        facts.dedup();
         facts
     }
 
-    /// Least upper bounds of variables and of sums of two, each negated where that is said, as far as they say more than the
-    /// types and than the bounds of single variables.
+    /// The octagonal constraints that neither the types nor unary constraints imply. Each is a sum
+    /// of one or two variables, negated where flagged, with its upper bound.
     pub fn upper_bounds(&self, program: &Program) -> Vec<(Vec<(VarId, bool)>, i128)> {
-        let limits = |dim: usize| {
-            let ty = program.var(self.vars[dim]).ty;
-            (ty.min(), ty.max())
-        };
-        let form = |terms: &[(usize, bool)]| Linear {
-            terms: terms
-                .iter()
-                .map(|&(dim, negative)| (dim, if negative { -1 } else { 1 }))
-                .collect(),
-            low: 0,
-            high: 0,
-        };
-        let most = |terms: &[(usize, bool)]| self.octagon.range(&form(terms), &limits).1;
+        let upper = |terms: &[_]| self.interval(program, &Linear::new(terms.to_vec())).high;
+        let signed = |dims| (0..dims).flat_map(|dim| [(dim, 1), (dim, -1)]);
         let mut found = Vec::new();
-        let sides = [false, true];
-        for a in 0..self.vars.len() {
-            for one in sides {
-                let bound = most(&[(a, one)]);
-                let (min, max) = limits(a);
-                if bound < if one { -min } else { max } {
-                    found.push((vec![(self.vars[a], one)], bound));
-                }
-                for (b, two) in (0..a).flat_map(|b| sides.map(|two| (b, two))) {
-                    let bound = most(&[(b, two), (a, one)]);
-                    if bound < most(&[(a, one)]) + most(&[(b, two)]) {
-                        found.push((vec![(self.vars[b], two), (self.vars[a], one)], bound));
-                    }
-                }
-            }
+        let mut add = |terms: &[(usize, i128)], implied| {
+            let vars = terms.iter().map(|&(dim, sign)| (self.vars[dim], sign < 0));
+            found.extend((upper(terms) < implied).then(|| (vars.collect(), upper(terms))));
+        };
+        for a in signed(self.vars.len()) {
+            add(&[a], (self.types(program)(a.0) * Interval::constant(a.1)).high);
+            signed(a.0).for_each(|b| add(&[b, a], upper(&[a]) + upper(&[b])));
         }
         found
     }
 
-    /// The octagon, to be changed.
-    pub(crate) fn change(&mut self) -> &mut Numeric {
+    /// Copy-on-write access to the element.
+    pub(crate) fn change(&mut self) -> &mut Element {
         self.widened = None;
         Rc::make_mut(&mut self.octagon)
     }
 
-    /// The dimension of a variable, which gets one if it has none.
+    /// The dimension of a variable, created on demand.
     pub(crate) fn make_dim(&mut self, var: VarId, ty: IntTy) -> usize {
         match self.vars.binary_search(&var) {
             Ok(dim) => dim,
@@ -224,19 +175,10 @@ impl OctagonState {
                 if dim != last {
                     *octagon = octagon.project(&order);
                 }
-                in_range(octagon, dim, ty);
+                octagon.limit(dim, Interval::of_type(ty));
                 self.vars = vars.into();
                 dim
             }
-        }
-    }
-
-    /// Forgets the dimension of a variable, if it has one among the integers.
-    pub(crate) fn forget_integer(&mut self, var: VarId) {
-        if self.dim(var).is_some() {
-            let floats = Rc::clone(&self.floats);
-            self.forget(&|other| other == var);
-            self.floats = floats;
         }
     }
 
@@ -254,8 +196,8 @@ impl OctagonState {
         }
     }
 
-    /// Whether this state stands for no more than the other one.
-    pub(crate) fn leq(&self, greater: &OctagonState, program: &Program) -> bool {
+    /// A sufficient condition for inclusion.
+    pub(crate) fn leq(&self, greater: &Self, program: &Program) -> bool {
         if self.octagon.is_empty() {
             return true;
         }
@@ -265,7 +207,7 @@ impl OctagonState {
         if self.vars == greater.vars {
             return self.octagon.leq(&greater.octagon);
         }
-        // What this state says nothing about is in the range of its type.
+        // A variable without a dimension is bounded by its type.
         let mut lesser = self.clone();
         greater.vars.iter().for_each(|&var| {
             lesser.make_dim(var, program.var(var).ty);
@@ -274,16 +216,16 @@ impl OctagonState {
         lesser.octagon.leq(&greater.octagon)
     }
 
-    /// Both states over the variables that both know.
-    fn common(&self, other: &OctagonState) -> (OctagonState, OctagonState) {
+    /// Projects both states onto their common variables.
+    fn common(&self, other: &Self) -> (Self, Self) {
         let (mut one, mut two) = (self.clone(), other.clone());
         one.forget(&|var| other.dim(var).is_none());
         two.forget(&|var| self.dim(var).is_none());
         (one, two)
     }
 
-    /// What both states say together; of floating-point variables what this one says.
-    pub(crate) fn meet(&self, other: &OctagonState, program: &Program) -> OctagonState {
+    /// The intersection; floating-point constraints come from `self` only.
+    pub(crate) fn meet(&self, other: &Self, program: &Program) -> Self {
         let (mut one, mut two) = (self.clone(), other.clone());
         for &var in other.vars() {
             one.make_dim(var, program.var(var).ty);
@@ -291,54 +233,39 @@ impl OctagonState {
         for &var in self.vars() {
             two.make_dim(var, program.var(var).ty);
         }
-        OctagonState { octagon: Rc::new(one.octagon.meet(&two.octagon)), widened: None, ..one }
+        Self { octagon: Rc::new(one.octagon.meet(&two.octagon)), widened: None, ..one }
     }
 
-    /// The smallest state around both.
-    pub(crate) fn join(&self, other: &OctagonState) -> OctagonState {
+    /// An upper bound.
+    pub(crate) fn join(&self, other: &Self) -> Self {
         let (one, two) = self.common(other);
         if self.octagon.is_empty() || other.octagon.is_empty() {
             return if self.octagon.is_empty() { other.clone() } else { self.clone() };
         }
         let floats = Rc::new(self.floats.join(&other.floats));
-        OctagonState {
-            octagon: Rc::new(one.octagon.join(&two.octagon)),
-            widened: None,
-            floats,
-            ..one
-        }
+        Self { octagon: Rc::new(one.octagon.join(&two.octagon)), widened: None, floats, ..one }
     }
 
-    /// A state around both; going on like this ends.
-    pub(crate) fn widen(
-        &self,
-        new: &OctagonState,
-        thresholds: &Thresholds,
-        program: &Program,
-    ) -> OctagonState {
+    /// Widening with thresholds; iteration stabilises.
+    pub(crate) fn widen(&self, new: &Self, thresholds: &Thresholds, program: &Program) -> Self {
         let (one, two) = self.common(new);
         let left = one.widened.as_ref().unwrap_or(&one.octagon);
         let widened = left.widen(&one.octagon.join(&two.octagon), &thresholds.integers);
         let mut closed = widened.clone();
         closed.close();
         for (dim, &var) in one.vars.iter().enumerate() {
-            in_range(&mut closed, dim, program.var(var).ty);
+            closed.limit(dim, Interval::of_type(program.var(var).ty));
         }
         let floats = Rc::new(self.floats.widen(&new.floats, &thresholds.floats));
-        OctagonState { octagon: Rc::new(closed), widened: Some(Rc::new(widened)), floats, ..one }
+        Self { octagon: Rc::new(closed), widened: Some(Rc::new(widened)), floats, ..one }
     }
 }
 
-/// Where widening stops before it gives up a bound; ascending.
+/// Widening thresholds in ascending order.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Thresholds {
     /// Bounds of integers.
     pub integers: Vec<i64>,
     /// Bounds of floating-point numbers.
     pub floats: Vec<f64>,
-}
-
-/// The dimension holds a value of the type.
-pub(crate) fn in_range(octagon: &mut Numeric, dim: usize, ty: IntTy) {
-    octagon.limit(dim, ty.min(), ty.max());
 }

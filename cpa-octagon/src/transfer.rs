@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The effect of steps on octagons over machine integers (document 001, section 3.1).
-//!
-//! Assignments and tests of linear forms are exact as far as octagons are; of others the intervals are kept. Memory is not
-//! modelled: what is loaded has any value.
+//! The transfer relation over machine integers (Stieglmaier, 2014, section 3.1). Memory is not
+//! modelled: a load yields an arbitrary value.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -11,41 +9,40 @@ use std::sync::Arc;
 use cfa::liveness::Dying;
 use cfa::{CmpOp, EdgeId, ExprId, ExprKind, HavocOrigin, Op, Program, Scope, VarId};
 use cpa_core::Step;
+use cpa_core::evaluator::Evaluator;
+use numeric::Interval;
 
-use crate::floats::beside;
-use crate::linear::{Linear, View};
-use crate::numeric::Kind;
+use crate::domain::DomainKind;
+use crate::floats::classes;
+use crate::linear::Linear;
+use crate::linearisation::{Lineariser, Value};
 use crate::state::{OctagonState, Thresholds};
 
 /// The variables that are tracked; none means all.
 pub type Tracked = Option<Rc<BTreeSet<VarId>>>;
 
-/// The meaning of a program over octagons; shared by the analysis and its refiner.
+/// The transfer relation, shared by the analysis, its reducer and its refiner.
 #[derive(Debug)]
 pub struct Transfer {
     pub(crate) program: Arc<Program>,
     dying: Dying,
     floats: bool,
-    kind: Kind,
-}
-
-fn tracks(tracked: &Tracked, var: VarId) -> bool {
-    tracked.as_ref().is_none_or(|tracked| tracked.contains(&var))
+    kind: DomainKind,
 }
 
 impl Transfer {
     /// Prepares a program.
     pub fn new(program: Arc<Program>) -> Self {
-        Self { dying: Dying::new(&program), program, floats: false, kind: Kind::Octagon }
+        Self { dying: Dying::new(&program), program, floats: false, kind: DomainKind::Octagon }
     }
 
-    /// The same with floating-point variables, if `floats` says so; otherwise they have any value.
+    /// Sets whether floating-point variables are tracked.
     pub fn with_floats(self, floats: bool) -> Self {
         Self { floats, ..self }
     }
 
-    /// The same in a domain.
-    pub fn with_domain(self, kind: Kind) -> Self {
+    /// Selects the domain of the integer variables.
+    pub fn with_domain(self, kind: DomainKind) -> Self {
         Self { kind, ..self }
     }
 
@@ -59,14 +56,12 @@ impl Transfer {
         &self.program
     }
 
-    /// Where widening may stop: at the constants of conditions and beside them, if they are few. Ascending.
+    /// Widening thresholds: a bounded number of constants from conditions, and their neighbours.
     pub fn thresholds(&self) -> Thresholds {
-        const MOST: usize = 60;
+        const MAX_CONSTANTS: usize = 60;
         let exprs = &self.program.exprs;
         let mut constants = BTreeSet::new();
         let mut floats: Vec<f64> = Vec::new();
-        let nothing = self.top();
-        let view = self.view(&nothing);
         let mut open: Vec<ExprId> = Vec::new();
         for edge in &self.program.edges {
             if let Op::Assume { cond, truth: true } = edge.op {
@@ -79,15 +74,12 @@ impl Transfer {
                     constants
                         .extend([left, right].into_iter().filter_map(|side| exprs.as_const(side)));
                 }
-                ExprKind::FloatCmp(_, ty, left, right) if floats.len() < 6 * MOST => {
-                    for side in [left, right] {
-                        if let Some(value) = view.float(side, ty).only_finite()
-                            && value.low == value.high
-                        {
-                            floats.extend(
-                                beside(ty, value.low).into_iter().flat_map(|value| [value, -value]),
-                            );
-                        }
+                ExprKind::FloatCmp(_, ty, left, right) if floats.len() < 6 * MAX_CONSTANTS => {
+                    for x in [left, right].into_iter().filter_map(|side| exprs.as_const(side)) {
+                        let x = ty.decode(x);
+                        floats.extend(
+                            [ty.next_down(x), x, ty.next_up(x)].iter().flat_map(|&x| [x, -x]),
+                        );
                     }
                 }
                 ExprKind::And(left, right) | ExprKind::Or(left, right) => {
@@ -101,11 +93,11 @@ impl Transfer {
         let mut constants: Vec<i128> =
             constants.into_iter().filter(|value| value.abs() < 1 << 40).collect();
         constants.sort_unstable_by_key(|value| value.abs());
-        constants.truncate(MOST);
+        constants.truncate(MAX_CONSTANTS);
         // Lower bounds have the other sign.
-        let beside = constants.iter().flat_map(|value| [value - 1, *value, value + 1]);
+        let neighbours = constants.iter().flat_map(|value| [value - 1, *value, value + 1]);
         let mut thresholds: Vec<i64> =
-            beside.flat_map(|value| [value as i64, -value as i64]).collect();
+            neighbours.flat_map(|value| [value as i64, -value as i64]).collect();
         thresholds.sort_unstable();
         thresholds.dedup();
         floats.retain(|value| value.is_finite());
@@ -114,281 +106,183 @@ impl Transfer {
         Thresholds { integers: thresholds, floats }
     }
 
-    /// The local variables that nobody reads behind a call.
-    pub(crate) fn dead_behind(&self, call: EdgeId) -> &[VarId] {
+    /// The locals that are dead after a call.
+    pub(crate) fn dead_after(&self, call: EdgeId) -> &[VarId] {
         self.dying.behind(call)
     }
 
-    fn view<'a>(&'a self, state: &'a OctagonState) -> View<'a> {
-        View { program: &self.program, state }
+    fn view<'a>(&'a self, state: &'a OctagonState) -> Lineariser<'a> {
+        Lineariser { program: &self.program, state }
     }
 
-    /// The least and greatest value of an expression.
-    pub fn interval(&self, state: &OctagonState, expr: ExprId) -> (i128, i128) {
-        let view = self.view(state);
-        view.range(&view.linear(expr))
+    /// The values of an expression, read as integers.
+    pub fn interval(&self, state: &OctagonState, expr: ExprId) -> Interval {
+        state.interval(&self.program, &self.view(state).eval(expr, None).linear())
     }
 
-    /// The states after a step, which stand for all that is possible together; none if the step is not possible. There are
-    /// several where a floating-point variable takes any value: they are finite, infinite, or not a number.
+    fn tracks(&self, tracked: &Tracked, var: VarId) -> bool {
+        (self.floats || self.program.var(var).float.is_none())
+            && tracked.as_ref().is_none_or(|tracked| tracked.contains(&var))
+    }
+
+    /// The successors along a step; empty if it is infeasible. A floating-point input splits the
+    /// state into the finite case, NaN and the two infinities.
     pub fn post(&self, state: &OctagonState, step: Step, tracked: &Tracked) -> Vec<OctagonState> {
-        if let (Step::Edge(id), Op::Havoc { var, origin }) =
-            (step, &self.program.edge(step.edge()).op)
-            && !matches!(origin, HavocOrigin::Uninitialised)
-            && self.floats
-            && tracks(tracked, *var)
-            && let Some(ty) = self.program.var(*var).float
-        {
-            let mut before = state.clone();
-            before.forget(&|other| other == *var);
-            let dead = self.dying.behind(id);
-            let split = before.floats.split(*var, ty);
-            let mut states: Vec<OctagonState> = Vec::new();
-            for floats in split {
-                let mut next = before.clone();
-                next.floats = Rc::new(floats);
-                next.forget(&|var| dead.contains(&var));
-                if !states.contains(&next) {
-                    states.push(next);
-                }
+        let (program, mut next) = (&self.program, state.clone());
+        let mut dead = self.dying.behind(step.edge());
+        let op = &program.edge(step.edge()).op;
+        match *op {
+            Op::Assume { cond, truth } => match self.assume(next, cond, truth, tracked) {
+                Some(state) => next = state,
+                None => return Vec::new(),
+            },
+            Op::Assign { var, value } => self.assign(&mut next, var, value, tracked),
+            Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. } => {
+                next.forget(&|other| other == var)
             }
-            return states;
-        }
-        self.post_one(state, step, tracked).into_iter().collect()
-    }
-
-    fn post_one(
-        &self,
-        state: &OctagonState,
-        step: Step,
-        tracked: &Tracked,
-    ) -> Option<OctagonState> {
-        let mut next = state.clone();
-        match (step, &self.program.edge(step.edge()).op) {
-            (Step::Edge(_), Op::Assume { cond, truth }) => {
-                next = self.test(&next, *cond, *truth, tracked)
-            }
-            (Step::Edge(_), Op::Assign { var, value }) => {
-                self.set(&mut next, *var, *value, tracked)
-            }
-            (
-                Step::Edge(_),
-                Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. },
-            ) => {
-                next.forget(&|other| other == *var);
-            }
-            (Step::Enter(_), Op::Call { callee, args, .. }) => {
-                let local = |var: VarId| self.program.var(var).scope == Scope::Local(*callee);
-                if args.iter().any(|&arg| self.program.exprs.vars(arg).into_iter().any(local)) {
-                    // The callee calls itself: its parameters and the variables in the arguments have the same names.
-                    let passed: Vec<(i128, i128)> =
-                        args.iter().map(|&arg| self.interval(&next, arg)).collect();
-                    next.forget(&local);
-                    next.forget(&|var| self.program.func(*callee).params.contains(&var));
-                    for (&param, (low, high)) in
-                        self.program.func(*callee).params.iter().zip(passed)
-                    {
-                        self.assign(&mut next, param, &Linear::interval(low, high), tracked);
-                    }
-                    return (!next.octagon.is_empty()).then_some(next);
-                }
-                // Otherwise parameters are no variables of the caller.
-                for (&param, &arg) in self.program.func(*callee).params.iter().zip(args) {
-                    self.set(&mut next, param, arg, tracked);
-                }
-                let unread = self.dying.unread_params(*callee);
-                next.forget(&|var| unread.contains(&var));
-                return (!next.octagon.is_empty()).then_some(next);
-            }
-            (Step::Leave(_), Op::Call { callee, result, .. }) => {
-                if let (Some(result), Some(ret)) = (result, self.program.func(*callee).ret) {
-                    if let (true, Some(ty)) = (self.floats, self.program.var(*result).float) {
-                        let same = self.program.var(ret).float == Some(ty);
-                        let value = next.floats.value(ret, ty);
-                        let value = (same && tracks(tracked, *result)).then_some(value);
-                        Rc::make_mut(&mut next.floats).assign(*result, value);
-                    }
-                    let form = match next.dim(ret) {
-                        Some(dim) => Linear { terms: vec![(dim, 1)], low: 0, high: 0 },
-                        None => {
-                            let ty = self.program.var(ret).ty;
-                            Linear::interval(ty.min(), ty.max())
+            Op::Call { callee, ref args, result } => {
+                let local = |var: VarId| program.var(var).scope == Scope::Local(callee);
+                let passed = program.func(callee).params.iter().copied().zip(args.iter().copied());
+                if let Step::Leave(_) = step {
+                    match result.zip(program.func(callee).ret) {
+                        Some((result, ret)) => {
+                            let value = self.view(state).variable(ret, program.var(ret).ty);
+                            self.set(&mut next, result, value, tracked);
                         }
-                    };
-                    self.assign(&mut next, *result, &form, tracked);
+                        None => next.forget(&|var| Some(var) == result),
+                    }
+                    // In a recursive call the result is a local of the callee too.
+                    next.forget(&|var| local(var) && Some(var) != result);
+                } else if args.iter().any(|&arg| program.exprs.vars(arg).into_iter().any(local)) {
+                    // Recursion: the arguments mention the callee's variables, so pass intervals.
+                    next.forget(&local);
+                    for (param, arg) in passed.filter(|&(p, _)| program.var(p).float.is_none()) {
+                        self.set(
+                            &mut next,
+                            param,
+                            Value::Int(self.interval(state, arg).into()),
+                            tracked,
+                        );
+                    }
+                    dead = &[];
+                } else {
+                    passed.for_each(|(param, arg)| self.assign(&mut next, param, arg, tracked));
+                    dead = self.dying.unread_params(callee);
                 }
-                // In a recursive function the result is a variable of the same name space.
-                next.forget(&|var| {
-                    self.program.var(var).scope == Scope::Local(*callee) && Some(var) != *result
-                });
             }
-            (Step::Edge(_) | Step::Enter(_) | Step::Leave(_), _) => {}
+            Op::Skip
+            | Op::Store { .. }
+            | Op::Zero { .. }
+            | Op::Free { .. }
+            | Op::Unsupported { .. } => {}
         }
         if next.octagon.is_empty() {
-            return None;
+            return Vec::new();
         }
-        let dead = self.dying.behind(step.edge());
         next.forget(&|var| dead.contains(&var));
-        Some(next)
+        if let Op::Havoc { var, ref origin } = *op
+            && let Some(ty) = program.var(var).float
+            && *origin != HavocOrigin::Uninitialised
+            && self.tracks(tracked, var)
+            && !dead.contains(&var)
+        {
+            return Vec::from(classes(ty).map(|class| {
+                let mut case = next.clone();
+                self.set(&mut case, var, Value::Float(class.into()), tracked);
+                case
+            }));
+        }
+        vec![next]
     }
 
-    /// The value of an expression as a form. Variables that nothing is known about get a dimension, so that something can be
-    /// related to them.
-    fn related(&self, state: &mut OctagonState, expr: ExprId, tracked: &Tracked) -> Linear {
+    /// Gives each tracked integer variable of an expression a dimension, so that it can be related.
+    fn add_dims(&self, state: &mut OctagonState, expr: ExprId, tracked: &Tracked) {
         for var in self.program.exprs.vars(expr) {
-            let data = self.program.var(var);
-            if tracks(tracked, var) && data.float.is_none() {
-                state.make_dim(var, data.ty);
+            if self.tracks(tracked, var) && self.program.var(var).float.is_none() {
+                state.make_dim(var, self.program.var(var).ty);
             }
         }
-        self.view(state).linear(expr)
     }
 
-    /// The variable takes the value of an expression.
-    fn set(&self, state: &mut OctagonState, var: VarId, value: ExprId, tracked: &Tracked) {
-        if let (true, Some(ty)) = (self.floats, self.program.var(var).float) {
-            let value = tracks(tracked, var).then(|| self.view(state).float(value, ty));
-            state.forget_integer(var);
-            Rc::make_mut(&mut state.floats).assign(var, value);
-            return;
+    fn assign(&self, state: &mut OctagonState, var: VarId, value: ExprId, tracked: &Tracked) {
+        let format = self.program.var(var).float;
+        if format.is_none() {
+            self.add_dims(state, value, tracked);
         }
-        let form = self.related(state, value, tracked);
-        self.assign(state, var, &form, tracked);
+        let value = self.view(state).eval(value, format);
+        self.set(state, var, value, tracked);
     }
 
-    fn assign(&self, state: &mut OctagonState, var: VarId, form: &Linear, tracked: &Tracked) {
-        let ty = self.program.var(var).ty;
-        let (low, high) = self.view(state).range(form);
-        let float = self.floats && self.program.var(var).float.is_some();
-        if float {
-            // What is known of it is in the other octagon.
-            state.forget_integer(var);
-            return;
+    fn set(&self, state: &mut OctagonState, var: VarId, value: Value, tracked: &Tracked) {
+        let data = self.program.var(var);
+        if !self.tracks(tracked, var) {
+            return state.forget(&|other| other == var);
         }
-        if !tracks(tracked, var) || (form.terms.is_empty() && low <= ty.min() && high >= ty.max()) {
-            state.forget(&|other| other == var);
-            return;
+        if let Some(ty) = data.float {
+            let value = self.view(state).float(&value, ty);
+            return Rc::make_mut(&mut state.floats).assign(var, value);
         }
-        // A new dimension moves the others, but not their order.
-        let vars: Vec<VarId> = form.terms.iter().map(|term| state.vars()[term.0]).collect();
-        let dim = state.make_dim(var, ty);
-        let mut moved = form.clone();
-        for (term, var) in moved.terms.iter_mut().zip(vars) {
-            term.0 = state.dim(var).expect("nothing was forgotten");
+        let form = value.linear();
+        if form == Interval::of_type(data.ty).into() {
+            return state.forget(&|other| other == var);
         }
-        let vars = state.shared_vars();
-        let limits = |dim: usize| self.limits(vars[dim]);
-        state.change().assign(dim, &moved, &limits);
+        // A new dimension shifts the later ones.
+        let (new, dim) = (state.dim(var).is_none(), state.make_dim(var, data.ty));
+        let terms = form.terms().iter().map(|&(at, by)| (at + usize::from(new && at >= dim), by));
+        let types = state.types(&self.program);
+        state.change().assign(dim, &Linear::new(terms.collect()).shifted(form.offset), &types);
     }
 
-    /// The limits of a variable's type.
-    fn limits(&self, var: VarId) -> (i128, i128) {
-        let ty = self.program.var(var).ty;
-        (ty.min(), ty.max())
-    }
-
-    /// The part of a state where an expression is non-zero (`truth`) or zero.
-    fn test(
+    /// The part of a state in which a condition has the value `truth`; `None` if it is empty.
+    fn assume(
         &self,
-        state: &OctagonState,
+        mut state: OctagonState,
         id: ExprId,
         truth: bool,
         tracked: &Tracked,
-    ) -> OctagonState {
+    ) -> Option<OctagonState> {
         let exprs = &self.program.exprs;
-        if state.octagon.is_empty() {
-            return state.clone();
-        }
-        match exprs.get(id).kind {
-            ExprKind::Not(arg) => self.test(state, arg, !truth, tracked),
-            ExprKind::And(left, right) | ExprKind::Or(left, right) => {
-                let conjunction = matches!(exprs.get(id).kind, ExprKind::And(..));
-                let first = self.test(state, left, truth, tracked);
-                if conjunction == truth {
-                    return self.test(&first, right, truth, tracked);
-                }
-                let other = self.test(state, left, !truth, tracked);
-                let second = self.test(&other, right, truth, tracked);
-                match (first.octagon.is_empty(), second.octagon.is_empty()) {
-                    (true, _) => second,
-                    (_, true) => first,
-                    (false, false) => first.join(&second),
-                }
+        let assume = |state, id, truth| self.assume(state, id, truth, tracked);
+        let (op, left, right) = match (exprs.get(id).kind.clone(), truth) {
+            (ExprKind::Not(arg), _) => return assume(state, arg, !truth),
+            (ExprKind::Cast(arg), _) if exprs.ty(arg).bits <= exprs.ty(id).bits => {
+                return assume(state, arg, truth);
             }
-            ExprKind::Cmp(op, left, right) => {
-                let (op, left, right) = op.holding(left, right, truth);
-                self.compare(state, op, &[left, right], tracked)
+            (ExprKind::And(left, right), true) | (ExprKind::Or(left, right), false) => {
+                return assume(assume(state, left, truth)?, right, truth);
             }
-            ExprKind::FloatCmp(op, ty, left, right) => {
-                let view = self.view(state);
-                let (left, right) = (view.float(left, ty), view.float(right, ty));
-                let mut next = state.clone();
-                if state.floats.decide(op, &left, &right) == Some(!truth) {
-                    next.change().make_empty();
-                } else if let (Some(left), Some(right)) = (left.only_finite(), right.only_finite())
-                {
-                    let floats = Rc::make_mut(&mut next.floats);
-                    floats.assume(op, ty, &left, &right, truth);
-                    if floats.is_empty() {
-                        next.change().make_empty();
-                    }
-                }
-                next
+            (ExprKind::And(left, right) | ExprKind::Or(left, right), _) => {
+                let first = assume(state.clone(), left, truth);
+                let second = assume(state, left, !truth).and_then(|s| assume(s, right, truth));
+                return first.into_iter().chain(second).reduce(|a, b| a.join(&b));
             }
-            ExprKind::Cast(arg) if exprs.ty(arg).bits <= exprs.ty(id).bits => {
-                self.test(state, arg, truth, tracked)
+            (ExprKind::FloatCmp(op, ty, left, right), _) => {
+                let view = self.view(&state);
+                let [a, b] = [left, right].map(|side| view.float(&view.eval(side, Some(ty)), ty));
+                let finite = a.interval.is_finite() && b.interval.is_finite();
+                let feasible = state.floats.compare(op, a, b) != Some(!truth)
+                    && (!finite || Rc::make_mut(&mut state.floats).assume(op.holding(a, b, truth)));
+                return feasible.then_some(state);
             }
-            _ => self.compare(state, if truth { CmpOp::Ne } else { CmpOp::Eq }, &[id], tracked),
-        }
-    }
-
-    /// The part of a state where the first operand compares to the second one, or to 0.
-    fn compare(
-        &self,
-        state: &OctagonState,
-        op: CmpOp,
-        operands: &[ExprId],
-        tracked: &Tracked,
-    ) -> OctagonState {
-        let mut next = state.clone();
-        for &operand in operands {
-            self.related(&mut next, operand, tracked);
-        }
-        let view = self.view(&next);
-        let mut form = view.linear(operands[0]);
-        if let Some(&right) = operands.get(1) {
-            form = form.minus(&view.linear(right));
-        }
-        let one = Linear::interval(1, 1);
-        match op {
-            CmpOp::Lt => self.at_most_zero(&mut next, &form.plus(&one)),
-            CmpOp::Le => self.at_most_zero(&mut next, &form),
-            CmpOp::Eq => {
-                let (low, high) = view.range(&form);
-                if low > 0 || high < 0 {
-                    next.change().make_empty();
-                } else {
-                    let vars = next.shared_vars();
-                    next.change().equal_zero(&form, &|dim| self.limits(vars[dim]));
-                }
+            (ExprKind::Cmp(op, left, right), _) => op.holding(Some(left), Some(right), truth),
+            _ => CmpOp::Ne.holding(Some(id), None, truth),
+        };
+        self.add_dims(&mut state, id, tracked);
+        let (zero, one) = (Interval::constant(0), Interval::constant(1));
+        let [left, right] = [left, right]
+            .map(|side| side.map_or(zero.into(), |id| self.view(&state).eval(id, None).linear()));
+        let (form, types) = (left.plus(-1, &right), state.types(&self.program));
+        let values = state.interval(&self.program, &form);
+        values.assume(op, zero)?;
+        match (op, values.low, values.high) {
+            (CmpOp::Eq, ..) => state.change().equal_zero(&form, &types),
+            (CmpOp::Le, ..) => state.change().at_most_zero(&form, &types),
+            (CmpOp::Lt, ..) | (CmpOp::Ne, _, 0) => {
+                state.change().at_most_zero(&form.shifted(one), &types)
             }
-            CmpOp::Ne => match view.range(&form) {
-                (0, 0) if form.low == form.high => self.at_most_zero(&mut next, &one),
-                (0, _) => self.at_most_zero(&mut next, &one.minus(&form)),
-                (_, 0) => self.at_most_zero(&mut next, &form.plus(&one)),
-                _ => {}
-            },
+            (CmpOp::Ne, 0, _) => state.change().at_most_zero(&form.times(-1).shifted(one), &types),
+            (CmpOp::Ne, ..) => {}
         }
-        next
-    }
-
-    /// Adds that a form is at most 0.
-    fn at_most_zero(&self, state: &mut OctagonState, form: &Linear) {
-        let view = self.view(state);
-        if view.range(form).0 > 0 {
-            return state.change().make_empty();
-        }
-        let vars = state.shared_vars();
-        state.change().at_most_zero(form, &|dim| self.limits(vars[dim]));
+        (!state.octagon.is_empty()).then_some(state)
     }
 }

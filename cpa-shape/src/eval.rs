@@ -1,28 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Values of expressions: numbers, addresses relative to objects, and ranges of what is not known.
+//! Expression evaluation in a memory graph, and resolution of addresses to objects.
 
-use cfa::bounds::binary_bounds;
-use cfa::eval::{binary_value, cmp_value, unary_value};
-use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, MARGIN, Program, VarId, floats};
+use cfa::{BinOp, CmpOp, Expr, ExprId, ExprKind, IntTy, MARGIN, Program, VarId};
+use cpa_core::evaluator::Evaluator;
+use numeric::machine::cmp_value;
+use numeric::{Interval, ValueInterval};
 
 use crate::cpa::ShapeOptions;
 use crate::graph::{End, Graph, Kind, ObjectId, Pointer, Symbol, Value};
 use crate::range::Range;
 
-/// Bigger expressions, as trees, are not looked into.
-const BIG: u32 = 4096;
-
-/// What an expression is.
+/// The abstract value of an expression.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Computed {
     Value(Value),
-    /// Some number of a range.
+    /// An anonymous integer within bounds.
     Among(Range),
-    /// Some number between two sums with an unknown number, which are in the range of the type.
+    /// A symbol plus an offset; the sum does not overflow.
     Near(Near),
 }
 
-/// An unknown number plus at least and at most other numbers.
+/// A symbol plus an offset in `low..=high`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Near {
     pub(crate) symbol: Symbol,
@@ -31,7 +29,7 @@ pub(crate) struct Near {
 }
 
 impl Computed {
-    /// An unknown number, or what is near one.
+    /// The value as a symbol plus an offset.
     pub(crate) fn near(&self) -> Option<Near> {
         match self {
             Computed::Value(Value::Unknown(symbol)) => {
@@ -43,13 +41,7 @@ impl Computed {
     }
 }
 
-impl From<bool> for Computed {
-    fn from(truth: bool) -> Self {
-        Computed::Value(Value::Int(i128::from(truth)))
-    }
-}
-
-/// Evaluation in a graph, where variables whose values are not known get symbols.
+/// Evaluates in a graph. Reading an unconstrained variable binds it to a fresh symbol.
 pub(crate) struct Eval<'a> {
     pub(crate) program: &'a Program,
     pub(crate) sizes: &'a [u32],
@@ -57,14 +49,62 @@ pub(crate) struct Eval<'a> {
     pub(crate) graph: &'a mut Graph,
 }
 
+impl Evaluator for Eval<'_> {
+    type Value = Computed;
+
+    fn variable(&mut self, var: VarId, _ty: IntTy) -> Computed {
+        Computed::Value(self.var(var))
+    }
+
+    fn embed(&self, interval: ValueInterval) -> Computed {
+        match interval.as_constant() {
+            Some(value) => Computed::Value(Value::Int(value)),
+            None => Computed::Among(interval.integers().into()),
+        }
+    }
+
+    fn bounds(&self, value: &Computed, ty: IntTy) -> ValueInterval {
+        ValueInterval::Int(self.range(value).bounds().wrap(ty))
+    }
+
+    fn apply(&mut self, expr: &Expr, operands: &[Computed]) -> Option<Computed> {
+        let top = self.embed(ValueInterval::top(expr.ty));
+        match (&expr.kind, operands) {
+            _ if operands.iter().all(|value| matches!(value, Computed::Value(Value::Int(_)))) => {
+                None
+            }
+            (&ExprKind::Cmp(op, ..), [left, right]) => {
+                Some(self.embed(ValueInterval::from_truth(self.compare(op, left, right))))
+            }
+            (ExprKind::FloatCmp(..), _) => None,
+            (&ExprKind::Binary(op, ..), [left, right]) => {
+                self.binary(op, expr.ty, left, right).or(Some(top))
+            }
+            // A pointer survives a change of signedness, which only affects ordering across
+            // objects and widening casts. Neither is interpreted.
+            (ExprKind::Cast(_), [arg]) if is_pointer(arg) => {
+                Some(if self.has_pointer_width(expr.ty) { arg.clone() } else { top })
+            }
+            (ExprKind::Cast(_), [arg]) if self.range(arg).fits(expr.ty) => Some(arg.clone()),
+            // More precise numbers would only multiply the graphs.
+            _ => Some(top),
+        }
+    }
+
+    fn join(&self, yes: &Computed, no: &Computed, ty: IntTy) -> Option<Computed> {
+        let hull = self.range(yes).hull(&self.range(no));
+        if yes == no { Some(yes.clone()) } else { hull.fits(ty).then_some(Computed::Among(hull)) }
+    }
+
+    fn is_nonzero(&self, value: &Computed, _ty: IntTy) -> Option<bool> {
+        self.compare(CmpOp::Ne, value, &Computed::Value(Value::Int(0)))
+    }
+}
+
 impl Eval<'_> {
     /// The value of an expression.
     pub(crate) fn eval(&mut self, id: ExprId) -> Computed {
-        if self.sizes[id.index()] > BIG {
-            Computed::Among(Range::of(self.program.exprs.ty(id)))
-        } else {
-            self.compute(id)
-        }
+        self.evaluate(&self.program.exprs, id)
     }
 
     /// The value of an expression, with a symbol if it is not known.
@@ -85,8 +125,7 @@ impl Eval<'_> {
     }
 
     fn near_range(&self, symbol: Symbol, low: i128, high: i128) -> Range {
-        let range = self.graph.range(symbol);
-        Range::between(range.low() + low, range.high() + high).expect("the bounds are in order")
+        (self.graph.range(symbol).bounds() + Interval::new(low, high)).into()
     }
 
     /// The value of a variable.
@@ -99,7 +138,7 @@ impl Eval<'_> {
         value
     }
 
-    /// The numbers that a value may be; addresses may be any.
+    /// The integers that a value may equal; an address is unconstrained.
     pub(crate) fn range(&self, result: &Computed) -> Range {
         match result {
             Computed::Among(range) => range.clone(),
@@ -110,176 +149,69 @@ impl Eval<'_> {
         }
     }
 
-    // Recursion is fine: the lowering bounds the depth of expressions, and the size is bounded above.
-    fn compute(&mut self, id: ExprId) -> Computed {
-        let expr = self.program.exprs.get(id);
-        let ty = expr.ty;
-        match expr.kind {
-            ExprKind::Const(value) => Computed::Value(Value::Int(value)),
-            ExprKind::Var(var) => Computed::Value(self.var(var)),
-            ExprKind::Cast(arg) => {
-                let arg = self.compute(arg);
-                self.cast(arg, ty)
-            }
-            ExprKind::Unary(op, arg) => match self.compute(arg) {
-                Computed::Value(Value::Int(arg)) => {
-                    Computed::Value(Value::Int(unary_value(op, ty, arg)))
-                }
-                _ => Computed::Among(Range::of(ty)),
-            },
-            ExprKind::Binary(op, left, right) => {
-                let (left, right) = (self.compute(left), self.compute(right));
-                self.binary(op, ty, &left, &right)
-            }
-            ExprKind::Cmp(op, left, right) => {
-                let (left, right) = (self.compute(left), self.compute(right));
-                self.compare(op, &left, &right).map_or_else(truth_value, Computed::from)
-            }
-            ExprKind::Not(arg) => {
-                self.truth(arg).map_or_else(truth_value, |truth| Computed::from(!truth))
-            }
-            ExprKind::And(left, right) => match (self.truth(left), self.truth(right)) {
-                (Some(false), _) | (_, Some(false)) => Computed::from(false),
-                (Some(true), Some(true)) => Computed::from(true),
-                (None, _) | (_, None) => truth_value(),
-            },
-            ExprKind::Or(left, right) => match (self.truth(left), self.truth(right)) {
-                (Some(true), _) | (_, Some(true)) => Computed::from(true),
-                (Some(false), Some(false)) => Computed::from(false),
-                (None, _) | (_, None) => truth_value(),
-            },
-            ExprKind::Ite(cond, yes, no) => match self.truth(cond) {
-                Some(true) => self.compute(yes),
-                Some(false) => self.compute(no),
-                None => {
-                    let (yes, no) = (self.compute(yes), self.compute(no));
-                    if yes == no {
-                        return yes;
-                    }
-                    // A pointer has any address, which the type of the expression bounds.
-                    let hull = self.range(&yes).hull(&self.range(&no));
-                    Computed::Among(if hull.fits(ty) { hull } else { Range::of(ty) })
-                }
-            },
-            ExprKind::Float(op, float, left, right) => {
-                match (self.compute(left), self.compute(right)) {
-                    (Computed::Value(Value::Int(left)), Computed::Value(Value::Int(right))) => {
-                        Computed::Value(Value::Int(floats::binary(op, float, left, right)))
-                    }
-                    _ => Computed::Among(Range::of(ty)),
-                }
-            }
-            ExprKind::FloatCmp(op, float, left, right) => {
-                match (self.compute(left), self.compute(right)) {
-                    (Computed::Value(Value::Int(left)), Computed::Value(Value::Int(right))) => {
-                        Computed::from(floats::compare(op, float, left, right))
-                    }
-                    _ => truth_value(),
-                }
-            }
-            ExprKind::FloatFn(..)
-            | ExprKind::FloatFromInt(..)
-            | ExprKind::FloatToInt(..)
-            | ExprKind::FloatToFloat(..) => Computed::Among(Range::of(ty)),
-        }
+    fn has_pointer_width(&self, ty: IntTy) -> bool {
+        ty.bits == self.program.machine.size_type().bits
     }
 
-    fn cast(&self, arg: Computed, ty: IntTy) -> Computed {
-        match arg {
-            Computed::Value(Value::Int(value)) => Computed::Value(Value::Int(ty.wrap(value))),
-            // An address stays one in integers of its width; the sign matters to comparisons only, which do not order addresses
-            // of different objects, and to conversions to wider types, which no address survives.
-            Computed::Value(Value::Pointer(_))
-                if ty.bits == self.program.machine.size_type().bits =>
+    /// A binary operator; `None` if it may overflow or is undefined.
+    fn binary(&self, op: BinOp, ty: IntTy, left: &Computed, right: &Computed) -> Option<Computed> {
+        if is_pointer(left) || is_pointer(right) {
+            let (&Computed::Value(left), &Computed::Value(right)) = (left, right) else {
+                return None;
+            };
+            return self.pointer_arithmetic(op, ty, left, right).map(Computed::Value);
+        }
+        let [a, b] = [left, right].map(|side| self.range(side).bounds());
+        let mut bounds = a.binary_unwrapped(op, ty, b).ok()?;
+        if op == BinOp::Sub
+            && let Some(least) = self.least_difference(right, left)
+        {
+            bounds = bounds.meet(Interval::at_least(least));
+        }
+        let range = Range::from(bounds.non_empty().filter(|bounds| bounds.fits(ty))?);
+        // A sum stays relative to its wider operand, unless the bounds above are tighter.
+        let (base, offset) = match (op, left.near(), right.near()) {
+            (BinOp::Add, left, Some(right))
+                if left.is_none() || a.high - a.low < b.high - b.low =>
             {
-                arg
+                (right, a)
             }
-            Computed::Value(Value::Unknown(_)) | Computed::Among(_) | Computed::Near(_)
-                if self.range(&arg).fits(ty) =>
-            {
-                arg
-            }
-            Computed::Value(_) | Computed::Among(_) | Computed::Near(_) => {
-                Computed::Among(Range::of(ty))
-            }
-        }
+            (BinOp::Add, Some(left), _) => (left, b),
+            (BinOp::Sub, Some(left), _) => (left, -b),
+            _ => return Some(Computed::Among(range)),
+        };
+        let Interval { low, high } = Interval::new(base.low, base.high) + offset;
+        let near = Computed::Near(Near { low, high, ..base });
+        Some(if self.range(&near) == range { near } else { Computed::Among(range) })
     }
 
-    fn binary(&self, op: BinOp, ty: IntTy, left: &Computed, right: &Computed) -> Computed {
-        match (op, left, right) {
-            (_, Computed::Value(Value::Int(left)), Computed::Value(Value::Int(right))) => {
-                match binary_value(op, ty, *left, *right) {
-                    Ok(value) => Computed::Value(Value::Int(value)),
-                    Err(_) => Computed::Among(Range::of(ty)),
-                }
-            }
-            (
-                BinOp::Add,
-                Computed::Value(Value::Pointer(pointer)),
-                Computed::Value(Value::Int(by)),
-            )
-            | (
-                BinOp::Add,
-                Computed::Value(Value::Int(by)),
-                Computed::Value(Value::Pointer(pointer)),
-            ) => self.moved(*pointer, *by, ty),
-            (
-                BinOp::Sub,
-                Computed::Value(Value::Pointer(pointer)),
-                Computed::Value(Value::Int(by)),
-            ) => self.moved(*pointer, -*by, ty),
-            (
-                BinOp::Sub,
-                Computed::Value(Value::Pointer(one)),
-                Computed::Value(Value::Pointer(other)),
-            ) if one.object == other.object && one.end == other.end => Computed::Value(Value::Int(
-                ty.wrap(i128::from(one.offset) - i128::from(other.offset)),
-            )),
-            _ if is_pointer(left) || is_pointer(right) => Computed::Among(Range::of(ty)),
-            _ => {
-                let ranges = [left, right]
-                    .map(|side| self.range(side))
-                    .map(|range| (range.low(), range.high()));
-                let mut bounds = binary_bounds(op, ty, ranges[0], ranges[1]);
-                if op == BinOp::Sub
-                    && let Some(least) = self.least_difference(right, left)
-                {
-                    bounds = bounds.map(|(low, high)| (low.max(least), high));
-                }
-                let range = bounds
-                    .and_then(|(low, high)| Range::between(low, high))
-                    .filter(|range| range.fits(ty));
-                let Some(range) = range else { return Computed::Among(Range::of(ty)) };
-                // What is known of a difference may be more.
-                let near = near(op, [left, right], ranges).filter(|near| self.range(near) == range);
-                near.unwrap_or(Computed::Among(range))
-            }
-        }
-    }
-
-    /// By how much a number is at least greater than another one, if that is known.
+    /// A lower bound of `greater - less` from the difference constraints.
     fn least_difference(&self, less: &Computed, greater: &Computed) -> Option<i128> {
         let (less, greater) = (less.near()?, greater.near()?);
         let symbols = [less.symbol, greater.symbol].map(Value::Unknown);
         Some(self.graph.distance(symbols[0], symbols[1])? + greater.low - less.high)
     }
 
-    /// A pointer that is moved by some bytes, modulo the size of the address space.
-    fn moved(&self, pointer: Pointer, by: i128, ty: IntTy) -> Computed {
-        let signed = IntTy { signed: true, ..ty };
-        let offset = signed.wrap(i128::from(pointer.offset) + by);
-        match i64::try_from(offset) {
-            Ok(offset) if ty.bits == self.program.machine.size_type().bits => {
-                Computed::Value(Value::Pointer(Pointer { offset, ..pointer }))
+    /// Pointer plus or minus a constant, or the difference of two pointers into one object.
+    fn pointer_arithmetic(&self, op: BinOp, ty: IntTy, left: Value, right: Value) -> Option<Value> {
+        let (pointer, by) = match (op, left, right) {
+            (BinOp::Add, Value::Pointer(pointer), Value::Int(by))
+            | (BinOp::Add, Value::Int(by), Value::Pointer(pointer)) => (pointer, by),
+            (BinOp::Sub, Value::Pointer(pointer), Value::Int(by)) => (pointer, -by),
+            (BinOp::Sub, Value::Pointer(a), Value::Pointer(b)) => {
+                let distance = ty.wrap(i128::from(a.offset) - i128::from(b.offset));
+                return (a.object == b.object && a.end == b.end).then_some(Value::Int(distance));
             }
-            Ok(_) | Err(_) => Computed::Among(Range::of(ty)),
-        }
+            _ => return None,
+        };
+        let offset = IntTy { signed: true, ..ty }.wrap(i128::from(pointer.offset) + by) as i64;
+        self.has_pointer_width(ty).then_some(Value::Pointer(Pointer { offset, ..pointer }))
     }
 
     /// Whether an expression is not zero, if that is known.
     pub(crate) fn truth(&mut self, id: ExprId) -> Option<bool> {
-        let result = self.compute(id);
-        self.compare(CmpOp::Ne, &result, &Computed::Value(Value::Int(0)))
+        let value = self.eval(id);
+        self.is_nonzero(&value, self.program.exprs.ty(id))
     }
 
     /// Whether a comparison holds, if that is known.
@@ -301,25 +233,14 @@ impl Eval<'_> {
                 }
             }
         }
-        let [least, opposite] =
-            [(left, right), (right, left)].map(|(less, more)| self.least_difference(less, more));
-        let known = |least: Option<i128>, by: i128| least.is_some_and(|least| least >= by);
-        let decided_by_order = match op {
-            CmpOp::Lt if known(least, 1) => Some(true),
-            CmpOp::Lt if known(opposite, 0) => Some(false),
-            CmpOp::Le if known(least, 0) => Some(true),
-            CmpOp::Le if known(opposite, 1) => Some(false),
-            CmpOp::Eq | CmpOp::Ne if known(least, 1) || known(opposite, 1) => Some(op == CmpOp::Ne),
-            CmpOp::Eq | CmpOp::Ne if known(least, 0) && known(opposite, 0) => Some(op == CmpOp::Eq),
-            _ => None,
-        };
-        if decided_by_order.is_some() {
-            return decided_by_order;
-        }
         if is_pointer(left) || is_pointer(right) {
             return None;
         }
-        decided(op, &self.range(left), &self.range(right))
+        let at_least = |a, b| self.least_difference(a, b).map_or(Interval::TOP, Interval::at_least);
+        let difference = at_least(right, left).meet(-at_least(left, right));
+        difference
+            .compare(op, Interval::constant(0))
+            .or_else(|| self.range(left).compare(op, &self.range(right)))
     }
 
     fn equal(&self, left: Value, right: Value) -> Option<bool> {
@@ -354,7 +275,8 @@ impl Eval<'_> {
             .then(|| cmp_value(op, i128::from(left.offset), i128::from(right.offset)))
     }
 
-    /// Whether a pointer is the address of a byte of its object, which is not 0 and no byte of another object.
+    /// Whether a pointer is within bounds, hence non-null and distinct from pointers into other
+    /// objects.
     fn is_inside(&self, pointer: Pointer) -> bool {
         u64::try_from(pointer.offset)
             .is_ok_and(|offset| offset < self.graph.object(pointer.object).size)
@@ -365,52 +287,7 @@ pub(crate) fn is_pointer(result: &Computed) -> bool {
     matches!(result, Computed::Value(Value::Pointer(_)))
 }
 
-/// The sum or difference of two numbers, which does not overflow, near one of them, the other one's range being smaller.
-fn near(op: BinOp, sides: [&Computed; 2], ranges: [(i128, i128); 2]) -> Option<Computed> {
-    let [left, right] = sides.map(Computed::near);
-    let width = |at: usize| ranges[at].1 - ranges[at].0;
-    let moved = |near: Near, low: i128, high: i128| {
-        Some(Computed::Near(Near {
-            symbol: near.symbol,
-            low: near.low + low,
-            high: near.high + high,
-        }))
-    };
-    match (op, left, right) {
-        (BinOp::Add, left, Some(right)) if left.is_none() || width(0) < width(1) => {
-            moved(right, ranges[0].0, ranges[0].1)
-        }
-        (BinOp::Add, Some(left), _) => moved(left, ranges[1].0, ranges[1].1),
-        (BinOp::Sub, Some(left), _) => moved(left, -ranges[1].1, -ranges[1].0),
-        (_, _, _) => None,
-    }
-}
-
-fn truth_value() -> Computed {
-    Computed::Among(Range::of(IntTy { bits: 1, signed: false }))
-}
-
-/// Whether a comparison holds for all numbers of two ranges, or for none.
-fn decided(op: CmpOp, left: &Range, right: &Range) -> Option<bool> {
-    match op {
-        CmpOp::Eq | CmpOp::Ne => {
-            let equal = match (left.value(), right.value()) {
-                (Some(left), Some(right)) => Some(left == right),
-                (Some(value), None) if !right.contains(value) => Some(false),
-                (None, Some(value)) if !left.contains(value) => Some(false),
-                _ => left.meet(right).is_none().then_some(false),
-            };
-            equal.map(|equal| equal == (op == CmpOp::Eq))
-        }
-        CmpOp::Lt | CmpOp::Le => {
-            let always = cmp_value(op, left.high(), right.low());
-            let never = !cmp_value(op, left.low(), right.high());
-            if always { Some(true) } else { never.then_some(false) }
-        }
-    }
-}
-
-/// The object with a fixed address that an access stays in, by its position in the program, and the offset.
+/// The index of the statically allocated object that contains an access, and the offset.
 pub(crate) fn fixed_at(program: &Program, addr: i128, bytes: u64) -> Option<(u32, u64)> {
     let addr = u64::try_from(addr).ok()?;
     let position = program.objects.iter().position(|object| {
@@ -420,7 +297,7 @@ pub(crate) fn fixed_at(program: &Program, addr: i128, bytes: u64) -> Option<(u32
     Some((u32::try_from(position).ok()?, addr - program.objects[position].addr))
 }
 
-/// An access: the object and the offset; none if it is to no object that lives, which no other access depends on.
+/// Resolves an access; `None` if it hits no live object and so affects no other access.
 pub(crate) fn place(
     program: &Program,
     graph: &Graph,
@@ -452,7 +329,7 @@ pub(crate) fn place(
     }
 }
 
-/// Where bytes are.
+/// An object and a byte offset.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Place {
     pub(crate) object: ObjectId,

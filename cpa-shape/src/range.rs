@@ -1,146 +1,137 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What is known about an unknown number: bounds, and a few numbers that it is not.
+//! Punctured intervals: the constraint on an integer symbol.
 
 use std::fmt;
 
-use cfa::IntTy;
+use cfa::{CmpOp, IntTy};
+use numeric::Interval;
 
-/// More holes than this are forgotten.
-const HOLES: usize = 4;
+/// The most holes that an intersection keeps.
+const MAX_HOLES: usize = 4;
 
-/// The types of numbers that so many bytes may hold.
+/// The signed and the unsigned type of a size.
 pub(crate) fn types(bytes: u64) -> [IntTy; 2] {
     [true, false].map(|signed| IntTy { bits: 8 * bytes as u32, signed })
 }
 
-/// The integers from `low` to `high` without the holes; never empty, and the bounds are no holes.
+/// A non-empty interval without a few interior points, the holes, in ascending order.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Range {
-    low: i128,
-    high: i128,
+    bounds: Interval,
     holes: Vec<i128>,
 }
 
+impl From<Interval> for Range {
+    fn from(bounds: Interval) -> Self {
+        Self { bounds, holes: Vec::new() }
+    }
+}
+
 impl Range {
-    /// All values of a type.
     pub(crate) fn of(ty: IntTy) -> Self {
-        Self { low: ty.min(), high: ty.max(), holes: Vec::new() }
+        Interval::of_type(ty).into()
     }
 
-    /// One value.
     pub(crate) fn point(value: i128) -> Self {
-        Self { low: value, high: value, holes: Vec::new() }
+        Interval::constant(value).into()
     }
 
-    /// The integers between two, inclusive; none if there are none.
     pub(crate) fn between(low: i128, high: i128) -> Option<Self> {
-        (low <= high).then(|| Self { low, high, holes: Vec::new() })
+        Interval::new(low, high).non_empty().map(Self::from)
+    }
+
+    pub(crate) fn bounds(&self) -> Interval {
+        self.bounds
     }
 
     pub(crate) fn low(&self) -> i128 {
-        self.low
+        self.bounds.low
     }
 
     pub(crate) fn high(&self) -> i128 {
-        self.high
+        self.bounds.high
     }
 
-    /// The only value, if there is only one.
+    /// The element of a singleton.
     pub(crate) fn value(&self) -> Option<i128> {
-        (self.low == self.high).then_some(self.low)
+        self.bounds.as_constant()
     }
 
     pub(crate) fn contains(&self, value: i128) -> bool {
-        self.low <= value && value <= self.high && !self.holes.contains(&value)
+        self.bounds.contains(value) && !self.holes.contains(&value)
     }
 
-    /// Whether all values of the other range are values of this one.
-    pub(crate) fn includes(&self, other: &Range) -> bool {
-        self.low <= other.low
-            && other.high <= self.high
-            && self.holes.iter().all(|&hole| !other.contains(hole))
+    pub(crate) fn includes(&self, other: &Self) -> bool {
+        other.bounds.leq(self.bounds) && self.holes.iter().all(|&hole| !other.contains(hole))
     }
 
-    /// Whether the values of both together are those of the hull.
-    pub(crate) fn is_continued_by(&self, next: &Range) -> bool {
-        self.holes.is_empty()
-            && next.holes.is_empty()
-            && self.low <= next.low
-            && next.low <= self.high + 1
+    /// Whether neither has holes and `next` starts within or directly after this interval.
+    pub(crate) fn is_continued_by(&self, next: &Self) -> bool {
+        let adjacent = (self.low()..=self.high() + 1).contains(&next.low());
+        adjacent && self.holes.is_empty() && next.holes.is_empty()
     }
 
-    /// Whether these are all numbers that so many bytes may hold.
+    /// Whether every bit pattern of this size is an element.
     pub(crate) fn is_any(&self, bytes: u64) -> bool {
         types(bytes).iter().any(|&ty| self.includes(&Self::of(ty)))
     }
 
-    /// Whether all values are values of a type.
     pub(crate) fn fits(&self, ty: IntTy) -> bool {
-        ty.min() <= self.low && self.high <= ty.max()
+        self.bounds.fits(ty)
     }
 
-    /// The values of both; none if there are none.
-    pub(crate) fn meet(&self, other: &Range) -> Option<Self> {
-        let (low, high) = (self.low.max(other.low), self.high.min(other.high));
-        let mut holes: Vec<i128> = self.holes.iter().chain(&other.holes).copied().collect();
-        holes.sort_unstable();
-        holes.dedup();
-        Self { low, high, holes }.trimmed()
+    /// Over-approximates the intersection; `None` if it is empty.
+    pub(crate) fn meet(&self, other: &Self) -> Option<Self> {
+        let (mut bounds, mut holes) = (self.bounds.meet(other.bounds), self.all_holes(other));
+        holes.iter().for_each(|&hole| bounds.low += i128::from(hole == bounds.low));
+        holes.iter().rev().for_each(|&hole| bounds.high -= i128::from(hole == bounds.high));
+        holes.retain(|&hole| bounds.contains(hole));
+        holes.truncate(MAX_HOLES);
+        Some(Self { bounds: bounds.non_empty()?, holes })
     }
 
-    /// The values but one; none if there are no others.
+    /// Removes an element; `None` if it was the only one.
     pub(crate) fn without(&self, value: i128) -> Option<Self> {
-        let mut range = self.clone();
-        if range.contains(value) {
-            range.holes.push(value);
-            range.holes.sort_unstable();
-        }
-        range.trimmed()
+        self.meet(&Self { bounds: Interval::TOP, holes: vec![value] })
     }
 
-    /// All integers between the bounds.
+    /// Drops the holes.
     pub(crate) fn filled(self) -> Self {
-        Self { holes: Vec::new(), ..self }
+        self.bounds.into()
     }
 
-    /// The least range around both.
-    pub(crate) fn hull(&self, other: &Range) -> Self {
-        let holes = self.holes.iter().chain(&other.holes).copied();
-        let mut holes: Vec<i128> =
-            holes.filter(|&hole| !self.contains(hole) && !other.contains(hole)).collect();
+    /// An upper bound of both.
+    pub(crate) fn hull(&self, other: &Self) -> Self {
+        let mut holes = self.all_holes(other);
+        holes.retain(|&hole| !self.contains(hole) && !other.contains(hole));
+        Self { bounds: self.bounds.join(other.bounds), holes }
+    }
+
+    /// Rounds the bounds outwards to ascending thresholds, and keeps only holes at thresholds.
+    pub(crate) fn widened(&self, thresholds: &[i128], limits: &Self) -> Self {
+        let holes = self.holes.iter().copied().filter(|hole| thresholds.contains(hole)).collect();
+        Self { bounds: self.bounds.round_out(thresholds, limits.bounds), holes }
+    }
+
+    /// The result of a comparison, if it is the same for all pairs of elements.
+    pub(crate) fn compare(&self, op: CmpOp, right: &Self) -> Option<bool> {
+        match op {
+            CmpOp::Eq | CmpOp::Ne if self.meet(right).is_none() => Some(op == CmpOp::Ne),
+            _ => self.bounds.compare(op, right.bounds),
+        }
+    }
+
+    fn all_holes(&self, other: &Self) -> Vec<i128> {
+        let mut holes = [&self.holes[..], &other.holes].concat();
         holes.sort_unstable();
         holes.dedup();
-        Self { low: self.low.min(other.low), high: self.high.max(other.high), holes }
-    }
-
-    /// A range around this one whose bounds are among the given ones, which are sorted, or the bounds of `widest`.
-    pub(crate) fn widened(&self, bounds: &[i128], widest: &Range) -> Self {
-        let low = bounds.iter().rev().copied().find(|&bound| bound <= self.low);
-        let high = bounds.iter().copied().find(|&bound| bound >= self.high);
-        let low = low.unwrap_or(widest.low).max(widest.low.min(self.low));
-        let high = high.unwrap_or(widest.high).min(widest.high.max(self.high));
-        let holes = self.holes.iter().copied().filter(|hole| bounds.contains(hole)).collect();
-        Self { low, high, holes }
-    }
-
-    /// With bounds that are no holes, and few holes; none if nothing is left.
-    fn trimmed(mut self) -> Option<Self> {
-        while self.low <= self.high && self.holes.contains(&self.low) {
-            self.low += 1;
-        }
-        while self.low <= self.high && self.holes.contains(&self.high) {
-            self.high -= 1;
-        }
-        let (low, high) = (self.low, self.high);
-        self.holes.retain(|&hole| low < hole && hole < high);
-        self.holes.truncate(HOLES);
-        (low <= high).then_some(self)
+        holes
     }
 }
 
 impl fmt::Display for Range {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "[{}, {}]", self.low, self.high)?;
+        write!(f, "[{}, {}]", self.low(), self.high())?;
         self.holes.iter().try_for_each(|hole| write!(f, " not {hole}"))
     }
 }

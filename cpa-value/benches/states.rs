@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast explicit values are: exploration of a state machine, whose many states are told apart and found again by their
-//! values, joins where ways meet, and refinement of long paths of which few values matter. The size is the number of
-//! variables, or of branches on the path.
+//! Exploration with merge-sep and merge-join, by number of variables, and refinement, by path
+//! length.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -16,25 +15,24 @@ use cpa_core::{
     ReversePostOrder, Status, run,
 };
 use cpa_value::{
-    Machine, MergeKind, Precision, Preference, Sharing, ValueCpa, ValueRefiner, ValueTracker,
+    MergeKind, Precision, Preference, Sharing, ValueCpa, ValueRefiner, ValueTracker, ValueTransfer,
 };
 use criterion::{BenchmarkId, Criterion};
 
-/// The variables with indices below `counters` count to different numbers, one of them in each round; others do not change.
+/// A loop that increments one of `counters` variables per iteration; `others` stay constant.
 fn counters(counters: usize, others: usize) -> String {
     let mut text = String::from("int input(void); void reach_error(void);\nint main(void) {\n");
     for at in 0..counters + others {
-        writeln!(text, "  int x{at} = {at};").expect("strings take everything");
+        writeln!(text, "  int x{at} = {at};").unwrap();
     }
     text.push_str("  while (1) { int i = input();\n");
     for at in 0..counters {
-        writeln!(text, "    if (i == {at}) x{at} = (x{at} + 1) % 7;")
-            .expect("strings take everything");
+        writeln!(text, "    if (i == {at}) x{at} = (x{at} + 1) % 7;").unwrap();
     }
     text + "    if (x0 > 7) reach_error(); }\n}\n"
 }
 
-/// Two ways many times one after the other, most of them about what does not matter for the error.
+/// A chain of branches that are irrelevant to the error.
 fn path(branches: usize) -> String {
     let mut text =
         String::from("void reach_error(void);\nint main(void) {\n  int guard = 1, n = 0, k = 3;\n");
@@ -44,7 +42,7 @@ fn path(branches: usize) -> String {
             "  n = n + k; if (n != {}) return 0; int a{at} = n * {at}; k = k;",
             3 * (at + 1)
         )
-        .expect("strings take everything");
+        .unwrap();
     }
     text + "  if (guard == 0) reach_error(); return 0;\n}\n"
 }
@@ -53,7 +51,7 @@ struct Analysis {
     composite: Composite,
     exploration: Exploration,
     value: Handle<ValueCpa>,
-    machine: Rc<Machine>,
+    transfer: Rc<ValueTransfer>,
 }
 
 impl Analysis {
@@ -63,14 +61,14 @@ impl Analysis {
         merge: MergeKind,
         initial: Precision,
     ) -> Self {
-        let machine = Rc::new(Machine::new(Arc::clone(program)));
+        let transfer = Rc::new(ValueTransfer::new(Arc::clone(program)));
         let mut composite = Composite::new(Arc::clone(program));
         composite.add(LocationCpa::new(Arc::clone(program), targets.clone()).towards_targets());
         composite.add(CallstackCpa::new(Arc::clone(program)));
-        let value = composite.add(ValueCpa::new(Rc::clone(&machine), merge, initial));
+        let value = composite.add(ValueCpa::new(Rc::clone(&transfer), merge, initial));
         let exploration =
             Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Keep);
-        Self { composite, exploration, value, machine }
+        Self { composite, exploration, value, transfer }
     }
 
     fn run(&mut self) -> Status {
@@ -81,7 +79,7 @@ impl Analysis {
 
 fn load(text: String) -> (Arc<Program>, BTreeSet<NodeId>) {
     let source = Source { name: "bench.c".into(), text };
-    let program = Arc::new(cfa::load(&[source], &Options::default()).expect("it is a program"));
+    let program = Arc::new(cfa::load(&[source], &Options::default()).unwrap());
     let targets = program.targets(&Property::default_errors());
     (program, targets)
 }
@@ -90,8 +88,8 @@ fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let mut group = criterion.benchmark_group("values");
     group.sample_size(20);
-    let ways = [("states apart", MergeKind::Separate, 4), ("states joined", MergeKind::Join, 40)];
-    for (name, merge, count) in ways {
+    let merges = [("merge-sep", MergeKind::Separate, 4), ("merge-join", MergeKind::Join, 40)];
+    for (name, merge, count) in merges {
         for others in [0, 200] {
             let (program, targets) = load(counters(count, others));
             let id = BenchmarkId::new(format!("{name}, {count} counters"), count + others);
@@ -118,10 +116,10 @@ fn main() {
         let arg = analysis.exploration.arg();
         group.bench_function(BenchmarkId::new("refinement", branches), |bench| {
             bench.iter(|| {
-                let machine = Rc::clone(&analysis.machine);
+                let transfer = Rc::clone(&analysis.transfer);
                 let tracker =
-                    ValueTracker::new(analysis.value, Rc::clone(&machine), Sharing::Everywhere);
-                let mut refiner = ValueRefiner::new(machine, Box::new(tracker), Preference::Best);
+                    ValueTracker::new(analysis.value, Rc::clone(&transfer), Sharing::Everywhere);
+                let mut refiner = ValueRefiner::new(transfer, Box::new(tracker), Preference::Best);
                 let answer =
                     refiner.refine(&mut Cx::unlimited(), arg, target).expect("there is no limit");
                 assert!(matches!(answer, Refinement::Spurious { .. }));

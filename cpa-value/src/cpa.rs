@@ -1,39 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The Explicit-Value CPA (document 001, section 2.3.3).
-//!
-//! States are maps from places to values; a smaller map stands for more. Merge is separate, or the join, which keeps what
-//! both states agree on. The precision says what is tracked.
+//! The explicit-value CPA (Stieglmaier, 2014, section 2.3.3).
 
 use std::rc::Rc;
 
 use cpa_core::{Adjusted, At, Cpa, Cx, Fingerprint, Merge, Step, Stop};
 
-use crate::machine::Machine;
 use crate::precision::Precision;
 use crate::state::ValueState;
+use crate::transfer::ValueTransfer;
 
 /// How states at one location are merged.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum MergeKind {
-    /// They stay apart.
+    /// Merge-sep: states are never combined.
     #[default]
     Separate,
-    /// They are joined to what both agree on.
+    /// Merge-join: keeps the values on which both states agree.
     Join,
 }
 
 /// The Explicit-Value CPA.
 #[derive(Debug)]
 pub struct ValueCpa {
-    machine: Rc<Machine>,
+    transfer: Rc<ValueTransfer>,
     merge: MergeKind,
     initial: Precision,
 }
 
 impl ValueCpa {
     /// The analysis with the given initial precision.
-    pub fn new(machine: Rc<Machine>, merge: MergeKind, initial: Precision) -> Self {
-        Self { machine, merge, initial }
+    pub fn new(transfer: Rc<ValueTransfer>, merge: MergeKind, initial: Precision) -> Self {
+        Self { transfer, merge, initial }
     }
 }
 
@@ -46,7 +43,7 @@ impl Cpa for ValueCpa {
     }
 
     fn initial(&mut self, _cx: &mut Cx) -> Result<(ValueState, Precision), Stop> {
-        Ok((self.machine.initial(), self.initial.clone()))
+        Ok((self.transfer.initial(), self.initial.clone()))
     }
 
     fn transfer(
@@ -56,8 +53,8 @@ impl Cpa for ValueCpa {
         step: Step,
         precision: &Precision,
     ) -> Result<Vec<ValueState>, Stop> {
-        let tracked = precision.at(step.destination(self.machine.program()));
-        Ok(self.machine.post(state, step, tracked).into_iter().collect())
+        let tracked = precision.at(step.destination(self.transfer.program()));
+        Ok(self.transfer.post(state, step, tracked).into_iter().collect())
     }
 
     fn leq(
@@ -81,7 +78,7 @@ impl Cpa for ValueCpa {
             MergeKind::Join if new.leq(reached) => Merge::Contained,
             MergeKind::Join => {
                 let mut joined = reached.clone();
-                joined.keep_agreed(new);
+                joined.join(new);
                 Merge::Changed(joined)
             }
         })
@@ -112,11 +109,11 @@ impl Cpa for ValueCpa {
         at: &At,
     ) -> Result<Adjusted<ValueState, Precision>, Stop> {
         if !matches!(precision, Precision::Located(_)) {
-            // What is tracked everywhere was taken care of where the values came from.
+            // The transfer relation already enforces a global precision.
             return Ok(Adjusted::Unchanged);
         }
         let mut restricted = state.clone();
-        restricted.restrict(&self.machine.places.borrow(), precision.at(at.node));
+        restricted.restrict(&self.transfer.lvalues.borrow(), precision.at(at.node));
         Ok(if restricted == *state {
             Adjusted::Unchanged
         } else {

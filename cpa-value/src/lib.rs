@@ -1,30 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The explicit-value analysis: values of variables and memory cells where they are known, with refinement by interpolation
-//! over assignments.
+//! Explicit-value analysis with solver-free refinement (Beyer and Löwe, *Explicit-State Software
+//! Model Checking Based on CEGAR and Interpolation*, 2013; Stieglmaier, 2014, section 2.4).
 //!
-//! Follows document 001 (*Octagon-Based Software Verification with CPAchecker*), sections 2.3.3 and 2.4, and Beyer and Löwe,
-//! *Explicit-State Software Verification Based on CEGAR and Interpolation*. No solver is involved.
+//! ```
+//! use std::{rc::Rc, sync::Arc};
+//! use cpa_value::{MergeKind, Precision, ValueCpa, ValueTransfer};
+//!
+//! let source = cfa::Source { name: "a.c".into(), text: "int main(void) { return 0; }".into() };
+//! let program = Arc::new(cfa::load(&[source], &Default::default()).unwrap());
+//! let transfer = Rc::new(ValueTransfer::new(program.clone()));
+//! let mut composite = cpa_core::Composite::new(program);
+//! composite.add(ValueCpa::new(transfer, MergeKind::Separate, Precision::Full));
+//! ```
+//!
+//! | Modules | Contents |
+//! |---|---|
+//! | `state`, `lvalue`, `radix_map` | partial assignments of variables and memory cells |
+//! | `transfer`, `assume`, `origin` | strongest postcondition, backward propagation |
+//! | `cpa`, `precision`, `reducer` | the CPA and its operators for BAM |
+//! | `refiner`, `interpolation` | refinement from sliced path prefixes |
+//! | `input_search` | inputs for feasible paths |
 
 mod assume;
 mod cpa;
-mod eval;
-mod inputs;
-mod machine;
-mod map;
+mod input_search;
+mod interpolation;
+mod lvalue;
 mod origin;
-mod path;
-mod place;
 mod precision;
+mod radix_map;
 mod reducer;
 mod refiner;
 mod state;
+mod transfer;
 
 pub use crate::cpa::{MergeKind, ValueCpa};
-pub use crate::machine::Machine;
-pub use crate::place::{Cell, Place, Slot};
+pub use crate::lvalue::{Cell, Lvalue, Slot};
 pub use crate::precision::{Precision, SlotSet, Tracked};
 pub use crate::reducer::ValueReducer;
 pub use crate::refiner::{
     Preference, RefinerStatistics, Sharing, Tracker, ValueRefiner, ValueTracker,
 };
 pub use crate::state::ValueState;
+pub use crate::transfer::ValueTransfer;

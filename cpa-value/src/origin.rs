@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Which variables hold what a memory cell holds, at assumptions: `t = p->state; [t == 3]` says that `p->state` is 3.
+//! Static equalities between variables and memory cells: after `t = p->state; [t == 3]`, the cell
+//! `p->state` is 3.
 //!
-//! Conditions never read memory, so without this an assumption would tell nothing about memory. It is a property of the
-//! program, not of states: on the only way to the assumption nothing is stored behind the load, and the variables of
-//! the address stay as they are.
+//! Conditions never read memory, so only these equalities let an assumption constrain a cell. One
+//! holds if the unique path from the load to the assumption has no store and leaves the address
+//! unchanged.
 
 use std::collections::BTreeSet;
 
 use cfa::{EdgeId, ExprId, ExprKind, Op, Program, RegionId, VarId};
 use rustc_hash::FxHashMap;
 
-/// How many steps before an assumption are looked at.
+/// The most steps searched backwards from an assumption.
 const STEPS: usize = 64;
 
-/// A variable has the value that is in memory.
+/// The equality `var == *addr`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Origin {
     pub(crate) var: VarId,
@@ -39,16 +40,16 @@ impl Origins {
         Origins(all)
     }
 
-    /// The variables before an assumption that have the value of a cell, where the condition reads one of them.
+    /// The equalities before an assumption; empty unless its condition reads one of the variables.
     pub(crate) fn of(&self, edge: EdgeId) -> &[Origin] {
         self.0.get(&edge).map_or(&[], Vec::as_slice)
     }
 }
 
-/// Goes back from an assumption as long as there is only one way to come.
+/// Walks backwards from an assumption while the predecessor is unique.
 fn before(program: &Program, edge: EdgeId) -> Vec<Origin> {
     let mut found = Vec::new();
-    // Variables that got other values behind the place that is looked at.
+    // The variables assigned between the current location and the assumption.
     let mut written = BTreeSet::new();
     // Variables at the assumption, and those that they are copies of.
     let mut copies: Vec<(VarId, VarId)> = Vec::new();

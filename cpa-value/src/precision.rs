@@ -1,114 +1,78 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Precisions: which places are tracked, everywhere or location by location.
+//! Precisions: the tracked lvalues, globally or per location.
 //!
-//! A precision is attached to the nodes of the graph and inherited, so it holds behind the pivot of a refinement only.
-//! Within that part a place can be tracked at all locations, which needs fewer refinements, or only where an interpolant
-//! mentions it, which needs fewer states (Beyer and Löwe, *Explicit-State Software Verification Based on CEGAR and
-//! Interpolation*, section 3).
+//! ARG nodes inherit their precision, so a refinement affects only the subtree of its pivot. A
+//! global precision needs fewer refinements, a local one fewer states (Beyer and Löwe, 2013,
+//! section 3).
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use cfa::NodeId;
+use fixedbitset::FixedBitSet;
 
-use crate::place::Slot;
+use crate::lvalue::Slot;
 
 /// A set of slots.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct SlotSet(Vec<u64>);
+#[derive(Clone, Eq, Debug, Default)]
+pub struct SlotSet(FixedBitSet);
+
+impl PartialEq for SlotSet {
+    /// Ignores the capacity, unlike the equality of bit sets.
+    fn eq(&self, other: &Self) -> bool {
+        self.0.is_subset(&other.0) && other.0.is_subset(&self.0)
+    }
+}
 
 impl SlotSet {
-    /// Whether the slot is in the set.
-    pub fn contains(&self, slot: Slot) -> bool {
-        self.0.get(slot.0 as usize / 64).is_some_and(|word| word >> (slot.0 % 64) & 1 == 1)
+    pub(crate) fn insert(&mut self, slot: Slot) {
+        self.0.grow_and_insert(slot.0 as usize);
     }
 
-    /// Adds a slot; says whether it is new.
-    pub fn insert(&mut self, slot: Slot) -> bool {
-        let index = slot.0 as usize / 64;
-        if self.0.len() <= index {
-            self.0.resize(index + 1, 0);
-        }
-        let new = self.0[index] >> (slot.0 % 64) & 1 == 0;
-        self.0[index] |= 1 << (slot.0 % 64);
-        new
+    /// Removes a slot that is in the set.
+    pub(crate) fn remove(&mut self, slot: Slot) {
+        self.0.remove(slot.0 as usize);
     }
 
-    /// Removes a slot.
-    pub fn remove(&mut self, slot: Slot) {
-        if let Some(word) = self.0.get_mut(slot.0 as usize / 64) {
-            *word &= !(1 << (slot.0 % 64));
-        }
-        while self.0.last() == Some(&0) {
-            self.0.pop();
-        }
+    pub(crate) fn extend(&mut self, other: &SlotSet) {
+        self.0.union_with(&other.0);
     }
 
-    /// Adds all slots of the other set.
-    pub fn extend(&mut self, other: &SlotSet) {
-        if self.0.len() < other.0.len() {
-            self.0.resize(other.0.len(), 0);
-        }
-        self.0.iter_mut().zip(&other.0).for_each(|(word, more)| *word |= more);
-    }
-
-    /// Whether all slots are in the other set too.
-    pub fn is_subset(&self, other: &SlotSet) -> bool {
-        self.0
-            .iter()
-            .enumerate()
-            .all(|(index, word)| word & !other.0.get(index).copied().unwrap_or(0) == 0)
-    }
-
-    /// The slots, ascending.
+    /// The slots in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = Slot> + '_ {
-        self.0.iter().enumerate().flat_map(|(index, &word)| {
-            (0..64)
-                .filter(move |bit| word >> bit & 1 == 1)
-                .map(move |bit| Slot(index as u32 * 64 + bit))
-        })
+        self.0.ones().map(|slot| Slot(slot as u32))
     }
 
-    /// The number of slots.
-    pub fn len(&self) -> usize {
-        self.0.iter().map(|word| word.count_ones() as usize).sum()
-    }
-
-    /// Whether there is none.
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_clear()
     }
 }
 
 impl FromIterator<Slot> for SlotSet {
     fn from_iter<I: IntoIterator<Item = Slot>>(slots: I) -> Self {
-        let mut set = SlotSet::default();
-        slots.into_iter().for_each(|slot| {
-            set.insert(slot);
-        });
-        set
+        Self(slots.into_iter().map(|slot| slot.0 as usize).collect())
     }
 }
 
-/// What is tracked.
+/// The lvalues that the analysis tracks.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Precision {
     /// Everything.
     Full,
-    /// These places, at all locations.
+    /// The same lvalues at all locations.
     Everywhere(Rc<SlotSet>),
-    /// For each location some places.
+    /// A set of lvalues per location.
     Located(Rc<BTreeMap<NodeId, SlotSet>>),
 }
 
-/// What is tracked at one location.
+/// The lvalues tracked at one location.
 #[derive(Clone, Copy, Debug)]
 pub enum Tracked<'a> {
     /// Everything.
     All,
     /// Nothing.
     Nothing,
-    /// These places.
+    /// The given lvalues.
     Set(&'a SlotSet),
 }
 
@@ -117,13 +81,13 @@ impl Tracked<'_> {
         match self {
             Tracked::All => true,
             Tracked::Nothing => false,
-            Tracked::Set(set) => set.contains(slot),
+            Tracked::Set(set) => set.0.contains(slot.0 as usize),
         }
     }
 }
 
 impl Precision {
-    /// What is tracked at a location.
+    /// The lvalues tracked at one location.
     pub fn at(&self, node: NodeId) -> Tracked<'_> {
         match self {
             Precision::Full => Tracked::All,
@@ -132,12 +96,11 @@ impl Precision {
         }
     }
 
-    /// This precision and the other one.
     pub(crate) fn union(&self, other: &Precision) -> Precision {
         match (self, other) {
             (Precision::Full, _) | (_, Precision::Full) => Precision::Full,
             (Precision::Everywhere(one), Precision::Everywhere(two)) => {
-                if two.is_subset(one) {
+                if two.0.is_subset(&one.0) {
                     return self.clone();
                 }
                 let mut set = (**one).clone();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Blocks and explicit values: a block sees the values of the variables and parts of memory that it accesses; all others
-//! are behind it what they were before (block-abstraction memoization).
+//! Reduce and expand for block-abstraction memoization: a block sees the variables and regions that
+//! it accesses, and leaves all others unchanged.
 
 use std::rc::Rc;
 
@@ -8,37 +8,37 @@ use cfa::{Block, BlockId, Blocks, EdgeId, RegionId, VarId};
 use cpa_core::{Cx, Reducer, Site, Stop, Unfolding};
 
 use crate::cpa::ValueCpa;
-use crate::machine::Machine;
-use crate::place::{Place, Slot};
+use crate::lvalue::{Lvalue, Slot};
 use crate::precision::{Precision, SlotSet};
 use crate::state::ValueState;
+use crate::transfer::ValueTransfer;
 
 /// The reducer of the explicit-value analysis.
 #[derive(Debug)]
 pub struct ValueReducer {
-    machine: Rc<Machine>,
+    transfer: Rc<ValueTransfer>,
     blocks: Rc<Blocks>,
 }
 
 impl ValueReducer {
     /// A reducer for these blocks.
-    pub fn new(machine: Rc<Machine>, blocks: Rc<Blocks>) -> Self {
-        Self { machine, blocks }
+    pub fn new(transfer: Rc<ValueTransfer>, blocks: Rc<Blocks>) -> Self {
+        Self { transfer, blocks }
     }
 
-    /// Whether what is at a place behind the block comes from inside.
+    /// Whether the block determines the value of a slot at its exit.
     fn decides(&self, block: &Block, slot: Slot) -> bool {
-        self.concerns(block, slot, |var| block.decides(self.machine.program(), var))
+        self.concerns(block, slot, |var| block.decides(self.transfer.program(), var))
     }
 
-    /// Whether a block has to do with a place; for variables, the condition says it.
+    /// Whether a block accesses a slot; `var` decides this for variables.
     fn concerns(&self, block: &Block, slot: Slot, var: impl Fn(VarId) -> bool) -> bool {
-        match self.machine.place(slot) {
-            Place::Var(id) => var(id),
-            Place::Zeros(region) => block.regions.contains(&region),
-            Place::Cell(cell) => block.regions.contains(&cell.region),
-            // What is made inside is not known.
-            Place::Heap => true,
+        match self.transfer.lvalue(slot) {
+            Lvalue::Var(id) => var(id),
+            Lvalue::Zeros(region) => block.regions.contains(&region),
+            Lvalue::Cell(cell) => block.regions.contains(&cell.region),
+            // Any block may allocate.
+            Lvalue::Heap => true,
         }
     }
 }
@@ -53,7 +53,7 @@ impl Reducer for ValueReducer {
         entry: &ValueState,
     ) -> Result<ValueState, Stop> {
         let block = self.blocks.get(block);
-        let program = self.machine.program();
+        let program = self.transfer.program();
         let mut reduced = entry.clone();
         let sees = |slot| self.concerns(block, slot, |var| block.sees(program, var));
         reduced.retain(&sees, &|region| block.regions.contains(&region));
@@ -68,7 +68,7 @@ impl Reducer for ValueReducer {
             Precision::Full => Precision::Full,
             Precision::Everywhere(set) => Precision::Everywhere(Rc::new(filter(set))),
             Precision::Located(map) => {
-                let program = self.machine.program();
+                let program = self.transfer.program();
                 let inside = |node| {
                     let func = program.node(node).func;
                     block.own.contains(&node)
@@ -95,8 +95,7 @@ impl Reducer for ValueReducer {
         let inside = |region: RegionId| block.regions.contains(&region);
         let mut expanded = exit.clone();
         expanded.retain(&|slot| self.decides(block, slot), &inside);
-        expanded
-            .take_over(site.entry, &|slot| !self.decides(block, slot), &|region| !inside(region));
+        expanded.import(site.entry, &|slot| !self.decides(block, slot), &|region| !inside(region));
         Ok(expanded)
     }
 
@@ -106,7 +105,7 @@ impl Reducer for ValueReducer {
 
     fn rebuild(&mut self, call: EdgeId, caller: &ValueState, returned: &ValueState) -> ValueState {
         let mut rebuilt = returned.clone();
-        self.machine.restore(call, caller, &mut rebuilt);
+        self.transfer.restore(call, caller, &mut rebuilt);
         rebuilt
     }
 
@@ -114,7 +113,7 @@ impl Reducer for ValueReducer {
         let block = self.blocks.get(at.block);
         let mut unfolded = inner.clone();
         let outside = |slot| !self.decides(block, slot) && !inner.knows(slot);
-        unfolded.take_over(at.entry, &outside, &|region| !block.regions.contains(&region));
+        unfolded.import(at.entry, &outside, &|region| !block.regions.contains(&region));
         unfolded
     }
 

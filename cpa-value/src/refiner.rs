@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The refiner of the explicit-value analysis: no solver, only values (document 001, section 2.4.2).
+//! Solver-free lazy refinement (Stieglmaier, 2014, section 2.4.2).
 //!
-//! A path that the values refute gives places to track; the graph is cut at the first node that lacks one of them (lazy
-//! refinement). For a path that they do not refute, inputs are looked for; without success the next refiner is asked.
+//! An infeasible path yields lvalues to track, and the ARG is cut at the first node that lacks one.
+//! For any other path the refiner searches for inputs, and is inconclusive if it finds none.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -13,26 +13,26 @@ use cpa_core::{Arg, ArgId, ComponentPrecision, Cut, Cx, Handle, Refinement, Refi
 use rustc_hash::FxHashSet;
 
 use crate::cpa::ValueCpa;
-use crate::inputs::search;
-use crate::machine::Machine;
-use crate::path::{Refutation, refutations, run};
-use crate::place::{Place, Slot, var_slot};
+use crate::input_search::search;
+use crate::interpolation::{Refutation, refutations, run};
+use crate::lvalue::{Lvalue, Slot, var_slot};
 use crate::precision::{Precision, SlotSet, Tracked};
+use crate::transfer::ValueTransfer;
 
-/// Where a place is tracked that a refutation needs.
+/// The scope of newly tracked lvalues.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Sharing {
-    /// At all locations behind the pivot.
+    /// All locations below the pivot.
     #[default]
     Everywhere,
-    /// At the locations where its value matters.
+    /// Only the locations whose interpolant mentions them.
     Location,
 }
 
 /// Which of the refutations of a path is used.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Preference {
-    /// The one with the fewest and best places: no loop counters if possible.
+    /// The cheapest one, which avoids loop counters if possible.
     #[default]
     Best,
     /// The first one on the path.
@@ -41,25 +41,25 @@ pub enum Preference {
     Longest,
 }
 
-/// Counts of what the refiner did.
+/// Counters of the refiner.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct RefinerStatistics {
     /// Paths that were examined.
     pub paths: u64,
-    /// Those that the values refuted.
+    /// Paths found infeasible.
     pub refuted: u64,
-    /// Those for which inputs were found.
+    /// Paths for which inputs were found.
     pub feasible: u64,
-    /// Places in all refutations.
-    pub places: u64,
+    /// The total number of lvalues in the chosen refutations.
+    pub lvalues: u64,
 }
 
-/// What a refutation means for the analysis that found the path.
+/// Translates refutations into precisions of the analysis being refined.
 pub trait Tracker {
     /// Whether the node lacks the value of a slot that a refutation needs there.
     fn lacks(&self, arg: &Arg, node: ArgId, slot: Slot) -> bool;
-    /// The precisions that make the analysis track what is needed: `slots` are all places, `needed` those whose values
-    /// matter at the locations of the path.
+    /// The refined precisions. `slots` are all lvalues of the refutation; `needed` lists them by
+    /// location.
     fn track(
         &self,
         arg: &Arg,
@@ -69,27 +69,23 @@ pub trait Tracker {
     ) -> Vec<ComponentPrecision>;
 }
 
-/// Tracks in the explicit-value analysis.
+/// Refines the precision of a [`ValueCpa`].
 pub struct ValueTracker {
     handle: Handle<ValueCpa>,
-    machine: Rc<Machine>,
+    transfer: Rc<ValueTransfer>,
     sharing: Sharing,
 }
 
 impl ValueTracker {
     /// Tracks in the component with the given handle.
-    pub fn new(handle: Handle<ValueCpa>, machine: Rc<Machine>, sharing: Sharing) -> Self {
-        Self { handle, machine, sharing }
+    pub fn new(handle: Handle<ValueCpa>, transfer: Rc<ValueTransfer>, sharing: Sharing) -> Self {
+        Self { handle, transfer, sharing }
     }
 }
 
 impl Tracker for ValueTracker {
     fn lacks(&self, arg: &Arg, node: ArgId, slot: Slot) -> bool {
-        let state = arg.state(node).get(self.handle);
-        match self.machine.place(slot) {
-            Place::Zeros(region) => !state.has_zeros(region),
-            Place::Var(_) | Place::Cell(_) | Place::Heap => !state.knows(slot),
-        }
+        !arg.state(node).get(self.handle).constrains(&self.transfer.lvalues.borrow(), slot)
     }
 
     fn track(
@@ -113,9 +109,9 @@ impl Tracker for ValueTracker {
     }
 }
 
-/// Decides abstract counterexamples by values alone, as far as they do.
+/// Checks abstract counterexamples with explicit values.
 pub struct ValueRefiner {
-    machine: Rc<Machine>,
+    transfer: Rc<ValueTransfer>,
     tracker: Box<dyn Tracker>,
     preference: Preference,
     /// Variables that count loop iterations: tracking them unrolls the loop.
@@ -124,32 +120,36 @@ pub struct ValueRefiner {
 }
 
 impl ValueRefiner {
-    /// A refiner that makes the analysis behind `tracker` more precise.
-    pub fn new(machine: Rc<Machine>, tracker: Box<dyn Tracker>, preference: Preference) -> Self {
-        let counters = counters(&machine);
-        Self { machine, tracker, preference, counters, statistics: Rc::default() }
+    /// A refiner that reports its refutations to `tracker`.
+    pub fn new(
+        transfer: Rc<ValueTransfer>,
+        tracker: Box<dyn Tracker>,
+        preference: Preference,
+    ) -> Self {
+        let counters = counters(&transfer);
+        Self { transfer, tracker, preference, counters, statistics: Rc::default() }
     }
 
-    /// Counts of what happened; they go on when the refiner is used.
+    /// A live view of the counters.
     pub fn statistics(&self) -> Rc<Cell<RefinerStatistics>> {
         Rc::clone(&self.statistics)
     }
 
-    fn badness(&self, slot: Slot) -> u32 {
-        match self.machine.place(slot) {
-            Place::Var(_) if self.counters.contains(&slot) => 1000,
-            Place::Var(_) => 1,
-            Place::Cell(_) => 2,
-            Place::Zeros(_) => 1,
-            // In a loop that makes objects this is a counter too.
-            Place::Heap => 100,
+    fn cost(&self, slot: Slot) -> u32 {
+        match self.transfer.lvalue(slot) {
+            Lvalue::Var(_) if self.counters.contains(&slot) => 1000,
+            Lvalue::Var(_) => 1,
+            Lvalue::Cell(_) => 2,
+            Lvalue::Zeros(_) => 1,
+            // In a loop that allocates, the heap pointer is a counter too.
+            Lvalue::Heap => 100,
         }
     }
 
     fn choose(&self, refutations: Vec<Refutation>) -> Option<Refutation> {
         match self.preference {
             Preference::Best => refutations.into_iter().min_by_key(|refutation| {
-                refutation.slots.iter().map(|slot| u64::from(self.badness(slot))).sum::<u64>()
+                refutation.slots.iter().map(|slot| u64::from(self.cost(slot))).sum::<u64>()
             }),
             Preference::Shortest => refutations.into_iter().next(),
             Preference::Longest => refutations.into_iter().last(),
@@ -171,14 +171,14 @@ impl Refiner for ValueRefiner {
     fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop> {
         self.count(|statistics| statistics.paths += 1);
         let path = arg.path_to(target);
-        let found = refutations(cx, &self.machine, &path.steps, &|slot| self.badness(slot))?;
+        let found = refutations(cx, &self.transfer, &path.steps, &|slot| self.cost(slot))?;
         let Some(refutation) = self.choose(found) else {
-            if self.machine.recurs(&path.steps) {
+            if self.transfer.recurs(&path.steps) {
                 // The search has one instance of each variable.
                 return Ok(Refinement::Inconclusive);
             }
-            let states = run(cx, &self.machine, &path.steps, Tracked::All, usize::MAX)?.states;
-            return Ok(match search(&self.machine, &path.steps, &states) {
+            let states = run(cx, &self.transfer, &path.steps, Tracked::All, usize::MAX)?.states;
+            return Ok(match search(&self.transfer, &path.steps, &states) {
                 Some(counterexample) => {
                     self.count(|statistics| statistics.feasible += 1);
                     Refinement::Feasible(counterexample)
@@ -196,7 +196,7 @@ impl Refiner for ValueRefiner {
         };
         self.count(|statistics| {
             statistics.refuted += 1;
-            statistics.places += refutation.slots.len() as u64;
+            statistics.lvalues += refutation.slots.iter().count() as u64;
         });
         let located = refutation.needed.iter().zip(&path.nodes).map(|(slots, &node)| {
             let slots: SlotSet = slots.iter().copied().collect();
@@ -210,8 +210,8 @@ impl Refiner for ValueRefiner {
 }
 
 /// The variables that are computed from themselves.
-fn counters(machine: &Machine) -> FxHashSet<Slot> {
-    let program = machine.program();
+fn counters(transfer: &ValueTransfer) -> FxHashSet<Slot> {
+    let program = transfer.program();
     let mut counters = FxHashSet::default();
     for edge in program.edge_ids() {
         if let Op::Assign { var, value } = &program.edge(edge).op
@@ -221,12 +221,4 @@ fn counters(machine: &Machine) -> FxHashSet<Slot> {
         }
     }
     counters
-}
-
-impl std::fmt::Debug for ValueRefiner {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("ValueRefiner")
-            .field("statistics", &self.statistics.get())
-            .finish_non_exhaustive()
-    }
 }

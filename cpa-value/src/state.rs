@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Abstract states: which variables and memory cells have which values. Everything else may have any value.
+//! Abstract states: partial assignments of variables and memory cells.
 
 use std::fmt;
 use std::rc::Rc;
 
 use cfa::{IntTy, Program, RegionId, VarId};
 
-use crate::map::Map;
-use crate::place::{Cell, Place, Places, Slot, var_slot};
+use crate::lvalue::{Cell, Lvalue, Lvalues, Slot, var_slot};
 use crate::precision::Tracked;
+use crate::radix_map::RadixMap;
 
-/// A range of bytes that are all zero.
+/// A zeroed block of memory.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct Zeros {
     region: RegionId,
@@ -18,28 +18,14 @@ struct Zeros {
     end: u64,
 }
 
-/// An abstract state. The bytes of its cells and of its zeros never overlap.
-#[derive(Clone, Debug)]
+/// A partial assignment. Its cells and zeroed blocks never overlap.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ValueState {
     /// Values as bits, without sign extension.
-    map: Map,
+    map: RadixMap,
     /// Ascending and disjoint.
     zeros: Rc<[Zeros]>,
 }
-
-impl Default for ValueState {
-    fn default() -> Self {
-        Self { map: Map::default(), zeros: Rc::new([]) }
-    }
-}
-
-impl PartialEq for ValueState {
-    fn eq(&self, other: &Self) -> bool {
-        self.map == other.map
-            && (Rc::ptr_eq(&self.zeros, &other.zeros) || self.zeros == other.zeros)
-    }
-}
-impl Eq for ValueState {}
 
 impl fmt::Display for ValueState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -73,12 +59,11 @@ impl ValueState {
         self.map.insert(var_slot(var).0, bits(value, ty));
     }
 
-    /// The bits at a place.
     pub(crate) fn get(&self, slot: Slot) -> Option<u64> {
         self.map.get(slot.0)
     }
 
-    /// The bits at a place are known from now on, or unknown.
+    /// Sets or forgets the bits of an lvalue.
     pub(crate) fn put(&mut self, slot: Slot, bits: Option<u64>) {
         match bits {
             Some(bits) => self.map.insert(slot.0, bits),
@@ -94,7 +79,12 @@ impl ValueState {
         self.map.get(slot.0).is_some()
     }
 
-    pub(crate) fn has_zeros(&self, region: RegionId) -> bool {
+    /// Like [`Self::knows`], but also true of the zeroed blocks of a region.
+    pub(crate) fn constrains(&self, lvalues: &Lvalues, slot: Slot) -> bool {
+        self.knows(slot) || matches!(lvalues.lvalue(slot), Lvalue::Zeros(of) if self.has_zeros(of))
+    }
+
+    fn has_zeros(&self, region: RegionId) -> bool {
         self.zeros.iter().any(|zeros| zeros.region == region)
     }
 
@@ -105,8 +95,8 @@ impl ValueState {
         slots
     }
 
-    /// The slots that have the same value in both states.
-    pub(crate) fn keep_agreed(&mut self, other: &ValueState) {
+    /// Keeps only what both states agree on.
+    pub(crate) fn join(&mut self, other: &ValueState) {
         for slot in self.slots() {
             if self.map.get(slot.0) != other.map.get(slot.0) {
                 self.map.remove(slot.0);
@@ -124,7 +114,7 @@ impl ValueState {
         }
     }
 
-    /// Whether this state stands for no more than `greater`.
+    /// The lattice order: whether this state implies `greater`.
     pub(crate) fn leq(&self, greater: &ValueState) -> bool {
         let inside = |part: &Zeros| {
             let candidates = self.zeros.iter().filter(|zeros| zeros.region == part.region);
@@ -142,21 +132,21 @@ impl ValueState {
         self.map.hash()
     }
 
-    /// The content that a state of the shape of `example` has if it is greater or equal to this one.
+    /// The content hash of this state, restricted to the keys of `example`.
     pub(crate) fn project(&self, example: &ValueState) -> Option<u64> {
         self.map.hash_of_keys(&example.map)
     }
 
     /// The bytes of a cell, if all are known.
-    pub(crate) fn load(&self, places: &mut Places, cell: Cell) -> Option<u64> {
-        let slot = places.cell(cell);
+    pub(crate) fn load(&self, lvalues: &mut Lvalues, cell: Cell) -> Option<u64> {
+        let slot = lvalues.cell(cell);
         if let Some(bits) = self.map.get(slot.0) {
             return Some(bits);
         }
-        let parts: Vec<(Cell, u64)> = places
+        let parts: Vec<(Cell, u64)> = lvalues
             .overlapping(slot)
             .iter()
-            .filter_map(|&other| self.map.get(other.0).map(|bits| (places.cell_of(other), bits)))
+            .filter_map(|&other| self.map.get(other.0).map(|bits| (lvalues.cell_of(other), bits)))
             .collect();
         let mut bits = 0;
         for offset in 0..cell.bytes {
@@ -173,11 +163,11 @@ impl ValueState {
     }
 
     /// Whether no byte of a cell is known.
-    pub(crate) fn knows_nothing_of(&self, places: &Places, slot: Slot) -> bool {
-        let Cell { region, addr, bytes } = places.cell_of(slot);
+    pub(crate) fn knows_nothing_of(&self, lvalues: &Lvalues, slot: Slot) -> bool {
+        let Cell { region, addr, bytes } = lvalues.cell_of(slot);
         let known = |&other: &Slot| self.knows(other);
         !self.knows(slot)
-            && !places.overlapping(slot).iter().any(known)
+            && !lvalues.overlapping(slot).iter().any(known)
             && !(addr..addr + bytes).any(|addr| self.is_zero(region, addr))
     }
 
@@ -187,97 +177,86 @@ impl ValueState {
             .any(|zeros| zeros.region == region && zeros.start <= addr && addr < zeros.end)
     }
 
-    /// The slots that the value of a cell was composed of; the one of the zeros too if they were needed.
-    pub(crate) fn load_sources(&self, places: &mut Places, cell: Cell) -> Vec<Slot> {
-        let slot = places.cell(cell);
+    /// The slots from which a load of `cell` takes its bytes.
+    pub(crate) fn load_sources(&self, lvalues: &mut Lvalues, cell: Cell) -> Vec<Slot> {
+        let slot = lvalues.cell(cell);
         if self.knows(slot) {
             return vec![slot];
         }
         let mut sources: Vec<Slot> =
-            places.overlapping(slot).iter().copied().filter(|&other| self.knows(other)).collect();
+            lvalues.overlapping(slot).iter().copied().filter(|&other| self.knows(other)).collect();
         if self.has_zeros(cell.region) {
-            sources.push(places.zeros(cell.region));
+            sources.push(lvalues.zeros(cell.region));
         }
         sources
     }
 
-    /// The bytes of a cell get a new value, or an unknown one.
+    /// Overwrites a cell with a known or unknown value.
     pub(crate) fn store(
         &mut self,
-        places: &mut Places,
+        lvalues: &mut Lvalues,
         cell: Cell,
         value: Option<u64>,
         tracked: Tracked<'_>,
     ) {
-        let slot = places.cell(cell);
+        let slot = lvalues.cell(cell);
         let overlapping: Vec<Slot> =
-            places.overlapping(slot).iter().copied().filter(|&other| self.knows(other)).collect();
-        self.split(places, &overlapping, cell.addr, cell.end(), tracked);
+            lvalues.overlapping(slot).iter().copied().filter(|&other| self.knows(other)).collect();
+        self.split(lvalues, &overlapping, cell.addr, cell.end(), tracked);
         self.cut_zeros(cell.region, cell.addr, cell.end());
-        match value {
-            Some(bits) if tracked.contains(slot) => self.map.insert(slot.0, bits),
-            Some(_) | None => self.forget(slot),
-        }
+        self.put(slot, value.filter(|_| tracked.contains(slot)));
     }
 
-    /// Bytes get unknown values.
+    /// Invalidates the bytes `start..end` of a region.
     pub(crate) fn forget_bytes(
         &mut self,
-        places: &mut Places,
+        lvalues: &mut Lvalues,
         (region, start, end): (RegionId, u64, u64),
         tracked: Tracked<'_>,
     ) {
-        let overlapping = places.within(region, start, end);
-        self.split(places, &overlapping, start, end, tracked);
+        let overlapping = lvalues.within(region, start, end);
+        self.split(lvalues, &overlapping, start, end, tracked);
         self.cut_zeros(region, start, end);
     }
 
-    /// Bytes become zero.
+    /// Zeroes a block.
     pub(crate) fn zero(
         &mut self,
-        places: &mut Places,
+        lvalues: &mut Lvalues,
         range: (RegionId, u64, u64),
         tracked: Tracked<'_>,
     ) {
-        self.forget_bytes(places, range, tracked);
+        self.forget_bytes(lvalues, range, tracked);
         let (region, start, end) = range;
-        if start < end && tracked.contains(places.zeros(region)) {
-            let mut zeros = self.zeros.to_vec();
-            zeros.push(Zeros { region, start, end });
-            zeros.sort_unstable();
-            self.zeros = zeros.into();
+        if start < end && tracked.contains(lvalues.zeros(region)) {
+            self.add_zeros(vec![Zeros { region, start, end }]);
         }
     }
 
-    /// All of a region gets unknown values.
-    pub(crate) fn forget_region(&mut self, places: &Places, region: RegionId) {
-        // Mostly a state knows few of all places, or most of them.
-        let slots = if self.map.len() * 4 < places.count() {
+    fn add_zeros(&mut self, mut more: Vec<Zeros>) {
+        if !more.is_empty() {
+            more.extend_from_slice(&self.zeros);
+            more.sort_unstable();
+            self.zeros = more.into();
+        }
+    }
+
+    /// Invalidates a whole region.
+    pub(crate) fn forget_region(&mut self, lvalues: &Lvalues, region: RegionId) {
+        // Iterate over the smaller of the two sets.
+        let slots = if self.map.len() * 4 < lvalues.count() {
             self.slots()
         } else {
-            places.of_region(region)
+            lvalues.of_region(region)
         };
-        let inside =
-            |slot: &Slot| matches!(places.place(*slot), Place::Cell(cell) if cell.region == region);
+        let inside = |slot: &Slot| matches!(lvalues.lvalue(*slot), Lvalue::Cell(cell) if cell.region == region);
         slots.into_iter().filter(inside).for_each(|slot| self.forget(slot));
-        if self.has_zeros(region) {
-            self.zeros =
-                self.zeros.iter().filter(|zeros| zeros.region != region).copied().collect();
-        }
+        self.cut_zeros(region, 0, u64::MAX);
     }
 
     /// Keeps only what is tracked.
-    pub(crate) fn restrict(&mut self, places: &Places, tracked: Tracked<'_>) {
-        for slot in self.slots() {
-            if !tracked.contains(slot) {
-                self.forget(slot);
-            }
-        }
-        if self.zeros.iter().any(|zeros| !tracked.contains(places.zeros(zeros.region))) {
-            let kept =
-                self.zeros.iter().filter(|zeros| tracked.contains(places.zeros(zeros.region)));
-            self.zeros = kept.copied().collect();
-        }
+    pub(crate) fn restrict(&mut self, lvalues: &Lvalues, tracked: Tracked<'_>) {
+        self.retain(&|slot| tracked.contains(slot), &|of| tracked.contains(lvalues.zeros(of)));
     }
 
     /// Keeps the values of some slots and the zeros of some regions.
@@ -294,9 +273,9 @@ impl ValueState {
         }
     }
 
-    /// Gets the values of some slots and the zeros of some regions from another state. This state knows nothing of them,
-    /// nor of cells that overlap them.
-    pub(crate) fn take_over(
+    /// Copies some slots and the zeroed blocks of some regions from `other`. Requires that they
+    /// overlap nothing in this state.
+    pub(crate) fn import(
         &mut self,
         other: &ValueState,
         slots: &dyn Fn(Slot) -> bool,
@@ -307,24 +286,14 @@ impl ValueState {
                 self.map.insert(slot, value);
             }
         });
-        let known = |region| self.zeros.iter().any(|zeros| zeros.region == region);
-        let more: Vec<Zeros> = other
-            .zeros
-            .iter()
-            .filter(|zeros| regions(zeros.region) && !known(zeros.region))
-            .copied()
-            .collect();
-        if !more.is_empty() {
-            let mut zeros: Vec<Zeros> = self.zeros.iter().copied().chain(more).collect();
-            zeros.sort_unstable();
-            self.zeros = zeros.into();
-        }
+        let new = |zeros: &Zeros| regions(zeros.region) && !self.has_zeros(zeros.region);
+        self.add_zeros(other.zeros.iter().copied().filter(new).collect());
     }
 
-    /// Removes cells of which some bytes change; the other bytes stay known, one by one.
+    /// Removes partly overwritten cells and keeps their other bytes individually.
     fn split(
         &mut self,
-        places: &mut Places,
+        lvalues: &mut Lvalues,
         cells: &[Slot],
         start: u64,
         end: u64,
@@ -333,10 +302,10 @@ impl ValueState {
         for &slot in cells {
             let Some(bits) = self.map.get(slot.0) else { continue };
             self.forget(slot);
-            let Cell { region, addr, bytes } = places.cell_of(slot);
+            let Cell { region, addr, bytes } = lvalues.cell_of(slot);
             for offset in (0..bytes).filter(|offset| addr + offset < start || addr + offset >= end)
             {
-                let byte = places.cell(Cell { region, addr: addr + offset, bytes: 1 });
+                let byte = lvalues.cell(Cell { region, addr: addr + offset, bytes: 1 });
                 if tracked.contains(byte) {
                     self.map.insert(byte.0, bits >> (8 * offset) & 0xff);
                 }
@@ -400,12 +369,12 @@ mod tests {
     }
 
     proptest! {
-        /// With everything tracked, memory knows exactly what single bytes would know; otherwise never anything wrong.
+        /// Memory agrees with a byte-array model: exactly at full precision, and soundly otherwise.
         #[test]
         fn memory_is_a_memory_of_bytes(changes in prop::collection::vec(change(), 0..25), mask in any::<u64>()) {
             let source = Source { name: "t.c".into(), text: "int main(void) { return 0; }".into() };
             let program = cfa::load(&[source], &Options::default()).unwrap();
-            let mut places = Places::new(&program);
+            let mut lvalues = Lvalues::new(&program);
             let region = RegionId::new(0);
             let some: SlotSet = (0..400).filter(|n| mask >> (n % 64) & 1 == 1).map(Slot).collect();
             let (mut full, mut partial) = (ValueState::default(), ValueState::default());
@@ -416,11 +385,11 @@ mod tests {
                         Change::Store(addr, bytes, value) => {
                             let mask = if bytes == 8 { u64::MAX } else { (1 << (8 * bytes)) - 1 };
                             let cell = Cell { region, addr, bytes };
-                            state.store(&mut places, cell, value.map(|value| value & mask), tracked);
+                            state.store(&mut lvalues, cell, value.map(|value| value & mask), tracked);
                         }
-                        Change::Zero(start, end) => state.zero(&mut places, (region, start, end), tracked),
-                        Change::Forget(start, end) => state.forget_bytes(&mut places, (region, start, end), tracked),
-                        Change::ForgetRegion => state.forget_region(&places, region),
+                        Change::Zero(start, end) => state.zero(&mut lvalues, (region, start, end), tracked),
+                        Change::Forget(start, end) => state.forget_bytes(&mut lvalues, (region, start, end), tracked),
+                        Change::ForgetRegion => state.forget_region(&lvalues, region),
                     }
                 }
                 let (range, value) = match change {
@@ -438,8 +407,8 @@ mod tests {
                     let known = model[addr as usize..(addr + bytes) as usize].iter().rev()
                         .try_fold(0u64, |value, byte| Some(value << 8 | u64::from((*byte)?)));
                     let cell = Cell { region, addr, bytes };
-                    prop_assert_eq!(full.load(&mut places, cell), known);
-                    let less = partial.load(&mut places, cell);
+                    prop_assert_eq!(full.load(&mut lvalues, cell), known);
+                    let less = partial.load(&mut lvalues, cell);
                     prop_assert!(less.is_none() || less == known);
                 }
             }

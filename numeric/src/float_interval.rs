@@ -4,6 +4,7 @@
 //! Rounding to nearest is monotone, so the extreme results of an operation are its results at the
 //! corners, rounded as the program rounds them. No outward rounding is needed.
 
+use std::fmt;
 use std::ops::Neg;
 
 use crate::machine::{CmpOp, FloatFn, FloatOp, FloatTy, IntTy, Undefined};
@@ -201,5 +202,14 @@ impl Neg for FloatInterval {
     type Output = Self;
     fn neg(self) -> Self {
         Self { low: -self.high, high: -self.low, ..self }
+    }
+}
+
+impl fmt::Display for FloatInterval {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.has_numbers(), if self.nan { "|NaN" } else { "" }) {
+            (true, nan) => write!(f, "{:?}..{:?}{nan}", self.low, self.high),
+            (false, _) => f.write_str("NaN"),
+        }
     }
 }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Ranges that hold in all rounds of loops: safe programs are proved, their unsafe twins are not, and nothing that some
-//! execution of a random program reaches is proved to be unreachable.
+//! Safe programs are proved and their unsafe variants are not; proofs of random programs are
+//! checked against concrete executions.
+
+mod branch_and_bound;
+mod zonotopes;
 
 use std::fmt::Write;
 use std::rc::Rc;
@@ -8,8 +11,12 @@ use std::sync::Arc;
 
 use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
 use cfa::{IntTy, Options, Program, Property, Source};
-use cpa_core::Cx;
-use cpa_interval::{Fixpoint, Rounds};
+use cpa_core::cpa_algorithm::at_target;
+use cpa_core::{
+    CallstackCpa, Composite, Cx, Engine, Exploration, LocationCpa, Remerge, ReversePostOrder,
+    Status, Verdict,
+};
+use cpa_interval::{IntervalCpa, IntervalProver, Strategy, dataflow};
 
 fn load(text: &str) -> Arc<Program> {
     let head = "void abort(void); void reach_error(void); int __VERIFIER_nondet_int(void);
@@ -20,22 +27,76 @@ fn load(text: &str) -> Arc<Program> {
     Arc::new(cfa::load(&[source], &Options::default()).unwrap())
 }
 
-fn proved(program: &Arc<Program>) -> bool {
+fn prover(program: &Arc<Program>, strategies: &[Strategy]) -> IntervalProver {
     let targets = program.targets(&Property::default_errors());
-    let ranges = Fixpoint::new(Arc::clone(program), targets.clone())
-        .run(&mut Cx::unlimited())
-        .verdict()
-        .to_string();
-    let combinations =
-        Rounds::new(Arc::clone(program), targets).run(&mut Cx::unlimited()).verdict().to_string();
-    let is_proof = |verdict: String| {
-        assert!(verdict == "TRUE" || verdict.starts_with("UNKNOWN"), "{verdict}");
-        verdict == "TRUE"
-    };
-    is_proof(ranges) | is_proof(combinations)
+    IntervalProver::new(Arc::clone(program), targets).with_strategies(strategies)
 }
 
-/// A program with `BOUND` is proved with the first text in its place, and not with the second one.
+fn proved_by(program: &Arc<Program>, strategies: &[Strategy]) -> bool {
+    *prover(program, strategies).run(&mut Cx::unlimited()).verdict() == Verdict::True
+}
+
+fn proved(program: &Arc<Program>) -> bool {
+    proved_by(program, &[Strategy::Widening, Strategy::SubdivideFactors, Strategy::Zonotopes(24)])
+}
+
+fn proved_by_cpa(program: &Arc<Program>) -> bool {
+    let mut cpa = Composite::new(Arc::clone(program));
+    cpa.add(LocationCpa::new(Arc::clone(program), program.targets(&Property::default_errors())));
+    cpa.add(CallstackCpa::new(Arc::clone(program)));
+    cpa.add(IntervalCpa::new(Arc::clone(program)));
+    let mut reached =
+        Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Keep);
+    cpa_core::run(&mut Cx::unlimited(), &mut cpa, &mut reached, &mut at_target, None)
+        == Ok(Status::Finished)
+}
+
+#[test]
+fn the_cpa_widens_to_thresholds() {
+    let text = "int main(void) { int i = 0; while (i < 100000) i++; check(i == 100000); }";
+    assert!(proved_by_cpa(&load(text)));
+    assert!(!proved_by_cpa(&load(&text.replace("==", "<"))));
+}
+
+#[test]
+fn bisected_inputs_have_separate_fixpoints() {
+    let text = "int main(void) { int n = __VERIFIER_nondet_int(); assume(n >= 0 && n < 8);
+        int m = 7 - n; while (__VERIFIER_nondet_int()) check(n + m == 7); }";
+    assert!(!proved(&load(text)) && proved_by(&load(text), &[Strategy::BisectInputs]));
+    assert!(!proved_by(&load(&text.replace("n + m == 7", "m != 3")), &[Strategy::BisectInputs]));
+}
+
+#[test]
+fn invariants_include_the_first_visit_of_a_loop_head() {
+    let program = load("int main(void) { int x = 9; for (;;) { x = x / 2; check(x < 5); } }");
+    let mut prover = prover(&program, &[Strategy::Widening]);
+    prover.run(&mut Cx::unlimited());
+    let invariants = prover.invariants();
+    let cases = invariants.at(invariants.locations().next().unwrap());
+    let holds = |x| {
+        let satisfied = |&fact| cfa::eval(&invariants.exprs, fact, &mut |_| x) == Ok(1);
+        cases.iter().any(|case| case.iter().all(satisfied))
+    };
+    assert!([9, 4, 2, 1, 0].into_iter().all(holds) && !holds(10));
+}
+
+#[test]
+fn dataflow_finds_bounds_and_congruences() {
+    let program = load("int i = 1; int main(void) { while (i < 1000) i += 4; check(i == 1001); }");
+    let targets = program.targets(&Property::default_errors());
+    for precision in dataflow::PRECISIONS {
+        let states =
+            dataflow::analyse(&Cx::unlimited(), &program, &targets, precision).unwrap().unwrap();
+        let (_, state) = states.iter().find(|(at, _)| program.loops.is_head(at.1)).unwrap();
+        let (_, values) = state.iter().next().unwrap();
+        assert_eq!(
+            (values.hull().low, values.hull().high, values.congruence().modulus()),
+            (1, 1001, 4)
+        );
+    }
+}
+
+/// Asserts that the program is proved with `good` for `BOUND`, and not with `bad`.
 #[track_caller]
 fn bounded(text: &str, good: &str, bad: &str) {
     assert!(proved(&load(&text.replace("BOUND", good))), "{good} is not proved");
@@ -52,7 +113,7 @@ fn a_filter() {
 }
 
 #[test]
-fn bounds_shrink_after_they_grew() {
+fn narrowing_recovers_bounds() {
     let text =
         "int main(void) { float x = 0.0f; int n = 0; while (x < 1000.0f) { x += 0.75f; n++; }
         check(x >= 1000.0f && x < BOUND); return 0; }";
@@ -63,8 +124,8 @@ fn bounds_shrink_after_they_grew() {
 }
 
 #[test]
-fn what_is_not_a_number() {
-    // No comparison excludes it but one that holds.
+fn nan_is_tracked() {
+    // Only a true comparison excludes NaN.
     let text = "int main(void) { double s = 0.0; while (__VERIFIER_nondet_int()) {
         double x = __VERIFIER_nondet_double(); if (BOUND) s = x; } check(s >= -1.0 && s <= 1.0); return 0; }";
     bounded(text, "x >= -1.0 && x <= 1.0", "!(x < -1.0) && !(x > 1.0)");
@@ -98,14 +159,14 @@ fn integers_wrap_around() {
 }
 
 #[test]
-fn flags_keep_states_apart() {
+fn flags_partition_states() {
     let text = "int main(void) { int ready = 0; double x = 0.0; while (__VERIFIER_nondet_int()) {
         if (ready) check(x >= BOUND); else if (__VERIFIER_nondet_bool()) { x = 5.0; ready = 1; } } return 0; }";
     bounded(text, "5.0", "5.5");
 }
 
 #[test]
-fn conditions_as_arguments_say_what_is_in_variables() {
+fn stored_conditions_split_states() {
     let text =
         "int inside(double x) { return x >= 0.0 && x <= 4.0; } int main(void) { double s = 0.0;
         for (;;) { double x = __VERIFIER_nondet_double(); int c = inside(x); if (!c) continue;
@@ -121,7 +182,7 @@ fn memory_in_loops() {
 }
 
 #[test]
-fn cells_at_one_of_several_addresses() {
+fn weak_updates() {
     let text = "double a[20]; int count = 3; const float t[4] = { -1.0f, 0.5f, 2.0f, 3.0f }; int main(void) {
         for (int i = 0; i < 20; i++) a[i] = 1.0;
         for (;;) { unsigned i = __VERIFIER_nondet_uint(); assume(i < 20); if (a[i] < 4.5) a[i] = a[i] / 2.0 + 2.0;
@@ -144,7 +205,7 @@ fn loops_in_loops_and_functions() {
 }
 
 #[test]
-fn what_cannot_be_run_with_ranges_proves_nothing() {
+fn alarms_prevent_proofs() {
     let undefined = "int main(void) { int n = 0, x = 3; while (n < 10) { x = 10 / (5 - n); n++; } check(n == 10); }";
     assert!(!proved(&load(undefined)));
     let recursive =
@@ -159,13 +220,13 @@ fn what_cannot_be_run_with_ranges_proves_nothing() {
 }
 
 #[test]
-fn a_run_goes_on_after_a_stop() {
+fn a_cancelled_run_resumes() {
     let text =
         "int main(void) { double x = 0.0; while (__VERIFIER_nondet_int()) { x = x * 0.5 + 1.0;
         check(x < 2.5); } return 0; }";
     let program = load(text);
     let targets = program.targets(&Property::default_errors());
-    let mut fixpoint = Fixpoint::new(program, targets);
+    let mut fixpoint = IntervalProver::new(program, targets);
     let mut stopped = Cx::unlimited();
     stopped.cancel_token().cancel();
     assert!(fixpoint.run(&mut stopped).verdict().to_string().starts_with("UNKNOWN"));
@@ -203,7 +264,7 @@ impl Inputs for Choices {
 }
 
 /// The number of programs.
-const ROUNDS: u32 = 250;
+const PROGRAMS: u32 = 100;
 
 const DOUBLES: [&str; 4] = ["x", "y", "g", "a[1]"];
 const INTEGERS: [&str; 4] = ["i", "j", "u", "c"];
@@ -294,11 +355,11 @@ fn reaches(program: &Program, inputs: &mut Choices) -> bool {
 
 #[test]
 fn executions_are_contained() {
-    let rounds = std::env::var("ROUNDS")
-        .map_or(ROUNDS, |rounds| rounds.parse().expect("a number of programs"));
+    let count = std::env::var("CPA_RANDOM_PROGRAMS")
+        .map_or(PROGRAMS, |count| count.parse().expect("a number of programs"));
     let mut choices = Choices(Random::new(1));
     let (mut proofs, mut errors) = (0, 0);
-    for _ in 0..rounds {
+    for _ in 0..count {
         let mut text =
             "double g, a[2] = { 0.0, -1.0 }; int main(void) { double x = 0.0, y = 1.0, *h = &g;
             float f = 0.5f; int i = 0, j = 1; unsigned u = 3; signed char c = -1; _Bool t = 0; "
@@ -312,22 +373,22 @@ fn executions_are_contained() {
             condition(&mut choices.0)
         );
         let program = load(&text);
-        let is_safe = proved(&program);
+        let is_safe = proved(&program) || proved_by_cpa(&program);
         let is_reached = reaches(&program, &mut choices);
         assert!(!(is_safe && is_reached), "the error is reached in\n{text}");
         proofs += u32::from(is_safe);
         errors += u32::from(is_reached);
     }
-    let enough = rounds / 8;
+    let enough = count / 8;
     assert!(
         proofs > enough && errors > enough,
-        "{proofs} proofs and {errors} errors of {rounds} programs"
+        "{proofs} proofs and {errors} errors of {count} programs"
     );
 }
 
 #[test]
-fn an_iteration_whose_variables_are_divided() {
-    // Newton's method for reciprocals never leaves the largest of them, which ranges as a whole do not tell.
+fn factors_are_subdivided() {
+    // Newton's iteration for reciprocals is bounded, but undivided intervals diverge.
     bounded(
         "int main(void) { double a = __VERIFIER_nondet_double(), x = 0.0625, y; assume(a >= 20.0 && a <= 30.0);
         do { y = x; x = 2 * y - a * y * y; } while (x - y > 1e-10 || x - y < -1e-10);

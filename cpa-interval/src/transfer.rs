@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The transfer relation of all interval analyses. Calls are analysed in their full context.
+
+use std::collections::BTreeSet;
+use std::iter::repeat_n;
+use std::sync::Arc;
+
+use cfa::{EdgeId, ExprId, NodeId, Op, Program, VarId};
+use cpa_core::Step;
+use numeric::machine::Undefined;
+use numeric::{Interval, ValueInterval};
+
+use crate::state::{IntervalState, Value};
+
+/// The longest straight-line prefix that is executed in advance, in edges.
+const MAX_PREFIX: u32 = 100_000;
+
+/// A program point: the active call edges, outermost first, and a location.
+pub type Point = (Vec<EdgeId>, NodeId);
+
+/// Why the analysis cannot continue a path, and hence has no proof.
+#[derive(Clone, Copy)]
+pub(crate) enum Alarm {
+    Target(NodeId),
+    Undefined(NodeId),
+    Unsupported(NodeId),
+}
+
+impl Alarm {
+    pub(crate) fn stop(self, program: &Program) -> cpa_core::Stop {
+        let (text, node) = match self {
+            Alarm::Target(node) => ("intervals do not exclude the target", node),
+            Alarm::Undefined(node) => ("an operation may be undefined", node),
+            Alarm::Unsupported(node) => ("intervals do not support the construct", node),
+        };
+        cpa_core::Stop::GaveUp(format!("{text} at {}", program.place(node)))
+    }
+}
+
+/// The primitive operations of an abstract state. Those that return several states split cases.
+pub(crate) trait Environment: Clone {
+    fn assume(self, program: &Program, cond: ExprId, truth: bool) -> Result<Vec<Self>, Undefined>;
+    fn assign(self, program: &Program, var: VarId, value: ExprId) -> Result<Vec<Self>, Undefined>;
+    fn copy(&mut self, program: &Program, var: VarId, from: VarId);
+    fn havoc(&mut self, program: &Program, var: VarId);
+    /// Executes an operation on memory.
+    fn access(&mut self, program: &Program, op: &Op) -> Result<(), Undefined>;
+    /// Allows the state to forget variables that go out of scope.
+    fn release(&mut self, _program: &Program, _vars: &[VarId]) {}
+}
+
+/// A program and its targets, prepared for abstract execution.
+#[derive(Debug)]
+pub(crate) struct Transfer {
+    pub(crate) program: Arc<Program>,
+    targets: BTreeSet<NodeId>,
+    /// The locations from which a target is syntactically reachable.
+    pub(crate) relevant: BTreeSet<NodeId>,
+    locals: Vec<Vec<VarId>>,
+}
+
+impl Transfer {
+    pub(crate) fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
+        Self { relevant: program.leading_to(&targets), locals: program.locals(), targets, program }
+    }
+
+    /// The abstract post-image of a step, which must not be a recursive call.
+    pub(crate) fn post<E: Environment>(
+        &self,
+        mut state: E,
+        step: Step,
+    ) -> Result<Vec<E>, Undefined> {
+        let program = &*self.program;
+        match &program.edge(step.edge()).op {
+            Op::Assume { cond, truth } => return state.assume(program, *cond, *truth),
+            Op::Assign { var, value } => return state.assign(program, *var, *value),
+            Op::Havoc { var, .. } => state.havoc(program, *var),
+            Op::Call { callee, args, .. } if matches!(step, Step::Enter(_)) => {
+                self.locals[callee.index()].iter().for_each(|&local| state.havoc(program, local));
+                let mut states = vec![state];
+                for (&param, &arg) in program.func(*callee).params.iter().zip(args) {
+                    for state in std::mem::take(&mut states) {
+                        states.extend(state.assign(program, param, arg)?);
+                    }
+                }
+                return Ok(states);
+            }
+            Op::Call { callee, result, .. } => {
+                match (*result, program.func(*callee).ret) {
+                    (Some(result), Some(ret)) => state.copy(program, result, ret),
+                    (Some(result), None) => state.havoc(program, result),
+                    (None, _) => {}
+                }
+                state.release(program, &self.locals[callee.index()]);
+            }
+            op @ (Op::Load { .. } | Op::Store { .. } | Op::Alloc { .. } | Op::Zero { .. }) => {
+                state.access(program, op)?
+            }
+            Op::Skip | Op::Free { .. } | Op::Unsupported { .. } => {}
+        }
+        Ok(vec![state])
+    }
+
+    /// The successors of a state at a point; none if no target is reachable from there.
+    pub(crate) fn successors<E: Environment>(
+        &self,
+        point: &Point,
+        state: E,
+    ) -> Result<Vec<(Point, E)>, Alarm> {
+        let (program, &(ref calls, node)) = (&*self.program, point);
+        if self.targets.contains(&node) {
+            return Err(Alarm::Target(node));
+        }
+        let mut next = Vec::new();
+        if !self.relevant.contains(&node) {
+            return Ok(next);
+        }
+        let mut take = |state, step: Step, calls: &[EdgeId]| {
+            let states = self.post(state, step).map_err(|_| Alarm::Undefined(node))?;
+            next.extend(
+                states.into_iter().map(|s| ((calls.to_vec(), step.destination(program)), s)),
+            );
+            Ok(())
+        };
+        if let Some((&call, outer)) = calls.split_last()
+            && Step::Leave(call).source(program) == node
+        {
+            return take(state, Step::Leave(call), outer).map(|()| next);
+        }
+        let leaving = &program.node(node).leaving;
+        for (&edge, state) in leaving.iter().zip(repeat_n(state, leaving.len())) {
+            match program.edge(edge).op {
+                Op::Unsupported { .. } => return Err(Alarm::Unsupported(node)),
+                Op::Call { callee, .. } => {
+                    let calls = [calls, &[edge][..]].concat();
+                    if calls.iter().any(|&call| program.node(program.edge(call).src).func == callee)
+                    {
+                        return Err(Alarm::Unsupported(node));
+                    }
+                    take(state, Step::Enter(edge), &calls)?;
+                }
+                Op::Skip if program.edge(edge).dst == node => {}
+                _ => take(state, Step::Edge(edge), calls)?,
+            }
+        }
+        Ok(next)
+    }
+
+    /// The edge that reads an input at a location, and the variable it assigns.
+    pub(crate) fn input_at(&self, node: NodeId) -> Option<(EdgeId, VarId)> {
+        let [edge] = self.program.node(node).leaving[..] else { return None };
+        let Op::Havoc { var, .. } = self.program.edge(edge).op else { return None };
+        Some((edge, var))
+    }
+
+    /// A key that sorts points in interprocedural reverse post-order.
+    pub(crate) fn rank(&self, (calls, node): &Point) -> Vec<u32> {
+        let sites = calls.iter().map(|&call| self.program.edge(call).src);
+        sites.chain([*node]).map(|node| self.program.node(node).rpo).collect()
+    }
+
+    /// Executes the straight-line prefix common to all executions; `visit` sees each of its states.
+    pub(crate) fn prefix(
+        &self,
+        mut visit: impl FnMut(NodeId, &IntervalState),
+    ) -> (Point, IntervalState) {
+        let program = &*self.program;
+        let entry = || ((Vec::new(), program.entry), IntervalState::top(program));
+        let (mut point, mut state) = entry();
+        for length in 0.. {
+            visit(point.1, &state);
+            let [edge] = program.node(point.1).leaving[..] else { break };
+            let simple = matches!(
+                program.edge(edge).op,
+                Op::Skip | Op::Assign { .. } | Op::Load { .. } | Op::Store { .. } | Op::Zero { .. }
+            );
+            if !simple || length == MAX_PREFIX || self.targets.contains(&point.1) {
+                break;
+            }
+            let Ok(Ok([next])) = self.successors(&point, state).map(<[_; 1]>::try_from) else {
+                return entry();
+            };
+            (point, state) = next;
+        }
+        (point, state)
+    }
+}
+
+impl Environment for IntervalState {
+    fn assume(self, program: &Program, cond: ExprId, truth: bool) -> Result<Vec<Self>, Undefined> {
+        self.cases(program, cond, truth)
+    }
+
+    /// Splits on an undecided condition, which relates the variable to the operands.
+    fn assign(mut self, program: &Program, var: VarId, id: ExprId) -> Result<Vec<Self>, Undefined> {
+        let value = self.define(program, id)?;
+        if value.interval.truth().is_some() || !program.exprs.is_truth(id) {
+            self.set(var, value);
+            return Ok(vec![self]);
+        }
+        let mut states = Vec::new();
+        for (truth, state) in [(false, self.clone()), (true, self)] {
+            for mut state in state.cases(program, id, truth)? {
+                state.set(var, Value::new(ValueInterval::constant(truth.into())));
+                states.push(state);
+            }
+        }
+        Ok(states)
+    }
+
+    fn copy(&mut self, _program: &Program, var: VarId, from: VarId) {
+        self.set(var, self.get(from));
+    }
+
+    fn havoc(&mut self, program: &Program, var: VarId) {
+        self.set(var, Value::top(program, var));
+    }
+
+    fn access(&mut self, program: &Program, op: &Op) -> Result<(), Undefined> {
+        match *op {
+            Op::Load { var, addr, region } => {
+                let data = program.var(var);
+                let aligned = program.region(region).width == Some(data.ty.bits);
+                self.set(var, self.load(self.eval(program, addr)?, data.ty, data.float, aligned));
+            }
+            Op::Store { addr, value, region } => {
+                let ty = program.exprs.ty(value);
+                let (addr, value) = (self.eval(program, addr)?, self.define(program, value)?);
+                self.store(addr, ty, value, program.region(region).width == Some(ty.bits));
+            }
+            Op::Alloc { var, .. } => {
+                let heap = Interval::new(program.heap_start().into(), program.var(var).ty.max());
+                self.set(var, Value::new(ValueInterval::Int(heap)));
+            }
+            Op::Zero { addr, size, .. } => {
+                self.zero(self.eval(program, addr)?, self.eval(program, size)?)
+            }
+            _ => unreachable!("`Transfer::post` passes only memory operations"),
+        }
+        Ok(())
+    }
+}

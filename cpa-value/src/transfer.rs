@@ -1,0 +1,349 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The strongest postcondition over explicit values (Stieglmaier, 2014, section 2.3.3; Beyer and
+//! Löwe, 2013, section 2).
+//!
+//! A store to an unknown address invalidates its region. As in path formulas, allocation bumps a
+//! heap pointer, which is tracked like a variable. Symbolic addresses are not supported.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use cfa::liveness::Dying;
+use cfa::{EdgeId, ExprId, FuncId, IntTy, Op, Program, RegionId, Scope, VarId};
+use cpa_core::Step;
+use cpa_core::evaluator::{Evaluator, Intervals};
+use numeric::ValueInterval;
+
+use crate::assume::{Assume, Contradiction};
+use crate::lvalue::{Cell, Lvalue, Lvalues, Slot, var_slot};
+use crate::origin::{Origin, Origins};
+use crate::precision::Tracked;
+use crate::state::{ValueState, bits};
+
+/// The transfer relation, shared by the analysis, its reducer and its refiner.
+#[derive(Debug)]
+pub struct ValueTransfer {
+    pub(crate) program: Arc<Program>,
+    pub(crate) lvalues: RefCell<Lvalues>,
+    dying: Dying,
+    pub(crate) origins: Origins,
+    /// The local variables of each function.
+    locals: Vec<Vec<VarId>>,
+    /// The bytes of the local objects of each function.
+    objects: Vec<Vec<(RegionId, u64, u64)>>,
+    recursive: BTreeSet<FuncId>,
+}
+
+/// The active recursive calls on a path, each with the caller's state.
+pub(crate) type Activations = Vec<(EdgeId, ValueState)>;
+
+impl ValueTransfer {
+    /// Prepares a program.
+    pub fn new(program: Arc<Program>) -> Self {
+        let mut objects = vec![Vec::new(); program.funcs.len()];
+        for object in &program.objects {
+            if let Scope::Local(func) = object.scope {
+                objects[func.index()].push((object.region, object.addr, object.addr + object.size));
+            }
+        }
+        Self {
+            lvalues: RefCell::new(Lvalues::new(&program)),
+            dying: Dying::new(&program),
+            origins: Origins::new(&program),
+            locals: program.locals(),
+            objects,
+            recursive: program.recursive(),
+            program,
+        }
+    }
+
+    /// The analysed program.
+    pub fn program(&self) -> &Arc<Program> {
+        &self.program
+    }
+
+    /// The lvalue with this number.
+    pub fn lvalue(&self, slot: Slot) -> Lvalue {
+        self.lvalues.borrow().lvalue(slot)
+    }
+
+    /// The slot of a variable.
+    pub fn slot(&self, var: VarId) -> Slot {
+        var_slot(var)
+    }
+
+    /// The initial state: only the heap pointer is known.
+    pub fn initial(&self) -> ValueState {
+        let mut state = ValueState::default();
+        state.put(self.heap(), Some(self.program.heap_start()));
+        state
+    }
+
+    /// The slot of the heap pointer.
+    pub(crate) fn heap(&self) -> Slot {
+        self.lvalues.borrow().heap()
+    }
+
+    /// The initial state with all objects zeroed.
+    pub(crate) fn start(&self) -> ValueState {
+        let mut state = self.initial();
+        for object in &self.program.objects {
+            self.fill(&mut state, object.region, object.addr, object.addr + object.size);
+        }
+        state
+    }
+
+    /// Zeroes `start..end`.
+    pub(crate) fn fill(&self, state: &mut ValueState, region: RegionId, start: u64, end: u64) {
+        state.zero(&mut self.lvalues.borrow_mut(), (region, start, end), Tracked::All);
+    }
+
+    /// The value of an expression, if the state determines it.
+    pub fn eval(&self, state: &ValueState, expr: ExprId) -> Option<i128> {
+        self.eval_with(expr, |var, ty| state.var(var, ty))
+    }
+
+    /// Evaluates in intervals, so that types alone can decide comparisons such as `x % 4 < 4`.
+    fn eval_with(
+        &self,
+        expr: ExprId,
+        value: impl Fn(VarId, IntTy) -> Option<i128>,
+    ) -> Option<i128> {
+        let bounds = |var, ty| {
+            value(var, ty).map_or_else(|| ValueInterval::top(ty), ValueInterval::constant)
+        };
+        Intervals(bounds).evaluate(&self.program.exprs, expr).as_constant()
+    }
+
+    fn ty(&self, var: VarId) -> IntTy {
+        self.program.var(var).ty
+    }
+
+    /// The successor along a step; `None` if it is infeasible. Only tracked lvalues receive values.
+    pub fn post(&self, state: &ValueState, step: Step, tracked: Tracked<'_>) -> Option<ValueState> {
+        let mut next = state.clone();
+        let edge = step.edge();
+        match (step, &self.program.edge(edge).op) {
+            (Step::Edge(_), _) => self.operation(state, &mut next, edge, tracked).ok()?,
+            (Step::Enter(_), Op::Call { callee, args, .. }) => {
+                for (&param, &arg) in self.program.func(*callee).params.iter().zip(args) {
+                    let value = self.eval(state, arg);
+                    self.set(&mut next, param, value, tracked);
+                }
+                for &param in self.dying.unread_params(*callee) {
+                    next.forget(var_slot(param));
+                }
+                return Some(next);
+            }
+            (Step::Leave(_), Op::Call { callee, result, .. }) => {
+                self.locals_of(*callee).for_each(|var| next.forget(var_slot(var)));
+                for &bytes in &self.objects[callee.index()] {
+                    next.forget_bytes(&mut self.lvalues.borrow_mut(), bytes, tracked);
+                }
+                if let Some(result) = *result {
+                    let ret = self.program.func(*callee).ret;
+                    self.set(
+                        &mut next,
+                        result,
+                        ret.and_then(|v| state.var(v, self.ty(v))),
+                        tracked,
+                    );
+                }
+            }
+            (Step::Enter(_) | Step::Leave(_), _) => {}
+        }
+        for &var in self.dying.behind(edge) {
+            next.forget(var_slot(var));
+        }
+        Some(next)
+    }
+
+    /// Like [`Self::post`], with separate locals for each activation of a recursive function.
+    pub(crate) fn follow(
+        &self,
+        activations: &mut Activations,
+        state: &ValueState,
+        step: Step,
+        tracked: Tracked<'_>,
+    ) -> Option<ValueState> {
+        let mut next = self.post(state, step, tracked)?;
+        if let Op::Call { callee, .. } = self.program.edge(step.edge()).op
+            && self.recursive.contains(&callee)
+        {
+            match step {
+                Step::Enter(call) => {
+                    activations.push((call, state.clone()));
+                    let params = &self.program.func(callee).params;
+                    let fresh =
+                        self.locals[callee.index()].iter().filter(|var| !params.contains(var));
+                    fresh.for_each(|&var| next.forget(var_slot(var)));
+                }
+                Step::Leave(call)
+                    if activations.last().is_some_and(|(entered, _)| *entered == call) =>
+                {
+                    let caller = activations.pop().map(|(_, state)| state).unwrap_or_default();
+                    self.restore(call, &caller, &mut next);
+                }
+                Step::Leave(_) | Step::Edge(_) => {}
+            }
+        }
+        Some(next)
+    }
+
+    pub(crate) fn is_recursive(&self, func: FuncId) -> bool {
+        self.recursive.contains(&func)
+    }
+
+    /// The local variables of a function.
+    pub(crate) fn locals_of(&self, func: FuncId) -> impl Iterator<Item = VarId> + '_ {
+        self.locals[func.index()].iter().copied()
+    }
+
+    /// Whether a path enters a recursive function.
+    pub(crate) fn recurs(&self, steps: &[Step]) -> bool {
+        steps.iter().any(|step| match (step, &self.program.edge(step.edge()).op) {
+            (Step::Enter(_), Op::Call { callee, .. }) => self.recursive.contains(callee),
+            _ => false,
+        })
+    }
+
+    /// Restores the caller's live locals after a call, except for the result variable.
+    pub(crate) fn restore(&self, call: EdgeId, caller: &ValueState, returned: &mut ValueState) {
+        let edge = self.program.edge(call);
+        let Op::Call { result, .. } = edge.op else { return };
+        let func = self.program.node(edge.src).func;
+        let dead = self.dying.behind(call);
+        for &var in &self.locals[func.index()] {
+            if Some(var) == result || dead.contains(&var) {
+                continue;
+            }
+            returned.put(var_slot(var), caller.get(var_slot(var)));
+        }
+    }
+
+    fn set(&self, state: &mut ValueState, var: VarId, value: Option<i128>, tracked: Tracked<'_>) {
+        let value = value.filter(|_| tracked.contains(var_slot(var)));
+        state.put(var_slot(var), value.map(|value| bits(value, self.ty(var))));
+    }
+
+    /// The cell of an access, if its address is known.
+    pub(crate) fn cell(
+        &self,
+        state: &ValueState,
+        addr: ExprId,
+        ty: IntTy,
+        region: RegionId,
+    ) -> Option<Cell> {
+        Cell::new(region, self.eval(state, addr)?, ty)
+    }
+
+    /// The cell that a variable was loaded from, if its address is known or can be loaded again.
+    pub(crate) fn origin(
+        &self,
+        state: &ValueState,
+        origins: &[Origin],
+        origin: Origin,
+    ) -> Option<Cell> {
+        let value = |var, ty: IntTy| {
+            let again = || {
+                let cell =
+                    self.origin(state, origins, *origins.iter().find(|origin| origin.var == var)?)?;
+                Some(ty.wrap(i128::from(state.load(&mut self.lvalues.borrow_mut(), cell)?)))
+            };
+            state.var(var, ty).or_else(again)
+        };
+        Cell::new(origin.region, self.eval_with(origin.addr, value)?, self.ty(origin.var))
+    }
+
+    /// Propagates the values learned from an assumption to the cells they were loaded from.
+    fn learn_cells(
+        &self,
+        state: &ValueState,
+        next: &mut ValueState,
+        (edge, learned): (EdgeId, &[VarId]),
+        tracked: Tracked<'_>,
+    ) {
+        let origins = self.origins.of(edge);
+        for &origin in origins.iter().filter(|origin| learned.contains(&origin.var)) {
+            let ty = self.ty(origin.var);
+            let (Some(cell), Some(value)) =
+                (self.origin(state, origins, origin), next.var(origin.var, ty))
+            else {
+                continue;
+            };
+            let lvalues = &mut self.lvalues.borrow_mut();
+            let slot = lvalues.cell(cell);
+            if next.knows_nothing_of(lvalues, slot) && tracked.contains(slot) {
+                next.put(slot, Some(bits(value, ty)));
+            }
+        }
+    }
+
+    /// The heap pointer after an allocation; `None` if it is unknown or memory is exhausted.
+    fn object_end(&self, state: &ValueState, here: u64, size: ExprId) -> Option<u64> {
+        self.program.object_end(here, u64::try_from(self.eval(state, size)?).ok()?)
+    }
+
+    fn operation(
+        &self,
+        state: &ValueState,
+        next: &mut ValueState,
+        edge: EdgeId,
+        tracked: Tracked<'_>,
+    ) -> Result<(), Contradiction> {
+        match &self.program.edge(edge).op {
+            Op::Skip | Op::Free { .. } | Op::Unsupported { .. } | Op::Call { .. } => {}
+            Op::Assume { cond, truth } => {
+                let mut assume = Assume { transfer: self, state: next, learned: Vec::new() };
+                assume.holds(*cond, *truth)?;
+                let learned = assume.learned;
+                self.learn_cells(state, next, (edge, &learned), tracked);
+                for var in learned {
+                    if !tracked.contains(var_slot(var)) {
+                        next.forget(var_slot(var));
+                    }
+                }
+            }
+            Op::Assign { var, value } => self.set(next, *var, self.eval(state, *value), tracked),
+            Op::Havoc { var, .. } => next.forget(var_slot(*var)),
+            Op::Alloc { var, size, .. } => {
+                let here = state.get(self.heap());
+                self.set(next, *var, here.map(i128::from), tracked);
+                let tracked = tracked.contains(self.heap());
+                next.put(
+                    self.heap(),
+                    here.filter(|_| tracked).and_then(|here| self.object_end(state, here, *size)),
+                );
+            }
+            Op::Load { var, addr, region } => {
+                let ty = self.ty(*var);
+                let cell = self.cell(state, *addr, ty, *region);
+                let value = cell.and_then(|cell| state.load(&mut self.lvalues.borrow_mut(), cell));
+                self.set(next, *var, value.map(|value| ty.wrap(i128::from(value))), tracked);
+            }
+            Op::Store { addr, value, region } => {
+                let lvalues = &mut self.lvalues.borrow_mut();
+                let ty = self.program.exprs.ty(*value);
+                match self.cell(state, *addr, ty, *region) {
+                    Some(cell) => {
+                        let value = self.eval(state, *value).map(|value| bits(value, ty));
+                        next.store(lvalues, cell, value, tracked);
+                    }
+                    None => next.forget_region(lvalues, *region),
+                }
+            }
+            Op::Zero { addr, size, region } => {
+                let lvalues = &mut self.lvalues.borrow_mut();
+                let block = self.eval(state, *addr).zip(self.eval(state, *size));
+                match block
+                    .and_then(|(at, n)| Some((*region, at as u64, (at + n).try_into().ok()?)))
+                {
+                    Some(range) => next.zero(lvalues, range, tracked),
+                    None => next.forget_region(lvalues, *region),
+                }
+            }
+        }
+        Ok(())
+    }
+}
