@@ -45,7 +45,7 @@ impl SetState {
 
     pub(crate) fn leq(&self, other: &Self) -> bool {
         let within =
-            |(var, set)| self.values.get(var).is_some_and(|own| own == set || own.leq(set));
+            |(var, set): (_, &Rc<_>)| self.values.get(var).is_some_and(|own| own == set || own.leq(set));
         other.values.iter().all(within)
             && other.orders.iter().all(|(pair, gap)| self.orders.get(pair) >= Some(gap))
     }
