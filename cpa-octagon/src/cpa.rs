@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The Octagon CPA (Stieglmaier, 2014, section 3.1).
 //!
-//! Merge is separate, join or widening, everywhere or at loop heads only. The precision is the set of tracked variables:
-//! all, or a set that starts empty and is refined.
+//! Merge is separate, join or widening, everywhere or at loop heads only. The precision is the set
+//! of tracked variables: all, or a set that starts empty and is refined.
 
 use std::rc::Rc;
 

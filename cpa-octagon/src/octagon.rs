@@ -178,8 +178,8 @@ impl<E: Bound> Octagon<E> {
         let twin = bound.plus(onwards[to ^ 1]).plus(bound);
         let other = bound.plus(twin_onwards[from]).plus(bound);
         for i in 0..size {
-            // Distances from i to the start of the constraint and to that of its twin; the latter is also that from the
-            // constraint's end to the mirror of i.
+            // Distances from i to the start of the constraint and to that of its twin; the latter
+            // is also that from the constraint's end to the mirror of i.
             let (direct, mirrored) = (self.at(i, from), onwards[i ^ 1]);
             let through = direct.plus(bound).lesser(mirrored.plus(other));
             let through_twin = mirrored.plus(bound).lesser(direct.plus(twin));
@@ -358,7 +358,8 @@ impl Octagon<i64> {
             return;
         }
         let (plus, minus) = (2 * dim, 2 * dim + 1);
-        // v_j - v_i grows by at most `greatest` for each occurrence of +x in it, by -`least` for each of -x.
+        // v_j - v_i grows by at most `greatest` for each occurrence of +x in it, by -`least` for
+        // each of -x.
         let moved = |bound: i64, change: i128| {
             if bound == i64::INF { bound } else { clamp(i128::from(bound).saturating_add(change)) }
         };

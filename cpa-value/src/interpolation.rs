@@ -31,7 +31,8 @@ fn poll(cx: &Cx, index: usize) -> Result<(), Stop> {
 
 /// The abstract execution of a path.
 pub(crate) struct PathStates {
-    /// The states before each step, and the last one. Steps whose assumption contradicts do not change the state.
+    /// The states before each step, and the last one. Steps whose assumption contradicts do not
+    /// change the state.
     pub(crate) states: Vec<ValueState>,
     /// The steps that contradict the values, ascending.
     pub(crate) contradictions: Vec<usize>,

@@ -35,7 +35,8 @@ impl Default for RadixMap {
     }
 }
 
-/// A hash with all bits mixed, so that sums of such hashes are good hashes of sets (the finaliser of SplitMix64).
+/// A hash with all bits mixed, so that sums of such hashes are good hashes of sets (the finaliser
+/// of SplitMix64).
 fn mix(value: u64) -> u64 {
     let value = value.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let value = (value ^ (value >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

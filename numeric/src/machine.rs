@@ -5,8 +5,8 @@ use std::fmt;
 
 use thiserror::Error;
 
-/// An integer type of the machine: its width in bits and its signedness. Values are kept in the range of the type, and
-/// all arithmetic wraps around (two's complement), also the signed one.
+/// An integer type of the machine: its width in bits and its signedness. Values are kept in the
+/// range of the type, and all arithmetic wraps around (two's complement), also the signed one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct IntTy {
     /// Width in bits: 8, 16, 32 or 64.
@@ -64,8 +64,8 @@ pub enum UnOp {
     BitNot,
 }
 
-/// A binary operator on integers. Operands and result have the same type; for shifts the result has the type of the left
-/// operand and the right operand has been converted to that type too.
+/// A binary operator on integers. Operands and result have the same type; for shifts the result has
+/// the type of the left operand and the right operand has been converted to that type too.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum BinOp {
     /// Wrapping addition.
@@ -116,8 +116,8 @@ impl CmpOp {
     }
 }
 
-/// A floating-point format of IEEE 754. A value of such a type is held as its bits in an unsigned integer of the same
-/// width, so that memory, unions and pointer casts see nothing special in it.
+/// A floating-point format of IEEE 754. A value of such a type is held as its bits in an unsigned
+/// integer of the same width, so that memory, unions and pointer casts see nothing special in it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum FloatTy {
     /// binary32, `float`.
@@ -193,7 +193,8 @@ pub enum FloatOp {
     Div,
 }
 
-/// A function on floating-point numbers with an exactly defined result; canonical as for [`FloatOp`].
+/// A function on floating-point numbers with an exactly defined result; canonical as for
+/// [`FloatOp`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum FloatFn {
     /// Square root, rounded to nearest.
@@ -233,7 +234,8 @@ pub enum Undefined {
     /// The right operand of `<<` or `>>` is negative or not less than the width.
     #[error("shift by a negative or too large amount")]
     ShiftOutOfRange,
-    /// The integral part of a floating-point number is no value of the integer type it is converted to.
+    /// The integral part of a floating-point number is no value of the integer type it is converted
+    /// to.
     #[error("conversion of a floating-point number out of the range of the integer type")]
     ConversionOutOfRange,
 }

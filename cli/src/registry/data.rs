@@ -157,7 +157,7 @@ impl Analysis for DataAnalysis {
         let mut entries = explored(&self.cegar);
         if let Some(refiner) = self.refiner.as_ref().map(|refiner| refiner.get()) {
             entries.push(("Number of paths refuted by values".into(), refiner.refuted.to_string()));
-            entries.push(("Number of places in value refutations".into(), refiner.places.to_string()));
+            entries.push(("Number of places in value refutations".into(), refiner.lvalues.to_string()));
             entries.push(("Number of paths with inputs found by values".into(), refiner.feasible.to_string()));
         }
         entries

@@ -11,11 +11,11 @@ use algo_cegar::Chain;
 use cfa::ids::NodeId;
 use cfa::{Program, VarId};
 use cpa_core::{Arg, ArgId, CallstackCpa, ComponentPrecision, Composite, Handle, LocationCpa, Remerge};
-use cpa_octagon::numeric::Kind;
+use cpa_octagon::domain::DomainKind;
 use cpa_octagon::{OctagonCpa, OctagonOptions, OctagonRefiner, Thresholds, Transfer};
 use cpa_value::{
-    Machine, MergeKind, Place, Precision, Preference, RefinerStatistics, Sharing, Slot, SlotSet, Tracker, ValueCpa,
-    ValueRefiner, ValueTracker,
+    Lvalue, MergeKind, Precision, Preference, RefinerStatistics, Sharing, Slot, SlotSet, Tracker, ValueCpa,
+    ValueRefiner, ValueTracker, ValueTransfer,
 };
 use loopabs::StrategyCpa;
 
@@ -61,7 +61,7 @@ fn remerge(separate: bool) -> Remerge {
 
 /// Explicit values.
 pub(super) struct Values {
-    pub(super) machine: Rc<Machine>,
+    pub(super) machine: Rc<ValueTransfer>,
     merge: MergeKind,
     sharing: Sharing,
     preference: Preference,
@@ -70,7 +70,7 @@ pub(super) struct Values {
 impl Values {
     pub(super) fn new(program: &Arc<Program>, config: &Config) -> Self {
         Self {
-            machine: Rc::new(Machine::new(Arc::clone(program))),
+            machine: Rc::new(ValueTransfer::new(Arc::clone(program))),
             merge: match config.value_merge {
                 MergeType::Sep => MergeKind::Separate,
                 MergeType::Join => MergeKind::Join,
@@ -125,11 +125,11 @@ impl Octagons {
         };
         let refineable = config.octagon_precision == InitialPrecision::Empty;
         let domain = match config.numeric_domain {
-            NumericDomain::Boxes => Kind::Boxes,
-            NumericDomain::Octagon => Kind::Octagon,
-            NumericDomain::Equalities => Kind::Equalities,
+            NumericDomain::Boxes => DomainKind::Boxes,
+            NumericDomain::Octagon => DomainKind::Octagon,
+            NumericDomain::Equalities => DomainKind::Equalities,
             // Between integers a strict inequality is a closed one.
-            NumericDomain::Polyhedra | NumericDomain::StrictPolyhedra => Kind::Polyhedra,
+            NumericDomain::Polyhedra | NumericDomain::StrictPolyhedra => DomainKind::Polyhedra,
         };
         let transfer = Transfer::new(Arc::clone(program)).with_floats(config.octagon_floats).with_domain(domain);
         Self {
@@ -155,7 +155,7 @@ impl Octagons {
         let mut chain = Chain::new();
         let mut statistics = None;
         if self.options.refineable {
-            let machine = Rc::new(Machine::new(Arc::clone(program)));
+            let machine = Rc::new(ValueTransfer::new(Arc::clone(program)));
             let tracker = OctagonTracker { handle, machine: Rc::clone(&machine) };
             let values = ValueRefiner::new(machine, Box::new(tracker), Preference::Best);
             statistics = Some(values.statistics());
@@ -173,14 +173,14 @@ impl Octagons {
 /// Tracks in octagons what a refutation by explicit values needs. Memory cells are left out: octagons have none.
 struct OctagonTracker {
     handle: Handle<OctagonCpa>,
-    machine: Rc<Machine>,
+    machine: Rc<ValueTransfer>,
 }
 
 impl OctagonTracker {
     fn var(&self, slot: Slot) -> Option<VarId> {
-        match self.machine.place(slot) {
-            Place::Var(var) => Some(var),
-            Place::Cell(_) | Place::Zeros(_) | Place::Heap => None,
+        match self.machine.lvalue(slot) {
+            Lvalue::Var(var) => Some(var),
+            Lvalue::Cell(_) | Lvalue::Zeros(_) | Lvalue::Heap => None,
         }
     }
 }

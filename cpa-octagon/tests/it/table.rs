@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Stieglmaier, 2014, table 3.1: the merge operators on the automaton of figure 2.1, built edge by edge.
+//! Stieglmaier, 2014, table 3.1: the merge operators on the automaton of figure 2.1, built edge by
+//! edge.
 //!
-//! The publication's numbers are sums over traversals of the loop: two locations before it and nine in and after it, each
-//! visited in every traversal, a hundred times if the loop is bounded. So the exit is open in every traversal, and the bound
-//! is where the loop goes back. Its integers have no limits; ours have, so without a bound the edge back demands that
-//! the addition did not wrap around.
+//! The publication's numbers are sums over traversals of the loop: two locations before it and nine
+//! in and after it, each visited in every traversal, a hundred times if the loop is bounded. So the
+//! exit is open in every traversal, and the bound is where the loop goes back. Its integers have no
+//! limits; ours have, so without a bound the edge back demands that the addition did not wrap
+//! around.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -16,7 +18,8 @@ use cpa_core::waitlist::Bfs;
 use cpa_core::{Arg, ArgId, Composite, Cx, Exploration, Handle, LocationCpa, Remerge, Status, run};
 use cpa_octagon::{MergeKind, OctagonCpa, OctagonOptions, Thresholds, Transfer};
 
-/// Figure 2.1, with the given edge back to the head of the loop; its locations 1 to 14 are 0 to 13 here.
+/// Figure 2.1, with the given edge back to the head of the loop; its locations 1 to 14 are 0 to 13
+/// here.
 fn figure(bound: Option<i128>) -> (Arc<Program>, VarId) {
     let text = "int flag, ticks, call; int main(void) { return flag + ticks + call; }";
     let source = Source { name: "figure.c".to_owned(), text: text.to_owned() };
@@ -135,12 +138,14 @@ fn bounded() {
     let join = explore(Some(100), MergeKind::Join, &[], usize::MAX);
     assert!(join.status.is_some());
     assert_eq!(join.reached(), 11);
-    // The publication counts a successor and a merged state for each of nine locations in each traversal.
+    // The publication counts a successor and a merged state for each of nine locations in each
+    // traversal.
     let statistics = join.exploration.statistics();
     let computed = 1 + statistics.successors - statistics.contained;
     assert_eq!(computed, 2 + 9 * TRAVERSALS);
     assert_eq!(2 + 2 * (computed - 2), 1802);
-    // In the first traversal there is nothing to merge with, and the last state at the head is contained in the one there.
+    // In the first traversal there is nothing to merge with, and the last state at the head is
+    // contained in the one there.
     assert_eq!(join.created(), 1802 - 9 + 1);
     let hull = |(low, high): (Option<i128>, Option<i128>), (l, h)| (low.min(l), high.max(h));
     assert_eq!(join.ticks().into_iter().reduce(hull), Some((Some(0), Some(100))));
@@ -151,7 +156,8 @@ fn bounded() {
     assert_eq!(widening.ticks().into_iter().reduce(hull), Some((Some(0), Some(100))));
 }
 
-/// The loop without a bound, (a): only widening ends, with 11 states reached and 30 made, and ticks in [0, ∞].
+/// The loop without a bound, (a): only widening ends, with 11 states reached and 30 made, and ticks
+/// in [0, ∞].
 #[test]
 fn unbounded() {
     for traversals in [20, 50] {
