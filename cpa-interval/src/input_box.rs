@@ -189,7 +189,7 @@ mod tests {
                 None => seen.push(part.interval()),
             }
         }
-        assert_eq!(seen, (-3..=4).map(ValueInterval::of).collect::<Vec<_>>());
+        assert_eq!(seen, (-3..=4).map(ValueInterval::constant).collect::<Vec<_>>());
     }
 
     #[test]
