@@ -53,10 +53,8 @@ fn nan_is_not_excluded() {
         verify(&program.replace("COND", "assume(!(y < -1.0) && !(y > 1.0));"))
             .starts_with("UNKNOWN")
     );
-    assert!(
-        verify(&program.replace("COND", "assume(y <= 1.0);")).replace("x <= 4.0", "x >= -4.0")
-            != "TRUE"
-    );
+    let unbounded_below = program.replace("COND", "assume(y <= 1.0);");
+    assert_ne!(verify(&unbounded_below.replace("x <= 4.0", "x >= -4.0")), "TRUE");
 }
 
 /// No bound that a simulation of a random linear filter exceeds is proved.

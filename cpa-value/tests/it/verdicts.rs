@@ -146,7 +146,7 @@ fn values_pass_through_memory() {
     );
     check(
         "int main(void) { int *p = malloc(8); p[1] = __VERIFIER_nondet_int(); if (p[1] == 3) reach_error(); return 0; }",
-        "FALSE 4096 3",
+        &format!("FALSE {} 3", program("int main(void) { return 0; }").heap_start()),
         "",
     );
 }
