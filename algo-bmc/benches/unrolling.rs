@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use algo_bmc::{Bmc, Increase, Options, Start, Unrolling};
 use cfa::{NodeId, Program, Property, Source};
-use cpa_core::{Counting, Cx, Verdict};
+use cpa_core::{Counting, Cx, Engine, Verdict};
 use cpa_predicate::region::Library;
 use cpa_predicate::{Encoding, Manager};
 use criterion::{BatchSize, BenchmarkId, Criterion};

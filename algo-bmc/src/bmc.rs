@@ -17,7 +17,8 @@ use algo_cegar::replay;
 use cfa::Program;
 use cfa::ids::NodeId;
 use cpa_core::{
-    Arg, ArgId, Assurance, Counting, Cx, Outcome, Progress, Reason, Stop, Target, Verdict,
+    Arg, ArgId, Assurance, Counting, Cx, Engine, Outcome, Progress, Reason, Statistics, Stop,
+    Target, Verdict,
 };
 use cpa_predicate::{Manager, PredicateOptions};
 use smt::Value;
@@ -169,14 +170,6 @@ impl Bmc {
     /// Why nothing can be proved any more, if that is so.
     pub fn open(&self) -> Option<&Reason> {
         self.open.as_ref()
-    }
-
-    /// Runs until there is a verdict or the greatest bound is reached. After a timeout or cancellation it can be called
-    /// again and goes on where it was.
-    pub fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let verdict =
-            self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
-        Outcome::conclude(verdict, Assurance::full(), Vec::new())
     }
 
     fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
@@ -373,5 +366,28 @@ impl Bmc {
             }
         }
         Ok(false)
+    }
+}
+
+impl Engine for Bmc {
+    fn run(&mut self, cx: &mut Cx) -> Outcome {
+        let verdict =
+            self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        Outcome::conclude(verdict, Assurance::full(), Vec::new())
+    }
+
+    fn graph(&self) -> Option<&Arg> {
+        Some(Bmc::graph(self))
+    }
+
+    fn statistics(&self) -> Statistics {
+        Statistics::default()
+            .with("Size of reached set", self.unrolling().arg().len())
+            .and(self.unrolling().exploration().statistics().report())
+            .with("Number of bounds checked", self.rounds())
+            .with("Loop bound", self.bound())
+            .with("Time for BMC formula creation", self.times().formula)
+            .with("Time for final sat check", self.times().targets)
+            .with("Time for bounding assertions check", self.times().forward)
     }
 }

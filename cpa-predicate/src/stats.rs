@@ -88,42 +88,37 @@ impl Statistics {
     }
 
     /// Labels and values, in a fixed order.
-    pub fn entries(&self) -> Vec<(&'static str, String)> {
-        let end = |reason| self.block_ends.get(&reason).copied().unwrap_or(0).to_string();
-        let average = |sum: u64, count: u64| format!("{:.2}", sum as f64 / count.max(1) as f64);
-        vec![
-            ("Number of abstractions", self.abstractions.to_string()),
-            ("Because of function entry/exit", end(BlockEnd::Function)),
-            ("Because of loop head", end(BlockEnd::LoopHead)),
-            ("Because of join nodes", end(BlockEnd::Join)),
-            ("Because of threshold", end(BlockEnd::Threshold)),
-            ("Because of block borders", end(BlockEnd::Border)),
-            ("Because of target state", end(BlockEnd::Target)),
-            ("Times abstraction was reused", self.cached.to_string()),
-            ("Times precision was empty", self.empty_precision.to_string()),
-            ("Times precision was {false}", self.false_precision.to_string()),
-            ("Times result was 'false'", self.result_false.to_string()),
-            ("Max ABE block size", self.max_block.to_string()),
-            ("Avg ABE block size", average(self.total_block, self.blocks)),
-            ("Number of satisfiability checks", self.checks.to_string()),
-            ("Number of coverage checks", self.coverage_checks.to_string()),
-            ("Number of strengthened states", self.strengthened.to_string()),
-            ("Attempted forced coverings", self.forced_attempts.to_string()),
-            ("Successful forced coverings", self.forced.to_string()),
-            ("Number of models for allsat", self.models.to_string()),
-            ("Number of models recalled", self.recalled.to_string()),
-            ("Avg number of models for allsat", average(self.models, self.enumerations)),
-            ("Queries without answer", self.unanswered.to_string()),
-            ("Time for abstraction", seconds(self.times.abstraction)),
-            ("Cartesian abstraction", seconds(self.times.cartesian)),
-            ("Model enumeration time", seconds(self.times.enumeration)),
-            ("Time for coverage checks", seconds(self.times.coverage)),
-            ("Time for interpolation", seconds(self.times.interpolation)),
-            ("Time for forced covering", seconds(self.times.forced)),
-        ]
+    pub fn report(&self) -> cpa_core::Statistics {
+        let end = |reason| self.block_ends.get(&reason).copied().unwrap_or(0);
+        let average = |sum: u64, count: u64| sum as f64 / count.max(1) as f64;
+        cpa_core::Statistics::default()
+            .with("Number of abstractions", self.abstractions)
+            .with("Because of function entry/exit", end(BlockEnd::Function))
+            .with("Because of loop head", end(BlockEnd::LoopHead))
+            .with("Because of join nodes", end(BlockEnd::Join))
+            .with("Because of threshold", end(BlockEnd::Threshold))
+            .with("Because of block borders", end(BlockEnd::Border))
+            .with("Because of target state", end(BlockEnd::Target))
+            .with("Times abstraction was reused", self.cached)
+            .with("Times precision was empty", self.empty_precision)
+            .with("Times precision was {false}", self.false_precision)
+            .with("Times result was 'false'", self.result_false)
+            .with("Max ABE block size", self.max_block)
+            .with("Avg ABE block size", average(self.total_block, self.blocks))
+            .with("Number of satisfiability checks", self.checks)
+            .with("Number of coverage checks", self.coverage_checks)
+            .with("Number of strengthened states", self.strengthened)
+            .with("Attempted forced coverings", self.forced_attempts)
+            .with("Successful forced coverings", self.forced)
+            .with("Number of models for allsat", self.models)
+            .with("Number of models recalled", self.recalled)
+            .with("Avg number of models for allsat", average(self.models, self.enumerations))
+            .with("Queries without answer", self.unanswered)
+            .with("Time for abstraction", self.times.abstraction)
+            .with("Cartesian abstraction", self.times.cartesian)
+            .with("Model enumeration time", self.times.enumeration)
+            .with("Time for coverage checks", self.times.coverage)
+            .with("Time for interpolation", self.times.interpolation)
+            .with("Time for forced covering", self.times.forced)
     }
-}
-
-fn seconds(time: Duration) -> String {
-    format!("{:.3}s", time.as_secs_f64())
 }

@@ -205,7 +205,7 @@ fn inconclusive_refiners_are_skipped() {
                 .then(toy_refiner(setup, 2)),
         )
     });
-    assert_eq!(cegar.refiner().name(), "toy");
+    assert_eq!(*cegar.run(&mut Cx::unlimited()).verdict(), Verdict::True);
     expect!["UNKNOWN (the analysis gave up: no refiner can tell whether toy.c:1:1 is reached)"]
         .assert_eq(&always(Refinement::Inconclusive).to_string());
 }

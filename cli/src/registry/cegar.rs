@@ -174,7 +174,7 @@ impl Analysis for CegarAnalysis {
         entries.push(("Total time for SMT solver (w/o itp)".into(), seconds(other)));
         entries.push(("Total time for SMT solver (itp)".into(), seconds(itp)));
         entries.push(("Share of wall time in the SMT solver".into(), format!("{:.0} %", (share * 100.0).min(100.0))));
-        entries.extend(manager.stats.entries().into_iter().map(|(label, value)| (label.to_string(), value)));
+        entries.extend(manager.stats.report().iter().map(|(label, value)| (label.to_string(), value.to_string())));
         let arg = self.arg();
         let mut tracked: BTreeMap<Scope, usize> = BTreeMap::new();
         for id in arg.ids() {

@@ -2,15 +2,13 @@
 //! Laws of the components that follow the control flow, and of the composite.
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::ExprId;
 use cpa_core::cpa_algorithm::never;
 use cpa_core::{
     CallstackCpa, Composite, Counting, Cpa, Cx, Dfs, Exploration, LocationCpa, LoopBoundCpa, Merge,
-    Precision, Remerge, ReversePostOrder, State, Status, Step, Stop, Target, run,
+    Precision, Remerge, ReversePostOrder, State, Status, Step, Target, run,
 };
 use expect_test::expect;
 
