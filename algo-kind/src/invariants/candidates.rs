@@ -21,7 +21,7 @@ use super::nullspace::{MAX_COEFFICIENT, independent, null_space};
 use super::sample::Sample;
 use super::sums;
 use crate::cutpoints::{Cutpoint, Cutpoints};
-use cpa_interval::Env;
+use cpa_interval::SetState;
 
 /// How many variables are compared with each other.
 const COMPARED: usize = 10;
@@ -50,7 +50,7 @@ const CONDITIONS: usize = 60;
 pub(crate) fn from_environment(
     manager: &mut Manager,
     program: &Program,
-    env: Option<&Env>,
+    env: Option<&SetState>,
 ) -> Vec<TermId> {
     let Some(env) = env else { return vec![smt::Terms::fls()] };
     let mut result = Vec::new();
@@ -60,13 +60,14 @@ pub(crate) fn from_environment(
         }
         let ty = program.var(var).ty;
         let pieces: Vec<TermId> = value
-            .ranges()
+            .intervals()
             .iter()
-            .map(|&(low, high)| between(manager, var, ty, low, high))
+            .map(|part| between(manager, var, ty, part.low, part.high))
             .collect();
         result.push(manager.terms.or_all(&pieces));
-        if let Some((modulus, residue)) = value.congruence()
-            && (value.low() >= 0 || modulus & (modulus - 1) == 0)
+        if let (modulus @ 2.., residue) =
+            (value.congruence().modulus(), value.congruence().residue())
+            && (value.hull().low >= 0 || modulus & (modulus - 1) == 0)
             && modulus <= ty.max()
         {
             result.push(congruent(manager, var, ty, modulus, residue));
