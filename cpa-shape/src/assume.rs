@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a graph learns from a condition.
+//! Refines a graph with a branch condition.
 
 use cfa::{CmpOp, ExprId, ExprKind};
 
 use crate::eval::{Computed, Eval, Near, is_pointer};
-use crate::graph::{Symbol, Value};
+use crate::memory_graph::{Symbol, Value};
 use crate::range::Range;
 
-/// More cases than this are not told apart.
+/// The maximum number of disjuncts of a case split.
 const CASES: usize = 8;
-/// Bigger conditions, as trees, have one case.
+/// Conditions with a larger tree size are not split.
 const SMALL: u32 = 64;
 
-/// Conditions that have truth values together.
+/// A conjunction of literals.
 type Conjunction = Vec<(ExprId, bool)>;
 
 impl Eval<'_> {
-    /// The cases in which a condition has a truth value, if there are not too many of them.
+    /// The disjunctive normal form of `cond == truth`, or that literal alone if it is too large.
     pub(crate) fn cases(&mut self, cond: ExprId, truth: bool) -> Vec<Conjunction> {
         let cases =
             (self.sizes[cond.index()] <= SMALL).then(|| self.alternatives(cond, truth)).flatten();
@@ -59,7 +59,7 @@ impl Eval<'_> {
         }
     }
 
-    /// A condition has a truth value; false if that cannot be.
+    /// Assumes `cond == truth`; returns false if that is infeasible.
     #[must_use]
     pub(crate) fn assume(&mut self, cond: ExprId, truth: bool) -> bool {
         match self.program.exprs.get(cond).kind {
@@ -71,7 +71,7 @@ impl Eval<'_> {
                 self.assume(left, false) && self.assume(right, false)
             }
             ExprKind::And(left, right) | ExprKind::Or(left, right) => {
-                // One of the two has the truth value.
+                // A disjunction: apply unit propagation.
                 match (self.truth(left), self.truth(right)) {
                     (Some(left), _) if left != truth => self.assume(right, truth),
                     (_, Some(right)) if right != truth => self.assume(left, truth),
@@ -94,7 +94,7 @@ impl Eval<'_> {
         }
     }
 
-    /// A comparison holds; false if that cannot be.
+    /// Assumes a comparison; returns false if it is infeasible.
     fn holds(&mut self, op: CmpOp, left: &Computed, right: &Computed) -> bool {
         if let Some(known) = self.compare(op, left, right) {
             return known;
@@ -141,7 +141,8 @@ impl Eval<'_> {
         self.bound(left, op, &of_right, false) && self.bound(right, op, &of_left, true)
     }
 
-    /// An unknown number compares with some number of a range, from the right if `swapped`; false if that cannot be.
+    /// Restricts a symbol by `symbol op other`, or `other op symbol` if `swapped`; returns false if
+    /// that is infeasible.
     fn bound(&mut self, result: &Computed, op: CmpOp, other: &Range, swapped: bool) -> bool {
         let Computed::Value(Value::Unknown(symbol)) = *result else { return true };
         let known = self.graph.range(symbol);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The shape analysis as a configurable program analysis: states stay apart, and lists are folded at the heads of loops.
+//! The shape CPA: merge-sep, with abstraction and widening at loop heads.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -9,63 +9,64 @@ use std::sync::Arc;
 use cfa::{IntTy, NodeId, Program, VarId};
 use cpa_core::{Adjusted, At, Cpa, Cx, Step, Stop};
 
-use crate::fold::Limits;
-use crate::graph::{Graph, ObjectId, Value};
-use crate::machine::Machine;
+use crate::list_abstraction::Limits;
+use crate::memory_graph::{Graph, ObjectId, Value};
 use crate::range::{Range, types};
+use crate::transfer::Transfer;
 
-/// How much is told apart at a loop head as long as it has had less than this number of states.
+/// Precision levels; each applies while a loop head has fewer than the given number of states.
 const LEVELS: [(usize, Level); 4] = [
     (
         100,
         Level {
-            fold: Limits { apart: 5, objects: 12, kinds: 6, order: true },
+            fold: Limits { max_exact: 5, objects: 12, kinds: 6, order: true },
             numbers: 8,
-            apart: usize::MAX,
+            max_exact: usize::MAX,
         },
     ),
     (
         300,
         Level {
-            fold: Limits { apart: 4, objects: 8, kinds: 4, order: true },
+            fold: Limits { max_exact: 4, objects: 8, kinds: 4, order: true },
             numbers: 4,
-            apart: 12,
+            max_exact: 12,
         },
     ),
     (
         1000,
         Level {
-            fold: Limits { apart: 4, objects: 5, kinds: 4, order: true },
+            fold: Limits { max_exact: 4, objects: 5, kinds: 4, order: true },
             numbers: 2,
-            apart: 8,
+            max_exact: 8,
         },
     ),
     (
         usize::MAX,
         Level {
-            fold: Limits { apart: 2, objects: 3, kinds: 3, order: false },
+            fold: Limits { max_exact: 2, objects: 3, kinds: 3, order: false },
             numbers: 1,
-            apart: 6,
+            max_exact: 6,
         },
     ),
 ];
-/// A graph with more objects than this after folding is not followed.
-const OBJECTS: usize = 60;
+/// The analysis gives up if an abstracted graph has more objects.
+const MAX_OBJECTS: usize = 60;
 
-/// What the analysis keeps.
+/// The precision of the shape analysis.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ShapeOptions {
-    /// Whether it is known of unknown numbers which single values they do not have, and not only their bounds.
+    /// Whether symbols track excluded values in addition to their intervals.
     pub holes: bool,
-    /// With more objects than this, those that no variable points to become crowds; with fewer where there are many states.
-    pub apart: usize,
-    /// How little is told apart from the beginning, as where there are many states: 0 for the most, 3 for the least.
+    /// The number of heap objects above which summary nodes are introduced. Coarser levels lower
+    /// it.
+    pub max_exact: usize,
+    /// The initial precision level, from 0 (finest) to 3 (coarsest).
     pub coarse: usize,
 }
 
 impl Default for ShapeOptions {
     fn default() -> Self {
-        Self { holes: true, apart: 24, coarse: 0 }
+        Self { holes: true, max_exact: 24, coarse: 0 }
     }
 }
 
@@ -73,13 +74,13 @@ impl Default for ShapeOptions {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ShapeState {
     graph: Rc<Graph>,
-    /// Whether it is where several ways meet.
-    meeting: bool,
+    /// Whether the state is at a join point or loop head.
+    at_join: bool,
 }
 
 impl ShapeState {
-    fn new(graph: Graph, meeting: bool) -> Self {
-        Self { graph: Rc::new(graph), meeting }
+    fn new(graph: Graph, at_join: bool) -> Self {
+        Self { graph: Rc::new(graph), at_join }
     }
 }
 
@@ -89,57 +90,59 @@ impl fmt::Display for ShapeState {
     }
 }
 
-/// How much is told apart.
+/// The precision at a loop head.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Level {
     fold: Limits,
-    /// A variable or cell that has had more numbers than this gets a range.
+    /// The number of distinct constants per lvalue before widening.
     numbers: usize,
-    /// Of graphs with more objects than this those that no variable points to become crowds.
-    apart: usize,
+    /// The number of heap objects above which summary nodes are introduced.
+    max_exact: usize,
 }
 
-/// What may have many numbers at the head of a loop: a variable, or the cells at an offset of objects that are alike.
+/// A variable or field whose values are counted for widening.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Site {
     Var(VarId),
     Fixed(u32, u64),
-    /// By the size of the object.
-    Made(u64, u64),
+    /// Object size and field offset.
+    Heap(u64, u64),
 }
 
-/// The shape analysis.
+/// Shape analysis as a CPA. Over-approximates; its operations return [`Stop::GaveUp`] on an access
+/// that may be invalid or a heap that it cannot abstract.
 #[derive(Debug)]
 pub struct ShapeCpa {
-    machine: Machine,
+    semantics: Transfer,
     heads: BTreeSet<NodeId>,
-    /// Where ranges begin and end.
+    /// Widening thresholds for intervals.
     thresholds: Vec<i128>,
-    /// The distances that are kept.
+    /// Widening thresholds for difference constraints.
     distances: Vec<i128>,
-    /// The numbers that were met.
-    met: BTreeMap<(NodeId, Site), BTreeSet<i128>>,
+    /// The constants seen so far.
+    seen: BTreeMap<(NodeId, Site), BTreeSet<i128>>,
     /// How many states there were at each loop head.
     states: BTreeMap<NodeId, usize>,
 }
 
 impl ShapeCpa {
-    /// The analysis of a program.
+    /// Prepares the analysis. It must be composed with a call-stack CPA that refuses recursion.
     pub fn new(program: Arc<Program>, options: ShapeOptions) -> Self {
         let heads = program.loops.heads.iter().copied().collect();
-        let machine = Machine::new(program, options);
-        let (thresholds, distances) = (machine.thresholds(), machine.distances());
+        let semantics = Transfer::new(program, options);
+        let (thresholds, distances) = (semantics.thresholds(), semantics.distances());
         Self {
-            machine,
+            semantics,
             heads,
             thresholds,
             distances,
-            met: BTreeMap::new(),
+            seen: BTreeMap::new(),
             states: BTreeMap::new(),
         }
     }
 
-    /// A number at the head of a loop, or a range around it, within the first of the types that it fits, if there have been many.
+    /// Delayed widening with thresholds, within the first type that fits. `None` if nothing
+    /// changes.
     fn widened(
         &mut self,
         head: NodeId,
@@ -149,11 +152,11 @@ impl ShapeCpa {
     ) -> Option<Range> {
         let numbers = self.level(head).numbers;
         if let Some(value) = range.value() {
-            let met = self.met.entry((head, site)).or_default();
-            if met.len() < numbers {
-                met.insert(value);
+            let seen = self.seen.entry((head, site)).or_default();
+            if seen.len() < numbers {
+                seen.insert(value);
             }
-            if met.len() <= numbers && met.contains(&value) {
+            if seen.len() <= numbers && seen.contains(&value) {
                 return None;
             }
         }
@@ -162,17 +165,17 @@ impl ShapeCpa {
         (widened != *range).then_some(widened)
     }
 
-    /// How much is told apart at a loop head: the less, the more states it has had.
+    /// The precision at a loop head, which drops as its states accumulate.
     fn level(&self, head: NodeId) -> Level {
         let states = self.states.get(&head).copied().unwrap_or(0);
         let level =
-            LEVELS.iter().skip(self.machine.options.coarse).find(|(most, _)| states < *most);
+            LEVELS.iter().skip(self.semantics.options.coarse).find(|(limit, _)| states < *limit);
         level.unwrap_or(&LEVELS[LEVELS.len() - 1]).1
     }
 
-    /// Ranges around what has had many values, so that there are finitely many states.
+    /// Widens all integers of the graph, which ensures termination.
     fn widen(&mut self, head: NodeId, graph: &mut Graph) {
-        let program = Arc::clone(&self.machine.program);
+        let program = Arc::clone(&self.semantics.program);
         for (var, value) in graph.vars.clone() {
             let types = [program.var(var).ty];
             if let Some(widened) = self.widened_value(graph, (head, Site::Var(var)), value, &types)
@@ -183,10 +186,10 @@ impl ShapeCpa {
         for (id, object) in graph.objects.clone() {
             let site = |offset: u64| match id {
                 ObjectId::Fixed(number) => Site::Fixed(number, offset),
-                ObjectId::Made(_) => Site::Made(object.size, offset),
+                ObjectId::Heap(_) => Site::Heap(object.size, offset),
             };
-            if let Some(rows) = &object.rows {
-                let rows = rows.map(|letter| {
+            if let Some(language) = &object.language {
+                let language = language.map(|letter| {
                     let mut letter = letter.clone();
                     for (&offset, (bytes, range)) in &mut letter {
                         if let Some(widened) =
@@ -197,12 +200,13 @@ impl ShapeCpa {
                     }
                     letter
                 });
-                graph.set_rows(id, rows);
+                graph.set_language(id, language);
             }
             let object = Rc::clone(&graph.objects[&id]);
-            let of_rows = object.rows.as_ref().map(|rows| rows.offsets()).unwrap_or_default();
+            let of_language =
+                object.language.as_ref().map(|language| language.offsets()).unwrap_or_default();
             for (&offset, cell) in
-                object.cells.iter().filter(|(offset, _)| !of_rows.contains_key(offset))
+                object.cells.iter().filter(|(offset, _)| !of_language.contains_key(offset))
             {
                 let types = types(cell.bytes);
                 if let Some(widened) =
@@ -216,12 +220,12 @@ impl ShapeCpa {
                     }
                 }
             }
-            for (&offset, choice) in &object.choices {
-                let Some(numbers) = &choice.numbers else { continue };
+            for (&offset, value_set) in &object.value_sets {
+                let Some(numbers) = &value_set.numbers else { continue };
                 if let Some(widened) =
-                    self.widened(head, site(offset), numbers, &types(choice.bytes))
+                    self.widened(head, site(offset), numbers, &types(value_set.bytes))
                 {
-                    let new = graph.object_mut(id).choices.get_mut(&offset);
+                    let new = graph.object_mut(id).value_sets.get_mut(&offset);
                     if let Some(new) = new {
                         new.numbers = Some(widened);
                     }
@@ -244,7 +248,7 @@ impl ShapeCpa {
                 Some(graph.unknown(range))
             }
             Value::Unknown(symbol) => {
-                // The same number stays the same wherever it stands.
+                // Keep the symbol, to preserve equalities.
                 let range = self.widened(head, site, graph.range(symbol), types)?;
                 graph.restrict(symbol, range);
                 None
@@ -272,7 +276,7 @@ impl Cpa for ShapeCpa {
         step: Step,
         (): &(),
     ) -> Result<Vec<ShapeState>, Stop> {
-        let graphs = self.machine.post(&state.graph, step)?;
+        let graphs = self.semantics.post(&state.graph, step)?;
         Ok(graphs.into_iter().map(|graph| ShapeState::new(graph, false)).collect())
     }
 
@@ -290,7 +294,7 @@ impl Cpa for ShapeCpa {
     }
 
     fn coverable(&self, state: &ShapeState) -> bool {
-        state.meeting
+        state.at_join
     }
 
     fn adjust(
@@ -300,22 +304,23 @@ impl Cpa for ShapeCpa {
         (): &(),
         at: &At,
     ) -> Result<Adjusted<ShapeState, ()>, Stop> {
-        // States on the way between two such places are many and soon behind.
-        if self.machine.program.node(at.node).entering.len() == 1 && !self.heads.contains(&at.node)
+        // Coverage checks in straight-line code do not pay off.
+        if self.semantics.program.node(at.node).entering.len() == 1
+            && !self.heads.contains(&at.node)
         {
             return Ok(Adjusted::Unchanged);
         }
         let mut graph = (*state.graph).clone();
-        self.machine.collect(&mut graph);
+        self.semantics.collect(&mut graph);
         if self.heads.contains(&at.node) {
             let level = self.level(at.node);
-            graph.keep_order_of_objects(&self.distances, level.fold.order);
+            graph.widen_constraints(&self.distances, level.fold.order);
             graph.fold(level.fold);
-            graph.gather(level.apart.min(self.machine.options.apart));
+            graph.summarise(level.max_exact.min(self.semantics.options.max_exact));
             *self.states.entry(at.node).or_default() += 1;
             self.widen(at.node, &mut graph);
-            self.machine.collect(&mut graph);
-            if graph.objects.len() > OBJECTS {
+            self.semantics.collect(&mut graph);
+            if graph.objects.len() > MAX_OBJECTS {
                 return Err(Stop::GaveUp("the shapes in memory grow without bound".to_owned()));
             }
         }

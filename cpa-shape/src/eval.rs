@@ -7,7 +7,7 @@ use numeric::machine::cmp_value;
 use numeric::{Interval, ValueInterval};
 
 use crate::cpa::ShapeOptions;
-use crate::graph::{End, Graph, Kind, ObjectId, Pointer, Symbol, Value};
+use crate::memory_graph::{End, Graph, ObjectId, ObjectKind, Pointer, Symbol, Value};
 use crate::range::Range;
 
 /// The abstract value of an expression.
@@ -314,13 +314,13 @@ pub(crate) fn place(
         Value::Pointer(Pointer { object, end, offset }) => {
             let there = graph.object(object);
             match there.kind {
-                Kind::Segment(_) | Kind::Crowd => Err("a segment is accessed"),
-                Kind::Single | Kind::Dead => {
+                ObjectKind::Segment(_) | ObjectKind::Summary => Err("a segment is accessed"),
+                ObjectKind::Single | ObjectKind::Dead => {
                     debug_assert_eq!(end, End::First);
                     match u64::try_from(offset) {
-                        Ok(offset) if offset + bytes <= there.size => {
-                            Ok((there.kind == Kind::Single).then_some(Place { object, offset }))
-                        }
+                        Ok(offset) if offset + bytes <= there.size => Ok((there.kind
+                            == ObjectKind::Single)
+                            .then_some(Place { object, offset })),
                         Ok(_) | Err(_) => Err("an access may be outside of its object"),
                     }
                 }

@@ -1,26 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Shape analysis: what linked lists of any length look like, in symbolic memory graphs.
+//! Shape analysis with symbolic memory graphs (Dudka, Peringer and Vojnar, 2013).
 //!
-//! A state is a graph of objects in memory whose cells hold numbers, unknown numbers and pointers. Neighbours in a list that
-//! nobody else points to and that hold the same become one segment, which stands for one or more nodes, as in Dudka,
-//! Peringer, Vojnar, *Byte-Precise Verification of Low-Level List Manipulation*, with segments that are never empty and
-//! without a join: states stay apart, so that there is one for each way in which segments begin and end. A pointer into a
-//! segment that is loaded takes a node out of it.
+//! Lists are abstracted to non-empty segments, and other heap structures to summary nodes. States
+//! are never joined. The analysis gives up on accesses that it cannot resolve. See
+//! `docs/soundness.md` for the soundness argument.
 //!
-//! Accesses that are not known to stay in a live object end the analysis. docs/soundness.md has the argument.
+//! ```
+//! use std::sync::Arc;
+//! use cpa_core::{CallstackCpa, Composite, LocationCpa};
+//! use cpa_shape::{ShapeCpa, ShapeOptions};
+//!
+//! let source = cfa::Source { name: "example.c".into(), text: "int main(void) {}".into() };
+//! let program = Arc::new(cfa::load(&[source], &Default::default()).unwrap());
+//! let targets = program.targets(&cfa::Property::default_errors());
+//! let mut analysis = Composite::new(program.clone());
+//! analysis.add(LocationCpa::new(program.clone(), targets));
+//! analysis.add(CallstackCpa::new(program.clone()));
+//! analysis.add(ShapeCpa::new(program, ShapeOptions::default()));
+//! ```
+//!
+//! | Concern | Modules |
+//! |---|---|
+//! | States and their order | `memory_graph`, `entailment` |
+//! | Semantics | `transfer`, `eval`, `assume`, `materialisation` |
+//! | Heap abstraction | `list_abstraction`, `nested_objects`, `summary_nodes` |
+//! | Data abstraction | `content_language`, `difference_constraints` |
+//! | Precision levels and widening | `cpa` |
 
 mod assume;
-mod cover;
+mod content_language;
 mod cpa;
-mod crowd;
+mod difference_constraints;
+mod entailment;
 mod eval;
-mod fold;
-mod graph;
-mod machine;
-mod nest;
-mod order;
+mod list_abstraction;
+mod materialisation;
+mod memory_graph;
+mod nested_objects;
 mod range;
-mod rows;
-mod segment;
+mod summary_nodes;
+mod transfer;
 
 pub use crate::cpa::{ShapeCpa, ShapeOptions, ShapeState};

@@ -252,7 +252,8 @@ fn memory_at_known_addresses() {
     };
     assert_eq!(verdict(&text("a[2] == 2 && i < 2")), "TRUE");
     assert_eq!(verdict(&text("a[2] == 2")), "FALSE");
-    // Bytes of a number, an array that is overwritten at an unknown position, another view of the same bytes.
+    // Bytes of a number, an array that is overwritten at an unknown position, another view of the
+    // same bytes.
     let text = "int main(void) { int x = 258; unsigned char *p = (unsigned char *)&x; while (__VERIFIER_nondet_bool())
         { if (p[1] == 1) reach_error(); } return 0; }";
     assert_ne!(verdict(text), "TRUE");

@@ -63,7 +63,7 @@ impl DataAnalysis {
         } else if config.domains == Domains::Shape {
             let options = ShapeOptions {
                 holes: config.shape_holes,
-                apart: config.shape_apart as usize,
+                max_exact: config.shape_apart as usize,
                 coarse: config.shape_coarse as usize,
             };
             composite.add(ShapeCpa::new(Arc::clone(&program), options));

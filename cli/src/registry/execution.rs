@@ -7,7 +7,7 @@ use std::sync::Arc;
 use algo_exec::{Fuzzer, FuzzerOptions};
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Cx, Engine, Outcome};
+use cpa_core::{Cx, Outcome};
 
 use super::Analysis;
 use crate::options::Config;
@@ -37,6 +37,6 @@ impl Analysis for ExecutionAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        self.execution.statistics().iter().map(|(label, value)| (label.into(), value.to_string())).collect()
+        self.execution.statistics()
     }
 }

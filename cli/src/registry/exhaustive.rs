@@ -11,7 +11,7 @@ use algo_bmc::{Unrolling, before_cycles, input_ranges};
 use algo_exec::InputEnumeration;
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Assurance, Cx, Engine, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Assurance, Cx, Outcome, Reason, Stop, Verdict};
 
 use super::{Analysis, manager};
 use crate::options::Config;
@@ -76,12 +76,6 @@ impl Analysis for ExhaustiveAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        self.exhaustive
-            .as_ref()
-            .map(Engine::statistics)
-            .unwrap_or_default()
-            .iter()
-            .map(|(label, value)| (label.into(), value.to_string()))
-            .collect()
+        self.exhaustive.as_ref().map(Analysis::statistics).unwrap_or_default()
     }
 }

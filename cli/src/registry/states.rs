@@ -7,7 +7,7 @@ use std::sync::Arc;
 use algo_exec::{ModelChecker, ModelCheckerOptions};
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Cx, Engine, Outcome};
+use cpa_core::{Cx, Outcome};
 
 use super::Analysis;
 use crate::options::{Config, InitialPrecision};
@@ -36,6 +36,6 @@ impl Analysis for StatesAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        self.states.statistics().iter().map(|(label, value)| (label.into(), value.to_string())).collect()
+        self.states.statistics()
     }
 }

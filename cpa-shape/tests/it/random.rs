@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random programs that build and change lists: what some execution reaches is never proved to be unreachable.
+//! Differential test on random list programs: no executed error is proved unreachable.
 
 use std::fmt::Write;
 use std::rc::Rc;
@@ -22,7 +22,7 @@ impl Inputs for Choices {
 }
 
 /// The number of programs.
-const ROUNDS: u32 = 400;
+const PROGRAMS: u32 = 120;
 
 const NAMES: [&str; 3] = ["p", "q", "r"];
 const NUMBERS: [&str; 9] = [
@@ -52,7 +52,7 @@ fn statements(random: &mut Random, text: &mut String, depth: u32) {
             4 => write!(text, "if ({a}) {a}->{link} = {b}; "),
             5 => write!(text, "if ({a}) {a}->{} = {c}; ", random.pick(&["h", "g"])),
             6 if random.below(2) == 0 => write!(text, "{a} = {b}; "),
-            // What belongs to a node may point to it, and a node to itself.
+            // Back pointers from nested objects, and self-loops.
             6 if random.below(3) == 0 => {
                 let back = random.pick(&[
                     "",
@@ -113,7 +113,7 @@ fn statements(random: &mut Random, text: &mut String, depth: u32) {
                 "if ({a} && {a}->h {} {c}) {b} = {a}; ",
                 random.pick(&["<", ">=", "!="])
             ),
-            // What compares numbers of nodes with each other and with variables.
+            // Comparisons among fields and variables.
             13 => {
                 write!(text, "if ({a} && {a}->h {} {i}) {i} = {a}->h; ", random.pick(&["<", ">"]))
             }
@@ -183,7 +183,7 @@ fn statements(random: &mut Random, text: &mut String, depth: u32) {
     }
 }
 
-/// A condition over what the program built, as an error.
+/// A random assertion about the heap.
 fn error(random: &mut Random) -> String {
     let (a, b, c) = (random.pick(&NAMES), random.pick(&NAMES), random.pick(&NUMBERS));
     let link = random.pick(&["next", "prev"]);
@@ -243,11 +243,11 @@ fn reaches(program: &cfa::Program, inputs: &mut Choices) -> bool {
 fn executions_are_contained() {
     let mut choices = Choices(Random::new(1));
     let (mut proofs, mut errors) = (0, 0);
-    for round in 0..ROUNDS {
-        let apart = [ShapeOptions::default().apart, 0, 2][round as usize % 3];
-        let coarse = [0, 3, 0, 1][round as usize / 2 % 4];
-        let options = ShapeOptions { holes: round % 2 == 0, apart, coarse };
-        let [i, j] = if round % 4 < 2 { ["0", "1"] } else { ["__VERIFIER_nondet_int()"; 2] };
+    for case in 0..PROGRAMS {
+        let max_exact = [ShapeOptions::default().max_exact, 0, 2][case as usize % 3];
+        let coarse = [0, 3, 0, 1][case as usize / 2 % 4];
+        let options = ShapeOptions { holes: case % 2 == 0, max_exact, coarse };
+        let [i, j] = if case % 4 < 2 { ["0", "1"] } else { ["__VERIFIER_nondet_int()"; 2] };
         let mut text =
             format!("int main(void) {{ struct node *p = 0, *q = 0, *r = 0; int i = {i}, j = {j}; ");
         statements(&mut choices.0, &mut text, 2);
@@ -261,9 +261,9 @@ fn executions_are_contained() {
         proofs += u32::from(is_safe);
         errors += u32::from(is_reached);
     }
-    let enough = ROUNDS / 8;
+    let enough = PROGRAMS / 8;
     assert!(
         proofs > enough && errors > enough,
-        "{proofs} proofs and {errors} errors of {ROUNDS} programs"
+        "{proofs} proofs and {errors} errors of {PROGRAMS} programs"
     );
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Programs with lists: what shapes prove, what they must not prove, and random programs against executions.
+//! Precision and soundness of the shape analysis on heap-manipulating programs.
 
-mod crowds;
 mod nested;
 mod proofs;
 mod random;
+mod summaries;
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use cpa_core::{
 };
 use cpa_shape::{ShapeCpa, ShapeOptions};
 
-/// A list that is linked both ways, and functions to build one of nodes of two kinds.
+/// A doubly linked node type with two allocation sites.
 const HEAD: &str = "extern void reach_error(void); extern int __VERIFIER_nondet_int(void);
     extern void *malloc(unsigned long); extern void *calloc(unsigned long, unsigned long); extern void free(void *); extern void abort(void);
     void assume(int cond) { if (!cond) abort(); }
@@ -33,14 +33,14 @@ fn program(text: &str) -> Arc<Program> {
     )
 }
 
-/// What the exploration of a program came to.
+/// The result of an exploration.
 #[derive(PartialEq, Eq, Debug)]
 enum Explored {
     /// No state is at a target.
     Safe,
-    /// Some state is, or there are more states than a test waits for.
+    /// A target was reached or the step budget ran out.
     Open,
-    /// The analysis said why it cannot go on.
+    /// The analysis gave up.
     GaveUp(String),
 }
 

@@ -1,24 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Objects that each node of a segment has of its own: lists of lists (Dudka, Peringer, Vojnar, section 3.1: nesting levels).
+//! Nested objects, as in lists of lists (nesting levels in Dudka, Peringer and Vojnar, 2013).
 //!
-//! Such an object, or segment, belongs to the segment, and only cells of the nodes lead to it. It stands for as many objects as there
-//! are nodes, with numbers of their own. Objects may belong to it in turn.
+//! A nested object represents one private copy for each node of its owner, and may own others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::crowd::{Choice, hull};
-use crate::fold::{Folding, Numbers};
-use crate::graph::{Cell, End, Graph, Kind, Object, ObjectId, Pointer, Value};
+use crate::list_abstraction::{DataTolerance, Folding};
+use crate::memory_graph::{Cell, End, Graph, Object, ObjectId, ObjectKind, Pointer, Value};
 use crate::range::Range;
+use crate::summary_nodes::{ValueSet, hull};
 
 impl Graph {
-    /// To which object others belong that only this one points to, one to each of what it stands for; none if it is one object.
+    /// The owner that private sub-objects of `id` must have; `None` if `id` is concrete.
     fn owner_of_parts(&self, id: ObjectId) -> Option<ObjectId> {
         let object = self.object(id);
         (object.is_segment() || object.owner.is_some()).then_some(id)
     }
 
-    /// What belongs to an object, and to that.
+    /// The transitively nested objects, owners first.
     pub(crate) fn parts(&self, owner: ObjectId) -> Vec<ObjectId> {
         let mut found = vec![owner];
         let mut at = 0;
@@ -34,7 +33,7 @@ impl Graph {
         found.split_off(1)
     }
 
-    /// A node that was copied from a segment gets copies of what belongs to that.
+    /// Gives a materialised node its own copies of the segment's nested objects.
     pub(crate) fn copy_parts(&mut self, segment: ObjectId, node: &mut Object) -> Vec<ObjectId> {
         let parts = self.parts(segment);
         if parts.is_empty() {
@@ -42,12 +41,11 @@ impl Graph {
         }
         let mut copies: BTreeMap<ObjectId, ObjectId> = BTreeMap::new();
         for &id in &parts {
-            // An owner comes before what belongs to it.
             let owner = self.object(id).owner.and_then(|owner| copies.get(&owner).copied());
             let owner = owner.and_then(|owner| self.owner_of_parts(owner));
             let each = self.object(id).is_segment() || owner.is_some();
-            let copy = Object { owner, ..self.renewed(id, each) };
-            copies.insert(id, self.make(copy));
+            let copy = Object { owner, ..self.fresh_copy(id, each) };
+            copies.insert(id, self.allocate(copy));
         }
         let redirect = |object: &mut Object| {
             let change = |value: Value| match value {
@@ -58,7 +56,7 @@ impl Graph {
                 Value::Int(_) | Value::Unknown(_) => value,
             };
             object.cells.values_mut().for_each(|cell| cell.value = change(cell.value));
-            object.choices.values_mut().for_each(|choice| choice.change(change));
+            object.value_sets.values_mut().for_each(|value_set| value_set.change(change));
         };
         redirect(node);
         for &copy in copies.values() {
@@ -68,52 +66,52 @@ impl Graph {
     }
 }
 
-/// What belongs to two neighbours, and becomes what belongs to a segment.
-pub(crate) struct Union<'a> {
+/// Joins the private sub-heaps of two neighbours into nested objects.
+pub(crate) struct NestedJoin<'a> {
     folding: &'a Folding<'a>,
-    numbers: Numbers,
-    /// Which object of the first one is united with which one of the second.
+    numbers: DataTolerance,
+    /// The correspondence between the two sub-heaps.
     pairs: BTreeMap<ObjectId, ObjectId>,
-    /// What is already part of the segment.
+    /// The objects already absorbed into the segment.
     taken: BTreeSet<ObjectId>,
     neighbours: [ObjectId; 2],
     parts: Vec<Part>,
 }
 
-/// An object that takes the place of two.
+/// A new nested object.
 struct Part {
     id: ObjectId,
     object: Object,
-    /// What each has of its own: where, how many bytes, in which range.
+    /// Its per-node data: offset, size and interval.
     own: Vec<(u64, u64, Range)>,
 }
 
-impl<'a> Union<'a> {
+impl<'a> NestedJoin<'a> {
     pub(crate) fn new(
         folding: &'a Folding<'a>,
-        numbers: Numbers,
+        numbers: DataTolerance,
         neighbours: [ObjectId; 2],
     ) -> Self {
         let (pairs, parts) = Default::default();
         Self { folding, numbers, pairs, taken: neighbours.into(), neighbours, parts }
     }
 
-    /// The pointer that stands for two in cells of two owners, if they lead to what belongs to these and has the same form.
+    /// Joins two pointers to private sub-heaps of the same shape. Rolls back on failure.
     pub(crate) fn pointer(
         &mut self,
         owners: [ObjectId; 2],
         pointers: [Pointer; 2],
     ) -> Option<Pointer> {
         let before = (self.pairs.clone(), self.taken.clone(), self.parts.len());
-        let united = self.united(owners, pointers);
-        if united.is_none() {
+        let joined = self.joined(owners, pointers);
+        if joined.is_none() {
             (self.pairs, self.taken) = (before.0, before.1);
             self.parts.truncate(before.2);
         }
-        united
+        joined
     }
 
-    fn united(&mut self, owners: [ObjectId; 2], pointers: [Pointer; 2]) -> Option<Pointer> {
+    fn joined(&mut self, owners: [ObjectId; 2], pointers: [Pointer; 2]) -> Option<Pointer> {
         let [one, other] = pointers;
         let objects = [one.object, other.object];
         if (0..2).all(|side| self.is_own(side, pointers[side])) {
@@ -125,7 +123,7 @@ impl<'a> Union<'a> {
             None => {
                 let free = one.object != other.object
                     && objects.into_iter().all(|id| !self.taken.contains(&id))
-                    && (0..2).all(|side| self.belongs(objects[side], owners[side]));
+                    && (0..2).all(|side| self.is_private_to(objects[side], owners[side]));
                 if !free {
                     return None;
                 }
@@ -137,7 +135,7 @@ impl<'a> Union<'a> {
         }
         let is_segment = objects.map(|id| self.folding.graph.object(id).is_segment());
         let end = match is_segment {
-            // Of a single object, the first is the last one.
+            // A single object matches either end.
             [false, true] => other.end,
             [true, false] => one.end,
             _ if one.end == other.end => one.end,
@@ -146,51 +144,50 @@ impl<'a> Union<'a> {
         (one.offset == other.offset).then_some(Pointer { end, ..one })
     }
 
-    /// Whether a pointer in one of the neighbours, or in what belongs to it, leads to the node itself.
+    /// Whether a pointer refers to its enclosing node.
     fn is_own(&self, side: usize, pointer: Pointer) -> bool {
         let is_segment = self.folding.graph.object(pointer.object).is_segment();
         pointer.object == self.neighbours[side] && (pointer.end == End::Own || !is_segment)
     }
 
-    /// The choice that stands for two, in which what belongs to the owners is united if it has the same form. What does not belong to
-    /// them is part of it only if `others` may be.
-    pub(crate) fn choice(
+    /// Joins two value sets. Unmatched pointers to shared objects are allowed only if `others`.
+    pub(crate) fn value_set(
         &mut self,
         owners: [ObjectId; 2],
-        choices: [Choice; 2],
+        value_sets: [ValueSet; 2],
         others: bool,
-    ) -> Option<Choice> {
-        let [one, other] = choices;
+    ) -> Option<ValueSet> {
+        let [one, other] = value_sets;
         let is_same = one.numbers == other.numbers && one.pointers.len() == other.pointers.len();
-        if one.bytes != other.bytes || (self.numbers == Numbers::Alike && !is_same) {
+        if one.bytes != other.bytes || (self.numbers == DataTolerance::Alike && !is_same) {
             return None;
         }
         let numbers = hull(one.numbers, other.numbers);
         let mut left: Vec<Pointer> = one.pointers.into_iter().collect();
         let mut pointers = BTreeSet::new();
         for pointer in other.pointers {
-            let united = (0..left.len()).find_map(|at| {
+            let joined = (0..left.len()).find_map(|at| {
                 let both = [left[at], pointer];
-                let united =
+                let joined =
                     if both[0] == both[1] { Some(pointer) } else { self.pointer(owners, both) };
-                Some((at, united?))
+                Some((at, joined?))
             });
-            match united {
-                Some((at, united)) => {
+            match joined {
+                Some((at, joined)) => {
                     left.remove(at);
-                    pointers.insert(united);
+                    pointers.insert(joined);
                 }
-                None if self.numbers == Numbers::Alike => return None,
+                None if self.numbers == DataTolerance::Alike => return None,
                 None => _ = pointers.insert(self.alone(owners, 1, pointer, others)?),
             }
         }
         for pointer in left {
             pointers.insert(self.alone(owners, 0, pointer, others)?);
         }
-        Some(Choice { bytes: one.bytes, numbers, pointers })
+        Some(ValueSet { bytes: one.bytes, numbers, pointers })
     }
 
-    /// A pointer that only one of the owners has. What belongs to that owner belongs to the segment then.
+    /// Adopts a pointer that only one side has, nesting its target if that is private.
     fn alone(
         &mut self,
         owners: [ObjectId; 2],
@@ -206,9 +203,9 @@ impl<'a> Union<'a> {
         if self.taken.contains(&id) {
             return None;
         }
-        // What is made where its owner is may be a tree.
+        // Sharing the owner's allocation site suggests a tree.
         let is_tree = object.site == self.folding.graph.object(owners[side]).site;
-        if is_tree || !self.belongs(id, owners[side]) {
+        if is_tree || !self.is_private_to(id, owners[side]) {
             return (others && object.owner.is_none()).then_some(pointer);
         }
         self.taken.insert(id);
@@ -224,8 +221,8 @@ impl<'a> Union<'a> {
         Some(pointer)
     }
 
-    /// Whether nothing but an object and what belongs to it points to another one, of which it has one for each of its nodes.
-    fn belongs(&self, id: ObjectId, owner: ObjectId) -> bool {
+    /// Whether `id` is private to each node of `owner`.
+    fn is_private_to(&self, id: ObjectId, owner: ObjectId) -> bool {
         let graph = self.folding.graph;
         let object = graph.object(id);
         let alone = self
@@ -237,40 +234,45 @@ impl<'a> Union<'a> {
             .all(|r| r.from.0 == owner || r.from.0 == id);
         id != owner
             && alone
-            && matches!(id, ObjectId::Made(_))
+            && matches!(id, ObjectId::Heap(_))
             && !self.folding.named.contains(&id)
-            && matches!(object.kind, Kind::Single | Kind::Segment(_))
+            && matches!(object.kind, ObjectKind::Single | ObjectKind::Segment(_))
             && object.owner == graph.owner_of_parts(owner)
     }
 
-    /// One object for two of the same form.
+    /// Joins two objects of the same shape.
     fn part(&mut self, owner: ObjectId, ids: [ObjectId; 2]) -> Option<Part> {
         let graph = self.folding.graph;
         let [mut one, mut other] = ids.map(|id| graph.object(id).clone());
         let is_same = one.size == other.size && one.site == other.site;
-        if !is_same || !one.choices.is_empty() || !other.choices.is_empty() {
+        if !is_same || !one.value_sets.is_empty() || !other.value_sets.is_empty() {
             return None;
         }
         let link = match (one.kind, other.kind) {
-            (Kind::Single, Kind::Single) => None,
-            (Kind::Segment(link), Kind::Segment(other)) if link == other => Some(link),
-            (Kind::Segment(link), Kind::Single) | (Kind::Single, Kind::Segment(link))
-                if self.numbers != Numbers::Alike =>
+            (ObjectKind::Single, ObjectKind::Single) => None,
+            (ObjectKind::Segment(link), ObjectKind::Segment(other)) if link == other => Some(link),
+            (ObjectKind::Segment(link), ObjectKind::Single)
+            | (ObjectKind::Single, ObjectKind::Segment(link))
+                if self.numbers != DataTolerance::Alike =>
             {
                 Some(link)
             }
             (_, _) => return None,
         };
-        let any = self.numbers == Numbers::Any;
-        let rows = one.rows.take().filter(|rows| other.rows.as_ref() == Some(rows));
-        if rows.is_none() && !any && (graph.object(ids[0]).rows.is_some() || other.rows.is_some()) {
+        let any = self.numbers == DataTolerance::Any;
+        let language =
+            one.language.take().filter(|language| other.language.as_ref() == Some(language));
+        if language.is_none()
+            && !any
+            && (graph.object(ids[0]).language.is_some() || other.language.is_some())
+        {
             return None;
         }
         one.fill_zeros(&other);
         other.fill_zeros(&one);
-        let kind = link.map_or(Kind::Single, Kind::Segment);
+        let kind = link.map_or(ObjectKind::Single, ObjectKind::Segment);
         let mut object =
-            Object { kind, owner: Some(owner), rows, ..Object::new(one.size, one.site) };
+            Object { kind, owner: Some(owner), language, ..Object::new(one.size, one.site) };
         let mut own = Vec::new();
         let offsets: BTreeSet<u64> = one.cells.keys().chain(other.cells.keys()).copied().collect();
         for offset in offsets {
@@ -294,7 +296,7 @@ impl<'a> Union<'a> {
                     }
                     own.push((offset, bytes, one.hull(&other)));
                 }
-                // Nothing is known about these bytes of one of them.
+                // The field is unconstrained in one of them.
                 (_, _) if any && !is_link => {}
                 (_, _) => return None,
             }
@@ -306,13 +308,13 @@ impl<'a> Union<'a> {
         Some(Part { id: ids[0], object, own })
     }
 
-    /// What is to be done to a graph.
+    /// The changes to apply to the graph.
     pub(crate) fn finish(self) -> Parts {
         Parts { parts: self.parts, gone: self.pairs.into_values().collect() }
     }
 }
 
-/// The objects that belong to a new segment, and those that were united with them.
+/// The nested objects of a new segment, and the objects they replace.
 pub(crate) struct Parts {
     parts: Vec<Part>,
     gone: Vec<ObjectId>,

@@ -18,7 +18,7 @@ fn gives_up(text: &str, reason: &str) {
 }
 
 #[test]
-fn what_all_nodes_hold() {
+fn uniform_data() {
     let build =
         "int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) p = make(p, 1); ";
     let walk = "while (p != 0) { if (p->h != 1) reach_error(); p = p->next; } return 0; }";
@@ -33,7 +33,7 @@ fn what_all_nodes_hold() {
         ),
         false,
     );
-    // Behind the node that a variable named, the list goes on.
+    // The modified head is skipped.
     check(&format!("{build} p = make(p, 2); p = p->next; {walk}"), true);
 }
 
@@ -101,7 +101,7 @@ fn links_in_both_directions() {
         ),
         false,
     );
-    // One link is turned round somewhere.
+    // One back link is corrupted.
     check(
         &format!(
             "{build} struct node *p = first; while (p->next && __VERIFIER_nondet_int()) p = p->next;
@@ -112,7 +112,7 @@ fn links_in_both_directions() {
 }
 
 #[test]
-fn circles() {
+fn cyclic_lists() {
     let build = "int main(void) { struct node *head = make(0, 0); head->next = head;
        while (__VERIFIER_nondet_int()) head->next = make(head->next, 1); struct node *p = head->next; ";
     check(
@@ -131,7 +131,7 @@ fn circles() {
 }
 
 #[test]
-fn numbers_of_their_own() {
+fn per_node_data() {
     let build = "int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) { int c = __VERIFIER_nondet_int(); ";
     let walk = "while (p) { if (p->h < 0 || p->h > 3) reach_error(); p = p->next; } return 0; }";
     check(&format!("{build} if (c < 0 || c > 3) continue; p = make(p, c); }} {walk}"), true);
@@ -179,7 +179,7 @@ fn zeroed_nodes() {
 }
 
 #[test]
-fn what_is_not_followed() {
+fn unresolved_accesses_give_up() {
     gives_up(
         "int main(void) { int *p = (int *)99999; if (*p) reach_error(); return 0; }",
         "outside of all objects",
@@ -214,9 +214,9 @@ fn embedded_links() {
     check(&text("i->links.next == &list"), false);
 }
 
-/// What is read there is any number, and what is written there changes nothing else.
+/// Such loads yield top, and such stores have no effect.
 #[test]
-fn accesses_to_no_object_that_lives() {
+fn null_and_dangling_accesses() {
     check(
         "int main(void) { struct node *p = make(0, 1); free(p); if (p->h) reach_error(); return 0; }",
         false,
@@ -231,9 +231,9 @@ fn accesses_to_no_object_that_lives() {
     check(text, true);
 }
 
-/// Nodes that are made at two places of the program are neighbours of one list, but one node and what belongs to it are none.
+/// Nodes from two allocation sites can form a list, but a node and its payload do not.
 #[test]
-fn nodes_made_at_different_places() {
+fn mixed_allocation_sites() {
     let build = "struct node *other(struct node *next, int h) {
            struct node *n = calloc(1, sizeof(struct node)); n->next = next; n->h = h; return n; }
        int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) {
@@ -256,8 +256,8 @@ fn nodes_made_at_different_places() {
 }
 
 #[test]
-fn kinds_of_nodes() {
-    // Two numbers of a node belong together.
+fn content_languages() {
+    // Correlated fields.
     let build = "int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) {
         int c = __VERIFIER_nondet_int(); int d = __VERIFIER_nondet_int(); if (c < 0 || c > 3) continue; ";
     let walk =
@@ -266,7 +266,7 @@ fn kinds_of_nodes() {
     check(&format!("{build} if (c == 0 && d >= 500) continue; {node} {walk}"), true);
     check(&format!("{build} if (c == 0 && d > 500) continue; {node} {walk}"), false);
     check(&format!("{build} if (!(c || d < 500)) continue; {node} {walk}"), true);
-    // Which kinds follow each other.
+    // Alternating letters.
     let build = |first: &str| {
         format!(
             "int main(void) {{ struct node *p = 0; int flag = 0; while (__VERIFIER_nondet_int()) {{
@@ -280,7 +280,7 @@ fn kinds_of_nodes() {
     let last = "while (p && p->next) p = p->next; if (p && p->h != 2) reach_error(); return 0; }";
     check(&format!("{} {last}", build("2")), true);
     check(&format!("{} {}", build("2"), last.replace("p->h != 2", "p->h == 2")), false);
-    // One node of a kind.
+    // A letter that occurs at most once.
     let one = "int main(void) { struct node *p = make(0, 0); int seen = 0; while (__VERIFIER_nondet_int()) {
         int c = !seen && __VERIFIER_nondet_int(); if (c) seen = 1; p = make(p, c); }
         int n = 0; while (p) { if (p->h) n = n < 3 ? n + 1 : n; p = p->next; } if (n > 1) reach_error(); return 0; }";
@@ -290,8 +290,8 @@ fn kinds_of_nodes() {
 }
 
 #[test]
-fn numbers_that_are_compared() {
-    // Of each node with another one of its own.
+fn relational_data() {
+    // Two fields of the same node.
     let walk = "while (p) { if (p->g > p->h) reach_error(); p = p->next; } return 0; }";
     let build = |test: &str| {
         format!(
@@ -303,7 +303,7 @@ fn numbers_that_are_compared() {
     check(&build("q->h >= d"), true);
     check(&build("q->h + 1 >= d"), false);
     check(&build("q->h <= d"), false);
-    // Of all nodes with the least of them.
+    // All nodes and their minimum.
     let least = |test: &str| {
         format!(
             "int main(void) {{ struct node *p = 0; int least = __VERIFIER_nondet_int(); while (__VERIFIER_nondet_int()) {{
@@ -314,7 +314,7 @@ fn numbers_that_are_compared() {
     check(&least("p->h < least"), true);
     check(&least("p->h < least || p->next"), false);
     check(&least("p->h > least"), false);
-    // Not of all nodes, of which there are so many that most are in segments.
+    // A relation that holds for only some nodes of a folded list.
     let many = "if (!p || !p->next || !p->next->next || !p->next->next->next) return 0; ";
     let digit = "int c = __VERIFIER_nondet_int(); if (c < 0 || c > 9) c = 3; ";
     let some = |before: &str, when: &str| {
@@ -342,7 +342,7 @@ fn numbers_that_are_compared() {
     for when in ["p->next", "!p->next", "__VERIFIER_nondet_int()", "!__VERIFIER_nondet_int()"] {
         check(&pairs(when), false);
     }
-    // Two ways, on one of which nothing is known.
+    // Only one of two paths establishes the relation.
     for when in ["__VERIFIER_nondet_int()", "!__VERIFIER_nondet_int()"] {
         let text = format!(
             "int main(void) {{ struct node *p = 0; int most = __VERIFIER_nondet_int(); if (most < 0) return 0;
@@ -353,7 +353,7 @@ fn numbers_that_are_compared() {
         check(&text, false);
         check(&text.replace(when, "1"), true);
     }
-    // Which numbers follow each other is not known from that.
+    // This does not relate adjacent nodes.
     let text =
         "int main(void) { struct node *p = 0; int last = 0; while (__VERIFIER_nondet_int()) {
         int c = __VERIFIER_nondet_int(); if (c >= last) { p = make(p, c); last = c; } }
@@ -404,7 +404,7 @@ fn conditions_that_are_arguments() {
 }
 
 #[test]
-fn lists_without_a_number() {
+fn filtered_lists() {
     let text = "int main(void) { struct node *p = 0; while (__VERIFIER_nondet_int()) p = make(p, __VERIFIER_nondet_int());
         struct node **at = &p;
         while (*at) { if ((*at)->h == 3) { struct node *gone = *at; *at = gone->next; free(gone); } else at = &(*at)->next; }
@@ -414,11 +414,11 @@ fn lists_without_a_number() {
 }
 
 #[test]
-fn what_a_search_has_passed() {
+fn searched_prefixes() {
     let find = "struct node *find(struct node *p, int key) { while (p && p->h != key) p = p->next; return p; }
         int main(void) { struct node *list = 0; while (__VERIFIER_nondet_int()) list = make(list, __VERIFIER_nondet_int());
             int key = __VERIFIER_nondet_int(); ";
-    // What is not found is not there, and what is found is found again.
+    // The prefix before the result does not contain the key.
     let again = |keep: &str| {
         format!(
             "{find} struct node *found = find(list, key); {keep}
@@ -438,7 +438,7 @@ fn what_a_search_has_passed() {
     };
     check(&added("key"), true);
     check(&added("key ^ 1"), false);
-    // Longer lists than are told apart otherwise.
+    // Repeating the search finds the same node.
     let changed = |error: &str| {
         format!(
             "{find} struct node *found = find(list, key); if (!found) return 0; found->g = 42;

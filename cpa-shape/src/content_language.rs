@@ -1,69 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What the nodes of a segment hold together, and in which order: words over letters, of which each says what one node holds.
+//! The data of a list segment as a language over node descriptions.
 //!
-//! A language is given by the letters that a word begins and ends with and by the pairs that stand next to each other: a
-//! strictly 2-testable language (McNaughton, Papert, *Counter-Free Automata*).
+//! Languages are strictly 2-testable (McNaughton and Papert, 1971): they are given by the allowed
+//! first letters, last letters and adjacent pairs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::graph::{Cell, End, Graph, Object, ObjectId, Value};
+use crate::memory_graph::{Cell, End, Graph, Object, ObjectId, Value};
 use crate::range::Range;
 
-/// Numbers that one node holds: by offset the number of bytes and the range. Of other bytes nothing is said.
+/// The data of one node: size and interval by offset. Other fields are unconstrained.
 pub(crate) type Letter = BTreeMap<u64, (u64, Range)>;
 
-/// The words that the nodes of a segment may be, as positions of letters. Each letter is in some word.
+/// A strictly 2-testable language over indices into `letters`. Every letter occurs in some word.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Rows {
-    /// Sorted, all different.
+pub(crate) struct Language {
+    /// Sorted and distinct.
     letters: Vec<Letter>,
     first: BTreeSet<usize>,
     last: BTreeSet<usize>,
     pairs: BTreeSet<(usize, usize)>,
 }
 
-impl Rows {
-    /// All words over one letter, or the word that is this letter.
+impl Language {
+    /// `letter+` if `any_length`, otherwise the single word `letter`.
     fn of(letter: Letter, any_length: bool) -> Self {
         let only = BTreeSet::from([0]);
         let pairs = if any_length { BTreeSet::from([(0, 0)]) } else { BTreeSet::new() };
         Self { letters: vec![letter], first: only.clone(), last: only, pairs }
     }
 
-    /// The words with other letters: sorted, and those that are the same are one.
+    /// Replaces the alphabet, merging equal letters.
     fn with_letters(&self, letters: &[Letter]) -> Self {
         let sorted: BTreeSet<&Letter> = letters.iter().collect();
-        let places: BTreeMap<&Letter, usize> =
+        let indices: BTreeMap<&Letter, usize> =
             sorted.iter().enumerate().map(|(at, &letter)| (letter, at)).collect();
-        let place = |at: &usize| places[&letters[*at]];
+        let index = |at: &usize| indices[&letters[*at]];
         Self {
             letters: sorted.into_iter().cloned().collect(),
-            first: self.first.iter().map(place).collect(),
-            last: self.last.iter().map(place).collect(),
-            pairs: self.pairs.iter().map(|(one, other)| (place(one), place(other))).collect(),
+            first: self.first.iter().map(index).collect(),
+            last: self.last.iter().map(index).collect(),
+            pairs: self.pairs.iter().map(|(one, other)| (index(one), index(other))).collect(),
         }
     }
 
-    /// The words of letters that are changed one by one.
+    /// The image under a letter-to-letter homomorphism.
     pub(crate) fn map(&self, change: impl FnMut(&Letter) -> Letter) -> Self {
         self.with_letters(&self.letters.iter().map(change).collect::<Vec<_>>())
     }
 
-    /// At least the words that are made of one of these and one of the others behind it.
-    pub(crate) fn then(&self, others: &Rows) -> Self {
-        let behind = self.letters.len();
+    /// Over-approximates concatenation.
+    pub(crate) fn concat(&self, others: &Language) -> Self {
+        let shift = self.letters.len();
         let letters: Vec<Letter> = self.letters.iter().chain(&others.letters).cloned().collect();
         let mut pairs = self.pairs.clone();
-        pairs.extend(others.pairs.iter().map(|(one, other)| (one + behind, other + behind)));
+        pairs.extend(others.pairs.iter().map(|(one, other)| (one + shift, other + shift)));
         for &one in &self.last {
-            pairs.extend(others.first.iter().map(|other| (one, other + behind)));
+            pairs.extend(others.first.iter().map(|other| (one, other + shift)));
         }
-        let last = others.last.iter().map(|at| at + behind).collect();
+        let last = others.last.iter().map(|at| at + shift).collect();
         Self { letters: Vec::new(), first: self.first.clone(), last, pairs }.with_letters(&letters)
     }
 
-    /// How many letters there are.
+    /// The size of the alphabet.
     pub(crate) fn kinds(&self) -> usize {
         self.letters.len()
     }
@@ -76,12 +76,12 @@ impl Rows {
         Self { letters: self.letters.clone(), first: all.clone(), last: all, pairs }
     }
 
-    /// All words over one letter that says what all letters do.
-    pub(crate) fn of_one_kind(&self) -> Self {
+    /// All words over the join of the letters.
+    pub(crate) fn collapsed(&self) -> Self {
         Self::of(self.common(), true)
     }
 
-    /// What all letters say.
+    /// The join of the letters.
     pub(crate) fn common(&self) -> Letter {
         let mut common = self.letters[0].clone();
         for letter in &self.letters[1..] {
@@ -96,12 +96,12 @@ impl Rows {
         common
     }
 
-    /// Whether the letters and their pairs are those of the other words.
-    pub(crate) fn is_alike(&self, other: &Rows) -> bool {
+    /// Whether the alphabets and adjacent pairs are equal.
+    pub(crate) fn is_alike(&self, other: &Language) -> bool {
         self.letters == other.letters && self.pairs == other.pairs
     }
 
-    /// Whether what all letters say says it all.
+    /// Whether the language is no more precise than the join of its letters.
     fn is_free(&self) -> bool {
         let all: BTreeSet<usize> = (0..self.letters.len()).collect();
         if all.len() == 1 {
@@ -110,7 +110,7 @@ impl Rows {
         if self.first != all || self.last != all || self.pairs.len() != all.len() * all.len() {
             return false;
         }
-        // One number, of which the ranges are one.
+        // The letters must cover a contiguous interval of a single field.
         let mut ranges = Vec::new();
         for letter in &self.letters {
             let mut entries = letter.iter();
@@ -125,7 +125,7 @@ impl Rows {
         })
     }
 
-    /// The letters that an end may be.
+    /// The letters allowed at one end.
     pub(crate) fn at(&self, end: End) -> impl Iterator<Item = usize> {
         let letters = match end {
             End::First | End::Own => &self.first,
@@ -143,7 +143,7 @@ impl Rows {
         self.first.contains(&letter) && self.last.contains(&letter)
     }
 
-    /// What is left of the words of two or more letters that begin or end with the letter, without it; none if there are none.
+    /// The left or right quotient by a letter, without the empty word; `None` if it is empty.
     pub(crate) fn without(&self, letter: usize, end: End) -> Option<Self> {
         let mut rest = self.clone();
         match end {
@@ -159,7 +159,7 @@ impl Rows {
         rest.trimmed()
     }
 
-    /// With the letters only that are in some word; none if there are none.
+    /// Removes letters that occur in no word; `None` if the language is empty.
     fn trimmed(&self) -> Option<Self> {
         let reach = |from: &BTreeSet<usize>, forward: bool| {
             let mut reached = from.clone();
@@ -176,23 +176,23 @@ impl Rows {
         };
         let (begun, ended) = (reach(&self.first, true), reach(&self.last, false));
         let kept: Vec<usize> = begun.intersection(&ended).copied().collect();
-        let place = |at: usize| kept.binary_search(&at).ok();
-        let both = |(one, other): &(usize, usize)| Some((place(*one)?, place(*other)?));
+        let index = |at: usize| kept.binary_search(&at).ok();
+        let both = |(one, other): &(usize, usize)| Some((index(*one)?, index(*other)?));
         (!kept.is_empty()).then(|| Self {
             letters: kept.iter().map(|&at| self.letters[at].clone()).collect(),
-            first: self.first.iter().filter_map(|&at| place(at)).collect(),
-            last: self.last.iter().filter_map(|&at| place(at)).collect(),
+            first: self.first.iter().filter_map(|&at| index(at)).collect(),
+            last: self.last.iter().filter_map(|&at| index(at)).collect(),
             pairs: self.pairs.iter().filter_map(both).collect(),
         })
     }
 
-    /// The offsets that letters say something about, and how many bytes.
+    /// The offsets and sizes of the constrained fields.
     pub(crate) fn offsets(&self) -> BTreeMap<u64, u64> {
         self.letters.iter().flatten().map(|(&offset, &(bytes, _))| (offset, bytes)).collect()
     }
 
-    /// Whether these words stand for all of the others.
-    pub(crate) fn include(&self, lesser: &Rows) -> bool {
+    /// Language inclusion. Sound but incomplete.
+    pub(crate) fn include(&self, lesser: &Language) -> bool {
         let includes = |greater: &Letter, letter: &Letter| {
             greater.iter().all(|(offset, (bytes, range))| {
                 letter
@@ -200,30 +200,30 @@ impl Rows {
                     .is_some_and(|(width, other)| width == bytes && range.includes(other))
             })
         };
-        // The same letter, if it is there, or else the one that says most: a letter that says nothing includes all.
-        let says_less = |letter: &Letter| {
+        // Map each letter to itself, or else to the most precise letter that includes it.
+        let imprecision = |letter: &Letter| {
             let widths: i128 = letter.values().map(|(_, range)| range.high() - range.low()).sum();
             (std::cmp::Reverse(letter.len()), widths)
         };
-        let place = |letter: &Letter| {
+        let index = |letter: &Letter| {
             let same = self.letters.binary_search(letter).ok();
             let including =
                 || (0..self.letters.len()).filter(|&at| includes(&self.letters[at], letter));
-            same.or_else(|| including().min_by_key(|&at| says_less(&self.letters[at])))
+            same.or_else(|| including().min_by_key(|&at| imprecision(&self.letters[at])))
         };
-        let Some(places) = lesser.letters.iter().map(place).collect::<Option<Vec<usize>>>() else {
+        let Some(indices) = lesser.letters.iter().map(index).collect::<Option<Vec<usize>>>() else {
             return false;
         };
-        lesser.first.iter().all(|&at| self.first.contains(&places[at]))
-            && lesser.last.iter().all(|&at| self.last.contains(&places[at]))
+        lesser.first.iter().all(|&at| self.first.contains(&indices[at]))
+            && lesser.last.iter().all(|&at| self.last.contains(&indices[at]))
             && lesser
                 .pairs
                 .iter()
-                .all(|&(one, other)| self.pairs.contains(&(places[one], places[other])))
+                .all(|&(one, other)| self.pairs.contains(&(indices[one], indices[other])))
     }
 }
 
-impl fmt::Display for Rows {
+impl fmt::Display for Language {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (at, letter) in self.letters.iter().enumerate() {
             write!(f, " {at}:")?;
@@ -234,25 +234,25 @@ impl fmt::Display for Rows {
 }
 
 impl Graph {
-    /// The words that the nodes of an object may be, as letters with what it holds at all offsets but the given ones.
-    pub(crate) fn rows(&self, object: &Object, but: &BTreeSet<u64>) -> Rows {
+    /// The content language of an object, ignoring the offsets in `excluded`.
+    pub(crate) fn language(&self, object: &Object, excluded: &BTreeSet<u64>) -> Language {
         let of_cells = |each: bool| -> Letter {
             let cells = object
                 .cells
                 .iter()
-                .filter(|(offset, cell)| !but.contains(offset) && (each || !cell.each));
+                .filter(|(offset, cell)| !excluded.contains(offset) && (each || !cell.each));
             let ranges = cells.filter_map(|(&offset, cell)| {
                 Some((offset, (cell.bytes, self.numbers(cell.value)?)))
             });
             ranges.filter(|(_, (bytes, range))| !range.is_any(*bytes)).collect()
         };
-        match &object.rows {
-            None => Rows::of(of_cells(true), object.is_segment()),
-            Some(rows) => {
+        match &object.language {
+            None => Language::of(of_cells(true), object.is_segment()),
+            Some(language) => {
                 let shared = of_cells(false);
-                rows.map(|letter| {
+                language.map(|letter| {
                     let mut letter = letter.clone();
-                    letter.retain(|offset, _| !but.contains(offset));
+                    letter.retain(|offset, _| !excluded.contains(offset));
                     for (offset, entry) in &shared {
                         letter.entry(*offset).or_insert_with(|| entry.clone());
                     }
@@ -262,14 +262,14 @@ impl Graph {
         }
     }
 
-    /// The nodes of a segment are one of these words.
-    pub(crate) fn set_rows(&mut self, segment: ObjectId, rows: Rows) {
-        if let ([letter], true) = (&rows.letters[..], rows.pairs.is_empty()) {
-            self.end_segment(segment);
-            self.hold(segment, letter);
+    /// Sets the content language of a segment and updates its cells to match.
+    pub(crate) fn set_language(&mut self, segment: ObjectId, language: Language) {
+        if let ([letter], true) = (&language.letters[..], language.pairs.is_empty()) {
+            self.materialise_singleton(segment);
+            self.assume_letter(segment, letter);
             return;
         }
-        let common = rows.common();
+        let common = language.common();
         let cells: Vec<(u64, Cell)> = common
             .into_iter()
             .map(|(offset, (bytes, range))| {
@@ -286,7 +286,7 @@ impl Graph {
             let compared = matches!(cell.value, Value::Unknown(symbol) if self.is_compared(symbol));
             cell.each && compared
         };
-        // Of what some letters say nothing about it may be known how it compares.
+        // Keep cells that occur in relational constraints, even if some letter omits them.
         let kept: BTreeSet<u64> = self
             .object(segment)
             .cells
@@ -295,15 +295,15 @@ impl Graph {
             .map(|(&offset, _)| offset)
             .collect();
         let object = self.object_mut(segment);
-        for offset in rows.offsets().keys().filter(|offset| !kept.contains(offset)) {
+        for offset in language.offsets().keys().filter(|offset| !kept.contains(offset)) {
             object.cells.remove(offset);
         }
         object.cells.extend(cells);
-        object.rows = (!rows.is_free()).then_some(rows);
+        object.language = (!language.is_free()).then_some(language);
     }
 
-    /// A single object holds what a letter says.
-    pub(crate) fn hold(&mut self, id: ObjectId, letter: &Letter) {
+    /// Gives a concrete object the data of a letter.
+    pub(crate) fn assume_letter(&mut self, id: ObjectId, letter: &Letter) {
         for (&offset, (bytes, range)) in letter {
             let old =
                 self.object(id).cells.get(&offset).filter(|old| !old.each && old.bytes == *bytes);
@@ -312,7 +312,7 @@ impl Graph {
         }
     }
 
-    /// An unknown number in a range: the given one, if something is known of how it compares with others.
+    /// A value in `range`, reusing the old symbol if it occurs in constraints.
     fn with_range(&mut self, old: Option<Value>, range: Range) -> Value {
         match old {
             Some(Value::Unknown(symbol)) if self.is_compared(symbol) => {

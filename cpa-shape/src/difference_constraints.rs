@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How much greater some unknown numbers are at least than others, and which ones are different.
+//! Difference constraints and disequalities between symbols.
 //!
-//! A number that each node of a segment has of its own stands for those of all nodes; two such numbers of one segment are
-//! compared node by node.
+//! A per-node symbol is universally quantified over its segment's nodes. Two per-node symbols of
+//! one segment are related node by node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use crate::graph::{Cell, Graph, Kind, Object, ObjectId, Symbol, Value};
+use crate::memory_graph::{Cell, Graph, Object, ObjectId, ObjectKind, Symbol, Value};
 use crate::range::{Range, types};
 
-/// More pairs than this are not kept.
-const PAIRS: usize = 64;
+/// The limit on the number of constraints of each kind.
+const MAX_CONSTRAINTS: usize = 64;
 
 impl Graph {
-    /// By how much the second of two numbers is at least greater than the first one; negative if it may be less.
+    /// A lower bound of `right - left`.
     pub(crate) fn distance(&self, left: Value, right: Value) -> Option<i128> {
         if left == right && !matches!(left, Value::Pointer(_)) {
             return Some(0);
@@ -32,7 +32,7 @@ impl Graph {
         known.max(of_ranges)
     }
 
-    /// Whether a value plus a number is at most another value.
+    /// Whether `left + by <= right` is entailed.
     pub(crate) fn at_most(&self, left: Value, by: i128, right: Value) -> bool {
         self.distance(left, right).is_some_and(|distance| distance >= by)
     }
@@ -45,10 +45,13 @@ impl Graph {
         }
     }
 
-    /// A number plus another one is at most a third one; and so is what is known of the numbers below and above.
+    /// Adds `left + by <= right` with its transitive consequences.
     pub(crate) fn learn_at_most(&mut self, left: Symbol, by: i128, right: Symbol) {
         let known = self.order.get(&(left, right));
-        if left == right || known.is_some_and(|known| *known >= by) || self.order.len() >= PAIRS {
+        if left == right
+            || known.is_some_and(|known| *known >= by)
+            || self.order.len() >= MAX_CONSTRAINTS
+        {
             return;
         }
         let below =
@@ -69,7 +72,7 @@ impl Graph {
 
     /// Whether two numbers are certainly different.
     pub(crate) fn differ(&self, left: Value, right: Value) -> bool {
-        let apart = || match (self.numbers(left), self.numbers(right)) {
+        let distinct = || match (self.numbers(left), self.numbers(right)) {
             (Some(left), Some(right)) => left.meet(&right).is_none(),
             (_, _) => false,
         };
@@ -79,12 +82,12 @@ impl Graph {
             }
             (_, _) => false,
         };
-        known || self.at_most(left, 1, right) || self.at_most(right, 1, left) || apart()
+        known || self.at_most(left, 1, right) || self.at_most(right, 1, left) || distinct()
     }
 
-    /// Two numbers are different.
+    /// Adds `left != right`.
     pub(crate) fn learn_unequal(&mut self, left: Symbol, right: Symbol) {
-        if left != right && self.unequal.len() < PAIRS {
+        if left != right && self.unequal.len() < MAX_CONSTRAINTS {
             self.unequal.insert(sorted(left, right));
         }
     }
@@ -100,7 +103,7 @@ impl Graph {
                 Value::Unknown(new) => self.learn_unequal(new, other),
                 Value::Int(number) => {
                     let range = self.symbols.get(&other).and_then(|range| range.without(number));
-                    // As where it is bounded by what it is compared with.
+                    // Only tighten bounds; do not eliminate another symbol here.
                     if let Some(range) =
                         range.map(|range| range.filled()).filter(|range| range.value().is_none())
                     {
@@ -112,8 +115,8 @@ impl Graph {
         }
     }
 
-    /// A number turns out to be a value: what is compared with it is compared with that.
-    pub(crate) fn replace_in_order(&mut self, symbol: Symbol, value: Value) {
+    /// Substitutes `value` for `symbol` in all constraints.
+    pub(crate) fn substitute_in_constraints(&mut self, symbol: Symbol, value: Value) {
         if !self.is_compared(symbol) {
             return;
         }
@@ -136,7 +139,7 @@ impl Graph {
                         (left, Range::between(i128::MIN, number - by))
                     };
                     let known = self.symbols.get(&other).cloned();
-                    // That one number or none is left is for others to find out: no other symbol may go here.
+                    // Skip empty and singleton results: no other symbol may be eliminated here.
                     if let (Some(known), Some(bound)) = (known, bound)
                         && let Some(range) =
                             known.meet(&bound).filter(|range| range.value().is_none())
@@ -149,7 +152,7 @@ impl Graph {
         }
     }
 
-    /// Whether something is known of how a number compares with others.
+    /// Whether the symbol occurs in a constraint.
     pub(crate) fn is_compared(&self, symbol: Symbol) -> bool {
         self.order
             .keys()
@@ -157,13 +160,13 @@ impl Graph {
             .any(|&(left, right)| left == symbol || right == symbol)
     }
 
-    /// The numbers of which that is so.
+    /// The symbols that occur in constraints.
     pub(crate) fn compared(&self) -> BTreeSet<Symbol> {
         self.order.keys().chain(&self.unequal).flat_map(|&(left, right)| [left, right]).collect()
     }
 
-    /// Numbers of a node that is taken out of a segment compare as those of all nodes did; each with those of the same node.
-    pub(crate) fn copy_order(&mut self, copies: &BTreeMap<Symbol, Symbol>) {
+    /// Instantiates the constraints on per-node symbols for a materialised node.
+    pub(crate) fn instantiate_constraints(&mut self, copies: &BTreeMap<Symbol, Symbol>) {
         let copied: Vec<((Symbol, Symbol), i128)> = self
             .order
             .iter()
@@ -172,7 +175,7 @@ impl Graph {
                 ((*copies.get(left).unwrap_or(left), *copies.get(right).unwrap_or(right)), *by)
             })
             .collect();
-        if self.order.len() + copied.len() <= PAIRS {
+        if self.order.len() + copied.len() <= MAX_CONSTRAINTS {
             self.order.extend(copied);
         }
         for (left, right) in self.unequal.clone() {
@@ -181,11 +184,11 @@ impl Graph {
         }
     }
 
-    /// Pairs that are about numbers in made objects stay, unless their ranges say the same. Distances are rounded down to one of
-    /// some numbers, so that they do not go on changing. What is only known to be different is forgotten if that is not `apart`.
-    pub(crate) fn keep_order_of_objects(&mut self, distances: &[i128], apart: bool) {
-        let made = self.objects.iter().filter(|(id, _)| matches!(id, ObjectId::Made(_)));
-        let values = made.flat_map(|(_, object)| object.cells.values().map(|cell| cell.value));
+    /// Widening: keeps non-redundant constraints on heap data, rounded down to `distances`.
+    /// Disequalities are kept only if `distinct`.
+    pub(crate) fn widen_constraints(&mut self, distances: &[i128], distinct: bool) {
+        let heap = self.objects.iter().filter(|(id, _)| matches!(id, ObjectId::Heap(_)));
+        let values = heap.flat_map(|(_, object)| object.cells.values().map(|cell| cell.value));
         let stored: BTreeSet<Symbol> = values.filter_map(symbol).collect();
         let symbols = &self.symbols;
         self.order.retain(|(left, right), by| {
@@ -196,15 +199,15 @@ impl Graph {
                 && symbols[right].low() - symbols[left].high() < *by
         });
         self.unequal.retain(|(left, right)| {
-            apart
+            distinct
                 && (stored.contains(left) || stored.contains(right))
                 && symbols[left].meet(&symbols[right]).is_some()
         });
     }
 
-    /// What the numbers of two parts of a segment, which they have become, have in common.
-    pub(crate) fn order_of_parts(&mut self, segment: ObjectId, parts: [&Object; 2]) {
-        let Kind::Segment(link) = self.object(segment).kind else { return };
+    /// Gives a new segment the constraints that hold for both of its parts.
+    pub(crate) fn join_constraints(&mut self, segment: ObjectId, parts: [&Object; 2]) {
+        let ObjectKind::Segment(link) = self.object(segment).kind else { return };
         let links: BTreeSet<u64> = link.offsets().collect();
         let related = self.compared();
         let is_related =
@@ -220,7 +223,7 @@ impl Graph {
             let values = parts.map(|part| part.load(at, bytes).map(|cell| cell.value));
             let values = match values {
                 [Some(one), Some(other)] => [one, other],
-                // Where nothing is known, there is some number of the type.
+                // An unconstrained field holds some value of its type.
                 [Some(one), None] if is_related(one) => [one, self.any_like(one, bytes)],
                 [None, Some(other)] if is_related(other) => [self.any_like(other, bytes), other],
                 _ => continue,
@@ -236,7 +239,7 @@ impl Graph {
             .filter_map(|cell| symbol(cell.value))
             .collect();
         let others: Vec<Symbol> = related.difference(&own).copied().collect();
-        // The least of the distances in both parts.
+        // The weaker of the two bounds.
         let least = |pairs: [(Value, Value); 2]| {
             let [one, other] = pairs.map(|(left, right)| self.distance(left, right));
             Some(one?.min(other?))
@@ -247,45 +250,45 @@ impl Graph {
             for &other in &others {
                 let other_value = Value::Unknown(other);
                 if values.into_iter().all(|value| self.differ(value, other_value)) {
-                    unequal.push((Place::Node(at), Place::Other(other)));
+                    unequal.push((Operand::Node(at), Operand::Other(other)));
                 }
                 let by = least(values.map(|value| (value, other_value)));
-                facts.extend(by.map(|by| (Place::Node(at), by, Place::Other(other))));
+                facts.extend(by.map(|by| (Operand::Node(at), by, Operand::Other(other))));
                 let by = least(values.map(|value| (other_value, value)));
-                facts.extend(by.map(|by| (Place::Other(other), by, Place::Node(at))));
+                facts.extend(by.map(|by| (Operand::Other(other), by, Operand::Node(at))));
             }
             for (&next, &(_, nexts)) in numbers.iter().filter(|(next, _)| **next != at) {
                 if at < next && (0..2).all(|part| self.differ(values[part], nexts[part])) {
-                    unequal.push((Place::Node(at), Place::Node(next)));
+                    unequal.push((Operand::Node(at), Operand::Node(next)));
                 }
                 let by = least([(values[0], nexts[0]), (values[1], nexts[1])]);
-                facts.extend(by.map(|by| (Place::Node(at), by, Place::Node(next))));
+                facts.extend(by.map(|by| (Operand::Node(at), by, Operand::Node(next))));
             }
         }
-        // What the ranges of both parts say together need not be said.
+        // Drop constraints that the intervals imply.
         let hull = |values: [Value; 2]| {
             let [one, other] = values.map(|value| self.bounds(value));
             Some((one?.0.min(other?.0), one?.1.max(other?.1)))
         };
-        let of_place = |place: Place| match place {
-            Place::Other(symbol) => self.bounds(Value::Unknown(symbol)),
-            Place::Node(at) => hull(numbers[&at].1),
+        let bounds_of = |operand: Operand| match operand {
+            Operand::Other(symbol) => self.bounds(Value::Unknown(symbol)),
+            Operand::Node(at) => hull(numbers[&at].1),
         };
-        facts.retain(|&(left, by, right)| match (of_place(left), of_place(right)) {
+        facts.retain(|&(left, by, right)| match (bounds_of(left), bounds_of(right)) {
             (Some((_, high)), Some((low, _))) => low - high < by,
             (_, _) => false,
         });
-        let numbers_of = |graph: &mut Self, places: [Place; 2]| {
-            let symbols = places.map(|place| match place {
-                Place::Other(symbol) => Some(symbol),
-                Place::Node(at) => graph.of_each_node(segment, at, numbers[&at]),
+        let numbers_of = |graph: &mut Self, operands: [Operand; 2]| {
+            let symbols = operands.map(|operand| match operand {
+                Operand::Other(symbol) => Some(symbol),
+                Operand::Node(at) => graph.of_each_node(segment, at, numbers[&at]),
             });
             let [left, right] = symbols;
             left.zip(right).filter(|(left, right)| left != right)
         };
         for (left, by, right) in facts {
             if let Some((left, right)) = numbers_of(self, [left, right])
-                && self.order.len() < PAIRS
+                && self.order.len() < MAX_CONSTRAINTS
                 && self.symbols[&right].low() - self.symbols[&left].high() < by
             {
                 self.order.insert((left, right), by);
@@ -300,14 +303,14 @@ impl Graph {
         }
     }
 
-    /// Any number of the type of another one.
+    /// A fresh unconstrained symbol of the same type as `value`.
     fn any_like(&mut self, value: Value, bytes: u64) -> Value {
         let [signed, unsigned] = types(bytes).map(Range::of);
         let fits = self.numbers(value).is_some_and(|numbers| unsigned.includes(&numbers));
         self.unknown(if fits { unsigned } else { signed })
     }
 
-    /// The number that each node of a segment has of its own at an offset; none if all have the same.
+    /// The per-node symbol of a field, created if needed; `None` if the nodes share a value.
     fn of_each_node(
         &mut self,
         segment: ObjectId,
@@ -327,9 +330,9 @@ impl Graph {
     }
 }
 
-/// What is compared: a number of each node, or another one.
+/// An operand of a constraint: a per-node field or an ordinary symbol.
 #[derive(Clone, Copy)]
-enum Place {
+enum Operand {
     Node(u64),
     Other(Symbol),
 }
@@ -364,28 +367,28 @@ mod tests {
     }
 
     #[test]
-    fn a_state_with_a_pair_does_not_cover_one_without_it() {
+    fn entailment_respects_constraints() {
         let (free, [left, right]) = two();
         let mut ordered = free.clone();
         ordered.learn_at_most(left, 0, right);
         assert!(free.covers(&ordered) && ordered.covers(&ordered));
         assert!(!ordered.covers(&free));
-        // The other way round.
+        // The converse constraint.
         let mut other = free.clone();
         other.learn_at_most(right, 0, left);
         assert!(!ordered.covers(&other));
-        // The same number, and ranges, say it as well.
+        // Equality and intervals also entail the constraint.
         let mut equal = free.clone();
         equal.substitute(left, Value::Unknown(right));
         assert!(ordered.covers(&equal));
-        let mut apart = free;
-        apart.restrict(left, Range::between(0, 4).expect("a range"));
-        apart.restrict(right, Range::between(4, 9).expect("a range"));
-        assert!(ordered.covers(&apart));
+        let mut distinct = free;
+        distinct.restrict(left, Range::between(0, 4).expect("a range"));
+        distinct.restrict(right, Range::between(4, 9).expect("a range"));
+        assert!(ordered.covers(&distinct));
     }
 
     #[test]
-    fn pairs_that_meet_give_a_third_one() {
+    fn constraints_are_transitive() {
         let (mut graph, [a, b]) = two();
         let Value::Unknown(c) = graph.unknown(Range::between(0, 20).expect("a range")) else {
             panic!("one number")
@@ -394,27 +397,29 @@ mod tests {
         graph.learn_at_most(a, -1, b);
         assert_eq!(graph.distance(Value::Unknown(a), Value::Unknown(c)), Some(1));
         assert!(!graph.at_most(Value::Unknown(c), 0, Value::Unknown(a)));
-        // A number that turns out to be 3 bounds what is compared with it.
+        // Substituting a constant bounds the related symbols.
         graph.substitute(b, Value::Int(3));
         assert_eq!((graph.range(a).high(), graph.range(c).low()), (4, 5));
         assert!(graph.at_most(Value::Unknown(a), 1, Value::Unknown(c)));
     }
 
     #[test]
-    fn different_numbers() {
+    fn disequalities() {
         let (free, [left, right]) = two();
-        let mut apart = free.clone();
-        apart.learn_unequal(left, right);
+        let mut distinct = free.clone();
+        distinct.learn_unequal(left, right);
         let of = |symbols: [Symbol; 2]| symbols.map(Value::Unknown);
         let [one, other] = of([left, right]);
-        assert!(apart.differ(one, other) && apart.differ(other, one) && !free.differ(one, other));
-        assert!(free.covers(&apart) && apart.covers(&apart) && !apart.covers(&free));
+        assert!(
+            distinct.differ(one, other) && distinct.differ(other, one) && !free.differ(one, other)
+        );
+        assert!(free.covers(&distinct) && distinct.covers(&distinct) && !distinct.covers(&free));
         let mut less = free.clone();
         less.learn_at_most(right, 1, left);
-        assert!(apart.covers(&less) && !less.covers(&apart));
-        // One of them turns out to be the least or the greatest that the other may be, or a third number.
-        apart.substitute(left, Value::Int(9));
-        assert_eq!(apart.range(right).high(), 8);
+        assert!(distinct.covers(&less) && !less.covers(&distinct));
+        // Substitute a bound of the other symbol, then a third symbol.
+        distinct.substitute(left, Value::Int(9));
+        assert_eq!(distinct.range(right).high(), 8);
         let mut renamed = free;
         renamed.learn_unequal(left, right);
         let Value::Unknown(third) = renamed.unknown(Range::between(0, 9).expect("a range")) else {

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Whether a graph stands for everything that another one stands for.
+//! Entailment between symbolic memory graphs.
 //!
-//! That is so if its objects can be mapped to different objects of the other one, and its unknown numbers to values there,
-//! so that whatever it says holds there. A crowd is mapped to any number of objects.
+//! A graph covers another if there is an injective mapping of its objects, and a mapping of its
+//! symbols, under which all its constraints hold there. A summary node maps to a set of objects.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::crowd::Choice;
-use crate::graph::{Cell, Graph, Kind, Object, ObjectId, Pointer, Symbol, Value};
+use crate::memory_graph::{Cell, Graph, Object, ObjectId, ObjectKind, Pointer, Symbol, Value};
 use crate::range::Range;
+use crate::summary_nodes::ValueSet;
 
 impl Graph {
-    /// Whether the graph stands for everything that `lesser` stands for; false may also mean that this was not found out.
+    /// Whether `lesser` entails this graph. Sound but incomplete.
     pub(crate) fn covers(&self, lesser: &Graph) -> bool {
         let mut mapping = Mapping::new(self, lesser);
         let fixed = self.objects.keys().filter(|id| matches!(id, ObjectId::Fixed(_)));
@@ -27,7 +27,7 @@ struct Mapping<'a> {
     greater: &'a Graph,
     lesser: &'a Graph,
     objects: BTreeMap<ObjectId, ObjectId>,
-    /// By objects of the lesser graph, which one is mapped to it.
+    /// The inverse of the object mapping.
     taken: BTreeMap<ObjectId, ObjectId>,
     symbols: BTreeMap<Symbol, Value>,
     /// Pairs of objects whose cells have not been compared.
@@ -46,7 +46,7 @@ impl<'a> Mapping<'a> {
         }
     }
 
-    /// One value stands for the other.
+    /// Extends the mapping so that `greater` over-approximates `lesser`.
     fn value(&mut self, greater: Value, lesser: Value) -> bool {
         match (greater, lesser) {
             (Value::Int(greater), Value::Int(lesser)) => greater == lesser,
@@ -65,23 +65,23 @@ impl<'a> Mapping<'a> {
     }
 
     fn pointer(&mut self, greater: Pointer, lesser: Pointer) -> bool {
-        // Of a single node, the first is the last one; of a crowd, it is any one.
-        let any_end =
-            self.lesser.object(lesser.object).kind == Kind::Single || self.is_crowd(greater.object);
+        // Single objects and summary nodes have no distinguished ends.
+        let any_end = self.lesser.object(lesser.object).kind == ObjectKind::Single
+            || self.is_summary(greater.object);
         greater.offset == lesser.offset
             && (greater.end == lesser.end || any_end)
             && self.object(greater.object, lesser.object)
     }
 
-    fn is_crowd(&self, greater: ObjectId) -> bool {
-        self.greater.objects.get(&greater).is_some_and(|object| object.kind == Kind::Crowd)
+    fn is_summary(&self, greater: ObjectId) -> bool {
+        self.greater.objects.get(&greater).is_some_and(|object| object.kind == ObjectKind::Summary)
     }
 
     fn object(&mut self, greater: ObjectId, lesser: ObjectId) -> bool {
         if let Some(&known) = self.taken.get(&lesser) {
             return known == greater;
         }
-        let is_other = !self.is_crowd(greater) && self.objects.contains_key(&greater);
+        let is_other = !self.is_summary(greater) && self.objects.contains_key(&greater);
         if is_other || matches!(greater, ObjectId::Fixed(_)) != matches!(lesser, ObjectId::Fixed(_))
         {
             return false;
@@ -92,7 +92,7 @@ impl<'a> Mapping<'a> {
         true
     }
 
-    /// The contents of all objects that were mapped, and of those that they point to.
+    /// Matches the contents of all mapped objects, transitively.
     fn contents(&mut self) -> bool {
         while let Some((greater, lesser)) = self.open.pop() {
             let (Some(one), Some(other)) =
@@ -104,8 +104,8 @@ impl<'a> Mapping<'a> {
                 self.kinds(one, other) && self.owners(one, other) && one.size == other.size;
             if !is_same
                 || !self.cells(one, other)
-                || !self.rows(one, other)
-                || !self.choices(one, lesser)
+                || !self.language(one, other)
+                || !self.value_sets(one, lesser)
             {
                 return false;
             }
@@ -113,7 +113,7 @@ impl<'a> Mapping<'a> {
         true
     }
 
-    /// What is known of how numbers compare holds of those that they are mapped to.
+    /// Checks the relational constraints under the symbol mapping.
     fn order(&self) -> bool {
         self.greater.order.iter().all(|((left, right), by)| {
             match (self.symbols.get(left), self.symbols.get(right)) {
@@ -128,64 +128,67 @@ impl<'a> Mapping<'a> {
 
     fn kinds(&self, greater: &Object, lesser: &Object) -> bool {
         match greater.kind {
-            Kind::Single | Kind::Dead => lesser.kind == greater.kind,
+            ObjectKind::Single | ObjectKind::Dead => lesser.kind == greater.kind,
             // A single node is a segment of one node.
-            Kind::Segment(_) => lesser.kind == greater.kind || lesser.kind == Kind::Single,
-            Kind::Crowd => lesser.kind != Kind::Dead,
+            ObjectKind::Segment(_) => {
+                lesser.kind == greater.kind || lesser.kind == ObjectKind::Single
+            }
+            ObjectKind::Summary => lesser.kind != ObjectKind::Dead,
         }
     }
 
-    /// What each node has of its own stands for what each node has, or a single one.
+    /// Checks that the mapping respects the ownership of nested objects.
     fn owners(&self, greater: &Object, lesser: &Object) -> bool {
         let Some(owner) = greater.owner else {
-            return lesser.owner.is_none() || greater.kind == Kind::Crowd;
+            return lesser.owner.is_none() || greater.kind == ObjectKind::Summary;
         };
         self.objects.get(&owner).is_some_and(|owner| match lesser.owner {
             Some(other) => other == *owner,
             None => {
                 let owner = self.lesser.object(*owner);
-                owner.kind == Kind::Single && owner.owner.is_none()
+                owner.kind == ObjectKind::Single && owner.owner.is_none()
             }
         })
     }
 
-    /// Each word is one that the greater one allows.
-    fn rows(&self, greater: &Object, lesser: &Object) -> bool {
-        let Some(rows) = &greater.rows else { return true };
-        // Bytes that are zero hold numbers, too.
+    /// Checks inclusion of content languages.
+    fn language(&self, greater: &Object, lesser: &Object) -> bool {
+        let Some(language) = &greater.language else { return true };
+        // Make zero-filled fields explicit.
         let mut lesser = lesser.clone();
-        for (offset, bytes) in rows.offsets() {
+        for (offset, bytes) in language.offsets() {
             if let Some(cell) = lesser.load(offset, bytes) {
                 lesser.cells.insert(offset, cell);
             }
         }
-        rows.include(&self.lesser.rows(&lesser, &BTreeSet::new()))
+        language.include(&self.lesser.language(&lesser, &BTreeSet::new()))
     }
 
-    /// Each choice is one between all that the bytes may be.
-    fn choices(&mut self, greater: &Object, lesser: ObjectId) -> bool {
-        greater.choices.iter().all(|(&offset, choice)| {
+    /// Checks inclusion of value sets.
+    fn value_sets(&mut self, greater: &Object, lesser: ObjectId) -> bool {
+        greater.value_sets.iter().all(|(&offset, value_set)| {
             let other = if greater.is_segment() {
-                self.lesser.choice_of_end(lesser, offset, choice.bytes)
+                self.lesser.outer_value_set(lesser, offset, value_set.bytes)
             } else {
-                self.lesser.choice(lesser, offset, choice.bytes)
+                self.lesser.value_set(lesser, offset, value_set.bytes)
             };
-            other.is_some_and(|other| self.includes(choice, &other))
+            other.is_some_and(|other| self.includes(value_set, &other))
         })
     }
 
-    fn includes(&mut self, greater: &Choice, lesser: &Choice) -> bool {
+    fn includes(&mut self, greater: &ValueSet, lesser: &ValueSet) -> bool {
         let numbers =
             |range: &Range| greater.numbers.as_ref().is_some_and(|numbers| numbers.includes(range));
         lesser.numbers.as_ref().is_none_or(numbers)
             && lesser.pointers.iter().all(|&pointer| {
-                // An object mostly keeps its name, and a crowd has room for all that were made where its nodes were.
+                // Matching is greedy: prefer the same ID, then the summary of the same allocation
+                // site.
                 let site =
                     |graph: &Graph, id| graph.objects.get(&id).and_then(|object| object.site);
                 let mut all: Vec<Pointer> = greater.pointers.iter().copied().collect();
                 all.sort_by_key(|to| {
                     let alike = site(self.greater, to.object) == site(self.lesser, pointer.object);
-                    (to.object != pointer.object, !(alike && self.is_crowd(to.object)))
+                    (to.object != pointer.object, !(alike && self.is_summary(to.object)))
                 });
                 all.into_iter().any(|to| self.pointer(to, pointer))
             })

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Symbolic memory graphs: variables, objects with cells, and what is known about unknown numbers.
+//! Symbolic memory graphs: variables, objects with cells, and constraints on symbols.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -7,29 +7,29 @@ use std::rc::Rc;
 
 use cfa::{EdgeId, IntTy, VarId};
 
-use crate::crowd::Choice;
+use crate::content_language::Language;
 use crate::range::{Range, types};
-use crate::rows::Rows;
+use crate::summary_nodes::ValueSet;
 
-/// An object in memory, or a segment of a list, of one graph.
+/// Identifies an object within one graph.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum ObjectId {
-    /// An object with a fixed address, by its position in the program.
+    /// An object with a fixed address, by its index in the program.
     Fixed(u32),
-    /// An object that was made by the program.
-    Made(u32),
+    /// A dynamically allocated object.
+    Heap(u32),
 }
 
-/// An integer that is not known, the same wherever it stands.
+/// A symbolic integer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Symbol(pub(crate) u32);
 
-/// Which node of a segment is meant. Of a single object it is always the first.
+/// A target specifier: which node of a segment a pointer refers to. `First` for single objects.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum End {
     First,
     Last,
-    /// In a segment, and in what belongs to it: the node itself, or the one that it belongs to.
+    /// Within a segment or its nested objects: the enclosing node.
     Own,
 }
 
@@ -38,11 +38,11 @@ pub(crate) enum End {
 pub(crate) struct Pointer {
     pub(crate) object: ObjectId,
     pub(crate) end: End,
-    /// In bytes from the begin of the node; may be outside of it.
+    /// In bytes from the start of the node; may be out of bounds.
     pub(crate) offset: i64,
 }
 
-/// What a variable or a cell holds, as an integer.
+/// The value of a variable or cell.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Value {
     Int(i128),
@@ -50,34 +50,32 @@ pub(crate) enum Value {
     Pointer(Pointer),
 }
 
-/// How the nodes of a segment are linked: from each to the next one, and maybe back.
+/// The link fields of a singly or doubly linked segment.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Link {
-    /// The cell that holds the address in the next node: its offset, and the offset that it points to.
+    /// The offset of the forward link, and the offset within the next node that it points to.
     pub(crate) next: (u64, i64),
-    /// The same for the node before.
+    /// The same for the backward link.
     pub(crate) prev: Option<(u64, i64)>,
 }
 
 impl Link {
-    /// Where the links of a node stand.
+    /// The offsets of the link fields.
     pub(crate) fn offsets(self) -> impl Iterator<Item = u64> {
         [Some(self.next), self.prev].into_iter().flatten().map(|(offset, _)| offset)
     }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) enum Kind {
+pub(crate) enum ObjectKind {
     /// One object.
     Single,
-    /// One object whose life has ended; it has no cells.
+    /// A freed object; it has no cells.
     Dead,
-    /// A chain of one or more objects with the same cells, but for the links: in the segment stand the link of the last node
-    /// to what follows and the link of the first one to what comes before.
+    /// A non-empty list segment. Its link cells hold the outgoing links of its last and first node.
     Segment(Link),
-    /// Any number of objects, with choices instead of cells. A pointer to it leads to some node of it. The life of a node may
-    /// have ended; what it holds stays what it was.
-    Crowd,
+    /// Any number of objects, with value sets instead of cells. Freed members keep their contents.
+    Summary,
 }
 
 /// Bytes that are read and written together.
@@ -85,65 +83,75 @@ pub(crate) enum Kind {
 pub(crate) struct Cell {
     pub(crate) bytes: u64,
     pub(crate) value: Value,
-    /// In a segment and what belongs to one: the nodes have values of their own in the range of the symbol, which stands nowhere
-    /// else.
+    /// In a segment or nested object: each node has its own value in the interval of the symbol,
+    /// which occurs in no other cell.
     pub(crate) each: bool,
 }
 
-/// An object.
+/// A concrete or abstract heap object.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Object {
-    pub(crate) kind: Kind,
+    pub(crate) kind: ObjectKind,
     pub(crate) size: u64,
-    /// Where it was made, if all its nodes were made at one place.
+    /// The allocation site, if all its nodes share one.
     pub(crate) site: Option<EdgeId>,
-    /// Whose nodes have one each of these objects or segments, if it stands for so many.
+    /// For a nested object: the object whose nodes each have a private copy.
     pub(crate) owner: Option<ObjectId>,
     /// By offset; they do not overlap.
     pub(crate) cells: BTreeMap<u64, Cell>,
-    /// By offset: what each node may hold in bytes without cells.
-    pub(crate) choices: BTreeMap<u64, Choice>,
-    /// Bytes without cells and choices that are zero: from, to before; sorted, disjoint.
+    /// Value sets by offset, disjoint from the cells.
+    pub(crate) value_sets: BTreeMap<u64, ValueSet>,
+    /// Zero-filled half-open byte ranges; sorted, and disjoint from each other and from all fields.
     pub(crate) zeros: Vec<(u64, u64)>,
-    /// In a segment: which numbers nodes hold together, and in which order, if more is known than its cells say.
-    pub(crate) rows: Option<Rows>,
+    /// The content language of a segment, if it is more precise than the cells.
+    pub(crate) language: Option<Language>,
 }
 
 impl Object {
     pub(crate) fn new(size: u64, site: Option<EdgeId>) -> Self {
-        let (cells, choices, zeros) = Default::default();
-        Self { kind: Kind::Single, size, site, owner: None, cells, choices, zeros, rows: None }
+        let (cells, value_sets, zeros) = Default::default();
+        Self {
+            kind: ObjectKind::Single,
+            size,
+            site,
+            owner: None,
+            cells,
+            value_sets,
+            zeros,
+            language: None,
+        }
     }
 
     pub(crate) fn is_segment(&self) -> bool {
-        matches!(self.kind, Kind::Segment(_))
+        matches!(self.kind, ObjectKind::Segment(_))
     }
 
-    /// The offsets of the cells and choices that share a byte with the given ones.
+    /// The offsets of the fields that overlap `offset..end`.
     fn overlapping(&self, offset: u64, end: u64) -> Vec<u64> {
         let from = offset.saturating_sub(15);
         let cells = self.cells.range(from..end).map(|(&start, cell)| (start, cell.bytes));
-        let choices = self.choices.range(from..end).map(|(&start, choice)| (start, choice.bytes));
+        let value_sets =
+            self.value_sets.range(from..end).map(|(&start, value_set)| (start, value_set.bytes));
         cells
-            .chain(choices)
+            .chain(value_sets)
             .filter(|&(start, bytes)| start + bytes > offset)
             .map(|(start, _)| start)
             .collect()
     }
 
-    /// Nothing is known about bytes any more.
+    /// Havocs the bytes and every field that overlaps them.
     pub(crate) fn forget(&mut self, offset: u64, bytes: u64) {
         let end = offset + bytes;
         for start in self.overlapping(offset, end) {
             self.cells.remove(&start);
-            self.choices.remove(&start);
+            self.value_sets.remove(&start);
         }
         let parts =
             self.zeros.iter().flat_map(|&(from, to)| [(from, to.min(offset)), (from.max(end), to)]);
         self.zeros = parts.filter(|(from, to)| from < to).collect();
     }
 
-    /// Bytes are zero.
+    /// Zero-fills the bytes.
     pub(crate) fn zero(&mut self, offset: u64, bytes: u64) {
         self.forget(offset, bytes);
         if bytes > 0 {
@@ -157,7 +165,7 @@ impl Object {
         self.cells.insert(offset, cell);
     }
 
-    /// What is known about bytes: the cell that is made of exactly these.
+    /// The cell that consists of exactly these bytes, or zero if they are zero-filled.
     pub(crate) fn load(&self, offset: u64, bytes: u64) -> Option<Cell> {
         if let Some(cell) = self.cells.get(&offset)
             && cell.bytes == bytes
@@ -175,14 +183,14 @@ impl Object {
         (at >= end).then_some(Cell { bytes, value: Value::Int(0), each: false })
     }
 
-    /// How many bytes a link of a segment has.
+    /// The size of a link field in bytes.
     pub(crate) fn width(&self, offset: u64) -> u64 {
         let cell = self.cells.get(&offset).map(|cell| cell.bytes);
-        let choice = || self.choices.get(&offset).map(|choice| choice.bytes);
-        cell.or_else(choice).expect("segments know their links")
+        let value_set = || self.value_sets.get(&offset).map(|value_set| value_set.bytes);
+        cell.or_else(value_set).expect("segments know their links")
     }
 
-    /// Zeros become cells where another object has cells.
+    /// Turns zero-filled bytes into cells where `other` has cells.
     pub(crate) fn fill_zeros(&mut self, other: &Object) {
         for (&offset, cell) in &other.cells {
             if !self.cells.contains_key(&offset)
@@ -201,7 +209,7 @@ impl Object {
         both.filter(|(from, to)| from < to).collect()
     }
 
-    /// Whether no cell and no choice shares a byte with the given ones.
+    /// Whether no field overlaps the bytes.
     pub(crate) fn is_free(&self, offset: u64, bytes: u64) -> bool {
         self.overlapping(offset, offset + bytes).is_empty()
     }
@@ -210,18 +218,17 @@ impl Object {
 /// A symbolic memory graph.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Graph {
-    /// The values of variables; of others nothing is known.
+    /// Absent variables are unconstrained.
     pub(crate) vars: BTreeMap<VarId, Value>,
-    /// The objects that something is known about; about the contents of other objects with fixed addresses nothing is.
+    /// Absent fixed-address objects are unconstrained.
     pub(crate) objects: BTreeMap<ObjectId, Rc<Object>>,
-    /// Unknown numbers.
+    /// The interval of each symbol.
     pub(crate) symbols: BTreeMap<Symbol, Rc<Range>>,
-    /// Pairs of unknown numbers with how much greater the second one is at least than the first one, which is negative if it may
-    /// be less; with two pairs that meet, the third one mostly is there, too.
+    /// Difference constraints: `(x, y) -> c` means `x + c <= y`. Not necessarily closed.
     pub(crate) order: BTreeMap<(Symbol, Symbol), i128>,
-    /// Pairs of unknown numbers that are different; the smaller symbol stands first.
+    /// Disequalities, with the smaller symbol first.
     pub(crate) unequal: BTreeSet<(Symbol, Symbol)>,
-    /// The next number for objects and symbols.
+    /// The counter for fresh IDs.
     pub(crate) next: u32,
 }
 
@@ -231,7 +238,7 @@ impl Graph {
         self.next
     }
 
-    /// A new unknown number.
+    /// A fresh symbol, or a constant if the interval is a singleton.
     pub(crate) fn unknown(&mut self, range: Range) -> Value {
         if let Some(value) = range.value() {
             return Value::Int(value);
@@ -242,8 +249,8 @@ impl Graph {
     }
 
     /// A new object.
-    pub(crate) fn make(&mut self, object: Object) -> ObjectId {
-        let id = ObjectId::Made(self.number());
+    pub(crate) fn allocate(&mut self, object: Object) -> ObjectId {
+        let id = ObjectId::Heap(self.number());
         self.objects.insert(id, Rc::new(object));
         id
     }
@@ -260,7 +267,7 @@ impl Graph {
         &self.symbols[&symbol]
     }
 
-    /// The numbers that a value may be; none for addresses.
+    /// The interval of a value; `None` for pointers.
     pub(crate) fn numbers(&self, value: Value) -> Option<Range> {
         match value {
             Value::Int(value) => Some(Range::point(value)),
@@ -269,7 +276,7 @@ impl Graph {
         }
     }
 
-    /// A value takes the place of another one everywhere.
+    /// Maps all values of the graph.
     pub(crate) fn replace(&mut self, mut change: impl FnMut(Value) -> Value) {
         for value in self.vars.values_mut() {
             *value = change(*value);
@@ -278,7 +285,7 @@ impl Graph {
         self.replace_in(ids, change);
     }
 
-    /// A value takes the place of another one in some objects.
+    /// Maps the values in the given objects.
     pub(crate) fn replace_in(
         &mut self,
         ids: Vec<ObjectId>,
@@ -287,9 +294,9 @@ impl Graph {
         for id in ids {
             let Some(object) = self.objects.get_mut(&id) else { continue };
             let pointers = object
-                .choices
+                .value_sets
                 .values()
-                .flat_map(|choice| &choice.pointers)
+                .flat_map(|value_set| &value_set.pointers)
                 .map(|to| Value::Pointer(*to));
             let mut values = object.cells.values().map(|cell| cell.value).chain(pointers);
             if values.any(|value| change(value) != value) {
@@ -297,21 +304,21 @@ impl Graph {
                 for cell in object.cells.values_mut() {
                     cell.value = change(cell.value);
                 }
-                for choice in object.choices.values_mut() {
-                    choice.change(&mut change);
+                for value_set in object.value_sets.values_mut() {
+                    value_set.change(&mut change);
                 }
             }
         }
     }
 
-    /// An unknown number is this value.
+    /// Eliminates a symbol that equals `value`.
     pub(crate) fn substitute(&mut self, symbol: Symbol, value: Value) {
         self.symbols.remove(&symbol);
-        self.replace_in_order(symbol, value);
+        self.substitute_in_constraints(symbol, value);
         self.replace(|old| if old == Value::Unknown(symbol) { value } else { old });
     }
 
-    /// The range of an unknown number becomes smaller.
+    /// Sets the interval of a symbol, eliminating it if that is a singleton.
     pub(crate) fn restrict(&mut self, symbol: Symbol, range: Range) {
         match range.value() {
             Some(value) => self.substitute(symbol, Value::Int(value)),
@@ -321,8 +328,7 @@ impl Graph {
         }
     }
 
-    /// Drops objects that no pointer leads to from variables and objects with fixed addresses, and numbers of which nothing
-    /// is known; `ty` gives the type of a variable.
+    /// Garbage collection: drops unreachable objects and unconstrained symbols.
     pub(crate) fn collect(&mut self, ty: impl Fn(VarId) -> IntTy) {
         let mut reached = BTreeSet::new();
         let mut open: Vec<ObjectId> = self.vars.values().filter_map(target).collect();
@@ -332,9 +338,9 @@ impl Graph {
                 open.extend(self.object(id).cells.values().filter_map(|cell| target(&cell.value)));
                 open.extend(
                     self.object(id)
-                        .choices
+                        .value_sets
                         .values()
-                        .flat_map(|choice| &choice.pointers)
+                        .flat_map(|value_set| &value_set.pointers)
                         .map(|to| to.object),
                 );
             }
@@ -352,20 +358,20 @@ impl Graph {
         self.unequal.retain(|(left, right)| uses.contains_key(left) && uses.contains_key(right));
         let compared = self.compared();
         let symbols = &self.symbols;
-        let says_nothing = |value: Value, types: &[IntTy]| match value {
+        let is_top = |value: Value, types: &[IntTy]| match value {
             Value::Unknown(symbol) if uses[&symbol] == 1 && !compared.contains(&symbol) => {
                 types.iter().any(|&ty| symbols[&symbol].includes(&Range::of(ty)))
             }
             Value::Unknown(_) | Value::Int(_) | Value::Pointer(_) => false,
         };
-        self.vars.retain(|&var, value| !says_nothing(*value, &[ty(var)]));
+        self.vars.retain(|&var, value| !is_top(*value, &[ty(var)]));
         for object in self.objects.values_mut() {
-            let says_nothing = |cell: &Cell| says_nothing(cell.value, &types(cell.bytes));
-            if object.cells.values().any(says_nothing) {
-                Rc::make_mut(object).cells.retain(|_, cell| !says_nothing(cell));
+            let is_top = |cell: &Cell| is_top(cell.value, &types(cell.bytes));
+            if object.cells.values().any(is_top) {
+                Rc::make_mut(object).cells.retain(|_, cell| !is_top(cell));
             }
-            if object.choices.values().any(Choice::says_nothing) {
-                Rc::make_mut(object).choices.retain(|_, choice| !choice.says_nothing());
+            if object.value_sets.values().any(ValueSet::is_top) {
+                Rc::make_mut(object).value_sets.retain(|_, value_set| !value_set.is_top());
             }
         }
         self.symbols.retain(|symbol, _| uses.contains_key(symbol));
@@ -393,7 +399,7 @@ impl fmt::Display for Value {
                 };
                 match object {
                     ObjectId::Fixed(number) => write!(f, "&fixed {number}{end}{offset:+}"),
-                    ObjectId::Made(number) => write!(f, "&{number}{end}{offset:+}"),
+                    ObjectId::Heap(number) => write!(f, "&{number}{end}{offset:+}"),
                 }
             }
         }
@@ -407,26 +413,26 @@ impl fmt::Display for Graph {
         }
         for (id, object) in &self.objects {
             let kind = match object.kind {
-                Kind::Single => "object",
-                Kind::Dead => "dead",
-                Kind::Segment(_) => "segment",
-                Kind::Crowd => "crowd",
+                ObjectKind::Single => "object",
+                ObjectKind::Dead => "dead",
+                ObjectKind::Segment(_) => "segment",
+                ObjectKind::Summary => "summary",
             };
             match id {
                 ObjectId::Fixed(number) => write!(f, "; fixed {number}:")?,
-                ObjectId::Made(number) => write!(f, "; {kind} {number}:")?,
+                ObjectId::Heap(number) => write!(f, "; {kind} {number}:")?,
             }
-            if let Some(ObjectId::Made(owner)) = object.owner {
+            if let Some(ObjectId::Heap(owner)) = object.owner {
                 write!(f, " of each of {owner}:")?;
             }
             for (offset, cell) in &object.cells {
                 write!(f, " +{offset} {}{}", if cell.each { "each " } else { "" }, cell.value)?;
             }
-            for (offset, choice) in &object.choices {
-                write!(f, " +{offset} {choice}")?;
+            for (offset, value_set) in &object.value_sets {
+                write!(f, " +{offset} {value_set}")?;
             }
-            if let Some(rows) = &object.rows {
-                write!(f, "{rows}")?;
+            if let Some(language) = &object.language {
+                write!(f, "{language}")?;
             }
         }
         self.symbols

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Objects without an order: trees, lists of lists, and who may point to whom in a crowd.
+//! Summary nodes: trees, lists of lists, and aliasing.
 
 use cpa_shape::ShapeOptions;
 
 use super::{Explored, explore, explore_with, program};
 
-/// Whether there is no error, with and without crowds from the start; the same for both.
+/// Whether the program is proved safe. Asserts that eager summarisation agrees.
 fn safe(text: &str) -> bool {
     let program = program(text);
-    let crowds = ShapeOptions { apart: 0, ..ShapeOptions::default() };
-    let [one, other] = [explore(&program), explore_with(&program, crowds)]
+    let summaries = ShapeOptions { max_exact: 0, ..ShapeOptions::default() };
+    let [one, other] = [explore(&program), explore_with(&program, summaries)]
         .map(|explored| explored == Explored::Safe);
     assert_eq!(one, other, "{text}");
     one
 }
 
-/// A tree to which nodes are added at any place, of which all hold `h`, and a walk down from its root.
+/// Builds an arbitrary tree of nodes with value `h`, then descends from the root.
 fn tree(h: &str, step: &str) -> String {
     format!(
         "int main(void) {{
@@ -38,12 +38,12 @@ fn trees() {
     assert!(safe(&tree("4", "")));
     assert!(safe(&tree("4", "n->h = 4;")));
     assert!(!safe(&tree("__VERIFIER_nondet_int()", "")));
-    assert!(safe(&tree("4", "root->h = 5;")), "nobody comes back to the root");
+    assert!(safe(&tree("4", "root->h = 5;")), "the root is not revisited");
     assert!(!safe(&tree("4", "if (n->next) n->next->h = 3;")));
     assert!(!safe(&tree("4", "if (n != root && !n->next) reach_error();")));
 }
 
-/// Leaves are taken off and freed until a tree is gone.
+/// Frees a tree leaf by leaf.
 #[test]
 fn trees_that_shrink() {
     let text = |bad: &str| {
@@ -69,7 +69,7 @@ fn trees_that_shrink() {
     assert!(!safe(&text("above && above->h == 2")));
 }
 
-/// A list linked by `next` whose nodes have lists of their own behind `prev`, made by another function.
+/// Inner lists hang off `prev` and have their own allocation site.
 #[test]
 fn lists_of_lists() {
     let text = |inner: &str, bad: &str| {
@@ -94,17 +94,17 @@ fn lists_of_lists() {
     assert!(!safe(&text("__VERIFIER_nondet_int()", "m->h != 6")));
 }
 
-/// What is reached along two ways may be the same node, and a change along one is seen along the other.
+/// Two access paths into a summary node may alias.
 #[test]
-fn nodes_of_crowds_have_several_names() {
+fn members_of_summary_nodes_may_alias() {
     let build = "struct node *s = make(0, 1), *p = make(s, 1), *q = make(s, 1), *r = make(p, 1), *a, *b; r->prev = q;";
     let text = |bad: &str| {
         format!(
             "int main(void) {{ {build} s = p = q = 0; while (__VERIFIER_nondet_int()) {{}} {bad} return 0; }}"
         )
     };
-    let crowds = ShapeOptions { apart: 0, ..ShapeOptions::default() };
-    let explored = |bad: &str| explore_with(&program(&text(bad)), crowds);
+    let summaries = ShapeOptions { max_exact: 0, ..ShapeOptions::default() };
+    let explored = |bad: &str| explore_with(&program(&text(bad)), summaries);
     // Two nodes that lead to the same one, and two cells of one node.
     assert_ne!(
         explored("a = r->next->next; a->h = 5; b = r->prev->next; if (b->h == 5) reach_error();"),
@@ -123,17 +123,17 @@ fn nodes_of_crowds_have_several_names() {
         Explored::Safe
     );
     assert_eq!(explored("a = r->next; if (a == r || !a) reach_error();"), Explored::Safe);
-    // What was decided once stays as it is.
+    // Repeated loads agree.
     assert_eq!(
         explored("if (r->next->next) { a = r->next; if (!a->next) reach_error(); }"),
         Explored::Safe
     );
 }
 
-/// Lists that become parts of a crowd have inner links in both directions.
+/// Summarised segments keep their inner links in both directions.
 #[test]
-fn lists_in_crowds() {
-    let crowds = ShapeOptions { apart: 0, ..ShapeOptions::default() };
+fn summarised_segments() {
+    let summaries = ShapeOptions { max_exact: 0, ..ShapeOptions::default() };
     let list = "while (__VERIFIER_nondet_int()) { b = make(a, 2); if (a) a->prev = b; a = b; } ";
     let text = |bad: &str| {
         format!(
@@ -142,18 +142,18 @@ fn lists_in_crowds() {
                  b = r->next; if ({bad}) reach_error(); return 0; }}"
         )
     };
-    let explored = |bad: &str| explore_with(&program(&text(bad)), crowds);
+    let explored = |bad: &str| explore_with(&program(&text(bad)), summaries);
     assert_ne!(explored("b && b->next && b->next->next"), Explored::Safe);
     assert_ne!(explored("b && b->next && b->next->prev == b"), Explored::Safe);
     assert_ne!(
         explored("b && b->next && b->next->prev != b"),
         Explored::Safe,
-        "that is not known of a crowd"
+        "summary nodes lose this"
     );
     assert_eq!(explored("b && b->h != 2"), Explored::Safe);
 }
 
-/// Chains whose heads stand in an array: an index with few values has each of them.
+/// An array of lists; the small index is enumerated.
 #[test]
 fn chains_in_an_array() {
     let text = |h: &str| {

@@ -1,86 +1,85 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Folding neighbours of a list into segments (Dudka, Peringer, Vojnar, section 5: abstraction).
+//! List abstraction: folds adjacent nodes into segments (Dudka, Peringer and Vojnar, 2013).
 //!
-//! Two neighbours are folded when no variable points to them, nothing but the first points to the begin of the second one
-//! and nothing but the second to the end of the first one, they have the same size, were made at the same place and hold the same,
-//! apart from the links. Graphs with many objects are less strict.
+//! Two neighbours are folded if no variable points to them, only their links point to where they
+//! meet, and they agree in size, allocation site and data. The last two conditions are relaxed as
+//! the graph grows.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use crate::graph::{Cell, End, Graph, Kind, Link, Object, ObjectId, Pointer, Value, target};
-use crate::nest::{Parts, Union};
-use crate::rows::Rows;
+use crate::content_language::Language;
+use crate::memory_graph::{
+    Cell, End, Graph, Link, Object, ObjectId, ObjectKind, Pointer, Value, target,
+};
+use crate::nested_objects::{NestedJoin, Parts};
 
-/// Where pointers to an object stand.
+/// An incoming pointer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Reference {
-    /// In which object, and at which offset.
+    /// The source object and offset.
     pub(crate) from: (ObjectId, u64),
     end: End,
 }
 
-/// How neighbours in a list may differ in the numbers that they hold.
+/// How much the data of folded nodes may differ.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Numbers {
-    /// Not, but for what is known to stand next to each other.
+pub(crate) enum DataTolerance {
+    /// Only as far as an existing content language allows.
     Alike,
-    /// There may be a few kinds of nodes.
-    Kinds,
-    /// In any way.
+    /// Up to a bounded number of letters.
+    Letters,
+    /// Arbitrarily.
     Any,
 }
 
-/// How much is folded.
+/// Thresholds for list abstraction.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Limits {
-    /// Graphs with more objects than this get segments whose nodes are of a few kinds.
-    pub(crate) apart: usize,
-    /// Graphs with more objects than this get segments whose nodes differ, first in the numbers that they hold, then in where they
-    /// were made.
+    /// Above this many objects, nodes with different data are folded into a content language.
+    pub(crate) max_exact: usize,
+    /// Above this many objects, data and then allocation sites may differ arbitrarily.
     pub(crate) objects: usize,
-    /// Segments with more kinds of nodes than this have one kind.
+    /// The maximum alphabet size; larger alphabets are joined into one letter.
     pub(crate) kinds: usize,
-    /// Whether it is known which kinds stand next to each other and at the ends.
+    /// Whether content languages keep the order of letters.
     pub(crate) order: bool,
 }
 
-/// In what the nodes of a segment may differ.
+/// The differences that one folding pass tolerates.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct Differ {
-    /// In the numbers that they hold.
-    numbers: Numbers,
-    /// In where they were made.
-    places: bool,
+struct Tolerance {
+    numbers: DataTolerance,
+    /// Whether allocation sites may differ.
+    sites: bool,
 }
 
 impl Graph {
-    /// Folds what can be folded.
+    /// Folds with increasing tolerance until the graph is small enough.
     pub(crate) fn fold(&mut self, limits: Limits) {
-        let ways = [
-            (0, Numbers::Alike, false),
-            (limits.apart, Numbers::Kinds, false),
-            (limits.objects, Numbers::Any, false),
-            (limits.objects, Numbers::Alike, true),
-            (limits.objects, Numbers::Any, true),
+        let passes = [
+            (0, DataTolerance::Alike, false),
+            (limits.max_exact, DataTolerance::Letters, false),
+            (limits.objects, DataTolerance::Any, false),
+            (limits.objects, DataTolerance::Alike, true),
+            (limits.objects, DataTolerance::Any, true),
         ];
-        for (most, numbers, places) in ways {
-            let made = self.objects.keys().filter(|id| matches!(id, ObjectId::Made(_))).count();
-            if made <= most {
+        for (limit, numbers, sites) in passes {
+            let heap = self.objects.keys().filter(|id| matches!(id, ObjectId::Heap(_))).count();
+            if heap <= limit {
                 return;
             }
-            while self.fold_one(Differ { numbers, places }, limits) {}
+            while self.fold_one(Tolerance { numbers, sites }, limits) {}
         }
     }
 
-    fn fold_one(&mut self, differ: Differ, limits: Limits) -> bool {
-        let Some(Folded { ids: [first, second], segment, rows, parts }) =
+    fn fold_one(&mut self, differ: Tolerance, limits: Limits) -> bool {
+        let Some(Folded { ids: [first, second], segment, language, parts }) =
             Folding::new(self, differ, limits).find()
         else {
             return false;
         };
-        // What pointed to the first node of the first one points to the first of the segment, what pointed to the last of
-        // the second one to the last.
+        // Pointers to the outer ends of the pair become pointers to the ends of the segment.
         let second_end = self.last(second);
         let halves = [first, second].map(|id| Rc::clone(&self.objects[&id]));
         *self.object_mut(first) = segment;
@@ -88,16 +87,16 @@ impl Graph {
         self.objects.remove(&second);
         self.redirect(second, second_end, first, End::Last);
         self.redirect(second, End::Own, first, End::Own);
-        self.set_rows(first, rows);
-        self.order_of_parts(first, [&halves[0], &halves[1]]);
+        self.set_language(first, language);
+        self.join_constraints(first, [&halves[0], &halves[1]]);
         true
     }
 
-    /// How pointers to the last node say which one they mean.
+    /// The target specifier of an object's last node.
     fn last(&self, id: ObjectId) -> End {
         match self.object(id).kind {
-            Kind::Segment(_) => End::Last,
-            Kind::Single | Kind::Dead | Kind::Crowd => End::First,
+            ObjectKind::Segment(_) => End::Last,
+            ObjectKind::Single | ObjectKind::Dead | ObjectKind::Summary => End::First,
         }
     }
 }
@@ -105,38 +104,37 @@ impl Graph {
 /// The search for neighbours that can be folded.
 pub(crate) struct Folding<'a> {
     pub(crate) graph: &'a Graph,
-    differ: Differ,
+    differ: Tolerance,
     limits: Limits,
-    /// What variables point to.
+    /// The objects that variables point to.
     pub(crate) named: BTreeSet<ObjectId>,
-    /// What points to an object.
+    /// The incoming pointers of each object.
     pub(crate) references: BTreeMap<ObjectId, Vec<Reference>>,
-    /// Numbers in variables that others are known to be different from.
+    /// Search keys: values of variables that occur in disequalities.
     keys: Vec<Value>,
 }
 
-/// Two neighbours, and what takes their place.
+/// Two neighbours and their replacement.
 struct Folded {
     ids: [ObjectId; 2],
-    /// Without the numbers that each node has of its own.
+    /// Lacks the per-node data, which is in `language`.
     segment: Object,
-    rows: Rows,
+    language: Language,
     parts: Parts,
 }
 
 impl<'a> Folding<'a> {
-    fn new(graph: &'a Graph, differ: Differ, limits: Limits) -> Self {
+    fn new(graph: &'a Graph, differ: Tolerance, limits: Limits) -> Self {
         let mut references: BTreeMap<ObjectId, Vec<Reference>> = BTreeMap::new();
         for (&id, object) in &graph.objects {
             let of_cells = object.cells.iter().filter_map(|(&offset, cell)| match cell.value {
                 Value::Pointer(pointer) => Some((offset, pointer)),
                 Value::Int(_) | Value::Unknown(_) => None,
             });
-            let of_choices = object
-                .choices
-                .iter()
-                .flat_map(|(&offset, choice)| choice.pointers.iter().map(move |&to| (offset, to)));
-            for (offset, Pointer { object, end, .. }) in of_cells.chain(of_choices) {
+            let of_value_sets = object.value_sets.iter().flat_map(|(&offset, value_set)| {
+                value_set.pointers.iter().map(move |&to| (offset, to))
+            });
+            for (offset, Pointer { object, end, .. }) in of_cells.chain(of_value_sets) {
                 references.entry(object).or_default().push(Reference { from: (id, offset), end });
             }
         }
@@ -157,9 +155,9 @@ impl<'a> Folding<'a> {
 
     fn foldable(&self, id: ObjectId) -> bool {
         let object = self.object(id);
-        let folds =
-            matches!(object.kind, Kind::Single | Kind::Segment(_)) && object.owner.is_none();
-        matches!(id, ObjectId::Made(_)) && !self.named.contains(&id) && folds
+        let folds = matches!(object.kind, ObjectKind::Single | ObjectKind::Segment(_))
+            && object.owner.is_none();
+        matches!(id, ObjectId::Heap(_)) && !self.named.contains(&id) && folds
     }
 
     fn find(&self) -> Option<Folded> {
@@ -175,14 +173,14 @@ impl<'a> Folding<'a> {
                 let alone = self.foldable(second) && second != first;
                 let link = alone.then(|| self.link(first, second, (offset, to))).flatten()?;
                 let alike = self.object(second).site == self.object(first).site;
-                let is_list = alike || self.differ.places && self.is_longer(first, second, link);
+                let is_list = alike || self.differ.sites && self.is_longer(first, second, link);
                 (is_list && self.is_private(first, second, link))
                     .then(|| self.merged([first, second], link))
                     .flatten()
             })
     }
 
-    /// How two neighbours are linked, if a link leads from the first at `next` to the second one.
+    /// The link layout of two neighbours connected through the field `next`.
     fn link(&self, first: ObjectId, second: ObjectId, next: (u64, i64)) -> Option<Link> {
         let last = self.graph.last(first);
         let back = |prev: Option<(u64, i64)>| {
@@ -196,48 +194,47 @@ impl<'a> Folding<'a> {
             })
         };
         let given = [first, second].into_iter().find_map(|id| match self.object(id).kind {
-            Kind::Segment(link) => Some(link),
-            Kind::Single | Kind::Dead | Kind::Crowd => None,
+            ObjectKind::Segment(link) => Some(link),
+            ObjectKind::Single | ObjectKind::Dead | ObjectKind::Summary => None,
         });
         let link = match given {
             Some(link) => link,
             None => Link { next, prev: back(None).filter(|(offset, _)| *offset != next.0) },
         };
-        // A list that is linked both ways is the same in both directions.
+        // Pick a canonical direction for doubly linked lists.
         let is_forward = link.prev.is_none_or(|(offset, _)| link.next.0 < offset);
         let is_linked =
             is_forward && link.next == next && (link.prev.is_none() || back(link.prev).is_some());
         let of_link = |id| match self.object(id).kind {
-            Kind::Segment(other) => other == link,
-            Kind::Single => true,
-            Kind::Dead | Kind::Crowd => false,
+            ObjectKind::Segment(other) => other == link,
+            ObjectKind::Single => true,
+            ObjectKind::Dead | ObjectKind::Summary => false,
         };
         (is_linked && of_link(first) && of_link(second)).then_some(link)
     }
 
-    /// Whether the list of two neighbours goes on before or behind them. Two nodes that were made at different places may as well
-    /// be no list, but a node and what belongs to it.
+    /// Whether the list extends beyond the pair. An isolated pair from different allocation sites
+    /// may be a node and its payload.
     fn is_longer(&self, first: ObjectId, second: ObjectId, link: Link) -> bool {
-        let is_segment = |id| matches!(self.object(id).kind, Kind::Segment(_));
-        let is_node = |id| matches!(id, ObjectId::Made(_));
+        let is_segment = |id| matches!(self.object(id).kind, ObjectKind::Segment(_));
+        let is_node = |id| matches!(id, ObjectId::Heap(_));
         let before =
             |reference: &Reference| is_node(reference.from.0) && reference.from.1 == link.next.0;
-        let behind =
+        let successor =
             self.object(second).cells.get(&link.next.0).and_then(|cell| target(&cell.value));
         is_segment(first)
             || is_segment(second)
-            || behind.is_some_and(is_node)
+            || successor.is_some_and(is_node)
             || self.references.get(&first).is_some_and(|all| all.iter().any(before))
     }
 
-    /// Whether nothing but the link between two neighbours leads to where they meet.
+    /// Whether only their links point to the inner ends of two neighbours.
     fn is_private(&self, first: ObjectId, second: ObjectId, link: Link) -> bool {
         let to = |id: ObjectId| self.references.get(&id).into_iter().flatten();
         let next = (first, link.next.0);
         let prev = link.prev.map(|(offset, _)| (second, offset));
         let of_link = |from| from == next || Some(from) == prev;
-        // Apart from the links between them, neither may hold a pointer to one of the two but in its outer links, where the
-        // list is a circle.
+        // Their other fields must not point into the pair, except the outer links of a cyclic list.
         let outer = |from: (ObjectId, u64)| {
             from == (second, link.next.0)
                 || link.prev.is_some_and(|(offset, _)| from == (first, offset))
@@ -262,7 +259,7 @@ impl<'a> Folding<'a> {
                 .all(|reference| own(second, reference) || proper(reference) && is_end(reference))
     }
 
-    /// Whether a search for a number that a variable holds has passed one of two numbers, or ended there.
+    /// Whether two values relate differently to a search key.
     fn searched(&self, one: Option<Value>, other: Option<Value>) -> bool {
         let is = |value: Option<Value>, key| {
             value.map_or((false, false), |value| (value == key, self.graph.differ(value, key)))
@@ -270,43 +267,43 @@ impl<'a> Folding<'a> {
         self.keys.iter().any(|&key| is(one, key) != is(other, key))
     }
 
-    /// The segment of two neighbours, if they hold the same.
+    /// The segment for two neighbours, if their contents are compatible.
     fn merged(&self, ids: [ObjectId; 2], link: Link) -> Option<Folded> {
         let (numbers, limits) = (self.differ.numbers, self.limits);
-        let coarse = numbers == Numbers::Any;
+        let coarse = numbers == DataTolerance::Any;
         let [mut one, mut other] = ids.map(|id| self.object(id).clone());
         if one.size != other.size {
             return None;
         }
         let site = one.site.filter(|_| one.site == other.site);
-        let mut segment = Object { kind: Kind::Segment(link), ..Object::new(one.size, site) };
-        let mut parts = Union::new(self, numbers, ids);
-        let choices: BTreeMap<u64, u64> = one
-            .choices
+        let mut segment = Object { kind: ObjectKind::Segment(link), ..Object::new(one.size, site) };
+        let mut parts = NestedJoin::new(self, numbers, ids);
+        let value_sets: BTreeMap<u64, u64> = one
+            .value_sets
             .iter()
-            .chain(&other.choices)
-            .map(|(&offset, choice)| (offset, choice.bytes))
+            .chain(&other.value_sets)
+            .map(|(&offset, value_set)| (offset, value_set.bytes))
             .collect();
-        for (&offset, &bytes) in &choices {
-            match ids.map(|id| self.graph.choice(id, offset, bytes)) {
+        for (&offset, &bytes) in &value_sets {
+            match ids.map(|id| self.graph.value_set(id, offset, bytes)) {
                 // Links must be known.
                 _ if link.offsets().any(|at| at == offset) => return None,
                 [Some(one), Some(other)] => {
-                    segment.choices.insert(offset, parts.choice(ids, [one, other], true)?);
+                    segment.value_sets.insert(offset, parts.value_set(ids, [one, other], true)?);
                 }
                 _ if coarse => {}
                 _ => return None,
             }
         }
-        // Where both hold the same or no number of their own, and whether they differ elsewhere, or how they compare.
-        let mut but: BTreeSet<u64> = link.offsets().collect();
-        but.extend(choices.keys());
+        // The offsets that are excluded from the content language.
+        let mut excluded: BTreeSet<u64> = link.offsets().collect();
+        excluded.extend(value_sets.keys());
         let (mut differ, mut searched) = (false, false);
         one.fill_zeros(&other);
         other.fill_zeros(&one);
         let offsets: BTreeSet<u64> = one.cells.keys().chain(other.cells.keys()).copied().collect();
         for &offset in &offsets {
-            if choices.contains_key(&offset) {
+            if value_sets.contains_key(&offset) {
                 continue;
             }
             if offset == link.next.0 {
@@ -321,14 +318,14 @@ impl<'a> Folding<'a> {
             match (one.load(offset, bytes), other.load(offset, bytes)) {
                 (Some(one), Some(other)) if one == other && !one.each => {
                     segment.cells.insert(offset, one);
-                    but.insert(offset);
+                    excluded.insert(offset);
                 }
                 (Some(one), Some(other)) => {
                     let pointers = [one, other].map(|cell| match cell.value {
                         Value::Pointer(pointer) => Some(pointer),
                         Value::Int(_) | Value::Unknown(_) => None,
                     });
-                    let united = match pointers {
+                    let joined = match pointers {
                         [None, None] => {
                             let [one, other] = [one.value, other.value];
                             differ |= self.graph.numbers(one) != self.graph.numbers(other);
@@ -338,23 +335,25 @@ impl<'a> Folding<'a> {
                         [Some(one), Some(other)] => parts.pointer(ids, [one, other]),
                         [_, _] => None,
                     };
-                    but.insert(offset);
-                    match united {
+                    excluded.insert(offset);
+                    match joined {
                         Some(pointer) => {
                             let value = Value::Pointer(pointer);
                             segment.cells.insert(offset, Cell { bytes, value, each: false });
                         }
                         None => {
                             let [Some(one), Some(other)] =
-                                ids.map(|id| self.graph.choice(id, offset, bytes))
+                                ids.map(|id| self.graph.value_set(id, offset, bytes))
                             else {
                                 return None;
                             };
-                            segment.choices.insert(offset, parts.choice(ids, [one, other], false)?);
+                            segment
+                                .value_sets
+                                .insert(offset, parts.value_set(ids, [one, other], false)?);
                         }
                     }
                 }
-                // Nothing is known about these bytes of one of them.
+                // The field is unconstrained in one of them.
                 (one, other) => {
                     differ = true;
                     searched |=
@@ -372,17 +371,20 @@ impl<'a> Folding<'a> {
         if !coarse && (segment.zeros != one.zeros || segment.zeros != other.zeros) {
             return None;
         }
-        let (one, other) = (self.graph.rows(&one, &but), self.graph.rows(&other, &but));
-        let rows = one.then(&other);
-        let rows = if limits.order { rows } else { rows.in_any_order() };
-        let few = rows.kinds() <= limits.kinds;
+        let (one, other) =
+            (self.graph.language(&one, &excluded), self.graph.language(&other, &excluded));
+        let language = one.concat(&other);
+        let language = if limits.order { language } else { language.in_any_order() };
+        let few = language.kinds() <= limits.kinds;
         let folds = match numbers {
-            Numbers::Alike | Numbers::Kinds if searched => false,
-            Numbers::Alike => !differ || few && (rows.is_alike(&one) || rows.is_alike(&other)),
-            Numbers::Kinds => !differ || few,
-            Numbers::Any => true,
+            DataTolerance::Alike | DataTolerance::Letters if searched => false,
+            DataTolerance::Alike => {
+                !differ || few && (language.is_alike(&one) || language.is_alike(&other))
+            }
+            DataTolerance::Letters => !differ || few,
+            DataTolerance::Any => true,
         };
-        let rows = if few { rows } else { rows.of_one_kind() };
-        folds.then(|| Folded { ids, segment, rows, parts: parts.finish() })
+        let language = if few { language } else { language.collapsed() };
+        folds.then(|| Folded { ids, segment, language, parts: parts.finish() })
     }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What each node of a list has of its own, and distances between numbers of nodes and others.
+//! Nested objects and difference constraints.
 
 use super::{Explored, explore, program};
 
@@ -7,14 +7,14 @@ fn is_safe(text: &str) -> bool {
     explore(&program(text)) == Explored::Safe
 }
 
-/// The first one is proved, the others have executions that reach an error.
+/// The first program must be proved; the others are unsafe.
 fn only_the_first(texts: &[String]) {
     for (at, text) in texts.iter().enumerate() {
         assert_eq!(is_safe(text), at == 0, "{text}");
     }
 }
 
-/// A list of which each node has `inner` behind `prev`, and a walk along it.
+/// Builds a list with `inner` attached to each node's `prev`, then traverses it.
 fn lists(inner: &str, walk: &str) -> String {
     format!(
         "int main(void) {{ struct node *p = 0, *q;
@@ -36,7 +36,7 @@ fn each_node_has_a_list() {
         lists(inner, first),
         lists(inner, &format!("if (p->next) p->next->prev->h = 7; {all}")),
     ]);
-    // They are different ones.
+    // The inner lists are disjoint.
     let change = "q->h = 5; if (p->next && p->next->prev->h == 5) reach_error();";
     only_the_first(&[
         lists(inner, change),
@@ -70,7 +70,7 @@ fn pointers_to_the_node_itself() {
         lists(some, "if (q && q != p) reach_error();"),
         lists(some, "if (!q) reach_error();"),
     ]);
-    // From what belongs to the node.
+    // A back pointer from a nested object.
     let back = "p->prev = fresh(0, 2); p->prev->prev = p;";
     let walk = |bad: &str| format!("if ({bad}) reach_error();");
     only_the_first(&[
@@ -85,7 +85,7 @@ fn pointers_to_the_node_itself() {
 }
 
 #[test]
-fn distances_to_other_numbers() {
+fn difference_constraints() {
     let text = |bad: &str| {
         format!(
             "int main(void) {{ struct node *p = 0; int base = __VERIFIER_nondet_int();
@@ -103,7 +103,7 @@ fn distances_to_other_numbers() {
         text("p->h <= base + 1"),
         text("p->h >= base + 99"),
     ]);
-    // Two numbers of one node, of which one is not known at all.
+    // Two fields of one node, one of them unbounded.
     let text = |bad: &str| {
         format!(
             "int main(void) {{ struct node *p = 0, *q;
@@ -121,7 +121,7 @@ fn distances_to_other_numbers() {
 }
 
 #[test]
-fn nodes_move_to_the_list_of_less_and_greater_ones() {
+fn partitioning() {
     let text = |bad: &str| {
         format!(
             "int main(void) {{ struct node *p = 0, *less = 0, *more = 0, *q; int x = __VERIFIER_nondet_int();

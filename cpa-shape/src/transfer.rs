@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The meaning of the operations on graphs.
+//! The transfer relation on symbolic memory graphs.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,21 +10,21 @@ use cpa_core::{Step, Stop};
 
 use crate::cpa::ShapeOptions;
 use crate::eval::{Computed, Eval, Place, place};
-use crate::graph::{Cell, End, Graph, Kind, Object, ObjectId, Pointer, Symbol, Value};
+use crate::memory_graph::{Cell, End, Graph, Object, ObjectId, ObjectKind, Pointer, Symbol, Value};
 use crate::range::Range;
 
-/// An address that depends on an unknown number with at most so many values has each of them in a case of its own.
+/// A symbolic index with at most this many values is enumerated.
 const CASES: i128 = 16;
 
-/// Values that are conditions have at most so many cases together.
+/// The maximum number of cases from Boolean operands of one operation.
 const DECIDED: usize = 8;
 
-/// If comparisons have more bounds than this, they are no bounds of ranges.
+/// The maximum number of widening thresholds.
 const THRESHOLDS: usize = 64;
 
-/// The meaning of a program.
+/// A program with the side tables of its abstract semantics.
 #[derive(Debug)]
-pub(crate) struct Machine {
+pub(crate) struct Transfer {
     pub(crate) program: Arc<Program>,
     pub(crate) options: ShapeOptions,
     sizes: Vec<u32>,
@@ -35,7 +35,7 @@ pub(crate) struct Machine {
     objects: Vec<Vec<ObjectId>>,
 }
 
-impl Machine {
+impl Transfer {
     pub(crate) fn new(program: Arc<Program>, options: ShapeOptions) -> Self {
         let mut objects = vec![Vec::new(); program.funcs.len()];
         for (number, object) in (0..).zip(&program.objects) {
@@ -57,7 +57,7 @@ impl Machine {
         Eval { program: &self.program, sizes: &self.sizes, options: self.options, graph }
     }
 
-    /// The graphs after a step; together they stand for all states that it leads to.
+    /// The abstract successors of a step, as a disjunction.
     pub(crate) fn post(&self, graph: &Graph, step: Step) -> Result<Vec<Graph>, Stop> {
         let mut next = graph.clone();
         let edge = step.edge();
@@ -84,7 +84,7 @@ impl Machine {
         Ok(graphs)
     }
 
-    /// Graphs in each of which it is known which of the values that are conditions are true, as far as conditions tell.
+    /// Splits on those of the values that are Boolean expressions.
     fn decided(&self, graph: Graph, values: &[ExprId]) -> Vec<Graph> {
         let mut graphs = vec![graph];
         for cond in values.iter().filter_map(|&value| self.condition(value)) {
@@ -101,7 +101,7 @@ impl Machine {
         graphs
     }
 
-    /// The condition that a value is the truth of, if it is.
+    /// The Boolean expression under any casts.
     fn condition(&self, value: ExprId) -> Option<ExprId> {
         match self.program.exprs.get(value).kind {
             ExprKind::Cast(arg) => self.condition(arg),
@@ -112,7 +112,7 @@ impl Machine {
         }
     }
 
-    /// Adds the graphs in which a condition has a truth value.
+    /// Adds the cases of `cond == truth` to `graphs`.
     fn assume(&self, graph: &Graph, cond: ExprId, truth: bool, graphs: &mut Vec<Graph>) {
         let mut graph = graph.clone();
         for case in self.eval(&mut graph).cases(cond, truth) {
@@ -128,7 +128,7 @@ impl Machine {
 
     fn enter(&self, graph: &mut Graph, call: EdgeId, callee: FuncId, args: &[ExprId]) {
         let values: Vec<Value> = args.iter().map(|&arg| self.eval(graph).value(arg)).collect();
-        // What only the arguments were read from is not read after the return.
+        // Also drop the caller's variables that are dead after the call.
         for var in self.locals[callee.index()].iter().chain(self.dying.behind(call)) {
             graph.vars.remove(var);
         }
@@ -156,7 +156,7 @@ impl Machine {
         }
     }
 
-    /// An operation, for each of few numbers that its address depends on.
+    /// Applies an operation, first enumerating small symbolic indices in its address.
     fn cases(&self, graph: Graph, edge: EdgeId, op: &Op) -> Result<Vec<Graph>, Stop> {
         let addr = match op {
             Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Zero { addr, .. } => *addr,
@@ -176,7 +176,7 @@ impl Machine {
         Ok(done)
     }
 
-    /// An unknown number with few values that an unknown address depends on, and the values.
+    /// A symbol in the address that can be enumerated, with its values.
     fn index(&self, graph: &mut Graph, addr: ExprId) -> Option<(Symbol, Vec<i128>)> {
         if let Computed::Value(Value::Int(_) | Value::Pointer(_)) = self.eval(graph).eval(addr) {
             return None;
@@ -192,7 +192,7 @@ impl Machine {
 
     fn operation(&self, mut graph: Graph, edge: EdgeId, op: &Op) -> Result<Vec<Graph>, Stop> {
         match op {
-            // What an unsupported operation leads to is reported by the analysis of locations.
+            // The location CPA reports unsupported operations.
             Op::Skip | Op::Unsupported { .. } | Op::Call { .. } => {}
             Op::Assume { cond, truth } => {
                 let mut graphs = Vec::new();
@@ -215,7 +215,7 @@ impl Machine {
                     return Err(self.gave_up(edge, "the size of an object is not known"));
                 };
                 let size = u64::try_from(size).unwrap_or(u64::MAX);
-                let object = graph.make(Object::new(size, Some(edge)));
+                let object = graph.allocate(Object::new(size, Some(edge)));
                 graph
                     .vars
                     .insert(*var, Value::Pointer(Pointer { object, end: End::First, offset: 0 }));
@@ -227,16 +227,16 @@ impl Machine {
                     graph.vars.insert(*var, value);
                     return Ok(vec![graph]);
                 };
-                let loaded = graph.decided(place.object, place.offset, bytes).into_iter().flat_map(
+                let loaded = graph.focus(place.object, place.offset, bytes).into_iter().flat_map(
                     |mut graph| {
                         let value = self.load(&mut graph, place, *var, bytes);
-                        graph.exposed(value)
+                        graph.materialise(value)
                     },
                 );
                 return Ok(loaded
                     .map(|(mut graph, value)| {
                         if let Value::Pointer(_) = value {
-                            // The node of a crowd is the one that was meant here.
+                            // The loaded field certainly points to the materialised node.
                             graph
                                 .object_mut(place.object)
                                 .store(place.offset, Cell { bytes, value, each: false });
@@ -250,7 +250,7 @@ impl Machine {
                 let bytes = u64::from(self.program.exprs.ty(*value).bits / 8);
                 if let Some(place) = self.place(&mut graph, edge, *addr, bytes)? {
                     let value = self.eval(&mut graph).value(*value);
-                    self.known(&mut graph, place.object);
+                    self.add_fixed_object(&mut graph, place.object);
                     graph
                         .object_mut(place.object)
                         .store(place.offset, Cell { bytes, value, each: false });
@@ -264,7 +264,7 @@ impl Machine {
                 if bytes > 0
                     && let Some(place) = self.place(&mut graph, edge, *addr, bytes)?
                 {
-                    self.known(&mut graph, place.object);
+                    self.add_fixed_object(&mut graph, place.object);
                     graph.object_mut(place.object).zero(place.offset, bytes);
                 }
             }
@@ -273,7 +273,7 @@ impl Machine {
         Ok(vec![graph])
     }
 
-    /// Where an access goes, which must be known; none if it is to no object that lives.
+    /// Resolves an access; `None` if it touches no live object. Gives up if the address is unknown.
     fn place(
         &self,
         graph: &mut Graph,
@@ -285,8 +285,8 @@ impl Machine {
         place(&self.program, graph, addr, bytes).map_err(|why| self.gave_up(edge, why))
     }
 
-    /// An object with a fixed address becomes part of the graph.
-    fn known(&self, graph: &mut Graph, id: ObjectId) {
+    /// Adds a fixed-address object to the graph if it is absent.
+    fn add_fixed_object(&self, graph: &mut Graph, id: ObjectId) {
         if let ObjectId::Fixed(number) = id
             && !graph.objects.contains_key(&id)
         {
@@ -298,7 +298,7 @@ impl Machine {
     /// The value of bytes in the type of a variable.
     fn load(&self, graph: &mut Graph, place: Place, var: VarId, bytes: u64) -> Value {
         let ty = self.program.var(var).ty;
-        self.known(graph, place.object);
+        self.add_fixed_object(graph, place.object);
         let object = graph.object(place.object);
         let is_free = object.is_free(place.offset, bytes);
         match object.load(place.offset, bytes).map(|cell| cell.value) {
@@ -325,21 +325,21 @@ impl Machine {
         match self.eval(graph).value(addr) {
             Value::Int(0) => Ok(()),
             Value::Pointer(Pointer { object, offset: 0, .. })
-                if graph.object(object).kind == Kind::Single =>
+                if graph.object(object).kind == ObjectKind::Single =>
             {
-                // Nodes of a crowd may be dead, so beside one it does not matter which objects are.
-                if graph.objects.values().all(|object| object.kind != Kind::Crowd) {
+                // Members of summary nodes may be freed, so liveness is not tracked once there is
+                // one.
+                if graph.objects.values().all(|object| object.kind != ObjectKind::Summary) {
                     let object = graph.object_mut(object);
-                    *object = Object { kind: Kind::Dead, ..Object::new(object.size, object.site) };
+                    *object =
+                        Object { kind: ObjectKind::Dead, ..Object::new(object.size, object.site) };
                 }
                 Ok(())
             }
             Value::Int(_) | Value::Pointer(_) => {
-                Err(self.gave_up(edge, "what is freed may not be an object"))
+                Err(self.gave_up(edge, "the argument of free may not be an object"))
             }
-            Value::Unknown(_) => {
-                Err(self.gave_up(edge, "the address of what is freed is not known"))
-            }
+            Value::Unknown(_) => Err(self.gave_up(edge, "the argument of free is not known")),
         }
     }
 
@@ -347,12 +347,12 @@ impl Machine {
         Stop::GaveUp(format!("{}: {why}", self.program.location(self.program.edge(edge).span)))
     }
 
-    /// Drops what says nothing.
+    /// Garbage-collects the graph.
     pub(crate) fn collect(&self, graph: &mut Graph) {
         graph.collect(|var| self.program.var(var).ty);
     }
 
-    /// The integers that the program compares with and their neighbours, if they are few, with 0 and 1.
+    /// Sorted widening thresholds: the constants in comparisons and their neighbours.
     pub(crate) fn thresholds(&self) -> Vec<i128> {
         let exprs = &self.program.exprs;
         let mut bounds = BTreeSet::from([-1, 0, 1]);
@@ -366,7 +366,7 @@ impl Machine {
         if bounds.len() > THRESHOLDS {
             return vec![0];
         }
-        // Numbers that variables are set to may be what others are compared with.
+        // Assigned constants may be compared with indirectly.
         let mut more = bounds.clone();
         for edge in &self.program.edges {
             if let Op::Assign { value, .. } = edge.op
@@ -378,7 +378,7 @@ impl Machine {
         let chosen = if more.len() > THRESHOLDS { bounds } else { more };
         chosen.into_iter().collect()
     }
-    /// 0 and 1, and if they are few, by how much numbers are apart that compare with others plus constants; sorted.
+    /// Sorted widening thresholds for difference constraints.
     pub(crate) fn distances(&self) -> Vec<i128> {
         let exprs = &self.program.exprs;
         let mut constants = BTreeSet::new();
