@@ -2,6 +2,8 @@
 //! The syntax tree of a C file, in arenas. Parentheses are gone, number tokens have no sign, else-if chains and comma
 //! lists are flat, and names are slices of the source.
 
+use rustc_hash::FxHashMap;
+
 use crate::attributes::LayoutAttribute;
 use crate::links::Link;
 
@@ -274,6 +276,8 @@ pub(crate) struct Ast<'a> {
     pub(crate) items: Vec<Item<'a>>,
     /// What attributes and labels say about symbols, and where.
     pub(crate) links: Vec<(u32, Link)>,
+    /// The annotations of declarators, by the offset of the declared name.
+    pub(crate) annotations: FxHashMap<u32, Vec<Link>>,
 }
 
 impl<'a> Ast<'a> {

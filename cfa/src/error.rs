@@ -19,6 +19,16 @@ pub enum LoadError {
         /// What to do about it.
         advice: String,
     },
+    /// Two declarations of a symbol conflict.
+    #[error("{at}: {problem}; {advice}")]
+    Link {
+        /// The location of the second declaration.
+        at: Location,
+        /// The conflict, with the location of the first declaration.
+        problem: String,
+        /// What to do about it.
+        advice: &'static str,
+    },
     /// The program has no function of the name of the entry function.
     #[error("there is no function '{0}' with a body; pass all source files of the program")]
     NoEntry(String),

@@ -522,11 +522,22 @@ pub struct Body {
     pub exit: NodeId,
 }
 
+/// The linkage of an identifier (C17 6.2.2).
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Linkage {
+    /// It denotes the same entity in all translation units.
+    External,
+    /// It is local to one translation unit: `static`, or an inline definition.
+    Internal,
+}
+
 /// A function.
 #[derive(Clone, Debug)]
 pub struct Function {
-    /// Its name in the source.
+    /// Its name in the source; functions with internal linkage may share it with others.
     pub name: Arc<str>,
+    /// Its linkage.
+    pub linkage: Linkage,
     /// Its parameters; a structure is passed by its parts.
     pub params: Vec<VarId>,
     /// The variable that holds the returned value; none for `void` and types without values. A structure is returned by

@@ -30,7 +30,7 @@ pub(crate) struct Member {
     pub(crate) aligned: Option<u64>,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct Layout {
     pub(crate) size: u64,
     pub(crate) align: u64,

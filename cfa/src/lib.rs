@@ -2,7 +2,8 @@
 //! C programs as typed control-flow automata.
 //!
 //! [`load`] reads preprocessed C: the pre-pass (`prepass`), tree-sitter and the repair of its trees (`grammar`, `parse`, `repair`),
-//! the syntax tree (`syntax`, `ast`), definitions of library functions (`library`), and the lowering (`lower`). The result is a [`Program`], whose invariants are in
+//! the syntax tree (`syntax`, `ast`), symbol resolution (`symbols`),
+//! definitions of library functions (`library`), and the lowering (`lower`). The result is a [`Program`], whose invariants are in
 //! [`ir`] and are checked by [`verify::verify`].
 
 mod address_space;
@@ -43,6 +44,7 @@ mod scc;
 pub mod sites;
 mod slice;
 mod summarized;
+mod symbols;
 mod syntax;
 mod text;
 mod tree;
@@ -55,8 +57,8 @@ pub use eval::{Undefined, eval};
 pub use exprs::Exprs;
 pub use ids::{BlockId, EdgeId, ExprId, FuncId, LoopId, NodeId, RegionId, VarId};
 pub use ir::{
-    AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function, HavocOrigin, IntTy, Node,
-    Object, Op, Region, Scope, Span, UnOp, Var,
+    AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function, HavocOrigin, IntTy,
+    Linkage, Node, Object, Op, Region, Scope, Span, UnOp, Var,
 };
 pub use library::{VERSIONS, plain_name, reading_functions};
 pub use location::Location;
@@ -126,13 +128,14 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
         let refuse = |(at, construct, advice)| error::syntax_error(source, options.line_markers, at, construct, advice);
         parsed.push(read(&source.text, &grammar).map_err(refuse)?);
     }
-    let library = library::source(&parsed);
+    let symbols = symbols::Symbols::resolve(sources, &parsed, options)?;
+    let library = library::source(&parsed, &symbols);
     let mut all = sources.to_vec();
     all.extend(library);
     if let Some(library) = all.get(sources.len()) {
         parsed.push(read(&library.text, &grammar).expect("the library can be read"));
     }
-    let program = lower::lower(&all, &parsed, sources.len(), options)?;
+    let program = lower::lower(&all, &parsed, &symbols, sources.len(), options)?;
     if cfg!(debug_assertions)
         && let Err(problem) = verify::verify(&program)
     {

@@ -4,11 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use rustc_hash::FxHashSet;
-
 use crate::ast::{Ast, Decl, Item, Storage};
 use crate::lower::call::is_silent;
 use crate::program::{Program, Source};
+use crate::symbols::Symbols;
 
 /// The name of the source file that holds the definitions.
 pub(crate) const FILE: &str = "<library>";
@@ -77,6 +76,11 @@ fn definitions() -> BTreeMap<&'static str, Vec<&'static str>> {
     found
 }
 
+/// Whether there is a model of the function.
+pub(crate) fn has_model(name: &str) -> bool {
+    definitions().contains_key(name)
+}
+
 /// The name of the function that a piece of text defines.
 fn defined_name(chunk: &str) -> Option<&str> {
     let head = chunk.lines().find(|line| !line.starts_with("//"))?.split_once('(')?.0;
@@ -127,33 +131,27 @@ pub(crate) fn called_name(name: &str) -> &str {
 }
 
 /// A source file with the functions that the program calls and does not define; none if there are no such functions.
-pub(crate) fn source(asts: &[Ast<'_>]) -> Option<Source> {
-    let mut defined: FxHashSet<&str> = FxHashSet::default();
-    for item in asts.iter().flat_map(|ast| &ast.items) {
-        if let Item::Function { declarator, .. } = item {
-            defined.extend(declarator.name().map(|(name, _)| name));
-        }
-    }
+pub(crate) fn source(asts: &[Ast<'_>], symbols: &Symbols<'_>) -> Option<Source> {
     let mut called: BTreeSet<&str> = BTreeSet::new();
-    for (name, _) in asts.iter().flat_map(Ast::calls_by_name) {
-        if !defined.contains(name) {
+    for (file, ast) in asts.iter().enumerate() {
+        for (name, _) in ast.calls_by_name().filter(|(name, _)| symbols.definition(file, name).is_none()) {
             called.insert(name);
             called.insert(plain_name(name));
         }
     }
     for (name, needed) in NEEDS {
-        if called.contains(name) && !defined.contains(name) {
+        if called.contains(name) && !symbols.defines(name) {
             called.extend(needed);
         }
     }
     let known = definitions();
-    let mut todo: Vec<&str> = called.into_iter().filter(|name| !defined.contains(name)).collect();
+    let mut todo: Vec<&str> = called.into_iter().filter(|name| !symbols.defines(name)).collect();
     let mut chosen: BTreeMap<&str, &[&str]> = BTreeMap::new();
     while let Some(name) = todo.pop() {
         if let Some((name, texts)) = known.get_key_value(name)
             && chosen.insert(name, texts).is_none()
         {
-            todo.extend(texts.iter().flat_map(|text| words(text)).filter(|word| !defined.contains(word)));
+            todo.extend(texts.iter().flat_map(|text| words(text)).filter(|word| !symbols.defines(word)));
         }
     }
     if chosen.is_empty() {

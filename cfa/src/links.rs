@@ -1,18 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What attributes and assembly labels say about the symbols behind names, and which code they make run without a call.
+//! Attributes, assembler labels and pragmas that affect symbols or run code without a call.
 
-/// What an attribute or label says. A name is missing where it cannot be read off the tokens around.
+use crate::ast::Range;
+use crate::literals::end_of_string;
+use crate::text::identifier_at;
+
+/// An annotation. `syntax` attaches those of declarations to their declarators.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Link {
-    /// `int f(void) __attribute__((alias("g")));`
-    Alias(Option<String>, String),
-    /// `int f(void) __asm__("g");`
-    Label(Option<String>, String),
-    /// `int f(void) __attribute__((weak));`
-    Weak(Option<String>),
-    /// `void f(void) __attribute__((noreturn));`
-    Ending(Option<String>),
-    /// Something that changes what is executed, or how objects are laid out, in a way that nobody here follows.
+    /// `int f(void) __attribute__((alias("g")));`, with the location of `g`.
+    Alias(Range),
+    /// `int f(void) __asm__("g");`, with the location of `g`.
+    Label(Range),
+    Weak,
+    Common,
+    Noreturn,
+    /// The function specifier `inline`.
+    Inline,
+    GnuInline,
+    AlwaysInline,
+    /// `#pragma weak name`
+    PragmaWeak(String),
+    /// A construct that changes execution or layout and is not modelled.
     Unseen(String),
 }
 
@@ -25,52 +34,68 @@ const SECTIONS: [&str; 7] = [".init_array", ".preinit_array", ".fini_array", ".c
 /// Pragmas that change the symbols behind names, or the layout of structures.
 const PRAGMAS: [&str; 4] = ["weak", "redefine_extname", "scalar_storage_order", "ms_struct"];
 
-/// What the attributes and labels at the given ranges of a source say, and the pragmas; in `base` they and all comments are blank.
-pub(crate) fn read(source: &str, base: &[u8], found: &[(usize, usize)]) -> Vec<(u32, Link)> {
+/// Parses the attributes, labels and pragmas at the given byte ranges; returns them by offset.
+pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Link)> {
     let mut links = Vec::new();
     for &(start, end) in found {
-        let (words, text) = parts(&source[start..end]);
-        let name = || declared(base, start, end);
+        let (words, pieces) = parts(&source[..end], start);
+        let string: String = pieces.iter().map(|&(from, to)| &source[from as usize..to as usize]).collect();
+        let last = pieces.last().copied().unwrap_or_default();
         let mut add = |link| links.push((u32::try_from(start).expect("checked by the caller"), link));
-        if words[0] == "pragma" {
-            let follows = |word: &&String| PRAGMAS.contains(&word.as_str());
-            words.get(1).filter(follows).into_iter().for_each(|word| add(Link::Unseen(format!("#pragma {word}"))));
-            continue;
-        }
-        if words[0] == "Noreturn" {
-            add(Link::Ending(name()));
-            continue;
-        }
-        if words[0].contains("asm") {
-            add(Link::Label(name(), text));
-            continue;
-        }
-        for word in &words[1..] {
-            match word.as_str() {
-                "alias" => add(Link::Alias(name(), text.clone())),
-                "weak" | "weak_import" => add(Link::Weak(name())),
-                "noreturn" => add(Link::Ending(name())),
-                "section" if SECTIONS.iter().any(|name| is_part(&text, name)) => {
-                    add(Link::Unseen(format!("the section '{text}'")));
-                }
-                word if UNSEEN.contains(&word) => add(Link::Unseen(format!("the attribute '{word}'"))),
-                _ => {}
-            }
+        match words[..] {
+            ["pragma", "weak", name] => add(Link::PragmaWeak(name.to_owned())),
+            ["pragma", word, ..] if PRAGMAS.contains(&word) => add(Link::Unseen(format!("#pragma {word}"))),
+            ["pragma", ..] => {}
+            ["_Noreturn"] => add(Link::Noreturn),
+            ["asm" | "__asm" | "__asm__", ..] if pieces.len() == 1 => add(Link::Label(last)),
+            ["asm" | "__asm" | "__asm__", ..] => add(Link::Unseen("an assembler label in several pieces".into())),
+            _ => words.iter().filter_map(|word| attribute(word.trim_matches('_'), &string, last)).for_each(add),
         }
     }
     links
 }
 
-/// The words of an attribute, without the underscores around them, and what is in its string literals.
-fn parts(text: &str) -> (Vec<String>, String) {
-    let (mut words, mut strings) = (Vec::new(), String::new());
-    for (at, part) in text.split('"').enumerate() {
-        if at % 2 == 1 {
-            strings.push_str(part);
-            continue;
+fn attribute(name: &str, string: &str, last: Range) -> Option<Link> {
+    Some(match name {
+        "alias" => Link::Alias(last),
+        "weak" | "weak_import" => Link::Weak,
+        "common" => Link::Common,
+        "noreturn" => Link::Noreturn,
+        "gnu_inline" => Link::GnuInline,
+        "always_inline" => Link::AlwaysInline,
+        "section" if SECTIONS.iter().any(|name| is_part(string, name)) => {
+            Link::Unseen(format!("the section '{string}'"))
         }
-        let found = part.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty());
-        words.extend(found.map(|word| word.trim_matches('_').to_owned()));
+        _ if UNSEEN.contains(&name) => Link::Unseen(format!("the attribute '{name}'")),
+        _ => return None,
+    })
+}
+
+/// The identifiers of the annotation `source[start..]` outside of attribute arguments, and the
+/// locations of its non-empty strings.
+fn parts(source: &str, start: usize) -> (Vec<&str>, Vec<Range>) {
+    let (mut text, mut words, mut strings, mut depth) = (&source[start..], Vec::new(), Vec::new(), 0);
+    while let Some(first) = text.chars().next() {
+        let (word, rest) = (identifier_at(text, 0), &text[first.len_utf8()..]);
+        let until = |end| rest.split_once(end).unwrap_or((rest, ""));
+        text = match first {
+            '"' => {
+                let end = end_of_string(rest).unwrap_or(rest.len());
+                let from = source.len() - rest.len();
+                strings.extend((end > 0).then_some((from as u32, (from + end) as u32)));
+                rest.get(end + 1..).unwrap_or("")
+            }
+            '/' if rest.starts_with('*') => until("*/").1,
+            '/' if rest.starts_with('/') => until("\n").1,
+            _ if word.is_empty() => {
+                depth += i32::from(first == '(') - i32::from(first == ')');
+                rest
+            }
+            _ => {
+                words.extend((depth <= 2).then_some(word));
+                &text[word.len()..]
+            }
+        };
     }
     (words, strings)
 }
@@ -79,54 +104,6 @@ fn parts(text: &str) -> (Vec<String>, String) {
 fn is_part(section: &str, name: &str) -> bool {
     let priority = section.strip_prefix(name).map(|rest| rest.trim_start_matches('.'));
     priority.is_some_and(|rest| rest.chars().all(|c| c.is_ascii_digit()))
-}
-
-/// The name whose declaration the text from `start` to `end` belongs to.
-fn declared(base: &[u8], start: usize, end: usize) -> Option<String> {
-    let is_word = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_' || *byte == b'$';
-    let word = |from: usize, to: usize| {
-        let word = String::from_utf8_lossy(&base[from..to]).into_owned();
-        (from < to && !word.starts_with(|c: char| c.is_ascii_digit())).then_some(word)
-    };
-    let next = base[end..].iter().find(|byte| !byte.is_ascii_whitespace());
-    if next.is_none_or(|byte| !matches!(byte, b';' | b',' | b'=' | b'{')) {
-        // In front of a declarator: the name is the last word before what follows it.
-        let stop = end + base[end..].iter().position(|byte| b"(;=[,{)".contains(byte))?;
-        let last = stop - base[end..stop].iter().rev().take_while(|byte| byte.is_ascii_whitespace()).count();
-        let inside = base[stop + 1..].iter().find(|byte| !byte.is_ascii_whitespace());
-        let named = base[stop] != b'(' || inside.is_none_or(|byte| !matches!(byte, b'*' | b'('));
-        let first = last - base[end..last].iter().rev().take_while(|byte| is_word(byte)).count();
-        return named.then(|| word(first, last)).flatten();
-    }
-    // Behind a declarator: the name is in front of parameters and lengths.
-    let mut at = start;
-    let mut groups = 0;
-    loop {
-        at -= base[..at].iter().rev().take_while(|byte| byte.is_ascii_whitespace()).count();
-        match base[..at].last()? {
-            b')' if groups > 0 => return None,
-            b')' | b']' => {
-                let mut open = 0;
-                loop {
-                    at = at.checked_sub(1)?;
-                    match base[at] {
-                        b')' | b']' => open += 1,
-                        b'(' | b'[' => open -= 1,
-                        _ => {}
-                    }
-                    if open == 0 {
-                        break;
-                    }
-                }
-                groups += u32::from(base[at] == b'(');
-            }
-            byte if is_word(byte) => {
-                let first = at - base[..at].iter().rev().take_while(|byte| is_word(byte)).count();
-                return word(first, at);
-            }
-            _ => return None,
-        }
-    }
 }
 
 #[cfg(test)]
@@ -138,22 +115,11 @@ mod tests {
     }
 
     #[test]
-    fn names_are_found() {
-        let name = |name: &str| Some(name.to_owned());
-        assert_eq!(
-            links("int f(int (*g)(void)) __attribute__((__alias__(\"h\")));"),
-            [Link::Alias(name("f"), "h".into())]
-        );
-        assert_eq!(links("extern int a[3][N], b __attribute__((weak, used));"), [Link::Weak(name("b"))]);
-        assert_eq!(links("extern int a[3][N] __attribute__((weak)) ;"), [Link::Weak(name("a"))]);
-        assert_eq!(links("void __attribute__((weak)) __attribute__((cold)) f (void);"), [Link::Weak(name("f"))]);
-        assert_eq!(links("__attribute__((weak)) struct s *p;"), [Link::Weak(name("p"))]);
-        assert_eq!(
-            links("int f(void) __asm__(\"\" \"g\") __attribute__((pure));"),
-            [Link::Label(name("f"), "g".into())]
-        );
-        assert_eq!(links("int (*f(void))(int) __attribute__((weak));"), [Link::Weak(None)]);
-        assert_eq!(links("__attribute__((weak)) void (*f)(void);"), [Link::Weak(None)]);
+    fn annotations_are_parsed() {
+        assert_eq!(links("int f() __attribute__((weak, __alias__(\"h\")));"), [Link::Weak, Link::Alias((40, 41))]);
+        assert_eq!(links("int f(void) __asm__(\"\" \"g\") __attribute__((pure));"), [Link::Label((24, 25))]);
+        assert_eq!(links("#pragma weak _f // optional\n"), [Link::PragmaWeak("_f".into())]);
+        assert_eq!(links("int x __attribute__((aligned(weak) /* weak */));"), []);
         assert_eq!(
             links("__attribute__((constructor(101))) void f(void) {}"),
             [Link::Unseen("the attribute 'constructor'".into())]
@@ -165,7 +131,7 @@ mod tests {
         );
         assert_eq!(links("int f(void) __attribute__((__section__(\".init.text\"))) { return 0; }"), []);
         assert_eq!(links("void f(void) __attribute__((section(\"weak\"), format(printf, 1, 2)));"), []);
-        assert_eq!(links("extern void f(int) __attribute__((__noreturn__, cold));"), [Link::Ending(name("f"))]);
-        assert_eq!(links("extern _Noreturn void f(int), g(void);"), [Link::Ending(name("f"))]);
+        assert_eq!(links("extern void f(int) __attribute__((__noreturn__, cold));"), [Link::Noreturn]);
+        assert_eq!(links("extern _Noreturn void f(int), g(void);"), [Link::Noreturn]);
     }
 }

@@ -238,7 +238,7 @@ fn spliced(text: &str) -> std::borrow::Cow<'_, str> {
 }
 
 /// The number of bytes in front of the quote that ends a string.
-fn end_of_string(text: &str) -> Option<usize> {
+pub(crate) fn end_of_string(text: &str) -> Option<usize> {
     let mut escaped = false;
     for (at, byte) in text.bytes().enumerate() {
         match byte {

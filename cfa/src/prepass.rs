@@ -61,7 +61,7 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, Refusal> {
     scanner.run()?;
     switches::put_braces(&scanner.base, &scanner.with_body, &mut scanner.edits);
     let Scanner { base, edits, layout_attributes, packs, typeofs, attributes, labels, .. } = scanner;
-    let links = links::read(source, &base, &attributes);
+    let links = links::read(source, &attributes);
     Ok(Prepass { base, edits, layout_attributes, packs, typeofs, links, labels })
 }
 

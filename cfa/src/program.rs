@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::exprs::Exprs;
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, RegionId, VarId};
-use crate::ir::{Edge, Function, HavocOrigin, Node, Object, Op, Region, Scope, Span, Var};
+use crate::ir::{Edge, Function, HavocOrigin, Linkage, Node, Object, Op, Region, Scope, Span, Var};
 use crate::location::{LineTable, Location};
 use crate::loops::Loops;
 use crate::names::{Declaration, LoopStatement};
@@ -188,9 +188,10 @@ impl Program {
         })
     }
 
-    /// The first function of the given name.
+    /// The external function of the given name, or else the first internal one.
     pub fn find_func(&self, name: &str) -> Option<FuncId> {
-        self.funcs.iter().position(|f| &*f.name == name).map(FuncId::new)
+        let find = |linkage| self.funcs.iter().position(|f| &*f.name == name && f.linkage == linkage);
+        find(Linkage::External).or_else(|| find(Linkage::Internal)).map(FuncId::new)
     }
 
     /// Where a span starts, as people read it.

@@ -102,7 +102,7 @@ pub(crate) fn called(program: &Program) -> BTreeSet<&str> {
 
 /// Whether a function has a definition.
 pub(crate) fn has_body(program: &Program, name: &str) -> bool {
-    program.funcs.iter().any(|func| &*func.name == name && func.body.is_some())
+    program.find_func(name).is_some_and(|func| program.func(func).body.is_some())
 }
 
 fn error_functions(program: &Program, property: &Property, text: &mut String) {

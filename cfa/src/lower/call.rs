@@ -80,7 +80,7 @@ const DETERMINED: [&str; 12] = [
 
 /// Functions that change what the program can see even without pointers to it, or are about how numbers are rounded; names
 /// that begin with two underscores belong to the compiler and are among them.
-const KEEPERS: [&str; 19] = [
+pub(super) const KEEPERS: [&str; 19] = [
     "malloc",
     "calloc",
     "realloc",
@@ -130,12 +130,12 @@ impl<'a> Lower<'a> {
                     _ => Some((None, None)),
                 },
             };
+            if let Some(why) = func.and_then(|_| self.links.alias(self.file, name)) {
+                return self.refused(format!("call of {why}"), range);
+            }
+            self.note_reference(name, range);
             match func {
                 Some((Some(func), _)) => return self.call_body(func, args, range),
-                Some((None, _)) if self.links.call(name).is_some() => {
-                    let why = self.links.call(name).expect("just checked").to_owned();
-                    return self.refused(format!("call of {why}"), range);
-                }
                 Some((None, func)) => {
                     let value = self.call_external(name, func, args, range);
                     self.errno_may_change(name, range);
@@ -221,7 +221,7 @@ impl<'a> Lower<'a> {
         let signature = &self.signatures[func.index()];
         let alike = |a: &Type, b: &Type| match (a.storage(self.machine), b.storage(self.machine)) {
             (Some(a), Some(b)) => a.bits == b.bits,
-            _ => a == b,
+            _ => self.interchangeable(a, b),
         };
         let params = signature.unspecified
             || signature.empty_list
@@ -318,7 +318,7 @@ impl<'a> Lower<'a> {
         for ((value, slots), ty) in values.into_iter().zip(&signature.vars).zip(&signature.params) {
             match value {
                 _ if ty.storage(self.machine).is_some() => passed.push(self.convert_int(value, ty, range)),
-                Val::Aggregate(from, from_ty) if from_ty == *ty && !slots.is_empty() => {
+                Val::Aggregate(from, from_ty) if self.interchangeable(&from_ty, ty) && !slots.is_empty() => {
                     for slot in slots.iter() {
                         let place = self.behind(&from, slot.offset);
                         let (ty, float) = (self.vars[slot.var.index()].ty, self.vars[slot.var.index()].float);

@@ -39,76 +39,9 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// An object with static storage of the current file. Declarations of one object share its place.
-    fn global(&mut self, name: &'a str, ty: Type, storage: Storage, init: Option<ExprRef>, range: Range) {
-        let known = match self.scopes[0].names.get(name) {
-            Some(binding @ (Binding::Var(..) | Binding::Place(..) | Binding::Opaque(_))) => Some(binding.clone()),
-            _ if storage == Storage::Static => None,
-            _ => self.externals.get(name).cloned(),
-        };
-        let mut ty = self.completed_by(ty, init);
-        if init.is_none() && matches!(ty, Type::Array(_, None)) && !matches!(known, Some(Binding::Place(..))) {
-            ty = self.completed_later(name, ty, storage);
-        }
-        if let Type::Record(index) = element_of(&ty)
-            && self.records[*index].members.is_none()
-            && storage != Storage::Typedef
-        {
-            self.complete_record(*index);
-        }
-        let more = self.flexible_room(&ty, init);
-        let binding = match known {
-            Some(Binding::Place(_, ty)) if more != Some(0) => {
-                Binding::Place(Place::Nowhere("initialiser of a flexible array member behind a declaration".into()), ty)
-            }
-            Some(binding @ (Binding::Var(..) | Binding::Place(..))) => binding,
-            _ if init.is_some() && matches!(ty, Type::Array(_, None)) => {
-                Binding::Place(Place::Nowhere("array whose initialiser does not tell its length".into()), ty)
-            }
-            _ => match self.links.address(name) {
-                Some(why) => Binding::Place(Place::Nowhere(why.into()), ty),
-                None => {
-                    let escapes = self.feedback.externals_in_memory && storage != Storage::Static;
-                    let taken = escapes || self.survey.is_taken(name, None);
-                    self.static_binding(name, name, ty, taken, more)
-                }
-            },
-        };
-        self.declare(name, &binding, (range.1, u32::MAX));
-        self.scopes[0].names.insert(name, binding.clone());
-        if storage != Storage::Static {
-            self.externals.insert(name, binding.clone());
-        }
-        self.static_init(&binding, storage == Storage::Extern, init, range);
-    }
-
-    /// The type of an array whose length a later declaration gives; one that none gives has one element, C11 6.9.2.
-    fn completed_later(&mut self, name: &str, ty: Type, storage: Storage) -> Type {
-        for (file, ast) in self.asts.iter().enumerate().skip(self.file) {
-            for item in &ast.items {
-                let Item::Decl(decl) = item else { continue };
-                for (declarator, init, _) in &decl.items {
-                    if declarator.name().is_none_or(|(other, _)| other != name) || file != self.file {
-                        continue;
-                    }
-                    let base = self.spec_type(&decl.spec);
-                    let found = self.declarator_type(base, declarator);
-                    let found = self.completed_by(found, *init);
-                    if matches!(found, Type::Array(_, Some(_))) {
-                        return found;
-                    }
-                }
-            }
-        }
-        match ty {
-            Type::Array(element, None) if storage != Storage::Extern => Type::Array(element, Some(1)),
-            ty => ty,
-        }
-    }
-
     /// Completes a structure or union of which there is an object already by its definition further behind. If that needs
     /// types that are declared in between, it stays incomplete.
-    fn complete_record(&mut self, index: usize) {
+    pub(super) fn complete_record(&mut self, index: usize) {
         let is_tag = |found: &Tag| matches!(found, Tag::Record(other) if *other == index);
         let Some(tag) = self.scopes[0].tags.iter().find(|(_, found)| is_tag(found)).map(|(tag, _)| *tag) else {
             return;
@@ -131,7 +64,7 @@ impl<'a> Lower<'a> {
     }
 
     /// Records how an object with static storage starts.
-    fn static_init(&mut self, binding: &Binding, is_extern: bool, init: Option<ExprRef>, range: Range) {
+    pub(super) fn static_init(&mut self, binding: &Binding, is_extern: bool, init: Option<ExprRef>, range: Range) {
         let (place, ty) = match binding {
             Binding::Var(var, ty) => (Place::Vars([Slot { offset: 0, var: *var }].into(), 0), ty.clone()),
             Binding::Place(place, ty) => (place.clone(), ty.clone()),
@@ -249,17 +182,13 @@ impl<'a> Lower<'a> {
             match (decl.storage, ty) {
                 (Storage::Typedef, ty) => self.bind(name, Binding::Typedef(ty), Some(name_range.1)),
                 (storage, Type::Function(ty)) => {
-                    let shadowed = self.lookup(name).cloned();
-                    let func = self.declare_function(name, &ty, storage, name_range);
-                    if !matches!(shadowed, Some(Binding::Func(_)) | None) {
-                        self.bind(name, Binding::Func(func), Some(name_range.1));
-                    }
+                    self.declare_function(name, &ty, storage, name_range);
                 }
-                (Storage::Extern, ty) => self.local_extern(name, ty, *range),
+                (Storage::Extern, ty) => self.global(name, ty, Storage::Extern, None, *range),
                 (Storage::Static, ty) => {
                     let ty = self.completed_by(ty, *init);
                     let full = format!("{}::{name}", self.cx.name);
-                    let taken = self.survey.is_taken(name, Some((self.file, self.cx.start)));
+                    let taken = self.survey.is_taken(name, (self.file, self.cx.start));
                     let more = self.flexible_room(&ty, *init);
                     let binding = self.static_binding(&full, name, ty, taken, more);
                     self.bind(name, binding.clone(), Some(name_range.1));
@@ -270,19 +199,9 @@ impl<'a> Lower<'a> {
         }
     }
 
-    fn local_extern(&mut self, name: &'a str, ty: Type, range: Range) {
-        let scopes: Vec<_> = self.scopes.drain(1..).collect();
-        self.global(name, ty, Storage::Extern, None, range);
-        let binding = self.scopes[0].names.get(name).cloned();
-        self.scopes.extend(scopes);
-        if let Some(binding) = binding {
-            self.bind(name, binding, Some(range.1));
-        }
-    }
-
     fn local(&mut self, name: &'a str, ty: Type, init: Option<ExprRef>, range: Range) {
         let ty = self.completed_by(ty, init);
-        let taken = self.survey.is_taken(name, Some((self.file, self.cx.start)));
+        let taken = self.survey.is_taken(name, (self.file, self.cx.start));
         let (binding, birth) = self.local_binding(name, ty, init.is_some(), taken, range.0);
         self.bind(name, binding.clone(), Some(range.1));
         // `int x = x;`: the new variable has no value yet.
@@ -512,7 +431,10 @@ impl<'a> Lower<'a> {
     pub(super) fn unevaluated<T>(&mut self, lower: impl FnOnce(&mut Self) -> T) -> T {
         let before = self.cur;
         self.cur = self.fresh();
+        let outer = self.unevaluated_at;
+        self.unevaluated_at.get_or_insert(before);
         let result = lower(self);
+        self.unevaluated_at = outer;
         self.cur = before;
         result
     }
@@ -580,14 +502,6 @@ impl<'a> Lower<'a> {
             types.clear();
         }
         FunctionType { ret, params: types, unspecified, variadic }
-    }
-}
-
-/// The type of the elements of an array, and of those of its elements.
-fn element_of(ty: &Type) -> &Type {
-    match ty {
-        Type::Array(element, _) => element_of(element),
-        ty => ty,
     }
 }
 

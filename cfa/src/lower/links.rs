@@ -1,112 +1,88 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Names that do not mean what their declarations say: aliases, labels, weak symbols.
-//!
-//! None of them is followed. A name that stands for something else of the program, or perhaps for nothing, cannot be used;
-//! what makes code run that nobody calls stops the program before it starts.
+//! References to symbols that need more than a binding: aliases and assembler labels, which are
+//! unsupported, undefined weak symbols, `noreturn`, and code that runs without a call.
 
-use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::ast::{Ast, Item, Storage};
+use crate::ast::Range;
 use crate::ir::{Op, Span};
+use crate::library;
 use crate::links::Link;
+use crate::symbols::Symbols;
 
-use super::Lower;
-use super::call::ENDING;
+use super::assumptions::Assumption;
+use super::call::{ENDING, KEEPERS, is_silent};
+use super::place::Place;
+use super::{Binding, Lower};
 
-/// What attributes and labels say about a program.
-#[derive(Default)]
-pub(super) struct Links {
-    /// Names that cannot be called, and why.
-    others: FxHashMap<String, String>,
-    /// Names whose address can be null, and why.
-    weak: FxHashMap<String, String>,
-    /// Functions that do not return, says an attribute.
-    ending: FxHashSet<String>,
-    /// What cannot be understood, and where.
-    unseen: Vec<(Span, String)>,
-}
+/// Answers questions about references from the resolved symbols.
+pub(super) struct Links<'a>(pub(super) &'a Symbols<'a>);
 
-impl Links {
-    pub(super) fn new(asts: &[Ast<'_>], entry: &str) -> Self {
-        let mut links = Links::default();
-        if asts.iter().all(|ast| ast.links.is_empty()) {
-            return links;
-        }
-        let defined = defined(asts);
-        // Names that mean something without being defined.
-        let known = |name: &str| defined.contains(name) || ENDING.contains(&name) || name.starts_with("__VERIFIER");
-        for (file, ast) in (0..).zip(asts) {
-            for (at, link) in &ast.links {
-                match link {
-                    Link::Alias(Some(name), other) => links.other(name, other),
-                    Link::Label(Some(name), other) if name == other => {}
-                    Link::Label(Some(name), other) if defined.contains(name.as_str()) && other != entry => {
-                        links.other(other, name);
-                    }
-                    Link::Label(Some(name), other) if known(other) => links.other(name, other),
-                    Link::Label(None, other) if !known(other) => {}
-                    Link::Label(Some(_), other) if other != entry => {}
-                    Link::Weak(Some(name)) if defined.contains(name.as_str()) => {}
-                    Link::Weak(Some(name)) => {
-                        links.weak.insert(name.clone(), format!("address of the weak '{name}', which is not defined"));
-                    }
-                    Link::Ending(name) => links.ending.extend(name.clone()),
-                    Link::Alias(None, _) | Link::Label(..) | Link::Weak(None) => {
-                        links.unseen(file, *at, "an attribute or label of something without a plain name");
-                    }
-                    Link::Unseen(what) => links.unseen(file, *at, what),
-                }
-            }
-        }
-        links
+impl Links<'_> {
+    /// The reason why an identifier of a unit cannot be used, if it is another name of something.
+    pub(super) fn alias(&self, file: usize, name: &str) -> Option<String> {
+        let other = match self.0.definition(file, name) {
+            Some(definition) => definition.alias.or(Some(definition.identifier).filter(|other| *other != name)),
+            None => self.0.label(file, name).filter(|label| {
+                let symbol = self.0.get(self.0.key(file, label));
+                let has_state = symbol.is_some_and(|symbol| !symbol.is_function || symbol.definition.is_some());
+                has_state || self.0.defines(name) || ENDING.contains(label) || label.starts_with("__VERIFIER")
+            }),
+        };
+        other.map(|other| format!("'{name}', another name of '{other}'"))
     }
 
-    fn other(&mut self, name: &str, other: &str) {
-        self.others.insert(name.to_owned(), format!("'{name}', another name of '{other}'"));
-    }
-
-    fn unseen(&mut self, file: u32, at: u32, what: &str) {
-        self.unseen.push((Span { file, start: at, end: at }, what.to_owned()));
-    }
-
-    /// Why a function of this name, which has no body, cannot be called.
-    pub(super) fn call(&self, name: &str) -> Option<&str> {
-        self.others.get(name).map(String::as_str)
-    }
-
-    /// Whether a function without a body never returns.
+    /// Whether an external function without a body never returns.
     pub(super) fn is_ending(&self, name: &str) -> bool {
-        ENDING.contains(&name) || self.ending.contains(name)
-    }
-
-    /// Why the address of something with this name, which is not defined, is not known.
-    pub(super) fn address(&self, name: &str) -> Option<&str> {
-        self.call(name).or_else(|| self.weak.get(name).map(String::as_str))
+        ENDING.contains(&name) || self.0.external(name).is_some_and(|symbol| symbol.noreturn)
     }
 }
 
 impl Lower<'_> {
-    /// What stops the program before it starts.
+    /// The location of a symbol that has no storage of its own: an alias, or an undefined weak
+    /// symbol, whose address is null unless a library defines it.
+    pub(super) fn unallocated(&mut self, name: &str) -> Option<Place> {
+        if let Some(why) = self.links.alias(self.file, name) {
+            return Some(Place::Nowhere(why.into()));
+        }
+        if !self.is_undefined_weak(name) {
+            return None;
+        }
+        Some(match self.symbols.has_only_weak_references(name) && !may_be_in_libc(name) {
+            true => Place::Memory(self.exprs.constant(self.machine.size_type(), 0)),
+            false => Place::Nowhere(format!("address of the weak '{name}', which a library may define").into()),
+        })
+    }
+
+    fn is_undefined_weak(&self, name: &str) -> bool {
+        let symbol = self.symbols.get(self.symbols.key(self.file, name));
+        symbol.is_some_and(|symbol| symbol.weak && symbol.definition.is_none())
+    }
+
+    /// Records the assumptions about linking on which the use of an identifier rests.
+    pub(super) fn note_reference(&mut self, name: &str, range: Range) {
+        if !matches!(self.lookup(name), Some(Binding::Func(_) | Binding::Place(..))) {
+            return;
+        }
+        if self.is_undefined_weak(name) {
+            self.rely_on(Assumption::UndefinedWeak(name.into()), range);
+        }
+        if self.symbols.has_divergent_inline(self.file, name) {
+            self.rely_on(Assumption::ExternalDefinition(name.into()), range);
+        }
+    }
+
+    /// The unsupported constructs that stop the program before it starts.
     pub(super) fn unseen_code(&self) -> impl Iterator<Item = (Op, Span)> {
-        let op = |what: &String| Op::Unsupported { construct: what.as_str().into() };
-        self.links.unseen.iter().map(move |(span, what)| (op(what), *span))
+        (0..).zip(self.asts).flat_map(|(file, ast)| {
+            ast.links.iter().filter_map(move |(at, link)| {
+                let Link::Unseen(what) = link else { return None };
+                Some((Op::Unsupported { construct: what.as_str().into() }, Span { file, start: *at, end: *at }))
+            })
+        })
     }
 }
 
-/// The functions with a body and the objects that are not only declared, of all files.
-fn defined<'a>(asts: &'a [Ast<'_>]) -> FxHashSet<&'a str> {
-    let mut names = FxHashSet::default();
-    for item in asts.iter().flat_map(|ast| &ast.items) {
-        match item {
-            Item::Function { declarator, .. } => names.extend(declarator.name().map(|(name, _)| name)),
-            Item::Decl(decl) if decl.storage == Storage::Typedef => {}
-            Item::Decl(decl) => {
-                let objects = decl.items.iter().filter(|(declarator, init, _)| {
-                    (decl.storage != Storage::Extern || init.is_some()) && !declarator.is_function()
-                });
-                names.extend(objects.filter_map(|(declarator, ..)| declarator.name()).map(|(name, _)| name));
-            }
-        }
-    }
-    names
+/// Whether a name is reserved for the implementation or known as that of a library function.
+fn may_be_in_libc(name: &str) -> bool {
+    let known = ENDING.contains(&name) || KEEPERS.contains(&name) || is_silent(name) || library::has_model(name);
+    known || name.starts_with('_') || name.starts_with("pthread_")
 }

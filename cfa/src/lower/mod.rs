@@ -8,6 +8,7 @@
 
 mod arbitrary;
 mod assertion;
+mod assumptions;
 mod atomic;
 mod builtin;
 pub(crate) mod call;
@@ -21,6 +22,7 @@ mod graph;
 mod heap;
 mod init;
 mod labels;
+mod linked;
 mod links;
 mod math;
 mod nans;
@@ -50,7 +52,7 @@ use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef, Storage};
+use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef};
 use crate::error::{LoadError, syntax_error};
 use crate::exprs::Exprs;
 use crate::ids::{ExprId, FuncId, NodeId, VarId};
@@ -61,12 +63,14 @@ use crate::loops::Loops;
 use crate::names::{Declaration, LoopStatement};
 use crate::prepass::Refusal;
 use crate::program::{Options, Program, Source, UndefinedFunctions};
+use crate::symbols::{SymbolKey, Symbols};
 use crate::types::{FunctionType, MachineModel, Type};
 
 pub(crate) use call::NO_BODY;
 use context::{Alive, Cx, Feedback, Label, Switch};
 use decl::params_of;
 use graph::RawGraph;
+use linked::Extents;
 use links::Links;
 use object::Memory;
 use place::{PARTS, Place, Slot};
@@ -183,11 +187,20 @@ struct Lower<'a> {
     scopes: Vec<Scope<'a>>,
     /// Objects and functions with external linkage.
     externals: FxHashMap<&'a str, Binding>,
+    /// Those with internal linkage.
+    internals: FxHashMap<SymbolKey<'a>, Binding>,
+    symbols: &'a Symbols<'a>,
+    extents: Extents<'a>,
+    /// The result types of functions as each unit declares them.
+    result_types: Vec<Vec<(FuncId, Type)>>,
+    reliances: Vec<assumptions::Reliance>,
+    /// Within an unevaluated operand, the node of the enclosing evaluated code.
+    unevaluated_at: Option<NodeId>,
     graph: RawGraph,
     cur: NodeId,
     cx: Cx<'a>,
     survey: Survey<'a>,
-    links: Links,
+    links: Links<'a>,
     /// Whether what is lowered runs before the entry function.
     before_start: bool,
     memory: Memory,
@@ -239,31 +252,40 @@ struct Lower<'a> {
 pub(crate) fn lower<'a>(
     sources: &'a [Source],
     asts: &'a [Ast<'a>],
+    symbols: &'a Symbols<'a>,
     library: usize,
     options: &Options,
 ) -> Result<Program, LoadError> {
+    let new = || lowering(sources, asts, symbols, library, options);
+    // An object is allocated at its first declaration, but a later unit may determine its size.
+    let mut extents = Extents::default();
+    if library > 1 && symbols.externals().any(|(_, symbol)| !symbol.is_function) {
+        let mut probe = new();
+        probe.file_scopes()?;
+        extents = probe.extents;
+    }
     let mut feedback = Feedback::default();
     loop {
-        let (program, wanted) = lowered(sources, asts, library, options, feedback.clone())?;
+        let (program, wanted) = Lower { extents: extents.clone(), feedback: feedback.clone(), ..new() }.program(options)?;
         if !feedback.adopt(wanted) {
             return Ok(program);
         }
     }
 }
 
-/// One pass of the lowering.
-fn lowered<'a>(
+/// The initial state of a lowering.
+fn lowering<'a>(
     sources: &'a [Source],
     asts: &'a [Ast<'a>],
+    symbols: &'a Symbols<'a>,
     library: usize,
     options: &Options,
-    feedback: Feedback,
-) -> Result<(Program, Feedback), LoadError> {
+) -> Lower<'a> {
     let mut graph = RawGraph::default();
     // A place for what is evaluated outside of functions: sizes of arrays, initialisers. It is never reached.
     let nowhere = graph.node(FuncId::new(0), false);
     let cx = Cx::new(FuncId::new(0), "".into(), Type::Void, None, nowhere);
-    let lower = Lower {
+    Lower {
         machine: options.machine,
         sources,
         asts,
@@ -276,11 +298,17 @@ fn lowered<'a>(
         completed: FxHashMap::default(),
         scopes: Vec::new(),
         externals: FxHashMap::default(),
+        internals: FxHashMap::default(),
+        symbols,
+        extents: Extents::default(),
+        result_types: vec![Vec::new(); asts.len()],
+        reliances: Vec::new(),
+        unevaluated_at: None,
         graph,
         cur: nowhere,
         cx,
-        survey: Survey::new(asts, &options.entry),
-        links: Links::new(asts, &options.entry),
+        survey: Survey::new(asts, symbols, &options.entry),
+        links: Links(symbols),
         before_start: false,
         memory: Memory::default(),
         inits: Vec::new(),
@@ -293,7 +321,7 @@ fn lowered<'a>(
         unsequenced: Vec::new(),
         sorts: BTreeSet::new(),
         groups: 0,
-        feedback,
+        feedback: Feedback::default(),
         wanted: Feedback::default(),
         variadic_readers: asts.iter().map(variadic::readers).collect(),
         argument_objects: FxHashSet::default(),
@@ -310,12 +338,12 @@ fn lowered<'a>(
         declarations: Vec::new(),
         loop_statements: Vec::new(),
         wide_fields: false,
-    };
-    lower.program(options)
+    }
 }
 
 impl<'a> Lower<'a> {
-    fn program(mut self, options: &Options) -> Result<(Program, Feedback), LoadError> {
+    /// Lowers the file-scope declarations; returns the function bodies and the scopes of each file.
+    fn file_scopes(&mut self) -> Result<(Vec<Pending<'a>>, Vec<Vec<Scope<'a>>>), LoadError> {
         let mut pending = Vec::new();
         let mut file_scopes = Vec::new();
         for file in 0..self.asts.len() {
@@ -326,14 +354,19 @@ impl<'a> Lower<'a> {
             self.record_file();
             file_scopes.push(std::mem::take(&mut self.scopes));
         }
-        let main = self
-            .funcs
-            .iter()
-            .position(|f| *f.name == *options.entry && f.body.is_some())
-            .map(FuncId::new)
-            .ok_or_else(|| LoadError::NoEntry(options.entry.clone()))?;
+        Ok((pending, file_scopes))
+    }
+
+    /// One pass of the lowering.
+    fn program(mut self, options: &Options) -> Result<(Program, Feedback), LoadError> {
+        let (pending, mut file_scopes) = self.file_scopes()?;
+        let entry = self.symbols.entry();
+        let is_entry =
+            |f: &&Pending<'_>| f.file == entry.file as usize && (f.range.0..f.range.1).contains(&entry.start);
+        let main = pending.iter().find(is_entry).ok_or_else(|| LoadError::NoEntry(options.entry.clone()))?.func;
         for function in &pending {
             self.file = function.file;
+            self.view_results();
             self.scopes = std::mem::take(&mut file_scopes[function.file]);
             self.function(function, function.func == main).map_err(|refusal| self.refusal(refusal))?;
             file_scopes[function.file] = std::mem::take(&mut self.scopes);
@@ -347,6 +380,7 @@ impl<'a> Lower<'a> {
     }
 
     fn finish(mut self, start: NodeId, main: FuncId, options: &Options) -> (Program, Feedback) {
+        let relied_on = self.reachable_assumptions(start);
         self.tail_calls(main);
         let regions = self.divide_memory(start, main);
         self.open_nans(&regions, start, main);
@@ -354,8 +388,9 @@ impl<'a> Lower<'a> {
         let Lower { machine, sources, exprs, vars, mut funcs, graph, calls, labels, mut assumptions, sites, .. } = self;
         let lines: Vec<LineTable> =
             sources.iter().map(|source| LineTable::new(&source.text, self.line_markers)).collect();
-        if let Some(span) = self.evaluation_order {
-            let first = lines[span.file as usize].location(&sources[span.file as usize].name, span.start);
+        let location = |span: Span| lines[span.file as usize].location(&sources[span.file as usize].name, span.start);
+        assumptions.extend(relied_on.iter().map(|(what, span)| format!("{what} (first at {})", location(*span))));
+        if let Some(first) = self.evaluation_order.map(location) {
             assumptions.push(format!("operands with side effects are evaluated from left to right (first at {first})"));
         }
         assumptions.extend(self.undefined.iter().map(|name| {
@@ -426,9 +461,9 @@ impl<'a> Lower<'a> {
                         continue;
                     }
                     let func = self.declare_function(name, &ty, *storage, name_range);
-                    if self.funcs[func.index()].body.is_some() {
-                        let advice = "remove one definition".into();
-                        return Err((name_range.0, format!("a second definition of '{name}'"), advice));
+                    let prevailing = self.symbols.definition(self.file, name).map(|definition| definition.span);
+                    if self.file < self.library && prevailing != Some(self.span(name_range)) {
+                        continue;
                     }
                     self.define_function(func, &ty, params, (range.0, range.1));
                     pending.push(Pending { func, file: self.file, params, body: *body, range: *range });
@@ -559,7 +594,7 @@ impl<'a> Lower<'a> {
                 self.unsupported("size of an array parameter with effects", range);
             }
         }
-        let taken = self.survey.is_taken(name, Some((self.file, self.cx.start)));
+        let taken = self.survey.is_taken(name, (self.file, self.cx.start));
         let scalar = ty.storage(self.machine).is_some();
         let in_variables = !taken && (scalar || split(&ty, &self.records, self.machine).is_some());
         let binding = match slots.as_ref() {
@@ -621,47 +656,6 @@ impl<'a> Lower<'a> {
         let name = format!("{}::__tmp{}", self.cx.name, self.cx.temporaries);
         let scope = if self.before_start { VarScope::Global } else { VarScope::Local(self.cx.func) };
         self.new_var(&name, ty, scope, true)
-    }
-
-    /// Declares a function of the current file; later declarations complete earlier ones.
-    fn declare_function(&mut self, name: &'a str, ty: &FunctionType, storage: Storage, range: Range) -> FuncId {
-        let known = match self.scopes[0].names.get(name) {
-            Some(Binding::Func(func)) => Some(*func),
-            _ if storage == Storage::Static => None,
-            _ => match self.externals.get(name) {
-                Some(Binding::Func(func)) => Some(*func),
-                _ => None,
-            },
-        };
-        let func = known.unwrap_or_else(|| {
-            let span = self.span(range);
-            self.funcs.push(Function { name: name.into(), params: Vec::new(), ret: None, body: None, span });
-            self.signatures.push(Signature {
-                ret: ty.ret.clone(),
-                params: ty.params.clone(),
-                vars: Vec::new(),
-                ret_parts: None,
-                variadic: ty.variadic,
-                arguments: None,
-                unspecified: ty.unspecified,
-                empty_list: false,
-                declared: true,
-            });
-            FuncId::new(self.funcs.len() - 1)
-        });
-        let signature = &mut self.signatures[func.index()];
-        if self.funcs[func.index()].body.is_none() && (signature.unspecified || !signature.declared) {
-            signature.ret = ty.ret.clone();
-            signature.params = ty.params.clone();
-            signature.unspecified = ty.unspecified;
-            signature.variadic = ty.variadic;
-            signature.declared = true;
-        }
-        self.scopes[0].names.insert(name, Binding::Func(func));
-        if storage != Storage::Static && known.is_none() {
-            self.externals.insert(name, Binding::Func(func));
-        }
-        func
     }
 
     fn edge(&mut self, src: NodeId, dst: NodeId, op: Op, range: Range) {

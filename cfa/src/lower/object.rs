@@ -196,7 +196,7 @@ impl<'a> Lower<'a> {
         }
         let Some(size) = self.size_of(&ty) else { return (Binding::Opaque(ty), Birth::Nothing) };
         let constant = self.exprs.as_const(size).and_then(|size| u64::try_from(size).ok());
-        let recursive = self.survey.is_recursive(&self.cx.name);
+        let recursive = self.survey.is_recursive(&self.cx.name, self.file);
         let repeats = self.survey.repeats(&self.cx.name, self.file, at);
         let parts = leaves(&ty, &self.records, self.machine, SMALL);
         if let Some(size) = constant

@@ -142,6 +142,7 @@ impl<'a> Lower<'a> {
     }
 
     fn named(&mut self, name: &str, range: Range) -> Lvalue {
+        self.note_reference(name, range);
         match self.lookup(name).cloned() {
             Some(Binding::Var(var, ty)) => Lvalue::new(Place::Vars(Rc::new([Slot { offset: 0, var }]), 0), ty),
             Some(Binding::Place(place, ty)) => Lvalue::new(place, ty),
@@ -154,8 +155,8 @@ impl<'a> Lower<'a> {
             }
             Some(Binding::Func(func)) => {
                 let ty = self.signatures[func.index()].function_type();
-                if let Some(why) = self.links.address(name).filter(|_| self.funcs[func.index()].body.is_none()) {
-                    return Lvalue::nowhere(why, Type::Function(ty.into()));
+                if let Some(place) = self.unallocated(name) {
+                    return Lvalue::new(place, Type::Function(ty.into()));
                 }
                 let addr = self.function_address(func);
                 Lvalue::new(Place::Memory(addr), Type::Function(ty.into()))

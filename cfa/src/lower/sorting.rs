@@ -72,7 +72,10 @@ impl<'a> Lower<'a> {
     fn only_compares(&self, compare: FuncId, known: &mut Known<'_>) -> bool {
         let (pure, functions) = self.is_pure(compare, known);
         let inside = |node: NodeId| functions.contains(&self.graph.func(node));
-        let has_body = |name: &str| self.funcs.iter().any(|func| *func.name == *name && func.body.is_some());
+        let has_body = |name: &str| {
+            let mut namesakes = self.funcs.iter().filter(|func| *func.name == *name).peekable();
+            namesakes.peek().is_some() && namesakes.all(|func| func.body.is_some())
+        };
         let calls_others = || {
             let of_library =
                 |node: NodeId| self.funcs[self.graph.func(node).index()].span.file as usize >= self.library;

@@ -174,7 +174,7 @@ impl<'a> Lower<'a> {
             return;
         }
         if &*self.cx.name == "main" {
-            if self.survey.is_recursive("main") {
+            if self.survey.is_recursive("main", self.file) {
                 self.unsupported("a function at the end of a program whose 'main' is called", range);
             }
             self.run_exit_handlers(range);

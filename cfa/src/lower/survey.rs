@@ -2,25 +2,27 @@
 //! What has to be known about the whole program before it is lowered: which variables must lie in memory because their
 //! addresses are taken, which functions call themselves, and which code may run more than once.
 //!
-//! Everything goes by names, so a name that means several things counts as all of them: there may be too many addresses,
-//! calls and repetitions, never too few.
+//! Identifiers are resolved to symbols regardless of block scopes, so a local variable also counts
+//! as the symbol that it shadows: addresses, calls and repetitions are over-approximated.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{Ast, Declarator, Expr, ExprRef, Item, LabelName, Range, Stmt, Unary};
 use crate::library::plain_name;
 use crate::scc::on_cycles;
+use crate::symbols::{SymbolKey, Symbols};
 
+use super::decl::params_of;
 use super::scan;
 
-#[derive(Default)]
 pub(super) struct Survey<'a> {
+    symbols: &'a Symbols<'a>,
     /// The names whose addresses are taken: by file and start of the function body's item, and anywhere.
     taken: FxHashMap<(usize, u32), FxHashSet<&'a str>>,
-    taken_anywhere: FxHashSet<&'a str>,
+    taken_anywhere: FxHashSet<SymbolKey<'a>>,
     /// The names that stand somewhere other than in front of an argument list.
     valued: FxHashSet<&'a str>,
-    functions: FxHashMap<&'a str, Facts>,
+    functions: FxHashMap<SymbolKey<'a>, Facts>,
     /// Disjoint ascending ranges of each file that control flow may pass again.
     cycles: Vec<Vec<Range>>,
 }
@@ -35,22 +37,29 @@ struct Facts {
 /// The calls in a function.
 #[derive(Default)]
 struct Calls<'a> {
-    callees: Vec<(&'a str, bool)>,
+    callees: Vec<(SymbolKey<'a>, bool)>,
     indirect: bool,
 }
 
 impl<'a> Survey<'a> {
-    pub(super) fn new(asts: &'a [Ast<'a>], entry: &str) -> Self {
-        let mut survey = Survey::default();
-        let mut calls: FxHashMap<&'a str, Calls<'a>> = FxHashMap::default();
+    pub(super) fn new(asts: &'a [Ast<'a>], symbols: &'a Symbols<'a>, entry: &str) -> Self {
+        let mut survey = Survey {
+            symbols,
+            taken: FxHashMap::default(),
+            taken_anywhere: FxHashSet::default(),
+            valued: FxHashSet::default(),
+            functions: FxHashMap::default(),
+            cycles: Vec::new(),
+        };
+        let mut calls: FxHashMap<SymbolKey<'a>, Calls<'a>> = FxHashMap::default();
         let mut order = Vec::new();
-        for ast in asts {
+        for (file, ast) in asts.iter().enumerate() {
             for item in &ast.items {
                 if let Item::Function { declarator, .. } = item
                     && let Some((name, _)) = declarator.name()
-                    && calls.insert(name, Calls::default()).is_none()
+                    && calls.insert(symbols.key(file, name), Calls::default()).is_none()
                 {
-                    order.push(name);
+                    order.push(symbols.key(file, name));
                 }
             }
         }
@@ -59,7 +68,7 @@ impl<'a> Survey<'a> {
             survey.cycles.push(cycles_of(ast, &functions));
             survey.scan(file, ast, &functions, &mut calls);
         }
-        survey.judge(&order, &calls, entry);
+        survey.judge(&order, &calls, symbols.key(symbols.entry().file as usize, entry));
         survey
     }
 
@@ -68,14 +77,16 @@ impl<'a> Survey<'a> {
         file: usize,
         ast: &'a Ast<'a>,
         functions: &[(Range, &'a str)],
-        calls: &mut FxHashMap<&'a str, Calls<'a>>,
+        calls: &mut FxHashMap<SymbolKey<'a>, Calls<'a>>,
     ) {
+        let symbols = self.symbols;
+        let locals = locals_of(ast, functions);
         let mut called = vec![false; ast.exprs.len()];
         // What stands for a place, but takes no address.
         let mut places = vec![false; ast.exprs.len()];
         for (expr, range) in &ast.exprs {
             let Expr::Call(callee, args) = expr else { continue };
-            let caller = function_at(functions, range.0).map(|(_, name)| name);
+            let caller = function_at(functions, range.0);
             let direct = match ast.expr(*callee) {
                 Expr::Ident(name) => {
                     called[callee.0 as usize] = true;
@@ -84,15 +95,19 @@ impl<'a> Survey<'a> {
                 _ => None,
             };
             // The compiler's `__builtin_memcpy` is the library's `memcpy`.
-            let known =
-                direct.into_iter().flat_map(|name| [name, plain_name(name)]).find(|name| calls.contains_key(name));
+            let known = direct
+                .into_iter()
+                .flat_map(|name| [symbols.key(file, name), SymbolKey { name: plain_name(name), unit: None }])
+                .find(|key| calls.contains_key(key));
             if let (Some(name), None) = (direct, known) {
                 for place in scan::places_read(ast, name, args) {
                     places[place.0 as usize] = true;
                 }
             }
             let again = within(&self.cycles[file], range.0);
-            if let Some(caller) = caller.and_then(|caller| calls.get_mut(caller)) {
+            let shadowed = caller.zip(direct).is_some_and(|((range, _), name)| locals.contains(&(range.0, name)));
+            if let Some(caller) = caller.and_then(|(_, name)| calls.get_mut(&symbols.key(file, name))) {
+                caller.indirect |= shadowed;
                 match known {
                     Some(name) => caller.callees.push((name, again)),
                     // A function without a body may call back, too; a variable of that name is a pointer.
@@ -103,12 +118,12 @@ impl<'a> Survey<'a> {
         for (at, (expr, range)) in ast.exprs.iter().enumerate() {
             match expr {
                 Expr::Ident(name) if !called[at] => {
-                    self.valued.insert(name);
+                    self.valued.extend([*name, symbols.key(file, name).name]);
                 }
                 Expr::Unary(Unary::AddrOf, arg) if !places[at] => {
                     let start = function_at(functions, range.0).map(|(range, _)| range.0);
                     for name in roots(ast, *arg) {
-                        self.taken_anywhere.insert(name);
+                        self.taken_anywhere.insert(symbols.key(file, name));
                         if let Some(start) = start {
                             self.taken.entry((file, start)).or_default().insert(name);
                         }
@@ -120,9 +135,9 @@ impl<'a> Survey<'a> {
     }
 
     /// Finds recursion and repetition.
-    fn judge(&mut self, order: &[&'a str], calls: &FxHashMap<&'a str, Calls<'a>>, entry: &str) {
-        let number: FxHashMap<&str, usize> = order.iter().enumerate().map(|(at, name)| (*name, at)).collect();
-        let indirect: Vec<usize> = (0..order.len()).filter(|at| self.valued.contains(order[*at])).collect();
+    fn judge(&mut self, order: &[SymbolKey<'a>], calls: &FxHashMap<SymbolKey<'a>, Calls<'a>>, entry: SymbolKey<'_>) {
+        let number: FxHashMap<SymbolKey<'a>, usize> = order.iter().enumerate().map(|(at, name)| (*name, at)).collect();
+        let indirect: Vec<usize> = (0..order.len()).filter(|at| self.valued.contains(order[*at].name)).collect();
         let mut callees: Vec<Vec<usize>> = Vec::new();
         // How often each function is called, and by whom.
         let mut callers: Vec<(usize, Option<usize>)> = vec![(0, None); order.len()];
@@ -147,7 +162,7 @@ impl<'a> Survey<'a> {
             let mut function = at;
             while order[function] != entry || callers[function].0 > 0 {
                 match callers[function] {
-                    (1, Some(caller)) if !recursive[function] && !self.valued.contains(order[function]) => {
+                    (1, Some(caller)) if !recursive[function] && !self.valued.contains(order[function].name) => {
                         function = caller;
                     }
                     _ => {
@@ -156,18 +171,19 @@ impl<'a> Survey<'a> {
                     }
                 }
             }
-            repeats |= recursive[at] || self.valued.contains(name);
-            self.functions.insert(name, Facts { recursive: recursive[at], repeats });
+            repeats |= recursive[at] || self.valued.contains(name.name);
+            self.functions.insert(*name, Facts { recursive: recursive[at], repeats });
         }
     }
 
-    /// Whether the address of a variable of this name is taken in the function whose definition starts there, or anywhere
-    /// if it is visible there.
-    pub(super) fn is_taken(&self, name: &str, function: Option<(usize, u32)>) -> bool {
-        match function {
-            Some(at) => self.taken.get(&at).is_some_and(|names| names.contains(name)),
-            None => self.taken_anywhere.contains(name),
-        }
+    /// Whether the address of a local variable is taken in the function with this file and offset.
+    pub(super) fn is_taken(&self, name: &str, function: (usize, u32)) -> bool {
+        self.taken.get(&function).is_some_and(|names| names.contains(name))
+    }
+
+    /// Whether the address of an object with linkage is taken anywhere.
+    pub(super) fn is_symbol_taken(&self, symbol: SymbolKey<'a>) -> bool {
+        self.taken_anywhere.contains(&symbol)
     }
 
     /// Whether a function of this name may be the value of a pointer.
@@ -176,13 +192,14 @@ impl<'a> Survey<'a> {
     }
 
     /// Whether a function may be active more than once at a time.
-    pub(super) fn is_recursive(&self, function: &str) -> bool {
-        self.functions.get(function).is_none_or(|facts| facts.recursive)
+    pub(super) fn is_recursive(&self, function: &str, file: usize) -> bool {
+        self.functions.get(&self.symbols.key(file, function)).is_none_or(|facts| facts.recursive)
     }
 
     /// Whether the code at a position of a function may run more than once.
     pub(super) fn repeats(&self, function: &str, file: usize, at: u32) -> bool {
-        self.functions.get(function).is_none_or(|facts| facts.repeats) || within(&self.cycles[file], at)
+        self.functions.get(&self.symbols.key(file, function)).is_none_or(|facts| facts.repeats)
+            || within(&self.cycles[file], at)
     }
 }
 
@@ -198,6 +215,23 @@ fn functions_of<'a>(ast: &'a Ast<'a>) -> Vec<(Range, &'a str)> {
     }
     found.sort_unstable();
     found
+}
+
+/// The parameters and block-scope objects of a file, each with the offset of its function.
+fn locals_of<'a>(ast: &'a Ast<'a>, functions: &[(Range, &'a str)]) -> FxHashSet<(u32, &'a str)> {
+    let mut declarators = Vec::new();
+    for item in &ast.items {
+        if let Item::Function { declarator, .. } = item {
+            declarators.extend(params_of(declarator).into_iter().flatten().map(|param| &param.declarator));
+        }
+    }
+    for (stmt, _) in &ast.stmts {
+        if let Stmt::Decl(decl) = stmt {
+            declarators.extend(decl.items.iter().map(|(declarator, ..)| declarator).filter(|one| !one.is_function()));
+        }
+    }
+    let names = declarators.into_iter().filter_map(Declarator::name);
+    names.filter_map(|(name, range)| Some((function_at(functions, range.0)?.0.0, name))).collect()
 }
 
 fn function_at<'a>(functions: &[(Range, &'a str)], at: u32) -> Option<(Range, &'a str)> {

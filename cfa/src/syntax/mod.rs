@@ -7,6 +7,7 @@ mod types;
 
 use crate::ast::{Ast, Decl, Expr, ExprRef, Item, LabelName, Param, Range, Stmt, StmtRef, Storage, TypeSpec};
 use crate::attributes::LayoutAttribute;
+use crate::links::Link;
 use crate::parse::Parsed;
 use crate::prepass::{LocalLabels, Refusal};
 use crate::text::{Text, identifier_at};
@@ -53,6 +54,7 @@ struct Builder<'a, 'p> {
     text: &'p Text,
     source: &'a str,
     layout: &'p [(u32, LayoutAttribute)],
+    links: &'p [(u32, Link)],
     packs: &'p [(u32, Option<u64>)],
     labels: &'p [LocalLabels],
 }
@@ -64,7 +66,17 @@ fn children<'t>(node: Node<'t>) -> Vec<Node<'t>> {
 impl<'a, 'p> Builder<'a, 'p> {
     fn new(ast: Ast<'a>, typeofs: FxHashMap<u32, TypeSpec<'a>>, parsed: &'p Parsed<'_>, source: &'a str) -> Self {
         let (layout, packs, labels) = (&parsed.layout_attributes, &parsed.packs, &parsed.labels);
-        Builder { ast, typeofs, old_style: Vec::new(), text: &parsed.text, source, layout, packs, labels }
+        Builder {
+            ast,
+            typeofs,
+            old_style: Vec::new(),
+            text: &parsed.text,
+            source,
+            layout,
+            links: &parsed.links,
+            packs,
+            labels,
+        }
     }
 
     fn range(&self, node: Node<'_>) -> Range {
@@ -131,6 +143,7 @@ impl<'a, 'p> Builder<'a, 'p> {
                 let (storage, spec) = self.specifiers(node)?;
                 self.old_style_params(node)?;
                 let declarator = self.declarator(self.required(node, "declarator")?)?;
+                self.annotate(node, [&declarator]);
                 let body = self.stmt(self.required(node, "body")?)?;
                 self.ast.items.push(Item::Function { storage, spec, declarator, body, range });
             }

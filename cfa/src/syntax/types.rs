@@ -3,6 +3,7 @@
 
 use crate::ast::{Decl, Declarator, Designator, Expr, ExprRef, Field, InitItem, Param, Storage, TypeName, TypeSpec};
 use crate::attributes::LayoutAttribute;
+use crate::links::{self, Link};
 use crate::prepass::Refusal;
 use crate::tree::Node;
 
@@ -37,7 +38,8 @@ impl<'a> Builder<'a, '_> {
         if node.kind() == "field_declaration" {
             return Ok((storage, spec));
         }
-        let all = self.own_attributes(node).into_iter().fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
+        let all =
+            self.own(node, self.layout).into_iter().fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
         // The alignment of an object is not that of its type, and `packed` belongs to structures and members.
         let aligned = all.aligned.filter(|_| node.kind() == "type_definition");
         let all = LayoutAttribute { packed: false, aligned, ..all };
@@ -45,9 +47,40 @@ impl<'a> Builder<'a, '_> {
         Ok((storage, spec))
     }
 
-    /// The attributes about layout in a declaration: not those of structures that it defines, of its parameters, and within
-    /// values.
-    fn own_attributes(&self, node: Node<'_>) -> Vec<(u32, LayoutAttribute)> {
+    /// Attaches the annotations of a declaration to its declarators. Those among the specifiers
+    /// apply to all declarators (GCC manual, "Attribute Syntax").
+    pub(super) fn annotate<'d>(&mut self, node: Node<'_>, declarators: impl IntoIterator<Item = &'d Declarator<'d>>) {
+        let mut own = self.own(node, self.links);
+        let mut commas = Vec::new();
+        for child in node.children() {
+            match child.kind() {
+                "," => commas.push(self.range(child).0),
+                "storage_class_specifier" if self.name(child).contains("inline") => {
+                    own.push((self.range(child).0, Link::Inline));
+                }
+                _ => {}
+            }
+        }
+        // The pre-pass leaves the assembler labels of block-scope functions in the tree.
+        for outer in node.children_by_field("declarator") {
+            let nested = std::iter::successors(Some(outer), |inner| inner.child_by_field("declarator"));
+            for label in nested.flat_map(Node::children).chain([outer]).filter(|n| n.kind() == "gnu_asm_expression") {
+                let (start, end) = self.range(label);
+                own.extend(links::read(self.source, &[(start as usize, end as usize)]));
+            }
+        }
+        let first = node.child_by_field("declarator").map_or(0, |first| self.range(first).0);
+        let position = |at: u32| commas.partition_point(|comma| *comma < at);
+        for (_, (name, _)) in declarators.into_iter().filter_map(Declarator::name) {
+            for (_, link) in own.iter().filter(|(at, _)| *at < first || position(*at) == position(name)) {
+                self.ast.annotations.entry(name).or_default().push(link.clone());
+            }
+        }
+    }
+
+    /// Those of `all` attributes that belong to a declaration itself, and not to a structure that
+    /// it defines, a parameter or an initialiser.
+    fn own<T: Clone>(&self, node: Node<'_>, all: &[(u32, T)]) -> Vec<(u32, T)> {
         // Attributes are blanks in the text that is parsed.
         let is_blank = |byte: &&u8| byte.is_ascii_whitespace();
         let before = self.text.bytes[..node.start_byte()].iter().rev().take_while(is_blank).count();
@@ -55,8 +88,8 @@ impl<'a> Builder<'a, '_> {
         // What is behind a semicolon or a body belongs to the next declaration.
         let open = matches!(node.kind(), "parameter_declaration" | "type_descriptor");
         let end = if open { self.behind(node) } else { self.range(node).1 };
-        let first = self.layout.partition_point(|(at, _)| *at < start);
-        let inside: Vec<_> = self.layout[first..].iter().take_while(|(at, _)| *at < end).copied().collect();
+        let first = all.partition_point(|(at, _)| *at < start);
+        let inside: Vec<_> = all[first..].iter().take_while(|(at, _)| *at < end).cloned().collect();
         if inside.is_empty() {
             return inside;
         }
@@ -110,6 +143,7 @@ impl<'a> Builder<'a, '_> {
                 _ => items.push((self.declarator(declarator)?, None, range)),
             }
         }
+        self.annotate(node, items.iter().map(|(declarator, ..)| declarator));
         Ok(Decl { storage, spec, items })
     }
 
@@ -258,7 +292,7 @@ impl<'a> Builder<'a, '_> {
                 }
             }
             let mut attributes = vec![LayoutAttribute::default(); declarators.len().max(1)];
-            for (at, found) in self.own_attributes(node) {
+            for (at, found) in self.own(node, self.layout) {
                 // In front of the first declarator it is about all of them.
                 match starts.iter().rposition(|(start, _)| *start <= at) {
                     Some(last) => {
@@ -333,7 +367,8 @@ impl<'a> Builder<'a, '_> {
 
     pub(super) fn type_name(&mut self, node: Node<'_>) -> Result<TypeName<'a>, Refusal> {
         let spec = self.type_spec(self.required(node, "type")?)?;
-        let all = self.own_attributes(node).into_iter().fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
+        let all =
+            self.own(node, self.layout).into_iter().fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
         let spec = attributed(spec, LayoutAttribute { packed: false, ..all }, has_plain_declarator(node));
         let declarator = match node.child_by_field("declarator") {
             Some(declarator) => self.declarator(declarator)?,
