@@ -6,6 +6,7 @@ use rustc_hash::FxHashMap;
 
 use crate::attributes::LayoutAttribute;
 use crate::links::Link;
+use crate::qualifiers::Qualifiers;
 
 /// Position of an expression in [`Ast::exprs`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -130,6 +131,8 @@ pub(crate) enum TypeSpec<'a> {
         /// The least alignment of the whole in bytes that an attribute asks for.
         align: Option<u64>,
     },
+    /// A type with `volatile` or `_Atomic`.
+    Qualified(Box<TypeSpec<'a>>, Qualifiers),
     /// A type whose attribute says how wide or how aligned its values are.
     Attributed(Box<TypeSpec<'a>>, LayoutAttribute),
     Enum {
@@ -146,6 +149,12 @@ pub(crate) enum TypeSpec<'a> {
     Unknown(&'static str),
 }
 
+impl TypeSpec<'_> {
+    pub(crate) fn unqualified(&self) -> &Self {
+        if let TypeSpec::Qualified(spec, _) = self { spec.unqualified() } else { self }
+    }
+}
+
 #[derive(Clone, Debug)]
 pub(crate) struct Field<'a> {
     pub(crate) spec: TypeSpec<'a>,
@@ -153,6 +162,8 @@ pub(crate) struct Field<'a> {
     pub(crate) declarators: Vec<(Declarator<'a>, Option<ExprRef>)>,
     /// What attributes say about the members, which are as many as declarators, or one.
     pub(crate) attributes: Vec<LayoutAttribute>,
+    /// The operands of `_Alignas`; a type `T` appears as `_Alignof(T)`.
+    pub(crate) alignas: Vec<ExprRef>,
     /// Whether no attribute changes its layout.
     pub(crate) plain: bool,
 }
@@ -160,7 +171,7 @@ pub(crate) struct Field<'a> {
 impl Field<'_> {
     /// Whether an attribute asks for an alignment of a member.
     pub(crate) fn is_aligned(&self) -> bool {
-        self.attributes.iter().any(|attribute| attribute.aligned.is_some())
+        !self.alignas.is_empty() || self.attributes.iter().any(|attribute| attribute.aligned.is_some())
     }
 }
 
@@ -168,7 +179,7 @@ impl Field<'_> {
 pub(crate) enum Declarator<'a> {
     Name(&'a str, Range),
     Abstract,
-    Pointer(Box<Declarator<'a>>),
+    Pointer(Box<Declarator<'a>>, Qualifiers),
     Array(Box<Declarator<'a>>, Option<ExprRef>),
     Function(Box<Declarator<'a>>, Vec<Param<'a>>, bool),
 }
@@ -179,7 +190,9 @@ impl<'a> Declarator<'a> {
         match self {
             Declarator::Name(name, range) => Some((name, *range)),
             Declarator::Abstract => None,
-            Declarator::Pointer(inner) | Declarator::Array(inner, _) | Declarator::Function(inner, ..) => inner.name(),
+            Declarator::Pointer(inner, _) | Declarator::Array(inner, _) | Declarator::Function(inner, ..) => {
+                inner.name()
+            }
         }
     }
 
@@ -188,7 +201,7 @@ impl<'a> Declarator<'a> {
         match self {
             Declarator::Name(..) | Declarator::Abstract => false,
             Declarator::Array(_, Some(_)) => true,
-            Declarator::Pointer(inner) | Declarator::Array(inner, None) | Declarator::Function(inner, ..) => {
+            Declarator::Pointer(inner, _) | Declarator::Array(inner, None) | Declarator::Function(inner, ..) => {
                 inner.has_length()
             }
         }
@@ -199,7 +212,7 @@ impl<'a> Declarator<'a> {
         match self {
             Declarator::Name(..) | Declarator::Abstract => false,
             Declarator::Function(inner, ..) if matches!(**inner, Declarator::Name(..)) => true,
-            Declarator::Pointer(inner) | Declarator::Array(inner, _) | Declarator::Function(inner, ..) => {
+            Declarator::Pointer(inner, _) | Declarator::Array(inner, _) | Declarator::Function(inner, ..) => {
                 inner.is_function()
             }
         }

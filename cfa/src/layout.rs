@@ -3,6 +3,7 @@
 //! (section 3.1 of both supplements), including bit-fields. Attributes that change a layout make it unknown.
 
 use crate::ir::{FloatTy, IntTy};
+use crate::qualifiers::Qualification;
 use crate::types::{MachineModel, Type};
 
 /// A structure or union.
@@ -20,6 +21,7 @@ pub(crate) struct Record {
 pub(crate) struct Member {
     pub(crate) name: Option<String>,
     pub(crate) ty: Type,
+    pub(crate) qualification: Qualification,
     /// The width of a bit-field.
     pub(crate) width: Option<u32>,
     /// Where it begins, in bits from the start of the record; 0 if the layout is not known.
@@ -34,6 +36,44 @@ pub(crate) struct Member {
 pub(crate) struct Layout {
     pub(crate) size: u64,
     pub(crate) align: u64,
+    preferred: u64,
+    /// Whether `aligned` or `_Alignas` applies to the record or something within it.
+    user_aligned: bool,
+}
+
+/// The alignments of a type in bytes. They differ on i386, which aligns 8-byte scalars to 4 bytes
+/// within structures.
+#[derive(Clone, Copy)]
+pub(crate) struct Alignment {
+    /// That of a member: `_Alignof`.
+    pub(crate) required: u64,
+    /// That of a complete object: `__alignof__`.
+    pub(crate) preferred: u64,
+}
+
+/// The alignments of a type as in gcc 11 and later; `atomic` refers to the elements of an array.
+pub(crate) fn alignment(ty: &Type, atomic: bool, records: &[Record], machine: MachineModel) -> Option<Alignment> {
+    let element = ty.innermost_element();
+    let (size, required) = size_align(element, records, machine)?;
+    let preferred = match element {
+        // gcc aligns an array like one of non-atomic elements, but exempts it from the i386 limit.
+        _ if atomic && element == ty && matches!(size, 2 | 4 | 8 | 16) => size,
+        Type::Record(index) => records[*index].layout?.preferred,
+        _ if size == 8 => size,
+        _ => required,
+    };
+    Some(Alignment { required: if atomic { preferred } else { required }, preferred })
+}
+
+/// Whether gcc for i386 gives a type a scalar machine mode, or ignores it for being empty.
+fn has_scalar_mode(ty: &Type, records: &[Record]) -> bool {
+    match (size_align(ty, records, MachineModel::Ilp32), ty) {
+        (Some((1 | 2 | 4 | 8, _)), Type::Array(element, _)) => has_scalar_mode(element, records),
+        (Some((1 | 2 | 4 | 8, _)), Type::Record(index)) => {
+            records[*index].members.iter().flatten().all(|member| has_scalar_mode(&member.ty, records))
+        }
+        (extent, _) => matches!(extent, Some((0 | 1 | 2 | 4 | 8, _))),
+    }
 }
 
 /// A scalar part of a type: a member, an array element, or the bytes of a small union.
@@ -57,12 +97,20 @@ pub(crate) fn lay_out(
     machine: MachineModel,
 ) -> Option<Layout> {
     let (mut end, mut align, mut largest) = (0u64, least.unwrap_or(1) * 8, 0u64);
-    for member in members {
-        let (size, member_align) = match &member.ty {
+    let mut user_aligned = least.is_some();
+    for member in &mut *members {
+        let size = match &member.ty {
             // A flexible array member has no size.
-            Type::Array(element, None) => (0, size_align(element, records, machine)?.1),
-            ty => size_align(ty, records, machine)?,
+            Type::Array(_, None) => 0,
+            ty => size_align(ty, records, machine)?.0,
         };
+        let natural = alignment(&member.ty, member.qualification.top().atomic, records, machine)?;
+        let member_align = natural.required;
+        user_aligned |=
+            member.aligned.is_some_and(|asked| asked >= natural.preferred || member.packed || pack.is_some());
+        if let Type::Record(index) = member.ty.innermost_element() {
+            user_aligned |= records[*index].layout?.user_aligned;
+        }
         let pack = if member.packed { Some(1) } else { pack };
         let limited = pack.map_or(member_align, |pack| member_align.min(pack));
         let limited = limited.max(member.aligned.unwrap_or(1));
@@ -98,7 +146,13 @@ pub(crate) fn lay_out(
         }
         largest = largest.max(end);
     }
-    Some(Layout { size: largest.checked_next_multiple_of(align.max(8))? / 8, align: align.max(8) / 8 })
+    let (size, preferred) = (largest.checked_next_multiple_of(align.max(8))? / 8, align.max(8) / 8);
+    // The i386 limit also applies to records that gcc treats as 8-byte scalars.
+    let limited = machine == MachineModel::Ilp32
+        && size == 8
+        && !user_aligned
+        && members.iter().all(|member| has_scalar_mode(&member.ty, records));
+    Some(Layout { size, align: if limited { preferred.min(4) } else { preferred }, preferred, user_aligned })
 }
 
 /// Size and alignment in bytes; none if not known or not constant.
@@ -196,7 +250,7 @@ fn add_leaves(
             let layout = record.layout?;
             if is_blob(record) {
                 let whole = matches!(layout.size, 1 | 2 | 4 | 8);
-                let unit = if whole { layout.size } else { layout.align };
+                let unit = if whole { layout.size } else { layout.align.min(8) };
                 if layout.size / unit.max(1) > limit as u64 {
                     return None;
                 }

@@ -206,6 +206,11 @@ pub(crate) fn string(text: &str) -> Option<(Vec<i128>, IntTy)> {
             rest = comment.split_once("*/")?.1.trim_start();
             continue;
         }
+        // A comment or line marker between adjacent literals.
+        if rest.starts_with("//") || rest.starts_with('#') {
+            rest = rest.split_once('\n')?.1.trim_start();
+            continue;
+        }
         let (prefix, body) = rest.split_once('"')?;
         let length = end_of_string(body)?;
         match prefix.trim_end() {
@@ -261,10 +266,15 @@ fn characters(text: &str, bits: u32) -> Option<Vec<i128>> {
     };
     let mut at = 0;
     while at < text.len() {
-        let c = text[at..].chars().next()?;
-        if c != '\\' {
-            add(&mut units, c);
-            at += c.len_utf8();
+        let plain = text[at..].split('\\').next()?;
+        if !plain.is_empty() {
+            let bytes = crate::encoding::encode(plain);
+            match bits {
+                8 => units.extend(bytes.into_iter().map(i128::from)),
+                // gcc rejects wide literals that are not UTF-8.
+                _ => str::from_utf8(&bytes).ok()?.chars().for_each(|c| add(&mut units, c)),
+            }
+            at += plain.len();
             continue;
         }
         let rest = text.as_bytes().get(at + 1..)?;

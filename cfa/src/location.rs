@@ -3,6 +3,8 @@
 
 use std::fmt;
 
+use crate::encoding::escaped_byte;
+
 /// A place in a source file.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Location {
@@ -24,6 +26,8 @@ impl fmt::Display for Location {
 #[derive(Clone, Debug)]
 pub struct LineTable {
     starts: Vec<u32>,
+    /// The offsets of escape characters, which take four bytes in the text and one in the file.
+    escapes: Vec<usize>,
     /// The lines behind line markers: from which line of the text on (counted from 0) they are those of a file, and the
     /// number of the first one there.
     markers: Vec<(usize, u32, String)>,
@@ -41,14 +45,16 @@ impl LineTable {
             Some((line + 1, number, file))
         };
         let markers = if line_markers { text.lines().enumerate().filter_map(marked).collect() } else { Vec::new() };
-        Self { starts, markers }
+        let escapes = text.match_indices(|c| escaped_byte(c).is_some()).map(|(at, _)| at).collect();
+        Self { starts, escapes, markers }
     }
 
     /// Line and column of a byte, both from 1, and the file if a line marker tells it. The column is that of the text, which
     /// the expansion of macros may have changed.
     pub fn place(&self, at: u32) -> (Option<&str>, u32, u32) {
         let line = self.starts.partition_point(|start| *start <= at) - 1;
-        let column = at - self.starts[line] + 1;
+        let in_file = |at: u32| at - 3 * self.escapes.partition_point(|escape| escape + 4 <= at as usize) as u32;
+        let column = in_file(at) - in_file(self.starts[line]) + 1;
         let number = |line: usize| u32::try_from(line).expect("fewer lines than bytes");
         let marker = self.markers.partition_point(|(first, ..)| *first <= line);
         match marker.checked_sub(1).map(|marker| &self.markers[marker]) {

@@ -75,7 +75,7 @@ impl Writer<'_> {
                     .map(|(name, value)| format!("{name}={} ", value.map_or(String::new(), |value| self.expr(value))));
                 format!("enum {}{{{}}}", tag.unwrap_or(""), items.collect::<String>())
             }
-            TypeSpec::Attributed(spec, _) => self.spec(spec),
+            TypeSpec::Attributed(spec, _) | TypeSpec::Qualified(spec, _) => self.spec(spec),
             TypeSpec::TypeofValue(value) => format!("Typeof({})", self.expr(*value)),
             TypeSpec::TypeofType(name) => self.type_name(name),
             TypeSpec::Unknown(_) => "?".to_owned(),
@@ -90,7 +90,7 @@ impl Writer<'_> {
         match declarator {
             Declarator::Name(name, _) => ((*name).to_owned(), base),
             Declarator::Abstract => (String::new(), base),
-            Declarator::Pointer(inner) => self.declared(format!("*({base})"), inner),
+            Declarator::Pointer(inner, _) => self.declared(format!("*({base})"), inner),
             Declarator::Array(inner, size) => {
                 let size = size.map_or(String::new(), |size| self.expr(size));
                 self.declared(format!("[{size}]({base})"), inner)

@@ -307,6 +307,10 @@ impl Scanner<'_> {
 
     fn number(&mut self) {
         let start = self.at;
+        // tree-sitter-c makes an adjacent sign part of the literal, and reads `-1[p]` as `(-1)[p]`.
+        if matches!(self.previous, Token::Other(b'+' | b'-', sign) if sign + 1 == start) {
+            self.edits.replace(Self::offset(start), Self::offset(start), " ");
+        }
         while is_word(self.peek(0))
             || self.peek(0) == b'.'
             || (matches!(self.peek(0), b'+' | b'-')
@@ -326,7 +330,7 @@ impl Scanner<'_> {
     }
 
     fn is_word(&self, token: Token, words: &[&[u8]]) -> bool {
-        matches!(token, Token::Word(start, end) if words.contains(&&self.src[start..end]))
+        matches!(token, Token::Word(start, end) if words.contains(&&self.src[start..end]) || words.contains(&self.base[start..end].trim_ascii_end()))
     }
 
     fn punctuation(&mut self, byte: u8) -> Result<(), Refusal> {
@@ -515,20 +519,9 @@ impl Scanner<'_> {
                 }
                 return Ok(());
             }
-            b"_Alignas" | b"alignas" => {
-                if let Some(close) = self.group(end)? {
-                    let text = format!("((aligned{}))", String::from_utf8_lossy(&self.src[end..close]));
-                    // Types and what else is no number is left to the syntax tree, which refuses it.
-                    if let Some(found) = LayoutAttribute::read(&text).filter(|found| !found.other) {
-                        self.layout_attributes.push((Self::offset(start), found));
-                        self.blank(start, close);
-                        self.at = close;
-                        return Ok(());
-                    }
-                }
-            }
-            b"__extension__" | b"__const" | b"__const__" | b"__volatile" | b"__volatile__" | b"__restrict"
-            | b"__restrict__" | b"restrict" | b"_Thread_local" => {
+            b"__volatile" | b"__volatile__" => self.overwrite(start, end, b"volatile"),
+            b"__extension__" | b"__const" | b"__const__" | b"__restrict" | b"__restrict__" | b"restrict"
+            | b"_Thread_local" => {
                 self.blank(start, end);
                 return Ok(());
             }
@@ -560,7 +553,9 @@ impl Scanner<'_> {
             b"goto" => self.computed_goto(start, end),
             b"__label__" => return self.local_labels(start, end),
             b"typedef" => self.typedef_at = Some(self.open.len()),
-            b"typeof" | b"__typeof" | b"__typeof__" => {
+            // Without a declarator, the specifier `_Atomic(T)` means the same as the qualifier.
+            b"_Atomic" if self.unwrap_words(end)? => {}
+            b"typeof" | b"__typeof" | b"__typeof__" | b"_Atomic" => {
                 if let Some(close) = self.group(end)? {
                     self.typeofs.push((start, end, close));
                     self.overwrite(start, close, b"int");
@@ -599,6 +594,18 @@ impl Scanner<'_> {
         }
         self.push(Token::Word(start, end));
         Ok(())
+    }
+
+    /// Removes the parentheses after `from` if they contain only words; returns whether it did.
+    fn unwrap_words(&mut self, from: usize) -> Result<bool, Refusal> {
+        let Some(close) = self.group(from)? else { return Ok(false) };
+        let open = close - self.src[from..close].trim_ascii_start().len();
+        let plain = self.src[open + 1..close - 1].iter().all(|byte| is_word(*byte) || byte.is_ascii_whitespace());
+        if plain {
+            self.blank(open, open + 1);
+            self.blank(close - 1, close);
+        }
+        Ok(plain)
     }
 
     /// Whether a name is declared by a storage class or qualifier without a type: `static x = 1;`.

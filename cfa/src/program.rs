@@ -17,7 +17,7 @@ use crate::types::MachineModel;
 pub struct Source {
     /// Its name for messages.
     pub name: String,
-    /// Its text: preprocessed C.
+    /// Its text: preprocessed C, as [`crate::encoding::decode`] gives it.
     pub text: String,
 }
 

@@ -436,7 +436,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
             let is_cast = above.kind() == "cast_expression";
             let product =
                 parent.child_by_field("declarator").is_some_and(|d| d.kind() == "abstract_pointer_declarator");
-            if product && (is_cast || above.kind() == "sizeof_expression") {
+            if product && (is_cast || matches!(above.kind(), "sizeof_expression" | "alignas_qualifier")) {
                 // `(a * (b))`: an operand of `*` is promoted anyway, so a sign changes nothing.
                 return self.edit(node, start, start, "+");
             }
@@ -447,7 +447,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
                 self.edit(node, open, open + 1, " ")?;
                 return self.edit(node, close, close + 1, " ");
             }
-            if above.kind() == "sizeof_expression" {
+            if matches!(above.kind(), "sizeof_expression" | "alignas_qualifier") {
                 self.edit(node, start, start, "(")?;
                 return self.edit(node, end, end, ")");
             }

@@ -107,6 +107,14 @@ impl Type {
         }
     }
 
+    /// The type without its outer array derivations.
+    pub(crate) fn innermost_element(&self) -> &Type {
+        match self {
+            Type::Array(element, _) | Type::Vla(element, _) => element.innermost_element(),
+            ty => ty,
+        }
+    }
+
     pub(crate) fn is_float(&self) -> bool {
         matches!(self, Type::Float(..))
     }

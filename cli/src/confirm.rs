@@ -57,7 +57,8 @@ impl Folder {
 
     fn file(&self, name: &str, text: &str) -> Result<PathBuf, String> {
         let path = self.0.join(name);
-        fs::write(&path, text).map_err(|error| format!("cannot write {}: {error}", path.display()))?;
+        fs::write(&path, cfa::encoding::encode(text))
+            .map_err(|error| format!("cannot write {}: {error}", path.display()))?;
         Ok(path)
     }
 }

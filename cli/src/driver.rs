@@ -203,14 +203,10 @@ pub(crate) fn input(args: &Args, config: &Config) -> Result<Input, String> {
 
 pub(crate) fn read(path: &Path) -> Result<String, String> {
     let bytes = fs::read(path).map_err(|error| format!("cannot read {}: {error}", path.display()))?;
-    match String::from_utf8(bytes) {
-        Ok(text) => Ok(text),
-        // Comments and strings in old encodings; every byte becomes one character outside of ASCII.
-        Err(error) if !error.as_bytes().contains(&0) => {
-            Ok(error.as_bytes().iter().map(|&byte| if byte.is_ascii() { byte as char } else { '?' }).collect())
-        }
-        Err(_) => Err(format!("{} is a binary file, not a C program", path.display())),
+    if bytes.contains(&0) && str::from_utf8(&bytes).is_err() {
+        return Err(format!("{} is a binary file, not a C program", path.display()));
     }
+    Ok(cfa::encoding::decode(&bytes))
 }
 
 /// Prints lines to standard output; a closed pipe or full disk is an error.

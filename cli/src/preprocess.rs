@@ -18,7 +18,7 @@ pub fn run(path: &Path, lp64: bool) -> Result<String, String> {
             Err(error) => return Err(format!("cannot run {compiler}: {error}")),
         };
         if output.status.success() {
-            return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
+            return Ok(cfa::encoding::decode(&output.stdout));
         }
         let messages = String::from_utf8_lossy(&output.stderr);
         let first = messages.lines().find(|line| line.contains("error:")).or_else(|| messages.lines().next());

@@ -118,7 +118,7 @@ fn find_statement(program: &Program, at: &At) -> Option<(usize, usize)> {
     let start: usize = text.split_inclusive('\n').take(line).map(str::len).sum();
     let whole = text[start..].lines().next()?;
     let column = match at.column {
-        Some(column) => usize::try_from(column).ok()?.checked_sub(1)?,
+        Some(column) => cfa::encoding::text_offset(whole, usize::try_from(column).ok()?.checked_sub(1)?),
         None => whole.len() - whole.trim_start().len(),
     };
     let offset = start + column;

@@ -12,6 +12,8 @@ use super::Lower;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Assumption {
+    Volatile,
+    EnumeratorIsInt,
     UndefinedWeak(String),
     ExternalDefinition(String),
 }
@@ -19,6 +21,11 @@ pub(super) enum Assumption {
 impl fmt::Display for Assumption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::Volatile => f.write_str("volatile objects are changed only by the program"),
+            Self::EnumeratorIsInt => f.write_str(
+                "an enumeration constant that fits into int has type int even if others of its enumeration do not, \
+                 as in gcc 12 and unlike C23 and gcc 14",
+            ),
             Self::UndefinedWeak(name) => {
                 write!(f, "no library defines the weak symbol '{name}', so its address is null")
             }

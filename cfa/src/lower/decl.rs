@@ -6,7 +6,7 @@ use crate::attributes::{LayoutAttribute, Mode};
 use crate::ids::ExprId;
 use crate::ir::{HavocOrigin, IntTy, Op, Scope as VarScope};
 use crate::layout::{Member, Record, lay_out, size_align};
-use crate::types::{FunctionType, Type, int, keyword_type, named_type};
+use crate::types::{FunctionType, Type, keyword_type, named_type};
 
 use super::place::{Place, Slot};
 use super::{Binding, Init, Lower, Rank, Tag, Val};
@@ -18,6 +18,7 @@ impl<'a> Lower<'a> {
         for (declarator, init, range) in &decl.items {
             let Some((name, name_range)) = declarator.name() else { continue };
             let ty = self.declarator_type(base.clone(), declarator);
+            self.qualify(&decl.spec, declarator, *init);
             match (decl.storage, ty) {
                 (Storage::Typedef, ty) => self.bind(name, Binding::Typedef(ty), Some(name_range.1)),
                 (storage, Type::Function(ty)) => {
@@ -30,7 +31,7 @@ impl<'a> Lower<'a> {
 
     /// The type that the specifiers of a declaration mean.
     fn declared_type(&mut self, decl: &'a Decl<'a>) -> Type {
-        match (&decl.spec, decl.items.as_slice()) {
+        match (decl.spec.unqualified(), decl.items.as_slice()) {
             (TypeSpec::Name("__auto_type"), [(_, Some(init), _)]) => self.type_of(*init).decayed(),
             // Without a type it is `int`, and since C23 that of the value.
             (TypeSpec::Name("auto"), [(_, Some(init), _)]) if self.type_of(*init).decayed() == Type::INT => Type::INT,
@@ -48,7 +49,7 @@ impl<'a> Lower<'a> {
         };
         for item in &self.ast().items {
             let (Item::Decl(Decl { spec, .. }) | Item::Function { spec, .. }) = item;
-            if let TypeSpec::Record { union, tag: Some(other), fields: Some(fields), pack, align } = spec
+            if let TypeSpec::Record { union, tag: Some(other), fields: Some(fields), pack, align } = spec.unqualified()
                 && *other == tag
                 && self.records[index].union == *union
             {
@@ -179,6 +180,7 @@ impl<'a> Lower<'a> {
         for (declarator, init, range) in &decl.items {
             let Some((name, name_range)) = declarator.name() else { continue };
             let ty = self.declarator_type(base.clone(), declarator);
+            self.qualify(&decl.spec, declarator, *init);
             match (decl.storage, ty) {
                 (Storage::Typedef, ty) => self.bind(name, Binding::Typedef(ty), Some(name_range.1)),
                 (storage, Type::Function(ty)) => {
@@ -249,8 +251,12 @@ impl<'a> Lower<'a> {
             }
             TypeSpec::Attributed(spec, attribute) => {
                 let ty = self.spec_type(spec);
+                if attribute.aligned.is_some() && self.spec_qualification(spec).top().atomic {
+                    return Type::Unknown("value of an atomic type with an attribute");
+                }
                 self.attributed(ty, *attribute)
             }
+            TypeSpec::Qualified(spec, _) => self.spec_type(spec),
             TypeSpec::Enum { tag, items, plain } => self.enumeration(*tag, items.as_deref(), *plain),
         }
     }
@@ -275,7 +281,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    fn find_tag(&self, name: &str) -> Option<&Tag> {
+    pub(super) fn find_tag(&self, name: &str) -> Option<&Tag> {
         self.scopes.iter().rev().find_map(|scope| scope.tags.get(name))
     }
 
@@ -313,10 +319,26 @@ impl<'a> Lower<'a> {
             for field in fields {
                 let base = self.spec_type(&field.spec);
                 plain &= field.plain;
-                let asked = |at: usize| field.attributes.get(at).copied().unwrap_or_default();
-                if field.declarators.is_empty() {
+                let qualification = self.spec_qualification(&field.spec);
+                let mut alignas = None;
+                for operand in &field.alignas {
+                    match self.constant_value(*operand).and_then(|bytes| u32::try_from(bytes).ok()) {
+                        Some(0) => {}
+                        Some(bytes) if bytes.is_power_of_two() => alignas = alignas.max(Some(u64::from(bytes))),
+                        _ => plain = false,
+                    }
+                }
+                let asked = |at: usize| {
+                    let attribute = field.attributes.get(at).copied().unwrap_or_default();
+                    LayoutAttribute { aligned: attribute.aligned.max(alignas), ..attribute }
+                };
+                // Only an untagged structure or union is an anonymous member (C17 6.7.2.1p13).
+                if field.declarators.is_empty()
+                    && matches!(field.spec.unqualified(), TypeSpec::Record { tag: None, .. })
+                {
                     let (packed, aligned) = (asked(0).packed, asked(0).aligned);
-                    members.push(Member { name: None, ty: base.clone(), width: None, bit: 0, packed, aligned });
+                    let (ty, qualification) = (base.clone(), qualification.clone());
+                    members.push(Member { name: None, ty, qualification, width: None, bit: 0, packed, aligned });
                 }
                 for (at, (declarator, width)) in field.declarators.iter().enumerate() {
                     let ty = self.declarator_type(base.clone(), declarator);
@@ -332,72 +354,14 @@ impl<'a> Lower<'a> {
                         }
                     };
                     let (packed, aligned) = (asked(at).packed, asked(at).aligned);
-                    members.push(Member { name, ty, width, bit: 0, packed, aligned });
+                    let qualification = qualification.clone().derive(declarator);
+                    members.push(Member { name, ty, qualification, width, bit: 0, packed, aligned });
                 }
             }
             let layout = lay_out(&mut members, union, (pack, align), &self.records, self.machine).filter(|_| plain);
             self.records[index] = Record { union, members: Some(members), layout };
         }
         Type::Record(index)
-    }
-
-    /// An enumeration as gcc sees it: `unsigned int` unless there are negative values, wider types only where needed. What
-    /// an attribute makes of its type is not known.
-    fn enumeration(
-        &mut self,
-        tag: Option<&'a str>,
-        items: Option<&'a [(&'a str, Option<ExprRef>)]>,
-        plain: bool,
-    ) -> Type {
-        let Some(items) = items else {
-            let known = tag.and_then(|tag| match self.find_tag(tag) {
-                Some(Tag::Enum(ty)) => Some(ty.clone()),
-                _ => None,
-            });
-            return known.unwrap_or(int(32, false));
-        };
-        let mut next = 0i128;
-        let (mut least, mut greatest) = (0i128, 0i128);
-        let mut names = Vec::new();
-        let mut broken = false;
-        for (name, value) in items {
-            if let Some(value) = value {
-                match self.constant_value(*value) {
-                    Some(value) => next = value,
-                    None => broken = true,
-                }
-            }
-            least = least.min(next);
-            greatest = greatest.max(next);
-            names.push((*name, next));
-            // Later items may use this one, with its own type.
-            let ty = if IntTy::INT.wrap(next) == next { Type::INT } else { int(64, next <= i128::from(i64::MAX)) };
-            self.bind(name, Binding::Const(next, ty), None);
-            next += 1;
-        }
-        let candidates = [(32, false), (32, true), (64, false), (64, true)];
-        let ty = candidates
-            .into_iter()
-            .map(|(bits, signed)| IntTy { bits, signed })
-            .find(|ty: &IntTy| IntTy::min(*ty) <= least && greatest <= IntTy::max(*ty) && (least < 0) == ty.signed);
-        let ty = match ty {
-            Some(ty) if !broken => Type::Int(ty),
-            _ => Type::Unknown("enumeration"),
-        };
-        for (name, value) in names {
-            let fits = IntTy::INT.wrap(value) == value;
-            let binding = match &ty {
-                Type::Int(_) if fits => Binding::Const(value, Type::INT),
-                Type::Int(_) => Binding::Const(value, ty.clone()),
-                _ => Binding::Opaque(Type::Unknown("enumeration")),
-            };
-            self.bind(name, binding, None);
-        }
-        let ty = if plain { ty } else { Type::Unknown("value of an enumeration with an attribute") };
-        if let Some(tag) = tag {
-            self.scopes.last_mut().expect("there is a scope").tags.insert(tag, Tag::Enum(ty.clone()));
-        }
-        ty
     }
 
     /// The value of a constant expression.
@@ -412,7 +376,7 @@ impl<'a> Lower<'a> {
     pub(super) fn declarator_type(&mut self, base: Type, declarator: &'a Declarator<'a>) -> Type {
         match declarator {
             Declarator::Name(..) | Declarator::Abstract => base,
-            Declarator::Pointer(inner) => self.declarator_type(Type::Pointer(base.into()), inner),
+            Declarator::Pointer(inner, _) => self.declarator_type(Type::Pointer(base.into()), inner),
             Declarator::Array(inner, size) => {
                 let ty = match size {
                     Some(size) => self.array_type(base, *size),
@@ -512,7 +476,7 @@ pub(super) fn params_of<'d, 'a>(declarator: &'d Declarator<'a>) -> Option<&'d [P
             Declarator::Name(..) => Some(params),
             inner => params_of(inner),
         },
-        Declarator::Pointer(inner) | Declarator::Array(inner, _) => params_of(inner),
+        Declarator::Pointer(inner, _) | Declarator::Array(inner, _) => params_of(inner),
         Declarator::Name(..) | Declarator::Abstract => None,
     }
 }

@@ -5,7 +5,6 @@
 use crate::ast::{Binary, Designator, Expr, ExprRef, Range, TypeName, Unary};
 use crate::ids::{ExprId, VarId};
 use crate::ir::{IntTy, Op, Scope as VarScope, UnOp};
-use crate::layout::size_align;
 use crate::literals::{self, Number};
 use crate::types::{Type, promote};
 
@@ -18,6 +17,7 @@ impl<'a> Lower<'a> {
     pub(super) fn value(&mut self, at: ExprRef) -> Val {
         let value = self.evaluate(at);
         self.memory.note_type(&value);
+        self.note_access(at, &value);
         value
     }
 
@@ -62,23 +62,11 @@ impl<'a> Lower<'a> {
                 }
                 self.sizeof(&ty, range)
             }
-            Expr::SizeofType(name) | Expr::AlignofType(name) => {
+            Expr::SizeofType(name) => {
                 let ty = self.sized_type(name);
-                if matches!(self.ast().expr(at), Expr::SizeofType(_)) {
-                    return self.sizeof(&ty, name.range);
-                }
-                match size_align(&ty, &self.records, self.machine) {
-                    // GNU's operator tells how single objects are aligned, on 32-bit machines better than in structures.
-                    Some((_, 4))
-                        if self.sources[self.file].text[range.0 as usize..].starts_with("__alignof")
-                            && is_scalar_of_8_bytes(&ty) =>
-                    {
-                        self.constant(8, Type::Int(self.machine.size_type()))
-                    }
-                    Some((_, align)) => self.constant(i128::from(align), Type::Int(self.machine.size_type())),
-                    None => self.refused(format!("alignment of a {}", ty.describe()), range),
-                }
+                self.sizeof(&ty, name.range)
             }
+            Expr::AlignofType(name) => self.align_of(at, name),
             Expr::Offsetof(name, path) => self.offset_of(name, path, range),
             Expr::Index(table, index) => match self.character(*table, index, range) {
                 Some(value) => value,
@@ -103,6 +91,7 @@ impl<'a> Lower<'a> {
         match self.ast().expr(at) {
             Expr::Update { increment, prefix, target } => {
                 self.update(*increment, *prefix, *target, self.expr_range(at), false);
+                self.note_access(at, &Val::Void);
             }
             Expr::Comma(parts) => {
                 for part in parts {
@@ -227,7 +216,10 @@ impl<'a> Lower<'a> {
     fn identifier(&mut self, at: ExprRef, name: &str, range: Range) -> Val {
         match self.lookup(name).cloned() {
             Some(Binding::Var(var, ty)) => self.read(var, &ty),
-            Some(Binding::Const(value, ty)) => self.constant(value, ty),
+            Some(Binding::Const(value, ty)) => {
+                self.note_enumerator(at, name);
+                self.constant(value, ty)
+            }
             Some(Binding::Place(..) | Binding::Opaque(_) | Binding::Func(_)) => {
                 let lvalue = self.lvalue(at);
                 self.rvalue(lvalue, range)
@@ -690,16 +682,6 @@ impl Val {
             Val::Int(expr, ty) => (expr, ty),
             Val::Aggregate(..) | Val::Opaque(..) | Val::Void => unreachable!("made as an integer"),
         }
-    }
-}
-
-/// Whether a type, or that of the elements of an array, is `long long`, `double` or the like.
-fn is_scalar_of_8_bytes(ty: &Type) -> bool {
-    match ty {
-        Type::Int(ty) => ty.bits == 64,
-        Type::Float(size, _) => *size == 8,
-        Type::Array(element, _) => is_scalar_of_8_bytes(element),
-        _ => false,
     }
 }
 

@@ -229,7 +229,7 @@ impl<'a> Lower<'a> {
         if init.is_none() && matches!(ty, Type::Array(_, None)) {
             ty = self.completed_later(name, ty, storage);
         }
-        if let Type::Record(index) = element_of(&ty)
+        if let Type::Record(index) = ty.innermost_element()
             && self.records[*index].members.is_none()
         {
             self.complete_record(*index);
@@ -270,13 +270,5 @@ fn composite(ty: Type, earlier: &Type) -> Type {
         (Type::Pointer(target), Type::Pointer(other)) => Type::Pointer(composite((*target).clone(), other).into()),
         (Type::Function(function), Type::Function(_)) if function.unspecified => earlier.clone(),
         (ty, _) => ty,
-    }
-}
-
-/// The type of the elements of an array, and of those of its elements.
-fn element_of(ty: &Type) -> &Type {
-    match ty {
-        Type::Array(element, _) => element_of(element),
-        ty => ty,
     }
 }

@@ -15,6 +15,7 @@ pub(crate) mod call;
 mod context;
 mod control;
 mod decl;
+mod enums;
 mod expr;
 mod float;
 mod format;
@@ -33,6 +34,7 @@ mod overflow;
 mod place;
 mod placement;
 mod print;
+mod qualified;
 mod regions;
 mod scan;
 mod scope;
@@ -63,6 +65,7 @@ use crate::loops::Loops;
 use crate::names::{Declaration, LoopStatement};
 use crate::prepass::Refusal;
 use crate::program::{Options, Program, Source, UndefinedFunctions};
+use crate::qualifiers::Qualification;
 use crate::symbols::{SymbolKey, Symbols};
 use crate::types::{FunctionType, MachineModel, Type};
 
@@ -193,6 +196,12 @@ struct Lower<'a> {
     extents: Extents<'a>,
     /// The result types of functions as each unit declares them.
     result_types: Vec<Vec<(FuncId, Type)>>,
+    /// Whether each file mentions `volatile` or `_Atomic`.
+    has_qualifiers: Vec<bool>,
+    /// The qualifiers of member accesses and pointer values, by file and expression.
+    qualifications: FxHashMap<(usize, u32), Qualification>,
+    /// The expressions of each file whose type is irrelevant; computed on demand.
+    converted: FxHashMap<usize, FxHashSet<u32>>,
     reliances: Vec<assumptions::Reliance>,
     /// Within an unevaluated operand, the node of the enclosing evaluated code.
     unevaluated_at: Option<NodeId>,
@@ -302,6 +311,9 @@ fn lowering<'a>(
         symbols,
         extents: Extents::default(),
         result_types: vec![Vec::new(); asts.len()],
+        has_qualifiers: sources.iter().map(|s| s.text.contains("volatile") || s.text.contains("_Atomic")).collect(),
+        qualifications: FxHashMap::default(),
+        converted: FxHashMap::default(),
         reliances: Vec::new(),
         unevaluated_at: None,
         graph,
@@ -461,6 +473,7 @@ impl<'a> Lower<'a> {
                         continue;
                     }
                     let func = self.declare_function(name, &ty, *storage, name_range);
+                    self.qualify(spec, declarator, None);
                     let prevailing = self.symbols.definition(self.file, name).map(|definition| definition.span);
                     if self.file < self.library && prevailing != Some(self.span(name_range)) {
                         continue;
@@ -554,6 +567,7 @@ impl<'a> Lower<'a> {
         self.cx.arguments = signature.arguments.filter(|_| !is_main);
         for (param, (ty, slots)) in pending.params.iter().zip(signature.params.iter().zip(&signature.vars)) {
             if let Some((name, range)) = param.declarator.name() {
+                self.qualify(&param.spec, &param.declarator, None);
                 self.parameter(name, param, ty, slots, range);
             }
         }

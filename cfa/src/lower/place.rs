@@ -108,6 +108,7 @@ impl<'a> Lower<'a> {
                 } else {
                     self.lvalue(*object)
                 };
+                self.qualify_member(at, &record.ty);
                 match self.member_of(&record, field) {
                     Some(member) => member,
                     None => {

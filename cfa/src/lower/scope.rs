@@ -3,10 +3,11 @@
 
 use std::sync::Arc;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::Range;
 use crate::names::Declaration;
+use crate::qualifiers::Qualification;
 use crate::types::Type;
 
 use super::place::{Place, Slot};
@@ -17,6 +18,9 @@ use super::{Binding, Lower, Tag};
 pub(super) struct Scope<'a> {
     pub(super) names: FxHashMap<&'a str, Binding>,
     pub(super) tags: FxHashMap<&'a str, Tag>,
+    pub(super) qualifications: FxHashMap<&'a str, Qualification>,
+    /// Enumeration constants of type `int` that have the type of their enumeration in C23.
+    pub(super) retyped_in_c23: FxHashSet<&'a str>,
     /// The text that it covers.
     range: Range,
 }

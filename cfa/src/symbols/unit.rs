@@ -173,7 +173,7 @@ struct FunctionTypes<'a> {
 
 impl FunctionTypes<'_> {
     fn of_spec(&self, spec: &TypeSpec<'_>) -> Option<u32> {
-        match spec {
+        match spec.unqualified() {
             TypeSpec::Name(name) => self.indirections.get(*name).copied(),
             TypeSpec::TypeofType(name) => self.of_declarator(self.of_spec(&name.spec), &name.declarator),
             TypeSpec::TypeofValue(value) => self.of_expr(self.ast.expr(*value)),

@@ -70,7 +70,7 @@ impl<'a> Builder<'a, '_> {
             "binary_expression" => return self.binary(node),
             "comma_expression" => return self.comma(node),
             "update_expression" => return self.update(node),
-            "number_literal" => return Ok(self.number(node)),
+            "number_literal" => Expr::Number(self.source_of(node)),
             "char_literal" => Expr::Char(self.source_of(node)),
             "string_literal" => Expr::Str(self.source_of(node)),
             "concatenated_string" => {
@@ -229,21 +229,6 @@ impl<'a> Builder<'a, '_> {
             self.ast.exprs[value.0 as usize].1 = self.range(node);
         }
         Ok(value)
-    }
-
-    pub(super) fn number(&mut self, node: Node<'_>) -> ExprRef {
-        let (start, end) = self.range(node);
-        let text = self.source_of(node);
-        let (op, digits) = match text.as_bytes().first() {
-            Some(b'-') => (Some(Unary::Neg), text[1..].trim_start()),
-            Some(b'+') => (Some(Unary::Plus), text[1..].trim_start()),
-            _ => (None, text),
-        };
-        let number = self.push_expr(Expr::Number(digits), (start + u32::from(op.is_some()), end));
-        match op {
-            Some(op) => self.push_expr(Expr::Unary(op, number), (start, end)),
-            None => number,
-        }
     }
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! From the repaired tree-sitter tree to the syntax tree: undoes what the grammar does differently from C (signs in
-//! number tokens, `-x++` as `(-x)++`, keyword nodes for `true` and `NULL`) and flattens long chains.
+//! From the repaired tree-sitter tree to the syntax tree: undoes what the grammar does differently from C
+//! (`-x++` as `(-x)++`, keyword nodes for `true` and `NULL`) and flattens long chains.
 
 mod expr;
 mod types;

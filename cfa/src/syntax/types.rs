@@ -5,6 +5,7 @@ use crate::ast::{Decl, Declarator, Designator, Expr, ExprRef, Field, InitItem, P
 use crate::attributes::LayoutAttribute;
 use crate::links::{self, Link};
 use crate::prepass::Refusal;
+use crate::qualifiers::Qualifiers;
 use crate::tree::Node;
 
 use super::{Builder, children};
@@ -23,9 +24,6 @@ impl<'a> Builder<'a, '_> {
                     _ => {}
                 },
                 "attribute_declaration" => return self.refuse(child, "an attribute"),
-                "type_qualifier" if child.first_named_child().is_some() => {
-                    return self.refuse(child, "an alignment that is no number");
-                }
                 _ => {}
             }
         }
@@ -35,6 +33,7 @@ impl<'a> Builder<'a, '_> {
             // `auto x = 1;` has the type of the value since C23.
             spec = TypeSpec::Name("auto");
         }
+        let spec = self.qualified(spec, node);
         if node.kind() == "field_declaration" {
             return Ok((storage, spec));
         }
@@ -45,6 +44,30 @@ impl<'a> Builder<'a, '_> {
         let all = LayoutAttribute { packed: false, aligned, ..all };
         let spec = attributed(spec, all, node.kind() != "function_definition" && has_plain_declarator(node));
         Ok((storage, spec))
+    }
+
+    /// The qualifiers of a declaration, type name or pointer declarator.
+    fn qualifiers(&self, node: Node<'_>) -> Qualifiers {
+        let has = |word| qualifier_nodes(node).flat_map(Node::children).any(|keyword| keyword.kind() == word);
+        Qualifiers { volatile: has("volatile"), atomic: has("_Atomic") }
+    }
+
+    fn qualified(&self, spec: TypeSpec<'a>, node: Node<'_>) -> TypeSpec<'a> {
+        let qualifiers = self.qualifiers(node);
+        if qualifiers == Qualifiers::default() { spec } else { TypeSpec::Qualified(spec.into(), qualifiers) }
+    }
+
+    /// The operands of the alignment specifiers of a declaration (C17 6.7.5).
+    fn alignas(&mut self, node: Node<'_>) -> Result<Vec<ExprRef>, Refusal> {
+        let operands = qualifier_nodes(node).filter_map(|qualifier| qualifier.first_named_child()?.first_named_child());
+        let value = |operand: Node<'_>| {
+            if operand.kind() != "type_descriptor" {
+                return self.expr(operand);
+            }
+            let name = self.type_name(operand)?;
+            Ok(self.push_expr(Expr::AlignofType(name.into()), self.range(operand)))
+        };
+        operands.map(value).collect()
     }
 
     /// Attaches the annotations of a declaration to its declarators. Those among the specifiers
@@ -200,6 +223,11 @@ impl<'a> Builder<'a, '_> {
                     // The `int` that somebody left out.
                     return Ok(TypeSpec::Words(vec!["int"]));
                 }
+                if name == "_Atomic" {
+                    let spec =
+                        self.typeofs.get(&range.0).cloned().unwrap_or(TypeSpec::Unknown("value of an atomic type"));
+                    return Ok(TypeSpec::Qualified(spec.into(), Qualifiers { atomic: true, volatile: false }));
+                }
                 if matches!(name, "typeof" | "__typeof" | "__typeof__") {
                     let known = self.typeofs.get(&range.0).cloned();
                     return Ok(known.unwrap_or(TypeSpec::Unknown("value of a typeof type")));
@@ -315,7 +343,7 @@ impl<'a> Builder<'a, '_> {
                 _ if mode => TypeSpec::Unknown(CHANGED),
                 _ => spec,
             };
-            fields.push(Field { spec, declarators, attributes, plain });
+            fields.push(Field { spec, declarators, attributes, alignas: self.alignas(node)?, plain });
         }
         Ok(fields)
     }
@@ -331,7 +359,9 @@ impl<'a> Builder<'a, '_> {
                 (start, end) if start == end => Declarator::Abstract,
                 range => Declarator::Name(self.name(node), range),
             },
-            "pointer_declarator" | "abstract_pointer_declarator" => Declarator::Pointer(inner(self)?),
+            "pointer_declarator" | "abstract_pointer_declarator" => {
+                Declarator::Pointer(inner(self)?, self.qualifiers(node))
+            }
             "array_declarator" | "abstract_array_declarator" => {
                 let size = node.child_by_field("size").filter(|size| size.is_named());
                 let size = size.map(|size| self.expr(size)).transpose()?;
@@ -367,6 +397,7 @@ impl<'a> Builder<'a, '_> {
 
     pub(super) fn type_name(&mut self, node: Node<'_>) -> Result<TypeName<'a>, Refusal> {
         let spec = self.type_spec(self.required(node, "type")?)?;
+        let spec = self.qualified(spec, node);
         let all =
             self.own(node, self.layout).into_iter().fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
         let spec = attributed(spec, LayoutAttribute { packed: false, ..all }, has_plain_declarator(node));
@@ -432,6 +463,12 @@ impl<'a> Builder<'a, '_> {
     }
 }
 
+/// The qualifiers and alignment specifiers of a node, including those within `long const long`.
+fn qualifier_nodes(node: Node<'_>) -> impl Iterator<Item = Node<'_>> {
+    let inner = node.children().filter(|child| child.kind() == "sized_type_specifier").flat_map(Node::children);
+    node.children().chain(inner).filter(|child| child.kind() == "type_qualifier")
+}
+
 /// What a type is whose attribute changes it in a way that is not followed.
 const CHANGED: &str = "type with an attribute that changes it";
 
@@ -470,6 +507,7 @@ fn layout_changed(spec: TypeSpec<'_>) -> TypeSpec<'_> {
             }
             TypeSpec::Record { union, tag, fields: Some(fields), pack, align }
         }
+        TypeSpec::Qualified(spec, qualifiers) => TypeSpec::Qualified(layout_changed(*spec).into(), qualifiers),
         _ => TypeSpec::Unknown(CHANGED),
     }
 }

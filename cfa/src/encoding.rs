@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Lossless conversion between the bytes of a source file and its text.
+//!
+//! C sources need not be UTF-8, and gcc copies the bytes of narrow literals unchanged. As in PEP 383
+//! (von Löwis, 2009), each undecodable byte becomes an escape character. Rust strings cannot hold
+//! surrogates, so the escapes are U+10FF80 to U+10FFFF of the last private-use plane; where these
+//! occur in the input, their own bytes are escaped.
+
+const ESCAPES: u32 = 0x10_FF00;
+
+/// The text of a source file. [`encode`] is its inverse.
+pub fn decode(bytes: &[u8]) -> String {
+    let escape = |byte: u8| char::from_u32(ESCAPES + u32::from(byte)).expect("a scalar value");
+    let mut text = String::with_capacity(bytes.len());
+    for chunk in bytes.utf8_chunks() {
+        for c in chunk.valid().chars() {
+            match escaped_byte(c) {
+                Some(_) => text.extend(c.encode_utf8(&mut [0; 4]).bytes().map(escape)),
+                None => text.push(c),
+            }
+        }
+        text.extend(chunk.invalid().iter().copied().map(escape));
+    }
+    text
+}
+
+/// The bytes to write for a text that contains decoded source.
+pub fn encode(text: &str) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(text.len());
+    for c in text.chars() {
+        match escaped_byte(c) {
+            Some(byte) => bytes.push(byte),
+            None => bytes.extend(c.encode_utf8(&mut [0; 4]).bytes()),
+        }
+    }
+    bytes
+}
+
+/// The offset in a decoded text of the first character at or after byte `offset` of the file.
+pub fn text_offset(text: &str, offset: usize) -> usize {
+    let mut encoded = 0;
+    for (at, c) in text.char_indices() {
+        if encoded >= offset {
+            return at;
+        }
+        encoded += escaped_byte(c).map_or(c.len_utf8(), |_| 1);
+    }
+    text.len()
+}
+
+/// The byte that an escape character represents.
+pub(crate) fn escaped_byte(c: char) -> Option<u8> {
+    u8::try_from(u32::from(c).checked_sub(ESCAPES)?).ok().filter(|byte| !byte.is_ascii())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::location::LineTable;
+
+    proptest::proptest! {
+        #[test]
+        fn round_trip(before: Vec<u8>, after: Vec<u8>) {
+            let bytes = [&before, "é\u{10FFB0}".as_bytes(), &after].concat();
+            assert_eq!(encode(&decode(&bytes)), bytes);
+        }
+    }
+
+    #[test]
+    fn columns_count_the_bytes_of_the_file() {
+        let text = decode(b"\xb0\n\xb0\xc3\xa9x");
+        let at = text.find('x').unwrap();
+        assert_eq!(LineTable::new(&text, false).place(at as u32), (None, 2, 4));
+        assert_eq!(text_offset(&text, 5), at);
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Type qualifiers (C17 6.7.3). They do not affect values, so they are kept apart from `Type`:
+//! `_Atomic` affects alignment, and `volatile` the reported assumptions.
+
+use std::rc::Rc;
+
+use crate::ast::Declarator;
+
+#[derive(Clone, Copy, PartialEq, Default, Debug)]
+pub(crate) struct Qualifiers {
+    pub(crate) volatile: bool,
+    pub(crate) atomic: bool,
+}
+
+/// The qualifiers of a type and of the types from which it is derived.
+#[derive(Clone, Debug)]
+pub(crate) enum Qualification {
+    Basic(Qualifiers),
+    Pointer(Qualifiers, Rc<Qualification>),
+    Array(Rc<Qualification>),
+    Function(Rc<Qualification>),
+}
+
+impl Default for Qualification {
+    fn default() -> Self {
+        Self::Basic(Qualifiers::default())
+    }
+}
+
+impl Qualification {
+    /// The top-level qualifiers; an array has those of its elements.
+    pub(crate) fn top(&self) -> Qualifiers {
+        match self {
+            Self::Basic(own) | Self::Pointer(own, _) => *own,
+            Self::Array(element) => element.top(),
+            Self::Function(_) => Qualifiers::default(),
+        }
+    }
+
+    /// Adds top-level qualifiers.
+    pub(crate) fn with(&self, more: Qualifiers) -> Self {
+        let own = self.top();
+        let all = Qualifiers { volatile: own.volatile || more.volatile, atomic: own.atomic || more.atomic };
+        match self {
+            Self::Basic(_) => Self::Basic(all),
+            Self::Pointer(_, target) => Self::Pointer(all, target.clone()),
+            Self::Array(element) => Self::Array(element.with(more).into()),
+            Self::Function(_) => self.clone(),
+        }
+    }
+
+    /// Applies the derivations of a declarator.
+    pub(crate) fn derive(self, declarator: &Declarator<'_>) -> Self {
+        match declarator {
+            Declarator::Name(..) | Declarator::Abstract => self,
+            Declarator::Pointer(inner, own) => Self::Pointer(*own, self.into()).derive(inner),
+            Declarator::Array(inner, _) => Self::Array(self.into()).derive(inner),
+            Declarator::Function(inner, ..) => Self::Function(self.into()).derive(inner),
+        }
+    }
+
+    pub(crate) fn pointer(self) -> Self {
+        Self::Pointer(Qualifiers::default(), self.into())
+    }
+
+    /// The result of a dereference.
+    pub(crate) fn target(&self) -> Self {
+        match self {
+            Self::Basic(_) => Self::default(),
+            Self::Pointer(_, target) | Self::Array(target) => (**target).clone(),
+            Self::Function(_) => self.clone(),
+        }
+    }
+
+    /// The result of lvalue conversion and decay (C17 6.3.2.1).
+    pub(crate) fn rvalue(&self) -> Self {
+        if matches!(self, Self::Basic(_)) { Self::default() } else { self.target().pointer() }
+    }
+
+    /// The result of pointer arithmetic or `?:` with two operands.
+    pub(crate) fn join(&self, other: &Self) -> Self {
+        match (self.target(), other.target()) {
+            _ if matches!(self, Self::Basic(_)) => other.rvalue(),
+            (Self::Basic(own), target) => target.with(own).pointer(),
+            (target, other) => target.with(other.top()).pointer(),
+        }
+    }
+}
