@@ -8,6 +8,7 @@ mod execute;
 mod fuzz;
 mod generate;
 mod graph;
+mod linking;
 mod manifests;
 mod sources;
 
@@ -23,6 +24,9 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
        cargo xtask bench-report [--quick] [CRATE...]
                                   run the benchmarks, of all crates if none is named,
                                   and put what came out on one page
+       cargo xtask fuzz-link VERIFIER N [FIRST]
+                                  compare symbol resolution with gcc and ld on N random
+                                  programs of several files; VERIFIER is a cpa-verify binary
        cargo xtask execute SET    compare the concrete machine with gcc on the tasks of a set
        cargo xtask fuzz N [FIRST [PRESET..]]
                                   the same on N random programs; the verifier proves
@@ -52,6 +56,8 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = env::args().skip(1).collect();
     let result = match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["bench-report", ref crates @ ..] => bench_report::write(&root(), crates),
+        ["fuzz-link", verifier, count] => fuzz_link(verifier, count, "0"),
+        ["fuzz-link", verifier, count, first] => fuzz_link(verifier, count, first),
         ["tidy"] => tidy(&root()),
         ["docs"] => docs::write(&root()),
         ["docs", "--check"] => docs::check(&root()),
@@ -72,8 +78,15 @@ fn main() -> ExitCode {
     }
 }
 
+fn number(text: &str) -> Result<u64, String> {
+    text.parse().map_err(|_| format!("'{text}' is no number\n{USAGE}"))
+}
+
+fn fuzz_link(verifier: &str, count: &str, first: &str) -> Result<String, String> {
+    linking::compare(Path::new(verifier), number(count)?, number(first)?)
+}
+
 fn fuzz(count: &str, first: &str, presets: &[&str]) -> Result<String, String> {
-    let number = |text: &str| text.parse::<u64>().map_err(|_| format!("'{text}' is no number\n{USAGE}"));
     fuzz::compare(&root(), number(count)?, number(first)?, presets)
 }
 

@@ -1,0 +1,1 @@
+int own = 2, shared = 3;

@@ -1,0 +1,1 @@
+static int next(int n) { return n; }

@@ -1,0 +1,4 @@
+void reach_error(void);
+int main(void) {
+  reach_error();
+}

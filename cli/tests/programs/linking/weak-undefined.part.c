@@ -1,0 +1,2 @@
+static int option;
+static void hook(void) { option++; }
