@@ -24,7 +24,12 @@ impl Links<'_> {
             None => self.0.label(file, name).filter(|label| {
                 let symbol = self.0.get(self.0.key(file, label));
                 let has_state = symbol.is_some_and(|symbol| !symbol.is_function || symbol.definition.is_some());
-                has_state || self.0.defines(name) || ENDING.contains(label) || label.starts_with("__VERIFIER")
+                let asserts = crate::assertions::AssertionFunction::named(label).is_some();
+                has_state
+                    || asserts
+                    || self.0.defines(name)
+                    || ENDING.contains(label)
+                    || label.starts_with("__VERIFIER")
             }),
         };
         other.map(|other| format!("'{name}', another name of '{other}'"))

@@ -275,7 +275,8 @@ pub(crate) fn lower<'a>(
     }
     let mut feedback = Feedback::default();
     loop {
-        let (program, wanted) = Lower { extents: extents.clone(), feedback: feedback.clone(), ..new() }.program(options)?;
+        let (program, wanted) =
+            Lower { extents: extents.clone(), feedback: feedback.clone(), ..new() }.program(options)?;
         if !feedback.adopt(wanted) {
             return Ok(program);
         }

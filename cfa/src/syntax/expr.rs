@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Expressions.
 
-use crate::ast::{Binary, CaseLabel, Expr, ExprRef, Unary};
+use crate::ast::{Binary, CaseLabel, Expr, ExprRef, Range, Unary};
 use crate::ir::IntTy;
 use crate::literals;
 use crate::prepass::Refusal;
@@ -58,13 +58,21 @@ impl<'a> Builder<'a, '_> {
     }
 
     pub(super) fn expr(&mut self, node: Node<'_>) -> Result<ExprRef, Refusal> {
-        let mut node = node;
+        let (outer, mut node) = (node, node);
         while matches!(node.kind(), "parenthesized_expression" | "extension_expression") {
             match node.first_named_child() {
                 Some(inner) => node = inner,
                 None => return self.refuse(node, "empty parentheses"),
             }
         }
+        let expr = self.unparenthesised(node)?;
+        if node != outer {
+            self.parenthesised.insert(expr.0, self.range(outer).0);
+        }
+        Ok(expr)
+    }
+
+    fn unparenthesised(&mut self, node: Node<'_>) -> Result<ExprRef, Refusal> {
         let range = self.range(node);
         let expr = match node.kind() {
             "binary_expression" => return self.binary(node),
@@ -127,7 +135,7 @@ impl<'a> Builder<'a, '_> {
                 for arg in children(self.required(node, "arguments")?) {
                     args.push(self.expr(arg)?);
                 }
-                Expr::Call(callee, args)
+                return Ok(self.postfix(callee, range, |callee| Expr::Call(callee, args)));
             }
             "cast_expression" => {
                 let to = self.type_name(self.required(node, "type")?)?;
@@ -140,12 +148,14 @@ impl<'a> Builder<'a, '_> {
             "alignof_expression" => Expr::AlignofType(self.type_name(self.required(node, "type")?)?.into()),
             "subscript_expression" => {
                 let array = self.expr(self.required(node, "argument")?)?;
-                Expr::Index(array, self.expr(self.required(node, "index")?)?)
+                let index = self.expr(self.required(node, "index")?)?;
+                return Ok(self.postfix(array, range, |array| Expr::Index(array, index)));
             }
             "field_expression" => {
                 let object = self.expr(self.required(node, "argument")?)?;
                 let field = self.name(self.required(node, "field")?);
-                Expr::Member { object, field, arrow: self.required(node, "operator")?.kind() == "->" }
+                let arrow = self.required(node, "operator")?.kind() == "->";
+                return Ok(self.postfix(object, range, |object| Expr::Member { object, field, arrow }));
             }
             "compound_statement" => Expr::Block(self.stmts(&children(node))?),
             "compound_literal_expression" => {
@@ -190,45 +200,33 @@ impl<'a> Builder<'a, '_> {
         Ok(Some(Expr::Offsetof(ty.into(), path)))
     }
 
-    /// `-x++` arrives as `(-x)++`; the postfix operator belongs to the operand below all unary ones.
-    pub(super) fn update(&mut self, node: Node<'_>) -> Result<ExprRef, Refusal> {
-        let operator = self.required(node, "operator")?;
-        let mut target = self.required(node, "argument")?;
-        let prefix = operator.start_byte() < target.start_byte();
-        let mut above = Vec::new();
-        if !prefix {
-            while matches!(
-                target.kind(),
-                "unary_expression" | "pointer_expression" | "sizeof_expression" | "cast_expression"
-            ) {
-                let below = match target.kind() {
-                    "unary_expression" | "pointer_expression" => self.required(target, "argument")?,
-                    _ => return self.refuse(target, "a postfix operator behind a cast or sizeof"),
-                };
-                above.push(target);
-                target = below;
+    fn update(&mut self, node: Node<'_>) -> Result<ExprRef, Refusal> {
+        let (operator, argument) = (self.required(node, "operator")?, self.required(node, "argument")?);
+        let (increment, prefix) = (operator.kind() == "++", operator.start_byte() < argument.start_byte());
+        let operand = self.expr(argument)?;
+        let update = |target| Expr::Update { increment, prefix, target };
+        let range = self.range(node);
+        Ok(if prefix { self.push_expr(update(operand), range) } else { self.postfix(operand, range, update) })
+    }
+
+    /// Applies a postfix operator below the unparenthesised prefix operators of its operand, since
+    /// tree-sitter-c reads `*p++[1]` as `((*p)++)[1]`.
+    fn postfix(&mut self, operand: ExprRef, range: Range, apply: impl FnOnce(ExprRef) -> Expr<'a>) -> ExprRef {
+        let mut outer = self.ast.expr(operand).clone();
+        match &mut outer {
+            Expr::Unary(_, inner)
+            | Expr::Cast(_, inner)
+            | Expr::SizeofValue(inner)
+            | Expr::Update { prefix: true, target: inner, .. }
+                if !self.parenthesised.contains_key(&operand.0) =>
+            {
+                let start = self.parenthesised.get(&inner.0).copied().unwrap_or(self.ast.expr_range(*inner).0);
+                *inner = self.postfix(*inner, (start, range.1), apply);
+                self.ast.exprs[operand.0 as usize] = (outer, range);
+                operand
             }
-            if target.kind() == "update_expression" && !above.is_empty() {
-                return self.refuse(target, "a postfix operator in an unclear place");
-            }
-            if target.kind() == "number_literal" {
-                return self.refuse(target, "an increment of a constant");
-            }
+            _ => self.push_expr(apply(operand), range),
         }
-        let increment = operator.kind() == "++";
-        let range = (self.range(target).0, self.range(node).1);
-        let target = self.expr(target)?;
-        let mut value = self.push_expr(Expr::Update { increment, prefix, target }, range);
-        for outer in above.into_iter().rev() {
-            let operator = self.required(outer, "operator")?;
-            let Some(op) = unary_operator(operator.kind()) else { return self.refuse(operator, "an operator") };
-            let range = (self.range(outer).0, range.1);
-            value = self.push_expr(Expr::Unary(op, value), range);
-        }
-        if prefix {
-            self.ast.exprs[value.0 as usize].1 = self.range(node);
-        }
-        Ok(value)
     }
 }
 

@@ -51,6 +51,8 @@ struct Builder<'a, 'p> {
     typeofs: FxHashMap<u32, TypeSpec<'a>>,
     /// The declarations of the parameters of a definition in the style of Kernighan and Ritchie.
     old_style: Vec<Param<'a>>,
+    /// The expressions in parentheses, with the offset of the outermost one.
+    parenthesised: FxHashMap<u32, u32>,
     text: &'p Text,
     source: &'a str,
     layout: &'p [(u32, LayoutAttribute)],
@@ -70,6 +72,7 @@ impl<'a, 'p> Builder<'a, 'p> {
             ast,
             typeofs,
             old_style: Vec::new(),
+            parenthesised: FxHashMap::default(),
             text: &parsed.text,
             source,
             layout,

@@ -61,7 +61,7 @@ fn what_is_not_read() {
     );
     check(
         "int f(void) { return 1; } int f(void) { return 2; } int main(void) { }",
-        expect!["t.c:1:31: a second definition of 'f'; remove one definition"],
+        expect!["t.c:1:31: a second definition of 'f', first defined at t.c:1:5; remove one definition"],
     );
     check(
         "int main(void) { int x; switch (x) { case 1: if (x) l: case 2: x = 3; x = 4; } }",

@@ -67,8 +67,6 @@ fn other_names() {
         "void f(void) __asm__(\"reach_error\"); int main(void) { f(); return 0; }",
         "void f(void) __asm__(\"abort\"); int main(void) { f(); return 0; }",
         "int x; extern int y __attribute__((alias(\"x\"))); int main(void) { y = 1; return x; }",
-        "extern void f(void) __attribute__((weak)); int main(void) { if (!f) reach_error(); return 0; }",
-        "extern int x __attribute__((weak)); int main(void) { return &x == 0; }",
         "void g(void) { reach_error(); } void f(void) __attribute__((alias(\"g\")));
             int main(void) { void (*p)(void) = f; p(); return 0; }",
     ] {

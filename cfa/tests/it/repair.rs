@@ -244,9 +244,9 @@ fn alignment() {
         ["_Alignas(double) char c = 3;", "static alignas(sizeof(int)) const int c = 3;", "const _Alignas(0) int c = 3;"]
     {
         let text = format!("int main(void) {{ {text} return c; }}");
-        assert!(try_load(&text, MachineModel::Ilp32).is_err(), "{text}");
+        assert_eq!(result(&text), 3, "{text}");
         let text = format!("{text} int main(void) {{ return c; }}");
-        assert!(try_load(&text, MachineModel::Ilp32).is_err(), "{text}");
+        assert_eq!(result(&text), 3, "{text}");
     }
     let text = "#pragma pack(2)\nstruct A { _Alignas(8) int x; }; int main(void) { return sizeof(struct A); }";
     assert!(load(text).edges.iter().any(|edge| matches!(edge.op, Op::Unsupported { .. })));

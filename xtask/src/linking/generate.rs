@@ -162,7 +162,8 @@ impl Generator {
         }
         if form.is_empty() || self.rng.random_bool(0.2) {
             usage = format!("extern $E; {usage}");
-            if forms != INTERNAL && self.rng.random_bool(0.5) {
+            // After shadowing, internal linkage is lost (C17 6.2.2p4), and gcc 12 forgets `weak`.
+            if forms != INTERNAL && forms != WEAK_REFERENCE && self.rng.random_bool(0.5) {
                 usage = format!("int @ = 5; {{ {usage} }} observe(@);");
             }
         }
