@@ -22,7 +22,7 @@ pub(crate) enum Mode {
 }
 
 /// Attributes that change types in ways that are not followed.
-const OTHERS: [&str; 4] = ["vector_size", "transparent_union", "scalar_storage_order", "warn_if_not_aligned"];
+const OTHERS: [&str; 5] = ["copy", "vector_size", "transparent_union", "scalar_storage_order", "warn_if_not_aligned"];
 
 /// What `aligned` says without a number on i386 and x86-64.
 const GREATEST: u64 = 16;

@@ -128,6 +128,10 @@ pub(crate) fn lay_out(
                 let width = u64::from(width);
                 // A bit-field lies within one unit of its type.
                 let within = (end % member_align + width).next_multiple_of(member_align) <= size.max(member_align);
+                if !within && pack.is_some() {
+                    // A packed one would straddle two units.
+                    return None;
+                }
                 if !within {
                     end = end.next_multiple_of(member_align);
                 }

@@ -90,7 +90,8 @@ pub fn needs_preprocessor(text: &str) -> bool {
 
 /// Whether a text may use a macro that the compiler defines, such as `__LINE__`.
 fn has_predefined_macro(text: &str) -> bool {
-    const PARTS: [&str; 11] = [
+    const PARTS: [&str; 12] = [
+        "_Pragma",
         "__LINE__",
         "__FILE__",
         "__COUNTER__",

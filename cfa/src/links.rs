@@ -3,7 +3,7 @@
 
 use crate::ast::Range;
 use crate::literals::end_of_string;
-use crate::text::identifier_at;
+use crate::text::{identifier_at, without_comments};
 
 /// An annotation. `syntax` attaches those of declarations to their declarators.
 #[derive(Clone, Debug, PartialEq)]
@@ -38,13 +38,17 @@ const PRAGMAS: [&str; 4] = ["weak", "redefine_extname", "scalar_storage_order", 
 pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Link)> {
     let mut links = Vec::new();
     for &(start, end) in found {
-        let (words, pieces) = parts(&source[..end], start);
+        let text = without_comments(&source.as_bytes()[start..end]);
+        let (words, pieces) = parts(&text, end);
         let string: String = pieces.iter().map(|&(from, to)| &source[from as usize..to as usize]).collect();
         let last = pieces.last().copied().unwrap_or_default();
         let mut add = |link| links.push((u32::try_from(start).expect("checked by the caller"), link));
         match words[..] {
             ["pragma", "weak", name] => add(Link::PragmaWeak(name.to_owned())),
             ["pragma", word, ..] if PRAGMAS.contains(&word) => add(Link::Unseen(format!("#pragma {word}"))),
+            ["pragma", "GCC", "optimize"] if string.contains("short-enums") || string.contains("pack-struct") => {
+                add(Link::Unseen(format!("the compiler option '{string}'")));
+            }
             ["pragma", ..] => {}
             ["_Noreturn"] => add(Link::Noreturn),
             ["asm" | "__asm" | "__asm__", ..] if pieces.len() == 1 => add(Link::Label(last)),
@@ -71,22 +75,19 @@ fn attribute(name: &str, string: &str, last: Range) -> Option<Link> {
     })
 }
 
-/// The identifiers of the annotation `source[start..]` outside of attribute arguments, and the
-/// locations of its non-empty strings.
-fn parts(source: &str, start: usize) -> (Vec<&str>, Vec<Range>) {
-    let (mut text, mut words, mut strings, mut depth) = (&source[start..], Vec::new(), Vec::new(), 0);
+/// The identifiers of an annotation outside of attribute arguments, and the locations of its
+/// non-empty strings. `text` ends at the source offset `text_end`.
+fn parts(mut text: &str, text_end: usize) -> (Vec<&str>, Vec<Range>) {
+    let (mut words, mut strings, mut depth) = (Vec::new(), Vec::new(), 0);
     while let Some(first) = text.chars().next() {
         let (word, rest) = (identifier_at(text, 0), &text[first.len_utf8()..]);
-        let until = |end| rest.split_once(end).unwrap_or((rest, ""));
         text = match first {
             '"' => {
                 let end = end_of_string(rest).unwrap_or(rest.len());
-                let from = source.len() - rest.len();
+                let from = text_end - rest.len();
                 strings.extend((end > 0).then_some((from as u32, (from + end) as u32)));
                 rest.get(end + 1..).unwrap_or("")
             }
-            '/' if rest.starts_with('*') => until("*/").1,
-            '/' if rest.starts_with('/') => until("\n").1,
             _ if word.is_empty() => {
                 depth += i32::from(first == '(') - i32::from(first == ')');
                 rest

@@ -14,7 +14,7 @@ use rustc_hash::FxHashSet;
 
 use crate::attributes::LayoutAttribute;
 use crate::links::{self, Link};
-use crate::text::Edits;
+use crate::text::{Edits, without_comments};
 
 pub(crate) use labels::LocalLabels;
 
@@ -125,7 +125,7 @@ pub(crate) fn is_harmless(text: &str) -> bool {
 }
 
 /// Behind the string or character constant that begins at `start`; none if it does not end in its line.
-fn behind_literal(text: &[u8], start: usize) -> Option<usize> {
+pub(crate) fn behind_literal(text: &[u8], start: usize) -> Option<usize> {
     let quote = text[start];
     let mut at = start + 1;
     loop {
@@ -279,13 +279,13 @@ impl Scanner<'_> {
         let mut limit = now;
         for word in inside.split(',').map(str::trim) {
             limit = match (word, word.parse::<u64>()) {
-                ("", _) => None,
+                ("" | "0", _) => None,
                 ("push", _) => {
                     self.pushed.push(now);
                     limit
                 }
-                ("pop", _) => self.pushed.pop().unwrap_or(None),
-                (_, Ok(number)) => Some(number),
+                ("pop", _) => self.pushed.pop().unwrap_or(now),
+                (_, Ok(number @ (1 | 2 | 4 | 8 | 16))) => Some(number),
                 _ => return unreadable,
             };
         }
@@ -510,7 +510,7 @@ impl Scanner<'_> {
         match &src[start..end] {
             b"__attribute__" | b"__attribute" => {
                 if let Some(close) = self.group(end)? {
-                    if let Some(found) = LayoutAttribute::read(&String::from_utf8_lossy(&self.src[end..close])) {
+                    if let Some(found) = LayoutAttribute::read(&without_comments(&self.src[end..close])) {
                         self.layout_attributes.push((Self::offset(start), found));
                     }
                     self.blank(start, close);

@@ -101,3 +101,23 @@ pub(crate) fn identifier_at(text: &str, at: u32) -> &str {
     let length = rest.iter().take_while(|b| b.is_ascii_alphanumeric() || **b == b'_' || **b == b'$').count();
     &text[at as usize..at as usize + length]
 }
+
+/// A piece of source with blanks for comments, line splices and directives after its first line.
+pub(crate) fn without_comments(text: &[u8]) -> String {
+    let (mut bytes, mut at) = (text.to_vec(), 0);
+    while at < text.len() {
+        let find = |end: &[u8]| text[at + 2..].windows(end.len()).position(|w| w == end).map(|found| at + 2 + found);
+        let (end, blank) = match text[at..] {
+            [b'/', b'*', ..] => (find(b"*/").map(|end| end + 2), true),
+            [b'/', b'/', ..] | [b'\n', b'#', ..] => (find(b"\n"), true),
+            [b'"' | b'\'', ..] => (crate::prepass::behind_literal(text, at), false),
+            _ => (Some(at + 1), text[at] == b'\\'),
+        };
+        let end = end.unwrap_or(text.len());
+        if blank {
+            bytes[at..end].fill(b' ');
+        }
+        at = end;
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
+}

@@ -16,7 +16,8 @@ impl<'a> Lower<'a> {
                 None => self.refused(format!("call of '{name}'"), range),
             },
             ("__builtin_constant_p", [arg]) => {
-                let known = i128::from(self.constant_value(*arg).is_some());
+                let known =
+                    i128::from(self.constant_value(*arg).is_some() && !self.has_effects(|lower| lower.discard(*arg)));
                 self.constant(known, Type::INT)
             }
             ("__builtin_types_compatible_p", [left, right]) => self.compatible(*left, *right, range),
@@ -27,6 +28,17 @@ impl<'a> Lower<'a> {
             }
             _ => return None,
         })
+    }
+
+    /// The operand that a `__builtin_choose_expr` selects; any other expression is returned as it is.
+    pub(super) fn chosen(&mut self, at: ExprRef) -> ExprRef {
+        if let Expr::Call(callee, args) = self.ast().expr(at)
+            && let (Expr::Ident("__builtin_choose_expr"), [cond, yes, no]) = (self.ast().expr(*callee), &args[..])
+            && let Some(cond) = self.constant_value(*cond)
+        {
+            return self.chosen(if cond != 0 { *yes } else { *no });
+        }
+        at
     }
 
     /// `__builtin_types_compatible_p`, whose types arrive below `sizeof`. Types that only look alike here, such as `int`

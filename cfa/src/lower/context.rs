@@ -107,6 +107,8 @@ impl Cx<'_> {
 /// Decisions that depend on analyses of the finished graph, and so require another pass.
 #[derive(Clone, Default)]
 pub(super) struct Feedback {
+    /// The types of the enumerations that are used before their definitions and are not `unsigned`.
+    pub(super) forward_enums: FxHashMap<*const u8, Type>,
     /// The operands, by file and expression, that are read into temporaries where they are evaluated,
     /// because the order of evaluation matters.
     pub(super) early: rustc_hash::FxHashSet<(usize, u32)>,
@@ -118,6 +120,10 @@ pub(super) struct Feedback {
 impl Feedback {
     /// Takes over the requests of a pass; returns whether another pass is needed.
     pub(super) fn adopt(&mut self, wanted: Feedback) -> bool {
+        if self.forward_enums.is_empty() && !wanted.forward_enums.is_empty() {
+            self.forward_enums = wanted.forward_enums;
+            return true;
+        }
         if wanted.externals_in_memory && !self.externals_in_memory {
             self.externals_in_memory = true;
         } else if self.early.is_empty() && !wanted.early.is_empty() {

@@ -31,7 +31,7 @@ impl<'a> Lower<'a> {
                 }
                 self.branch(*last, yes, no);
             }
-            Expr::Call(callee, args) if args.len() == 2 && self.is_expect(*callee) => {
+            Expr::Call(callee, args) if args.len() == 2 && self.is_expect(*callee) && self.is_logical(args[0]) => {
                 let begin = self.begin();
                 self.sequence(begin, &mut [], args[1], self.expr_range(args[1]));
                 self.branch(args[0], yes, no);
@@ -43,6 +43,11 @@ impl<'a> Lower<'a> {
                 self.assume(expr, yes, no, range);
             }
         }
+    }
+
+    /// Whether an expression is a logical operation, whose truth survives a conversion to `long`.
+    fn is_logical(&self, at: ExprRef) -> bool {
+        matches!(self.ast().expr(at), Expr::Unary(Unary::Not, _) | Expr::Binary(Binary::And | Binary::Or, ..))
     }
 
     fn is_expect(&self, callee: ExprRef) -> bool {

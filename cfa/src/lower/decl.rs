@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Declarations and the types they mean.
 
+use rustc_hash::FxHashMap;
+
 use crate::ast::{Decl, Declarator, Expr, ExprRef, Field, Item, Param, Range, Storage, TypeName, TypeSpec};
 use crate::attributes::{LayoutAttribute, Mode};
 use crate::ids::ExprId;
@@ -9,7 +11,7 @@ use crate::layout::{Member, Record, lay_out, size_align};
 use crate::types::{FunctionType, Type, keyword_type, named_type};
 
 use super::place::{Place, Slot};
-use super::{Binding, Init, Lower, Rank, Tag, Val};
+use super::{Binding, Init, Lower, Rank, Scope, Tag, Val};
 
 impl<'a> Lower<'a> {
     /// A declaration at file scope.
@@ -36,6 +38,12 @@ impl<'a> Lower<'a> {
             // Without a type it is `int`, and since C23 that of the value.
             (TypeSpec::Name("auto"), [(_, Some(init), _)]) if self.type_of(*init).decayed() == Type::INT => Type::INT,
             (TypeSpec::Name("auto"), _) => Type::Unknown("value of a type that 'auto' leaves open"),
+            // `struct s;` hides a tag of an outer scope (C17 6.7.2.3p7).
+            (TypeSpec::Record { union, tag: Some(tag), fields: None, .. }, [])
+                if self.scopes.last().is_some_and(|scope| !scope.tags.contains_key(tag)) =>
+            {
+                Type::Record(self.new_record(*union, Some(tag)))
+            }
             (spec, _) => self.spec_type(spec),
         }
     }
@@ -141,7 +149,14 @@ impl<'a> Lower<'a> {
         self.cur = before;
         let mut ops = Vec::new();
         let edges: Vec<_> = self.graph.edges.drain(mark..).collect();
-        for edge in edges {
+        // Unevaluated operands, such as that of `sizeof`, leave edges that are not connected.
+        let mut successors: FxHashMap<_, Vec<_>> = FxHashMap::default();
+        edges.iter().for_each(|edge| successors.entry(edge.src).or_default().push(edge.dst));
+        let mut worklist = vec![start];
+        while let Some(node) = worklist.pop() {
+            worklist.extend(successors.remove(&node).unwrap_or_default());
+        }
+        for edge in edges.into_iter().filter(|edge| !successors.contains_key(&edge.src)) {
             match edge.op {
                 Op::Skip => {}
                 Op::Assign { value, .. } | Op::Store { value, .. } if !self.is_static(value) => {
@@ -241,7 +256,14 @@ impl<'a> Lower<'a> {
                 _ => named_type(name, self.machine).unwrap_or(Type::Unknown("value of an unknown type")),
             },
             TypeSpec::Unknown(what) => Type::Unknown(what),
-            TypeSpec::TypeofValue(value) => self.type_of(*value),
+            TypeSpec::TypeofValue(value) => {
+                let ty = self.type_of(*value);
+                // An operand of variably modified type is evaluated (C23 6.7.3.6).
+                if ty.is_variably_modified() {
+                    self.discard(*value);
+                }
+                ty
+            }
             TypeSpec::TypeofType(name) => {
                 let base = self.spec_type(&name.spec);
                 self.declarator_type(base, &name.declarator)
@@ -285,6 +307,16 @@ impl<'a> Lower<'a> {
         self.scopes.iter().rev().find_map(|scope| scope.tags.get(name))
     }
 
+    /// Declares an incomplete structure or union in the current scope.
+    fn new_record(&mut self, union: bool, tag: Option<&'a str>) -> usize {
+        self.records.push(Record { union, members: None, layout: None });
+        let index = self.records.len() - 1;
+        if let Some(tag) = tag {
+            self.scopes.last_mut().expect("there is a scope").tags.insert(tag, Tag::Record(index));
+        }
+        index
+    }
+
     fn record(
         &mut self,
         union: bool,
@@ -304,14 +336,7 @@ impl<'a> Lower<'a> {
         };
         let index = match visible {
             Some(Tag::Record(index)) if fields.is_none() || self.records[*index].members.is_none() => *index,
-            _ => {
-                self.records.push(Record { union, members: None, layout: None });
-                let index = self.records.len() - 1;
-                if let Some(tag) = tag {
-                    self.scopes.last_mut().expect("there is a scope").tags.insert(tag, Tag::Record(index));
-                }
-                index
-            }
+            _ => self.new_record(union, tag),
         };
         if let Some(fields) = fields {
             let mut plain = true;
@@ -336,7 +361,8 @@ impl<'a> Lower<'a> {
                 if field.declarators.is_empty()
                     && matches!(field.spec.unqualified(), TypeSpec::Record { tag: None, .. })
                 {
-                    let (packed, aligned) = (asked(0).packed, asked(0).aligned);
+                    // gcc ignores attributes that have no declarator to apply to.
+                    let (packed, aligned) = (false, alignas);
                     let (ty, qualification) = (base.clone(), qualification.clone());
                     members.push(Member { name: None, ty, qualification, width: None, bit: 0, packed, aligned });
                 }
@@ -423,7 +449,7 @@ impl<'a> Lower<'a> {
         };
         let mut ty = Type::Void;
         let effects = self.has_effects(|lowered| ty = lower(lowered));
-        if effects || ty.is_variably_modified() { lower(self) } else { ty }
+        if !matches!(ty, Type::Pointer(_)) && (effects || ty.is_variably_modified()) { lower(self) } else { ty }
     }
 
     /// An array type with a length; one that is not constant is evaluated and kept.
@@ -448,19 +474,28 @@ impl<'a> Lower<'a> {
     }
 
     fn function_type(&mut self, ret: Type, params: &'a [Param<'a>], variadic: bool) -> FunctionType {
+        self.scopes.push(Scope::default());
         // Sizes of array parameters are not evaluated.
         let mut types = self.unevaluated(|lower| {
             let mut types = Vec::new();
             for param in params {
                 let base = lower.spec_type(&param.spec);
-                types.push(match lower.declarator_type(base, &param.declarator) {
-                    Type::Array(element, _) | Type::Vla(element, _) => Type::Pointer(element),
-                    ty @ Type::Function(_) => Type::Pointer(ty.into()),
-                    ty => ty,
-                });
+                let ty = lower.declarator_type(base, &param.declarator).decayed();
+                // For later array sizes, a parameter is an object whose value is not constant.
+                if let Some((name, _)) = param.declarator.name().filter(|(name, _)| lower.lookup(name).is_some()) {
+                    let place = Place::Memory(lower.exprs.constant(lower.machine.size_type(), 0));
+                    lower
+                        .scopes
+                        .last_mut()
+                        .expect("pushed above")
+                        .names
+                        .insert(name, Binding::Place(place, ty.clone()));
+                }
+                types.push(ty);
             }
             types
         });
+        self.leave_prototype(params);
         let unspecified = params.is_empty() && !variadic;
         if types == [Type::Void] && params[0].declarator.name().is_none() {
             types.clear();

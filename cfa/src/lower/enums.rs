@@ -13,6 +13,8 @@ use crate::types::{Type, int};
 use super::assumptions::Assumption;
 use super::{Binding, Lower, Tag, Val};
 
+const UNSIGNED: Type = int(32, false);
+
 impl<'a> Lower<'a> {
     /// Declares an enumeration. Its type is unsigned unless a value is negative, and has 32 bits if
     /// they suffice. It is unknown if an attribute changes it, that is, unless `plain`.
@@ -22,12 +24,7 @@ impl<'a> Lower<'a> {
         items: Option<&'a [(&'a str, Option<ExprRef>)]>,
         plain: bool,
     ) -> Type {
-        let Some(items) = items else {
-            return match tag.and_then(|tag| self.find_tag(tag)) {
-                Some(Tag::Enum(ty)) => ty.clone(),
-                _ => int(32, false),
-            };
-        };
+        let Some(items) = items else { return tag.map_or(UNSIGNED, |tag| self.enumeration_named(tag)) };
         let values = self.enumerator_values(items);
         let holds_all = |ty: &IntTy| values.as_ref().is_some_and(|all| all.iter().all(|value| fits(*value, *ty)));
         let candidates =
@@ -46,10 +43,27 @@ impl<'a> Lower<'a> {
             self.bind(name, binding, None);
         }
         let ty = if plain { ty } else { Type::Unknown("value of an enumeration with an attribute") };
-        if let Some(tag) = tag {
-            self.scopes.last_mut().expect("there is a scope").tags.insert(tag, Tag::Enum(ty.clone()));
+        let tags = &mut self.scopes.last_mut().expect("there is a scope").tags;
+        if let Some(Tag::ForwardEnum(first)) = tag.and_then(|tag| tags.insert(tag, Tag::Enum(ty.clone())))
+            && ty != UNSIGNED
+        {
+            self.wanted.forward_enums.insert(first, ty.clone());
         }
         ty
+    }
+
+    /// The type `enum tag`. Before its definition (a GNU extension) it is taken to be `unsigned`;
+    /// a definition that contradicts this requests another pass.
+    fn enumeration_named(&mut self, tag: &'a str) -> Type {
+        let first = match self.find_tag(tag) {
+            Some(Tag::Enum(ty)) => return ty.clone(),
+            Some(Tag::ForwardEnum(first)) => *first,
+            Some(Tag::Record(_)) | None => {
+                self.scopes.last_mut().expect("there is a scope").tags.insert(tag, Tag::ForwardEnum(tag.as_ptr()));
+                tag.as_ptr()
+            }
+        };
+        self.feedback.forward_enums.get(&first).cloned().unwrap_or(UNSIGNED)
     }
 
     /// The values of the enumerators; none if one is not constant or overflows. Within the list, a

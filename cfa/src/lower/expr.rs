@@ -100,11 +100,12 @@ impl<'a> Lower<'a> {
             }
             Expr::Cast(to, arg) => {
                 let base = self.spec_type(&to.spec);
-                if self.declarator_type(base, &to.declarator) == Type::Void {
-                    self.discard(*arg);
-                } else {
-                    self.value(at);
+                let to = self.declarator_type(base, &to.declarator);
+                if to == Type::Void {
+                    return self.discard(*arg);
                 }
+                let value = self.value(*arg);
+                self.convert(value, &to, self.expr_range(at));
             }
             Expr::Binary(op @ (Binary::And | Binary::Or), left, right) => {
                 self.discard_logical(*op == Binary::And, *left, *right, self.expr_range(at));
@@ -363,6 +364,7 @@ impl<'a> Lower<'a> {
 
     /// The type of an expression that is not evaluated.
     pub(super) fn type_of(&mut self, at: ExprRef) -> Type {
+        let at = self.chosen(at);
         if let Expr::Str(text) = self.ast().expr(at) {
             return match literals::string(text) {
                 Some((units, ty)) => Type::Array(Type::Int(ty).into(), Some(units.len() as u64 + 1)),

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Initialisers, C11 6.7.9: braces with and without designators, left out braces, strings, and the zeros of the rest.
 
+use rustc_hash::FxHashMap;
+
 use crate::ast::{Designator, Expr, ExprRef, InitItem, Range};
 use crate::ids::{ExprId, RegionId};
 use crate::ir::Op;
@@ -22,6 +24,8 @@ struct Filled {
     zeroed: bool,
     /// Where the evaluation of the first value began.
     begin: Begin,
+    /// The initialised member of each union, by offset and type.
+    active: FxHashMap<(u64, usize), usize>,
 }
 
 /// A part of the object that is initialised.
@@ -30,6 +34,8 @@ struct Target {
     lvalue: Lvalue,
     /// In bytes from the start of the whole.
     offset: u64,
+    /// The enclosing unions, by offset and type, each with the member that contains the part.
+    unions: Vec<((u64, usize), usize)>,
 }
 
 /// Objects that contain each other, each with the position of a part of it.
@@ -42,7 +48,7 @@ impl<'a> Lower<'a> {
     /// Gives an object the value of its initialiser, and zeros where that says nothing. A static object in memory is
     /// zeroed as a whole first.
     pub(super) fn initialise(&mut self, place: &Place, ty: &Type, init: ExprRef, is_static: bool, range: Range) {
-        let target = Target { lvalue: Lvalue::new(place.clone(), ty.clone()), offset: 0 };
+        let target = Target { lvalue: Lvalue::new(place.clone(), ty.clone()), offset: 0, unions: Vec::new() };
         let parts = leaves(ty, &self.records, self.machine, MANY);
         if let Place::Memory(addr) = place
             && (parts.is_none() || (is_static && ty.storage(self.machine).is_none()))
@@ -85,7 +91,7 @@ impl<'a> Lower<'a> {
     }
 
     fn nothing_filled(&mut self) -> Filled {
-        Filled { ranges: Vec::new(), end: 0, zeroed: false, begin: self.begin() }
+        Filled { ranges: Vec::new(), end: 0, zeroed: false, begin: self.begin(), active: FxHashMap::default() }
     }
 
     /// Zeros an object in memory.
@@ -106,6 +112,15 @@ impl<'a> Lower<'a> {
     fn fill(&mut self, target: &Target, init: ExprRef, filled: &mut Filled) {
         let range = self.expr_range(init);
         let ty = target.lvalue.ty.clone();
+        for &(union @ (_, index), member) in &target.unions {
+            // Selecting another member discards the earlier one, which only a full overwrite models.
+            let size = |ty| size_align(ty, &self.records, self.machine).map(|(size, _)| size);
+            let whole = Type::Record(index);
+            let overwrites = target.lvalue.bits.is_none() && size(&ty) == size(&whole);
+            if filled.active.insert(union, member).is_some_and(|earlier| earlier != member) && !overwrites {
+                self.unsupported("initialisers for several members of a union", range);
+            }
+        }
         match (&ty, self.ast().expr(init)) {
             (Type::Array(element, length), Expr::Str(text)) if is_text_of(element, text) => {
                 self.clear(target, filled, range);
@@ -225,7 +240,11 @@ impl<'a> Lower<'a> {
     fn element_of(&mut self, target: &Target, element: &Type, at: u64) -> Target {
         let size = size_align(element, &self.records, self.machine).map_or(0, |(size, _)| size);
         let place = self.behind(&target.lvalue.place, at * size);
-        Target { lvalue: Lvalue::new(place, element.clone()), offset: target.offset + at * size }
+        Target {
+            lvalue: Lvalue::new(place, element.clone()),
+            offset: target.offset + at * size,
+            unions: target.unions.clone(),
+        }
     }
 
     fn member_target(&mut self, target: &Target, index: usize, member: usize) -> Target {
@@ -233,7 +252,9 @@ impl<'a> Lower<'a> {
         let found = &self.records[index].members.as_ref().expect("a complete type")[member];
         let (bit, ty, width) = (found.bit, found.ty.clone(), found.width);
         let lvalue = self.part(&target.lvalue.place, bit, ty, width, known);
-        Target { lvalue, offset: target.offset + bit / 8 }
+        let mut unions = target.unions.clone();
+        unions.extend(self.records[index].union.then_some(((target.offset, index), member)));
+        Target { lvalue, offset: target.offset + bit / 8, unions }
     }
 
     /// The parts of an array, structure or union that initialisers are for, one after the other from `position` on.

@@ -103,6 +103,8 @@ enum Binding {
 enum Tag {
     Record(usize),
     Enum(Type),
+    /// An enumeration that is used before its definition, with the address of its first tag token.
+    ForwardEnum(*const u8),
 }
 
 /// A value of the program.
@@ -188,6 +190,8 @@ struct Lower<'a> {
     completed: FxHashMap<usize, usize>,
     /// The scopes around the current place; the first one is that of the file.
     scopes: Vec<Scope<'a>>,
+    /// The scopes of parameter lists that declare tags or constants.
+    prototypes: FxHashMap<*const Param<'a>, Scope<'a>>,
     /// Objects and functions with external linkage.
     externals: FxHashMap<&'a str, Binding>,
     /// Those with internal linkage.
@@ -307,6 +311,7 @@ fn lowering<'a>(
         records: Vec::new(),
         completed: FxHashMap::default(),
         scopes: Vec::new(),
+        prototypes: FxHashMap::default(),
         externals: FxHashMap::default(),
         internals: FxHashMap::default(),
         symbols,
@@ -563,7 +568,7 @@ impl<'a> Lower<'a> {
             self.cx.exit = self.graph.node(func, false);
         }
         self.cur = body.entry;
-        self.scopes.push(Scope::of(pending.range));
+        self.enter_function(pending.params, pending.range);
         self.cx.start = pending.range.0;
         self.cx.arguments = signature.arguments.filter(|_| !is_main);
         for (param, (ty, slots)) in pending.params.iter().zip(signature.params.iter().zip(&signature.vars)) {

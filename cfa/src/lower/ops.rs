@@ -358,7 +358,10 @@ impl<'a> Lower<'a> {
             Val::Aggregate(..) | Val::Void => None,
         };
         let (a, b) = (ty(yes)?, ty(no)?);
-        let null = |value: &Val| matches!(value, Val::Int(expr, _) if self.exprs.as_const(*expr) == Some(0));
+        let null = |value: &Val| {
+            value.pointee() == Some(&Type::Void)
+                && matches!(value, Val::Int(expr, _) if self.exprs.as_const(*expr) == Some(0))
+        };
         match (&a, &b) {
             (Type::Pointer(_), Type::Pointer(_)) if null(yes) => Some(b),
             (Type::Pointer(_), Type::Pointer(_)) if null(no) => Some(a),

@@ -295,9 +295,7 @@ impl<'a> Lower<'a> {
             (_, place, Some(storage), Some(bits)) => {
                 let unit = self.load(&place, bits.unit, None, range);
                 let expr = self.cut(unit, bits.shift, bits.width, storage);
-                let promoted = if bits.width < 32 && ty != Type::Bool { Type::INT } else { ty };
-                let storage = promoted.storage(self.machine).expect("an integer type");
-                Val::Int(self.exprs.cast(expr, storage), promoted)
+                self.promoted_field(expr, ty, bits.width)
             }
             (_, place, Some(storage), None) => {
                 let expr = self.load(&place, storage, ty.format(), range);
@@ -321,6 +319,17 @@ impl<'a> Lower<'a> {
             (Type::Record(_), place, ..) => Val::Aggregate(place, ty),
             (Type::Void, ..) => Val::Void,
             _ => Val::Opaque(ty.decayed(), ty.describe().into()),
+        }
+    }
+
+    /// The value of a bit-field after the integer promotions, which go by its width (C17 6.3.1.1p2).
+    fn promoted_field(&mut self, value: ExprId, ty: Type, width: u32) -> Val {
+        match ty {
+            Type::Int(declared) if width <= 32 => {
+                let promoted = IntTy { bits: 32, signed: width < 32 || declared.signed };
+                Val::Int(self.exprs.cast(value, promoted), Type::Int(promoted))
+            }
+            ty => Val::Int(value, ty),
         }
     }
 
@@ -506,7 +515,8 @@ impl<'a> Lower<'a> {
         } else {
             (self.exprs.cast(value, bits.unit), 0)
         };
-        Val::Int(self.cut(unit, shift, bits.width, storage), lvalue.ty.clone())
+        let value = self.cut(unit, shift, bits.width, storage);
+        self.promoted_field(value, lvalue.ty.clone(), bits.width)
     }
 
     /// Whether a value is another one after something has been written to a place.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::ast::Range;
+use crate::ast::{Param, Range};
 use crate::names::Declaration;
 use crate::qualifiers::Qualification;
 use crate::types::Type;
@@ -58,6 +58,21 @@ impl<'a> Lower<'a> {
         };
         let visible = self.span(visible);
         self.declarations.push(Declaration { name: name.into(), visible, parts, pointer });
+    }
+
+    /// Leaves the scope of a parameter list, keeping its tags and enumeration constants for a body.
+    pub(super) fn leave_prototype(&mut self, params: &'a [Param<'a>]) {
+        let mut scope = self.scopes.pop().expect("the parameters have a scope");
+        scope.names.retain(|_, binding| !matches!(binding, Binding::Place(..)));
+        if !scope.names.is_empty() || !scope.tags.is_empty() {
+            self.prototypes.insert(params.as_ptr(), scope);
+        }
+    }
+
+    /// Enters the scope of a function definition, which continues that of its parameter list.
+    pub(super) fn enter_function(&mut self, params: &'a [Param<'a>], range: Range) {
+        let scope = self.prototypes.remove(&params.as_ptr()).unwrap_or_default();
+        self.scopes.push(Scope { range, ..scope });
     }
 
     pub(super) fn lookup(&self, name: &str) -> Option<&Binding> {

@@ -23,6 +23,11 @@ impl<'a> Lower<'a> {
 
     pub(super) fn stmt(&mut self, at: StmtRef) -> Result<(), Refusal> {
         let range = self.ast().stmt_range(at);
+        // Selection and iteration statements are blocks (C17 6.8.4p3, 6.8.5p5).
+        let depth = self.scopes.len();
+        if matches!(self.ast().stmt(at), Stmt::If(..) | Stmt::Switch(..) | Stmt::While(..) | Stmt::DoWhile(..)) {
+            self.scopes.push(Scope::of(range));
+        }
         match self.ast().stmt(at) {
             Stmt::Empty => {}
             Stmt::Expr(expr) => self.discard(*expr),
@@ -91,6 +96,7 @@ impl<'a> Lower<'a> {
             Stmt::Return(value) => self.return_stmt(*value, range),
             Stmt::Unsupported(what) => self.unsupported(*what, range),
         }
+        self.scopes.truncate(depth);
         Ok(())
     }
 

@@ -122,6 +122,13 @@ impl<'a> Symbols<'a> {
                 None => all.add(name, entry, entry.linkage, None)?,
             }
         }
+        // The assembler binds references to a local label before the link editor sees them.
+        for (name, entry) in entries().filter(|(_, entry)| entry.linkage == Linkage::Internal) {
+            let file = entry.span.file as usize;
+            if let Some(label) = entry.label.filter(|label| units[file].get(label).is_none_or(|e| e.label.is_none())) {
+                all.keys.insert((file, label), SymbolKey { name, unit: Some(file) });
+            }
+        }
         all.units = units;
         all.entry = all.find_entry(entry)?;
         Ok(all)

@@ -258,7 +258,8 @@ impl<'a> Builder<'a, '_> {
                     return Ok(TypeSpec::Record { union, tag, fields: None, pack: None, align: None });
                 };
                 let fields = self.fields(body)?;
-                let position = self.packs.partition_point(|(at, _)| *at < self.range(node).0);
+                // gcc lays a record out at its closing brace.
+                let position = self.packs.partition_point(|(at, _)| *at < self.range(body).1);
                 let limit = position.checked_sub(1).and_then(|position| self.packs[position].1);
                 let own = self.record_attributes(node, body).unwrap_or_default();
                 let pack = if own.packed { Some(1) } else { limit };

@@ -155,15 +155,18 @@ impl Generator {
 
     fn declare(&mut self, unit: usize, name: &str, shape: &Shape, forms: Forms) {
         let specific = if shape.declaration.ends_with(')') { forms[2] } else { forms[1] };
-        let form = *self.pick(&[forms[0], specific].concat());
+        let mut candidates = [forms[0], specific].concat();
+        // C17 6.7.4p4 forbids function specifiers on `main`.
+        candidates.retain(|form| name != "main" || !form.contains("inline"));
+        let form = *self.pick(&candidates);
         let mut usage = (*self.pick(shape.uses)).to_owned();
         if forms == WEAK_REFERENCE {
             usage = format!("if (&@) {{ {usage} }} else observe(-1);");
         }
         if form.is_empty() || self.rng.random_bool(0.2) {
             usage = format!("extern $E; {usage}");
-            // After shadowing, internal linkage is lost (C17 6.2.2p4), and gcc 12 forgets `weak`.
-            if forms != INTERNAL && forms != WEAK_REFERENCE && self.rng.random_bool(0.5) {
+            // After shadowing, internal linkage is lost (C17 6.2.2p4).
+            if forms != INTERNAL && self.rng.random_bool(0.5) {
                 usage = format!("int @ = 5; {{ {usage} }} observe(@);");
             }
         }

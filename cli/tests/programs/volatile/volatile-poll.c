@@ -1,5 +1,5 @@
 // expect: TRUE
-// run: --32
+// run: --32 --preset value
 // output: Assumed: volatile
 extern void reach_error(void);
 extern volatile int busy;
