@@ -157,7 +157,7 @@ fn stray_inputs_and_other_ends_are_not_believed() {
 }
 
 #[test]
-fn a_signed_overflow_is_believed_only_after_few_steps() {
+fn signed_overflow_wraps_around_on_paths_of_any_length() {
     let counting = |start: i64, ty: &str| {
         program(&format!(
             "int main() {{ {ty} x = {start}; for (int i = 0; i < 9999; i++) x++; if (x < {start}) reach_error(); }}"
@@ -167,7 +167,7 @@ fn a_signed_overflow_is_believed_only_after_few_steps() {
     branches.extend([false, true]);
     let replayed = |program: &Program| replay(program, &walk(program, &branches, &[]), error(program));
     assert_eq!(replayed(&counting(0x7fff_ffff, "int")), Ok(()));
-    assert!(matches!(replayed(&counting(0x7fff_ffff - 9000, "int")), Err(Disbelief::Overflow { step: 10_000.., .. })));
+    assert_eq!(replayed(&counting(0x7fff_ffff - 9000, "int")), Ok(()));
     assert_eq!(replayed(&counting(0xffff_ffff - 9000, "unsigned")), Ok(()));
     assert_eq!(replayed(&counting(0x7fff - 9000, "short")), Ok(()), "a conversion is no overflow");
 }

@@ -46,17 +46,14 @@ fn a_sum_is_linear() {
 }
 
 #[test]
-fn overflow_is_no_wrap_around() {
-    // With wrap-around all of them would be safe, but some executions are undefined.
+fn signed_overflow_wraps_around() {
     let with = |ty: &str| {
         format!(
             "{ty} id({ty} x) {{ if (x == 0) return 0; {ty} r = id(x - 1) + 1; return r > 7 ? 7 : r; }}
              int main(void) {{ check(id(input()) != 9); return 0; }}"
         )
     };
-    only_the_first(&[&with("unsigned"), &with("int"), &with("long long")]);
-    let text = format!("{PROLOGUE}{}", with("int"));
-    assert!(verdict(&text).contains("overflows, which is undefined"), "{}", verdict(&text));
+    assert!(is_proved(&with("unsigned")) && is_proved(&with("int")));
 }
 
 #[test]
@@ -83,7 +80,7 @@ fn loops_leave_anything_in_what_they_write() {
     // What a loop adds up may overflow.
     let text = "int f(int n) { int s = 0; if (n == 0) return 0; for (int i = 0; i < 9; i++) s += n; return f(n / 2); }
                 int main(void) { check(f(input()) == 0); return 0; }";
-    assert!(verdict(&format!("{PROLOGUE}{text}")).contains("overflows"));
+    assert!(is_proved(text));
     assert!(is_proved(&text.replace("int s", "unsigned s")));
 }
 
@@ -256,9 +253,6 @@ fn few_values_of_an_argument() {
         &ackermann("m == 3 && n == 23 && r != 67108861"),
         &ackermann("m == 3 && n > 20 && r == 16777213"),
     ]);
-    // The least number goes down until it overflows.
-    let overflow = fibonacci("r < 0").replace("n < 1", "n == 0");
-    assert!(!is_proved(&overflow));
 }
 
 #[test]

@@ -483,7 +483,7 @@ fn calls_of_itself_that_are_no_loops() {
             "unsigned f(unsigned a) { unsigned x; if (a == 8) q = &x; if (a) return f(a - 1); return *q; }",
             "a local has an address",
         ),
-        (1, "int f(int a) { if (*q) return f(a - 1); return 0; }", "the argument may overflow"),
+        (0, "int f(int a) { if (*q) return f(a - 1); return 0; }", "the argument may overflow"),
         (
             1,
             "unsigned f(unsigned a) { unsigned r = 0; if (*q) { r = f(a - 1); ++*q; } return r; }",
