@@ -285,6 +285,8 @@ pub(crate) enum Item<'a> {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ast<'a> {
     pub(crate) exprs: Vec<(Expr<'a>, Range)>,
+    /// Where the static assertions are.
+    pub(crate) static_asserts: Vec<Range>,
     pub(crate) stmts: Vec<(Stmt<'a>, Range)>,
     pub(crate) items: Vec<Item<'a>>,
     /// What attributes and labels say about symbols, and where.

@@ -134,7 +134,10 @@ impl Exprs {
 
     /// The operator of an expression on other operands of the same types.
     pub(crate) fn with_operands(&mut self, id: ExprId, operands: &[ExprId]) -> ExprId {
-        let Expr { kind, ty } = self.get(id).clone();
+        self.rebuild(self.get(id).clone(), operands)
+    }
+
+    fn rebuild(&mut self, Expr { kind, ty }: Expr, operands: &[ExprId]) -> ExprId {
         match (kind, operands) {
             (ExprKind::Unary(op, _), &[a]) => self.unary(op, a),
             (ExprKind::Binary(op, ..), &[a, b]) => self.binary(op, a, b),
@@ -150,8 +153,18 @@ impl Exprs {
             (ExprKind::FloatFromInt(float, _), &[a]) => self.float_from_int(float, a),
             (ExprKind::FloatToInt(float, _), &[a]) => self.float_to_int(float, a, ty),
             (ExprKind::FloatToFloat(float, _), &[a]) => self.float_to_float(float, a),
-            _ => id,
+            (leaf, _) => self.intern(leaf, ty),
         }
+    }
+
+    /// Copies an expression from another store, renaming its variables.
+    pub fn import(&mut self, from: &Exprs, id: ExprId, rename: &impl Fn(VarId) -> VarId) -> ExprId {
+        let Expr { kind, ty } = from.get(id).clone();
+        if let ExprKind::Var(var) = kind {
+            return self.var(rename(var), ty);
+        }
+        let operands: Vec<ExprId> = from.operands(id).map(|operand| self.import(from, operand, rename)).collect();
+        self.rebuild(Expr { kind, ty }, &operands)
     }
 
     /// The variables of an expression, in order of their ids and without repetition.

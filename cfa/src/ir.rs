@@ -301,6 +301,27 @@ pub struct Region {
     pub objects: Vec<u64>,
     /// Whether objects that are made while the program runs may lie in it, or anything else.
     pub others: bool,
+    /// The bytes of each object that belong to it.
+    pub offsets: Offsets,
+}
+
+/// The byte offsets in `start..end` plus any multiple of `stride`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Offsets {
+    pub(crate) start: i64,
+    pub(crate) end: i64,
+    pub(crate) stride: u64,
+}
+
+impl Offsets {
+    pub(crate) const ALL: Offsets = Offsets { start: 0, end: 1, stride: 1 };
+
+    /// Whether the set contains an offset.
+    pub fn contains(self, offset: u64) -> bool {
+        let distance = i128::from(offset) - i128::from(self.start);
+        let distance = distance.checked_rem_euclid(self.stride.into()).unwrap_or(distance);
+        (0..i128::from(self.end - self.start)).contains(&distance)
+    }
 }
 
 /// An object in memory with a fixed address.

@@ -12,6 +12,7 @@ mod ast;
 mod attributes;
 pub mod blocks;
 pub mod bounds;
+pub mod cexpr;
 pub mod dump;
 pub mod encoding;
 mod error;
@@ -42,9 +43,11 @@ pub mod property;
 mod qualifiers;
 mod relevance;
 mod repair;
+mod rewrite;
 mod scc;
 pub mod sites;
 mod slice;
+mod static_assertions;
 mod summarized;
 mod symbols;
 mod syntax;
@@ -68,9 +71,11 @@ pub use loops::{Loop, Loops};
 pub use memory::MARGIN;
 pub use program::{MOST_ARGUMENTS, Options, Program, Source, UndefinedFunctions};
 pub use property::{Property, PropertyError};
+pub use rewrite::Rewriter;
 pub use scc::components;
 pub use sites::{
-    FileFunction, FileVariable, LoopSite, LoopSites, LoopSyntax, Part, ScalarType, SiteKind, Visible, VisibleStorage,
+    FileFunction, FileVariable, LoopGraph, LoopSite, LoopSites, LoopSyntax, Part, ScalarType, SiteKind, Visible,
+    VisibleStorage,
 };
 pub use slice::Slice;
 pub use summarized::{LargeBlock, SummarizedCfa};
@@ -113,6 +118,17 @@ pub fn syntax(source: &Source) -> Result<Vec<String>, LoadError> {
     Ok(notation::write(&read(&source.text, &grammar::Grammar::new()).map_err(refuse)?))
 }
 
+/// Like [`syntax`], with a placeholder for each statement in `holes` (byte ranges). Returns `None`
+/// if the file does not parse or if a range is not exactly one statement.
+pub fn syntax_around(text: &str, holes: &[std::ops::Range<usize>]) -> Option<Vec<String>> {
+    let mut ast = read(text, &grammar::Grammar::new()).ok()?;
+    for hole in holes {
+        let (stmt, _) = ast.stmts.iter_mut().find(|(_, (start, end))| *hole == (*start as usize..*end as usize))?;
+        *stmt = ast::Stmt::Unsupported("<hole>");
+    }
+    Some(notation::write(&ast))
+}
+
 fn read<'a>(text: &'a str, grammar: &grammar::Grammar) -> Result<ast::Ast<'a>, prepass::Refusal> {
     let tree = parse::parse(text, grammar)?;
     let mut ast = syntax::build(&tree, text)?;
@@ -129,7 +145,9 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
             return Err(LoadError::TooLong(source.name.clone()));
         }
         let refuse = |(at, construct, advice)| error::syntax_error(source, options.line_markers, at, construct, advice);
-        parsed.push(read(&source.text, &grammar).map_err(refuse)?);
+        let ast = read(&source.text, &grammar).map_err(refuse)?;
+        ast.static_asserts.iter().try_for_each(|range| static_assertions::check(source, *range, options))?;
+        parsed.push(ast);
     }
     let symbols = symbols::Symbols::resolve(sources, &parsed, options)?;
     let library = library::source(&parsed, &symbols);

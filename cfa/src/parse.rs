@@ -24,6 +24,8 @@ pub(crate) struct Parsed<'g> {
     pub(crate) layout_attributes: Vec<(u32, LayoutAttribute)>,
     pub(crate) packs: Vec<(u32, Option<u64>)>,
     pub(crate) links: Vec<(u32, Link)>,
+    /// Where the static assertions are.
+    pub(crate) static_asserts: Vec<(u32, u32)>,
     pub(crate) labels: Vec<LocalLabels>,
     /// What stands in `typeof(..)`: the operands of `sizeof` at the same places.
     pub(crate) typeofs: Option<Box<Parsed<'g>>>,
@@ -50,11 +52,11 @@ fn parse_with<'s, 'g>(
         let before = edits.changes();
         let names = repair::check(&tree, &text, source, known, grammar, &mut edits)?;
         if edits.changes() == before {
-            let prepass::Prepass { layout_attributes, packs, typeofs, links, labels, .. } = prepass;
+            let prepass::Prepass { layout_attributes, packs, typeofs, links, labels, static_asserts, .. } = prepass;
             // Without them the types are unknown, which matters only where a value of such a type is used.
             let inner = fragments(source, &typeofs).filter(|_| depth < 8);
             let typeofs = inner.and_then(|inner| parse_with(&inner, &names, grammar, depth + 1).ok()).map(Box::new);
-            return Ok(Parsed { tree, text, layout_attributes, packs, links, labels, typeofs });
+            return Ok(Parsed { tree, text, layout_attributes, packs, links, labels, static_asserts, typeofs });
         }
     }
     Err((0, "a text that stays ambiguous after repair".into(), "simplify parentheses around names".into()))

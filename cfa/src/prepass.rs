@@ -32,6 +32,8 @@ pub(crate) struct Prepass {
     pub(crate) typeofs: Vec<(usize, usize, usize)>,
     /// What attributes and labels of declarations say about symbols, and where.
     pub(crate) links: Vec<(u32, Link)>,
+    /// Where the static assertions are.
+    pub(crate) static_asserts: Vec<(u32, u32)>,
     /// Labels that blocks have for themselves.
     pub(crate) labels: Vec<LocalLabels>,
 }
@@ -47,6 +49,7 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, Refusal> {
         layout_attributes: Vec::new(),
         packs: Vec::new(),
         pushed: Vec::new(),
+        static_asserts: Vec::new(),
         typeofs: Vec::new(),
         attributes: Vec::new(),
         labels: Vec::new(),
@@ -60,9 +63,9 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, Refusal> {
     };
     scanner.run()?;
     switches::put_braces(&scanner.base, &scanner.with_body, &mut scanner.edits);
-    let Scanner { base, edits, layout_attributes, packs, typeofs, attributes, labels, .. } = scanner;
+    let Scanner { base, edits, layout_attributes, packs, typeofs, attributes, labels, static_asserts, .. } = scanner;
     let links = links::read(source, &attributes);
-    Ok(Prepass { base, edits, layout_attributes, packs, typeofs, links, labels })
+    Ok(Prepass { base, edits, layout_attributes, packs, typeofs, links, labels, static_asserts })
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -96,6 +99,7 @@ struct Scanner<'s> {
     packs: Vec<(u32, Option<u64>)>,
     /// The limits before each `push`.
     pushed: Vec<Option<u64>>,
+    static_asserts: Vec<(u32, u32)>,
     at: usize,
     typeofs: Vec<(usize, usize, usize)>,
     /// Attributes, labels of declarations and pragmas.
@@ -568,6 +572,7 @@ impl Scanner<'_> {
                         close += 1;
                     }
                     if self.src.get(close) == Some(&b';') {
+                        self.static_asserts.push((Self::offset(start), Self::offset(close)));
                         self.blank(start, close + 1);
                         self.at = close + 1;
                         return Ok(());

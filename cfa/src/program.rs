@@ -45,7 +45,8 @@ pub struct Options {
     pub undefined_functions: UndefinedFunctions,
     /// Whether line markers say where the text comes from, as in the output of a preprocessor.
     pub line_markers: bool,
-    /// Whether [`Program::loop_sites`] is filled.
+    /// Whether [`Program::loop_sites`] is filled. Skip edges are then not contracted, so that
+    /// every loop statement keeps locations of its own.
     pub loop_sites: bool,
 }
 

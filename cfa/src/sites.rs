@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Loop statements as they stand in the text, for whoever writes C for them.
+//! Source-level information about loop statements, for program transformations.
 //!
-//! A [`LoopSite`] ties a statement to the edges that it was lowered to, and to the names that C code in its place could
-//! use. Loops made of `goto` have none.
+//! A [`LoopSite`] ties a statement to its subgraph of the CFA and to the names in scope. Loops
+//! formed by `goto` have none. [`LoopSites`] also records the effects of the source that the CFA
+//! omits because no analysis of the CFA can observe them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use crate::ids::{EdgeId, FuncId, NodeId, VarId};
-use crate::ir::{IntTy, Span};
+use crate::ir::{IntTy, Op, Span};
 
 /// Which statement a loop is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -23,12 +25,22 @@ pub enum SiteKind {
 /// The loop statements of a program and the names around them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct LoopSites {
-    /// The loop statements in the order of their beginning within each function, without those of library functions.
+    /// The loop statements outside library models; a loop precedes the loops nested in it.
     pub sites: Vec<LoopSite>,
-    /// The variables of the files.
+    /// The variables declared at file scope.
     pub variables: Vec<FileVariable>,
-    /// The functions that the files declare.
+    /// The functions declared at file scope.
     pub functions: Vec<FileFunction>,
+    /// The operations that dead-store elimination replaced by [`Op::Skip`]. They have no region.
+    pub dead_stores: BTreeMap<EdgeId, Op>,
+    /// Accesses to variables whose type has no representation in the CFA, with the variable's name.
+    pub opaque_accesses: BTreeMap<NodeId, String>,
+    /// The constructs whose lowering relies on an assumption, such as volatile accesses.
+    pub assumptions: Vec<(Span, String)>,
+    /// The weak symbols, which another translation unit may override.
+    pub weak: BTreeSet<String>,
+    /// The global temporaries that pass returned structures.
+    pub return_slots: BTreeSet<VarId>,
 }
 
 /// A loop statement.
@@ -38,84 +50,79 @@ pub struct LoopSite {
     pub kind: SiteKind,
     /// The whole statement.
     pub span: Span,
-    /// The first clause of a `for`, with its semicolon if it is a declaration.
-    pub init: Option<Span>,
-    /// The condition; none if a `for` has none.
-    pub cond: Option<Span>,
-    /// The last clause of a `for`.
-    pub step: Option<Span>,
-    /// The body.
-    pub body: Span,
-    /// The function it is in.
+    /// The enclosing function.
     pub func: FuncId,
-    /// The loop statement around it, by its position in [`LoopSites::sites`].
+    /// The enclosing loop statement, as an index into [`LoopSites::sites`].
     pub parent: Option<usize>,
-    /// Where each iteration begins; none if control flow cannot reach the loop.
-    pub head: Option<NodeId>,
-    /// What it was lowered to, without the first clause of a `for`, ascending.
-    pub edges: Vec<EdgeId>,
+    /// Its subgraph; `None` if its condition or its body is unreachable.
+    pub graph: Option<LoopGraph>,
     /// What its text contains.
     pub syntax: LoopSyntax,
-    /// The local variables that can be named where the loop stands, including those that a `for` declares.
+    /// The variables declared in its condition, step or body, as indices into `Program::vars`.
+    pub inner_vars: Range<usize>,
+    /// The objects declared there, as indices into `Program::objects`.
+    pub inner_objects: Range<usize>,
+    /// The block-scope variables visible at the loop head.
     pub locals: Vec<Visible>,
-    /// All other names of the function that hide those of the file there.
+    /// All other block-scope names visible there; they hide names of file scope.
     pub hidden: BTreeSet<String>,
+}
+
+/// The subgraph of a loop statement, without the first clause of a `for`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct LoopGraph {
+    /// Where each iteration begins: `body` for a `do`, otherwise `test`.
+    pub head: NodeId,
+    /// Where the evaluation of the condition begins. It ends at `body` or at `exit`.
+    pub test: NodeId,
+    /// Where the body begins. Together with the step of a `for` it ends at `test`.
+    pub body: NodeId,
+    /// The location after the statement, if it is reachable.
+    pub exit: Option<NodeId>,
+    /// The locations of the statement; incomplete if it has [`LoopSyntax::labels`].
+    pub nodes: BTreeSet<NodeId>,
 }
 
 /// What the text of a loop contains.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct LoopSyntax {
-    /// Labels, or cases of a `switch` around the loop: somebody may jump into it.
+    /// Labels, or cases of an enclosing `switch`.
     pub labels: bool,
-    /// Objects with static storage.
-    pub statics: bool,
-    /// A `break` that leaves this loop.
-    pub breaks: bool,
-    /// A `return` or `goto`.
-    pub leaves: bool,
-    /// Statements within the condition or the other clauses.
+    /// Statement expressions in the condition or the other clauses.
     pub header_statements: bool,
 }
 
-impl ScalarType {
-    /// The integer type, if it is one.
-    pub fn int(self) -> Option<IntTy> {
-        match self {
-            ScalarType::Int(ty) => Some(ty),
-            ScalarType::Bool | ScalarType::Float | ScalarType::Double | ScalarType::Pointer => None,
-        }
-    }
-}
-
-/// A variable with a name.
+/// A named variable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Visible {
     /// Its name.
     pub name: String,
-    /// Where it lies.
+    /// How the CFA represents it.
     pub storage: VisibleStorage,
-    /// Its scalar parts, which together are all of it; none if they cannot be listed or are too many.
+    /// Scalar lvalues that together cover it; `None` if there are none such, or too many.
     pub parts: Option<Vec<Part>>,
 }
 
-/// Where a named variable lies.
+/// How the CFA represents a named variable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum VisibleStorage {
-    /// In these variables of the automaton.
-    Vars(Vec<VarId>),
-    /// At a fixed address.
+    /// By these variables, each with its offset in bytes.
+    Vars(Vec<(u64, VarId)>),
+    /// By the object at a fixed address.
     Object(u64),
-    /// Elsewhere.
+    /// By a dynamically allocated object, or not at all.
     Elsewhere,
 }
 
-/// A scalar that C can assign to.
+/// A scalar lvalue within a variable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Part {
-    /// How C writes it: `x`, `s.next`, `a[2]`.
+    /// Its C syntax: `x`, `s.next`, `a[2]`.
     pub text: String,
     /// Its type.
     pub ty: ScalarType,
+    /// The bits of the variable that it occupies.
+    pub bits: Range<u64>,
 }
 
 /// The type of a scalar.
@@ -146,11 +153,9 @@ pub struct FileFunction {
     pub returns: Option<Option<ScalarType>>,
     /// Whether it may be called without arguments.
     pub plain: bool,
-    /// Whether the program defines it.
-    pub defined: bool,
 }
 
-/// A variable of a file: what can be named behind an offset of its text.
+/// A variable of a file: visible after its first declaration.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FileVariable {
     /// The file.

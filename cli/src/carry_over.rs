@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! From a run of a program with loop abstractions, or of a slice, to a run of the program itself: it is executed with the same
-//! inputs.
+//! Counterexample concretisation: executes the original program on the inputs of a counterexample
+//! that was found in a slice or in a CFA with loop summaries.
 //!
-//! Inputs go by where they come from, each in their order: in a slice by their edges, which are those of the program, otherwise
-//! by the functions that are asked and by the names of variables without initialiser. What was never asked is 0. Only if the
-//! execution reaches a target there is a run, so a wrong guess costs nothing but the run.
+//! Inputs are matched by their source and consumed in order. For a slice the source is the edge;
+//! otherwise it is the input function or the uninitialised variable. Missing inputs are 0. Only an
+//! execution that reaches a target counts, so a wrong match cannot cause a wrong verdict.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
@@ -35,8 +35,8 @@ pub(crate) struct CarryOver<'a> {
 }
 
 impl CarryOver<'_> {
-    /// From a program with loop abstractions. Edges that `ignored` names ask for what the other program does not ask for. If all
-    /// strategies on the way are `exact`, more time is spent.
+    /// From a CFA with loop summaries, whose own inputs are `ignored`. The execution gets more time
+    /// if all summaries on the path are `exact`.
     pub(crate) fn of_abstraction(
         &self,
         cx: &Cx,
@@ -61,33 +61,33 @@ impl CarryOver<'_> {
         exact: bool,
     ) -> Result<Option<Counterexample>, Stop> {
         let CarryOver { from, run, to, targets } = *self;
-        let mut tape = Tape { asked_of, values: BTreeMap::new(), memory: BTreeMap::new(), asked: Vec::new() };
+        let mut vector = TestVector { asked_of, values: BTreeMap::new(), memory: BTreeMap::new(), asked: Vec::new() };
         let listed = run.inputs.iter().map(|(step, value)| (run.steps[*step].edge(), *value));
         let rest = run.rest.iter().flat_map(|rest| rest.inputs.iter().copied());
         for (edge, value) in listed.chain(rest) {
             if let Some(source) = comes_from(edge) {
-                tape.values.entry(source).or_default().push_back(value);
+                vector.values.entry(source).or_default().push_back(value);
             }
         }
         for (addr, byte) in &run.memory {
             if let Some(addr) = moved(from, to, *addr) {
-                tape.memory.insert(addr, *byte);
+                vector.memory.insert(addr, *byte);
             }
         }
-        let memory = tape.memory.clone();
+        let memory = vector.memory.clone();
         let setup = Setup::new(targets, Storage::Inputs);
         let Ok(code) = Code::new(to, &setup) else { return Ok(None) };
         let mut machine = Machine::new(Rc::new(code), MAX_BYTES);
         let mut end = None;
         for _ in 0..if exact { EXPECTED } else { GUESS } {
             cx.check()?;
-            end = machine.run(&mut tape, SLICE);
+            end = machine.run(&mut vector, SLICE);
             if end.is_some() {
                 break;
             }
         }
         let Some(End::Target(target)) = end else { return Ok(None) };
-        let found = algo_exec::counterexample(cx, to, target, &tape.asked, memory, MAX_BYTES, u64::MAX)?;
+        let found = algo_exec::counterexample(cx, to, target, &vector.asked, memory, MAX_BYTES, u64::MAX)?;
         Ok(found.filter(|run| replay(to, run, target).is_ok()))
     }
 }
@@ -113,7 +113,7 @@ fn moved(from: &Program, to: &Program, addr: u64) -> Option<u64> {
     Some(there.addr + (addr - object.addr))
 }
 
-struct Tape<S, F> {
+struct TestVector<S, F> {
     /// What an edge of the original program asks.
     asked_of: F,
     values: BTreeMap<S, VecDeque<i128>>,
@@ -122,7 +122,7 @@ struct Tape<S, F> {
     asked: Vec<(EdgeId, i128)>,
 }
 
-impl<S: Ord, F: Fn(EdgeId) -> Option<S>> Inputs for Tape<S, F> {
+impl<S: Ord, F: Fn(EdgeId) -> Option<S>> Inputs for TestVector<S, F> {
     fn value(&mut self, asked: Asked, ty: IntTy) -> Option<i128> {
         let queue = (self.asked_of)(asked.edge).and_then(|source| self.values.get_mut(&source));
         let value = ty.wrap(queue.and_then(VecDeque::pop_front).unwrap_or(0));

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The process of `cpa-loopabs`: reads a program, says which loop abstractions apply to its loops, and writes programs and
-//! patches with them.
-//!
-//! Files go in and come out as the user wrote them. A file that needed the preprocessor is changed where the lines of the
-//! loop stand in it literally; a program with other loops is written as the preprocessor made it.
+//! The command `cpa-loopabs`: reports which strategies apply to the loops of a program, and writes
+//! abstracted programs and patches. Everything that it writes has passed `validation`.
 
-use std::collections::BTreeSet;
+mod validation;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode, Stdio};
+use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
 use std::thread;
 
-use cfa::{MachineModel, Program, Property, Span};
+use cfa::{MachineModel, Program, Property};
 use clap::Parser;
 use cpa_core::{CancelToken, Cx, Verdict};
-use loopabs::{Edit, Loops, Rendered, Report, Strategy, unified_diff};
+use loopabs::{Augmented, Emitter, Loops, Purpose, Report, Strategy, unified_diff};
 
+use self::validation::{Destination, Emitted, Unit};
 use crate::address_space;
 use crate::args::{Args, Preprocess, Undefined};
 use crate::driver;
@@ -32,7 +32,7 @@ use crate::verify::{self, Input, Reply, Source};
 /// Prints for each loop which strategies apply, and why the others do not: h (havoc), n (naive), o (output abstraction) and
 /// i (invariants, found by k-induction if --strategies names it or a proof needs it) do whatever the loop may do and more,
 /// c (constant extrapolation) and p (phase extrapolation) do what the loop does. If an emitted program is safe, so is the
-/// original. Exit codes: 0, 1 for wrong arguments or input, 2 if a check failed.
+/// original. Exit codes: 0, 1 for wrong arguments or input, 2 if no abstraction leads to a proof.
 #[derive(Clone, Parser, Debug)]
 #[command(name = "cpa-loopabs", version, max_term_width = 100)]
 pub struct LoopArgs {
@@ -51,13 +51,13 @@ pub struct LoopArgs {
     /// Only the loop that begins in this line; may be given several times.
     #[arg(long, value_name = "FILE:LINE")]
     pub loops: Vec<String>,
-    /// Compile what is written with the system's compiler, and verify an emitted program.
+    /// Verify the emitted program. (It is always read back and compiled.)
     #[arg(long)]
     pub check: bool,
     /// The property: a .prp file. Without it, the usual error functions and the label ERROR.
     #[arg(long, value_name = "FILE")]
     pub spec: Option<PathBuf>,
-    /// The machine has 32-bit int, long and pointers (ILP32, the default).
+    /// The machine has 32-bit int, long and pointers (ILP32). The default is the host's data model.
     #[arg(long = "32", conflicts_with = "lp64")]
     pub ilp32: bool,
     /// The machine has 32-bit int, 64-bit long and pointers (LP64).
@@ -69,7 +69,8 @@ pub struct LoopArgs {
     /// Whether the files go through the C preprocessor of the system first: if they have directives, always, never.
     #[arg(long, value_name = "WHEN", default_value = "auto")]
     pub preprocess: Preprocess,
-    /// What a call of an unknown function without body means.
+    /// What a call of an unknown function without body means. Loops with such calls are abstracted
+    /// only with `skip`, since the function may be defined in another file.
     #[arg(long, value_name = "MEANING", default_value = "havoc")]
     pub undefined_functions: Undefined,
     /// The analysis that looks for a proof and that verifies emitted programs.
@@ -119,20 +120,28 @@ struct Job<'a> {
     input: Input,
     config: Config,
     program: Program,
-    targets: BTreeSet<cfa::NodeId>,
+    property: Property,
     /// The files as the user wrote them.
     originals: Vec<String>,
     loops: Loops,
 }
 
 impl<'a> Job<'a> {
-    /// Does all that is asked for; false if a check failed.
+    /// Does all that is asked for; false if no abstraction leads to a proof.
     fn run(args: &'a LoopArgs) -> Result<bool, String> {
         let job = Self::new(args)?;
         let reports: Vec<Report> =
             job.loops.reports(&job.program).into_iter().filter(|report| job.is_wanted(report)).collect();
         if let Some(missing) = args.loops.iter().find(|name| !reports.iter().any(|report| is_named(report, name))) {
             return Err(format!("--loops {missing}: no loop statement begins there"));
+        }
+        say(&format!("Data model: {}", job.program.machine))?;
+        // Summaries do not rely on the front end's model of undefined functions, unless asked to.
+        let skip = job.input.undefined_functions == cfa::UndefinedFunctions::Skip;
+        let is_about_undefined =
+            |text: &str| job.program.undefined.iter().any(|name| text.starts_with(&format!("'{name}'")));
+        for assumption in job.program.assumptions.iter().filter(|text| skip || !is_about_undefined(text)) {
+            say(&format!("Assumed: {assumption}"))?;
         }
         if !args.quiet {
             for report in &reports {
@@ -142,14 +151,10 @@ impl<'a> Job<'a> {
                 say("There is no loop statement.")?;
             }
         }
-        let mut fine = true;
         if let Some(folder) = &args.emit_patches {
-            fine &= job.patches(folder, &reports)?;
+            job.patches(folder, &reports)?;
         }
-        if let Some(file) = &args.emit_program {
-            fine &= job.program(file, &reports)?;
-        }
-        Ok(fine)
+        args.emit_program.as_ref().map_or(Ok(true), |file| job.program(file, &reports))
     }
 
     fn new(args: &'a LoopArgs) -> Result<Self, String> {
@@ -166,13 +171,8 @@ impl<'a> Job<'a> {
             }
             config.loop_strategies = strategies.clone();
         }
-        let mut input = driver::input(&verify_args, &config)?;
+        let input = driver::input(&verify_args, &config)?;
         let originals = args.programs.iter().map(|path| driver::read(path)).collect::<Result<Vec<_>, _>>()?;
-        for (source, original) in input.sources.iter_mut().zip(&originals) {
-            if source.text != *original {
-                source.text = restored(&source.text, original, &source.name);
-            }
-        }
         let property = match &input.property {
             Some((_, file, text)) => Property::parse(text).map_err(|error| format!("{file}: {error}"))?,
             None => Property::default_errors(),
@@ -188,17 +188,17 @@ impl<'a> Job<'a> {
         };
         let program = cfa::load(&sources, &options).map_err(|error| format!("Parsing failed: {error}"))?;
         let targets = program.targets(&property);
-        let mut loops = Loops::new(&program, &targets);
+        let mut loops = Loops::new(&program, &targets, Purpose::Emission);
         if names_invariants(args) {
             let limits = Limits::new(config.time_cpu, config.time_wall, None);
             let mut cx = Cx::new(Box::new(limits), CancelToken::new());
-            let known = loop_invariants(&mut cx, &Arc::new(program.clone()), &targets, &config)?;
-            if known.is_empty() {
+            let known = loop_invariants(&mut cx, &program, &targets, &loops, &config)?;
+            if known.locations().next().is_none() {
                 say("There are no invariants: k-induction has no proof, or needs none.")?;
             }
-            loops = Loops::with_invariants(&program, &targets, &known);
+            loops = Loops::with_invariants(&program, &targets, Purpose::Emission, &known);
         }
-        Ok(Self { args, input, config, program, targets, originals, loops })
+        Ok(Self { args, input, config, program, property, originals, loops })
     }
 
     fn is_wanted(&self, report: &Report) -> bool {
@@ -211,103 +211,84 @@ impl<'a> Job<'a> {
         names.filter_map(|name| Strategy::parse(name.trim())).collect()
     }
 
-    /// The file as the user wrote it with the same edits; none if the preprocessor changed what is edited.
-    fn edits_of_original(&self, file: usize, edits: &[Edit]) -> Option<Vec<Edit>> {
-        let (text, original) = (&self.program.sources[file].text, &self.originals[file]);
-        if text == original {
-            return Some(edits.to_vec());
-        }
-        let name = self.args.programs[file].display().to_string();
-        let mut starts = vec![0];
-        starts.extend(original.match_indices('\n').map(|(at, _)| at + 1));
-        let place = |at: usize| {
-            let start = u32::try_from(at).ok()?;
-            let span = Span { file: u32::try_from(file).ok()?, start, end: start };
-            let place = self.program.location(span);
-            (place.file == name).then_some((place.line as usize, place.column as usize))
-        };
-        let moved = |edit: &Edit| {
-            if edit.range == (0..0) {
-                return Some(edit.clone());
-            }
-            let ((first, column), (last, end_column)) = (place(edit.range.start)?, place(edit.range.end - 1)?);
-            let line_start = text[..edit.range.start].rfind('\n').map_or(0, |at| at + 1);
-            let line_end = text[edit.range.end..].find('\n').map_or(text.len(), |at| edit.range.end + at);
-            let from = *starts.get(first.checked_sub(1)?)?;
-            let to = starts.get(last).map_or(original.len(), |next| next - 1);
-            let same = original.get(from..to)? == &text[line_start..line_end];
-            let last_start = *starts.get(last.checked_sub(1)?)?;
-            same.then(|| Edit { range: from + column - 1..last_start + end_column, text: edit.text.clone() })
-        };
-        edits.iter().map(moved).collect()
+    /// Emits and validates one file with the given strategies.
+    fn emit(
+        &self,
+        loops: &Loops,
+        file: usize,
+        chosen: &BTreeMap<usize, Strategy>,
+        to: Destination<'_>,
+    ) -> Result<Emitted, String> {
+        let emitter =
+            Emitter::new(&self.program, loops, file, |site| chosen.get(&site).copied().unwrap_or(Strategy::Base));
+        let unit = Unit { source: &self.program.sources[file], original: &self.originals[file], lp64: self.input.lp64 };
+        unit.emit(&emitter, to)
     }
 
-    fn patches(&self, folder: &Path, reports: &[Report]) -> Result<bool, String> {
+    fn patches(&self, folder: &Path, reports: &[Report]) -> Result<(), String> {
         fs::create_dir_all(folder).map_err(|error| format!("cannot make {}: {error}", folder.display()))?;
         let wanted = self.strategies();
         let mut names = BTreeSet::new();
-        let mut fine = true;
-        for report in reports {
-            let file = self.program.loop_sites.sites[report.site].span.file as usize;
+        for Report { site, location, applicable, .. } in reports {
+            let file = self.program.loop_sites.sites[*site].span.file as usize;
             let base = base_name(&self.args.programs[file]);
-            for (strategy, _) in report.applicable.iter().filter(|(strategy, _)| wanted.contains(strategy)) {
-                let only = |site: usize| if site == report.site { *strategy } else { Strategy::Base };
-                let rendered = self.loops.render(&self.program, file as u32, only);
-                let Some(edits) = self.edits_of_original(file, &rendered.edits) else {
-                    say(&format!("no patch for {} {strategy}: the preprocessor changes the loop", report.place))?;
-                    continue;
+            for (strategy, _) in applicable.iter().filter(|(strategy, _)| wanted.contains(strategy)) {
+                let emitted = match self.emit(&self.loops, file, &[(*site, *strategy)].into(), Destination::InPlace) {
+                    Ok(emitted) => emitted,
+                    Err(reason) => {
+                        say(&format!("no patch for {location} {strategy}: {reason}"))?;
+                        continue;
+                    }
                 };
-                let mut name = format!("{base}.{}.{}.patch", report.place.line, strategy.name());
+                let mut name = format!("{base}.{}.{}.patch", location.line, strategy.name());
                 if !names.insert(name.clone()) {
-                    name = format!("{base}.{}-{}.{}.patch", report.place.line, report.place.column, strategy.name());
+                    name = format!("{base}.{}-{}.{}.patch", location.line, location.column, strategy.name());
                     names.insert(name.clone());
                 }
-                let path = folder.join(&name);
-                write(&path, &unified_diff(&base, &self.originals[file], &edits))?;
-                if self.args.check {
-                    fine &= self.compiles(&path.display().to_string(), file, &rendered)?;
-                }
+                write(&folder.join(&name), &unified_diff(&base, &self.originals[file], &emitted.text))?;
+                emitted.notes.iter().try_for_each(|note| say(&format!("{name}: {note}")))?;
             }
         }
-        say(&format!("{} patches in {}", names.len(), folder.display()))?;
-        Ok(fine)
+        say(&format!("{} patches in {}", names.len(), folder.display()))
     }
 
+    /// Writes the abstracted program; returns false if it should be a proved one and there is none.
     fn program(&self, path: &Path, reports: &[Report]) -> Result<bool, String> {
         if self.args.programs.len() != 1 {
-            return Err("--emit-program: the program must be one file".to_string());
+            return Err("--emit-program: the program must be one file; use --emit-patches for several".to_string());
         }
-        let (chosen, loops) = match &self.args.strategies {
-            Some(_) => (self.first_applicable(), self.loops.clone()),
-            None => match self.proving()? {
-                Some(found) => found,
-                None => {
-                    say(
-                        "No program is written: no strategies were found that lead to a proof; --strategies asks for some",
-                    )?;
-                    return Ok(false);
+        let found = match &self.args.strategies {
+            Some(_) => Some((self.first_applicable(), self.loops.clone())),
+            None => self.proving()?,
+        };
+        let Some((strategies, loops)) = found else {
+            say("No program is written: no strategies were found that lead to a proof; --strategies asks for some")?;
+            return Ok(false);
+        };
+        let emit = |chosen: &BTreeMap<usize, Strategy>| self.emit(&loops, 0, chosen, Destination::File(path));
+        let mut chosen: BTreeMap<_, _> = reports.iter().map(|report| (report.site, strategies[report.site])).collect();
+        let emitted = emit(&chosen).or_else(|_| {
+            // Adds the replacements one by one, to find those that fail validation.
+            chosen.values_mut().for_each(|strategy| *strategy = Strategy::Base);
+            for report in reports.iter().filter(|report| strategies[report.site] != Strategy::Base) {
+                chosen.insert(report.site, strategies[report.site]);
+                if let Err(reason) = emit(&chosen) {
+                    chosen.insert(report.site, Strategy::Base);
+                    say(&format!("loop {} is left alone: {reason}", report.location))?;
                 }
-            },
-        };
-        let strategy = |site: usize| {
-            if reports.iter().any(|report| report.site == site) { chosen[site] } else { Strategy::Base }
-        };
-        let rendered = loops.render(&self.program, 0, strategy);
-        let text = match self.edits_of_original(0, &rendered.edits) {
-            Some(edits) => loopabs::applied(&self.originals[0], &edits),
-            None => rendered.text.clone(),
-        };
-        write(path, &text)?;
-        let used: Vec<String> = reports
-            .iter()
-            .map(|report| format!("{} at {}:{}", strategy(report.site), report.place.file, report.place.line))
-            .collect();
-        say(&format!("program {}: {}", path.display(), used.join(", ")))?;
-        if !self.args.check {
-            return Ok(true);
-        }
+            }
+            emit(&chosen).map_err(|reason| format!("cannot write {}: {reason}", path.display()))
+        })?;
+        write(path, &emitted.text)?;
         let name = path.display().to_string();
-        Ok(self.compiles(&name, 0, &rendered)? & self.verifies(&name, &rendered)?)
+        let used =
+            |Report { site, location, .. }: &Report| format!("{} at {}:{}", chosen[site], location.file, location.line);
+        say(&format!("program {name}: {}", reports.iter().map(used).collect::<Vec<_>>().join(", ")))?;
+        emitted.notes.iter().try_for_each(|note| say(&format!("{name}: {note}")))?;
+        if self.args.check {
+            self.verify(&name, emitted.preprocessed)?;
+        }
+        Ok(true)
     }
 
     fn first_applicable(&self) -> Vec<Strategy> {
@@ -323,8 +304,9 @@ impl<'a> Job<'a> {
     fn proving(&self) -> Result<Option<(Vec<Strategy>, Loops)>, String> {
         let limits = Limits::new(self.config.time_cpu, self.config.time_wall, None);
         let mut cx = Cx::new(Box::new(limits), CancelToken::new());
-        let program = Arc::new(self.program.clone());
-        let mut analysis = LoopAbstraction::fixed_only(program, self.targets.clone(), &self.config)?;
+        let program = Augmented::fixed(&self.program, &self.loops, |_| Strategy::Base).program;
+        let targets = program.targets(&self.property);
+        let mut analysis = LoopAbstraction::for_emission(program, targets, &self.config)?;
         let outcome = analysis.run(&mut cx);
         Ok(match outcome.verdict() {
             Verdict::True => analysis.proof().map(|chosen| (chosen.to_vec(), analysis.loops().clone())),
@@ -332,23 +314,8 @@ impl<'a> Job<'a> {
         })
     }
 
-    /// Compiles a printed file, but writes no object.
-    fn compiles(&self, name: &str, file: usize, rendered: &Rendered) -> Result<bool, String> {
-        let error = compile(&rendered.text, self.args.lp64)?;
-        let Some(error) = error else {
-            say(&format!("{name} compiles"))?;
-            return Ok(true);
-        };
-        if let Some(before) = compile(&self.program.sources[file].text, self.args.lp64)? {
-            say(&format!("{name} does not compile, and neither does the original: {before}"))?;
-            return Ok(true);
-        }
-        say(&format!("{name} does not compile: {error}"))?;
-        Ok(false)
-    }
-
-    fn verifies(&self, name: &str, rendered: &Rendered) -> Result<bool, String> {
-        let source = Source { name: name.to_string(), text: rendered.text.clone() };
+    fn verify(&self, name: &str, text: String) -> Result<(), String> {
+        let source = Source { name: name.to_string(), text };
         let input = Input { sources: vec![source], ..self.input.clone() };
         let limits = Limits::new(self.config.time_cpu, self.config.time_wall, None);
         let args = verifier_args(self.args)?;
@@ -362,7 +329,7 @@ impl<'a> Job<'a> {
         for line in lines {
             say(&format!("{name}: {line}"))?;
         }
-        Ok(true)
+        Ok(())
     }
 }
 
@@ -375,8 +342,8 @@ fn names_invariants(args: &LoopArgs) -> bool {
 fn is_named(report: &Report, name: &str) -> bool {
     let Some((file, line)) = name.rsplit_once(':') else { return false };
     let same_file =
-        report.place.file == file || Path::new(&report.place.file).file_name().is_some_and(|base| base == file);
-    same_file && line.parse() == Ok(report.place.line)
+        report.location.file == file || Path::new(&report.location.file).file_name().is_some_and(|base| base == file);
+    same_file && line.parse() == Ok(report.location.line)
 }
 
 /// The same program for `cpa-verify`.
@@ -384,75 +351,11 @@ fn verifier_args(args: &LoopArgs) -> Result<Args, String> {
     let mut verifier = Args::try_parse_from(["cpa-verify", "program.c"]).map_err(|error| error.to_string())?;
     verifier.programs.clone_from(&args.programs);
     verifier.spec.clone_from(&args.spec);
+    verifier.ilp32 = args.ilp32;
     verifier.lp64 = args.lp64;
     verifier.preprocess = args.preprocess;
     verifier.undefined_functions = args.undefined_functions;
     Ok(verifier)
-}
-
-/// The preprocessed text with those lines as the user wrote them that the preprocessor changed in nothing but white space
-/// and comments.
-fn restored(preprocessed: &str, original: &str, name: &str) -> String {
-    let lines: Vec<&str> = original.lines().collect();
-    let mut result = String::with_capacity(preprocessed.len());
-    // The number of the next line, if it is one of the file.
-    let mut number: Option<usize> = None;
-    for line in preprocessed.split_inclusive('\n') {
-        let marker = line.strip_prefix("# ").and_then(|rest| rest.split_once(" \""));
-        if let Some((at, file)) =
-            marker.and_then(|(at, rest)| Some((at.parse::<usize>().ok()?, rest.split('"').next()?)))
-        {
-            number = (file == name).then_some(at);
-            result.push_str(line);
-            continue;
-        }
-        let own = number.and_then(|at| lines.get(at.checked_sub(1)?));
-        match own.filter(|own| bare(own).is_some_and(|text| Some(text) == bare(line))) {
-            Some(own) => {
-                result.push_str(own);
-                result.push_str(&line[line.trim_end_matches(['\r', '\n']).len()..]);
-            }
-            None => result.push_str(line),
-        }
-        number = number.map(|at| at + 1);
-    }
-    result
-}
-
-/// A line without white space and comments; none if it is a directive or a comment goes beyond it.
-fn bare(line: &str) -> Option<String> {
-    let mut text = String::new();
-    let mut rest = line.trim();
-    if rest.starts_with('#') || rest.ends_with('\\') || rest.starts_with('*') {
-        return None;
-    }
-    let mut quote = None;
-    while let Some(next) = rest.chars().next() {
-        if quote.is_none() && rest.starts_with("//") {
-            break;
-        }
-        if quote.is_none() && rest.starts_with("/*") {
-            rest = &rest[rest.find("*/")? + 2..];
-            continue;
-        }
-        rest = &rest[next.len_utf8()..];
-        match quote {
-            Some(_) if next == '\\' => {
-                text.push(next);
-                let escaped = rest.chars().next()?;
-                text.push(escaped);
-                rest = &rest[escaped.len_utf8()..];
-                continue;
-            }
-            Some(open) if next == open => quote = None,
-            None if next == '"' || next == '\'' => quote = Some(next),
-            _ => {}
-        }
-        if quote.is_some() || !next.is_whitespace() {
-            text.push(next);
-        }
-    }
-    (quote.is_none() && !text.contains("*/")).then_some(text)
 }
 
 fn base_name(path: &Path) -> String {
@@ -460,28 +363,9 @@ fn base_name(path: &Path) -> String {
 }
 
 fn write(path: &Path, text: &str) -> Result<(), String> {
-    fs::write(path, text).map_err(|error| format!("cannot write {}: {error}", path.display()))
+    fs::write(path, cfa::encoding::encode(text)).map_err(|error| format!("cannot write {}: {error}", path.display()))
 }
 
 fn say(line: &str) -> Result<(), String> {
     writeln!(std::io::stdout(), "{line}").map_err(|error| format!("cannot write to standard output: {error}"))
-}
-
-/// The first error that the system's compiler has with a text; none if it compiles.
-fn compile(text: &str, lp64: bool) -> Result<Option<String>, String> {
-    let width = if lp64 { "-m64" } else { "-m32" };
-    let mut child = Command::new("cc")
-        .args(["-fsyntax-only", "-w", "-std=gnu11", width, "-x", "c", "-"])
-        .stdin(Stdio::piped())
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn()
-        .map_err(|error| format!("cannot run cc: {error}"))?;
-    let sent = child.stdin.take().map(|mut pipe| pipe.write_all(text.as_bytes()));
-    let output = child.wait_with_output().map_err(|error| format!("cannot run cc: {error}"))?;
-    if output.status.success() && sent.is_some_and(|sent| sent.is_ok()) {
-        return Ok(None);
-    }
-    let messages = String::from_utf8_lossy(&output.stderr);
-    Ok(Some(messages.lines().find(|line| line.contains("error")).unwrap_or("no message").to_string()))
 }

@@ -267,7 +267,7 @@ const CARRYING: Duration = Duration::from_secs(60);
 
 /// The slice that the plan runs on, if it shall and if the slice is less than the program.
 fn sliced(program: &Program, targets: &BTreeSet<NodeId>, config: &Config, plan: &Plan) -> Option<Slice> {
-    // Loop abstraction changes the text.
+    // Loop abstraction needs the loop statements, which a slice does not preserve.
     if !config.slice || plan.stages.iter().any(|stage| stage.config.loop_abstraction) {
         return None;
     }

@@ -59,8 +59,8 @@ fn patches_apply_to_the_file_of_the_user_and_keep_its_formatting() {
     let said = String::from_utf8_lossy(&output.stdout).into_owned();
     assert!(output.status.success(), "{said} {}", String::from_utf8_lossy(&output.stderr));
     assert!(said.contains("p.c:6 strategies: h n c o p"), "{said}");
-    // The macro in the other loop is gone in what was parsed.
-    assert!(said.contains("no patch for") && said.contains("p.c:9"), "{said}");
+    let with_macro = fs::read_to_string(patches.join("p.c.9.naive.patch")).unwrap();
+    assert!(with_macro.contains("while ((i += STEP, i < 9)"), "{with_macro}");
     let patch = fs::read(patches.join("p.c.6.havoc.patch")).unwrap();
     let mut child = Command::new("patch")
         .args(["-s", "-p1", "-d", text(&folder.0)])
@@ -72,10 +72,10 @@ fn patches_apply_to_the_file_of_the_user_and_keep_its_formatting() {
     let patched = fs::read_to_string(&program).unwrap();
     let expected = PROGRAM.replace(
         "\twhile (x > 1) {\n\t\tx -= 2; // a comment\n\t}",
-        "\tif (x > 1) {\n\t  x = __VERIFIER_nondet_uint();\n\t  if (x > 1) abort();\n\t}",
+        "\t{\n\t  if (x > 1) {\n\t    x = __VERIFIER_nondet_uint();\n\t    if (x > 1) abort();\n\t  }\n\t}",
     );
-    let declared = "extern void abort(void);\nextern unsigned int __VERIFIER_nondet_uint(void);\n";
-    assert_eq!(patched, format!("{declared}{expected}"));
+    let declared = "extern unsigned int __VERIFIER_nondet_uint(void);\nextern void abort(void);\n";
+    assert!(patched.starts_with("_Static_assert(") && patched.ends_with(&format!("{declared}{expected}")), "{patched}");
 }
 
 #[test]
@@ -108,4 +108,57 @@ fn wrong_arguments_are_explained() {
         let said = String::from_utf8_lossy(&output.stderr).into_owned();
         assert!(output.status.code() == Some(1) && said.contains(message), "{said}");
     }
+}
+
+/// Emits a program with one strategy and verifies the file that was written. Returns the output
+/// of `cpa-loopabs`, the file, and the output of `cpa-verify`.
+fn emit_and_verify(source: &str, strategy: &str, model: &str) -> [String; 3] {
+    let folder = tempfile::tempdir().unwrap();
+    let (program, out) = (folder.path().join("p.c"), folder.path().join("out.c"));
+    fs::write(&program, source).unwrap();
+    let emitted = loopabs(&[model, text(&program), "--strategies", strategy, "--emit-program", text(&out)]);
+    assert!(emitted.status.success(), "{emitted:?}");
+    let verified = Command::new(env!("CARGO_BIN_EXE_cpa-verify")).args(["--64", "--bmc", text(&out)]).output().unwrap();
+    [emitted.stdout, fs::read(out).unwrap(), [verified.stdout, verified.stderr].concat()]
+        .map(|bytes| String::from_utf8(bytes).unwrap())
+}
+
+#[test]
+fn emitted_programs_keep_their_violations() {
+    let main = |body: &str| format!("void reach_error(void);\nint main(void) {{\nint i = 0;\n{body}\n}}\n");
+    for (source, is_preprocessed) in [
+        (include_str!("programs/loops/dangling-else.c").to_owned(), false),
+        (include_str!("programs/loops/break-in-switch-head.c").to_owned(), false),
+        (include_str!("programs/loops/line-macro.c").to_owned(), false),
+        (include_str!("programs/loops/macro-capture.c").to_owned(), true),
+        (main("#pragma GCC unroll 4\nwhile (i < 20) i++;\nreach_error();"), false),
+        (main("while (i < 20 + __COUNTER__) i++;\nif (__COUNTER__ == 1) reach_error();"), true),
+        (main("while (i < 20) {\n#define BAD\ni++; }\n#ifdef BAD\nreach_error();\n#endif"), true),
+        (main("#define UP_TO(n) while (i < n) i++\nUP_TO(20);\nif (i == 20) reach_error();"), true),
+        (main("#define __VERIFIER_nondet_int() 0\nwhile (i < 20) i++;\nreach_error();"), true),
+    ] {
+        for strategy in ["h", "n"] {
+            let [said, emitted, verdict] = emit_and_verify(&source, strategy, "--64");
+            assert!(said.contains(&format!(": {strategy} at ")), "{source}\n{said}");
+            assert_eq!(said.contains("in preprocessed form"), is_preprocessed, "{source}\n{said}");
+            assert!(verdict.contains("Verification result: FALSE"), "{emitted}\n{verdict}");
+        }
+    }
+}
+
+#[test]
+fn a_replacement_that_does_not_compile_is_dropped() {
+    let source = "int main(void) { const int k = 1; int x = 0, *p = (int *)&k; p = &x;
+        while (*p < 3) ++*p;
+        while (x < 99) x++; }";
+    let [said, emitted, _] = emit_and_verify(source, "h", "--64");
+    assert!(said.contains("p.c:2:9 is left alone: the replacement does not compile"), "{said}");
+    assert!(emitted.contains("while (*p < 3)") && !emitted.contains("while (x < 99)"), "{emitted}");
+}
+
+#[test]
+fn the_data_model_is_guarded() {
+    let [said, _, verdict] = emit_and_verify(include_str!("programs/loops/long-model.c"), "c", "--32");
+    assert!(said.contains("Data model: ILP32"), "{said}");
+    assert!(verdict.contains("out.c:1:1") && verdict.contains("static assertion"), "{verdict}");
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast loops get their strategies, are printed with one of them, and become the strategy-augmented automaton, which
-//! is read again. The size is the number of loops.
+//! How fast loops get their strategies, are printed with one of them, and become the strategy-augmented automaton.
+//! The size is the number of loops.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -8,7 +8,7 @@ use std::hint::black_box;
 
 use cfa::{Options, Property, Source};
 use criterion::{BenchmarkId, Criterion};
-use loopabs::{Augmented, Loops, Strategy};
+use loopabs::{Augmented, Emitter, Loops, Purpose, Strategy};
 
 /// By turns a loop with a closed form, one with branches, and two nested ones that write to an array.
 fn program(loops: usize) -> String {
@@ -39,19 +39,19 @@ fn main() {
         let options = Options { loop_sites: true, ..Options::default() };
         let program = cfa::load(&[source], &options).expect("it is a program");
         let targets = program.targets(&Property::default_errors());
-        let loops = Loops::new(&program, &targets);
+        let loops = Loops::new(&program, &targets, Purpose::Emission);
         group.bench_function(BenchmarkId::new("strategies", count), |bench| {
-            bench.iter(|| black_box(Loops::new(&program, &targets)));
+            bench.iter(|| black_box(Loops::new(&program, &targets, Purpose::Emission)));
         });
         group.bench_function(BenchmarkId::new("printing", count), |bench| {
             bench.iter(|| {
                 let most_abstract = |site| *loops.applicable(site).last().expect("the loop itself applies");
-                black_box(loops.render(&program, 0, most_abstract))
+                black_box(Emitter::new(&program, &loops, 0, most_abstract).preprocessed())
             });
         });
         let all: BTreeSet<Strategy> = Strategy::ALL.into_iter().collect();
         group.bench_function(BenchmarkId::new("automaton", count), |bench| {
-            bench.iter(|| black_box(Augmented::new(&program, &loops, &all).expect("it can be read")));
+            bench.iter(|| black_box(Augmented::new(&program, &loops, &all)));
         });
     }
     group.finish();

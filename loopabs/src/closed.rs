@@ -1,55 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Closed forms: the value of a variable after n iterations that all do the same, as C.
+//! Closed forms of recurrences, and solutions of linear congruences, in machine arithmetic.
 
 use cfa::{IntTy, VarId};
 
-use crate::context::Site;
-use crate::names;
-use crate::updates::{Sum, Updates, arithmetic, number, sum_text};
+use crate::builder::{Builder, Term, arithmetic};
+use crate::summary::Stmt;
+use crate::updates::{LinearForm, Updates, inverse};
 
-/// A variable and its value.
-pub(crate) struct Closed<'s> {
-    pub(crate) name: &'s str,
-    pub(crate) ty: IntTy,
-    /// In the unsigned arithmetic for the type; `%n` stands for the number of iterations, of which there is at least one.
-    pub(crate) value: String,
+/// A parallel assignment that gives `vars` their values after `count` iterations, `count > 0`.
+pub(crate) fn accelerate<'b>(
+    builder: &'b Builder<'_>,
+    updates: &Updates,
+    vars: &[VarId],
+    count: Term<'b>,
+) -> Result<Vec<Stmt>, String> {
+    let (mut block, mut assignments) = (Vec::new(), Vec::new());
+    for &var in vars {
+        if let Some(value) = closed_form(builder, updates, var, count)? {
+            assignments.push(Stmt::Assign(var, builder.bind(&mut block, "final", value).id));
+        }
+    }
+    block.extend(assignments);
+    Ok(block)
 }
 
-/// The value of a variable after `%n` iterations with these updates; none if they keep it.
+/// The value of a variable after `count` iterations; `None` if it is loop-invariant.
 ///
-/// An assigned value must be the same in all iterations; what is added may itself grow by the same amount each time.
-pub(crate) fn closed<'s>(site: &'s Site<'_>, updates: &Updates, var: VarId) -> Result<Option<Closed<'s>>, String> {
-    let program = site.program;
-    let unknown = || format!("it is not known what an iteration makes of '{}'", program.var(var).name);
-    let (name, ty) = names::integer(program, site.loop_site, var).ok_or_else(unknown)?;
-    let after = updates.after(program, var).ok_or_else(unknown)?;
-    let own = Sum::var(var, after.bits);
-    if after == own {
+/// Solves `v = k` and `v += a`, where `k` is loop-invariant and `a` is an arithmetic progression.
+fn closed_form<'b>(
+    builder: &'b Builder<'_>,
+    updates: &Updates,
+    var: VarId,
+    count: Term<'b>,
+) -> Result<Option<Term<'b>>, String> {
+    let program = builder.site.program;
+    let unsolved = || format!("'{}' has no closed form", program.var(var).name);
+    let ty = program.var(var).ty;
+    let wide = arithmetic(ty);
+    let mut value = builder.var(var)?.cast(wide);
+    let after = updates.after(program, var).ok_or_else(unsolved)?;
+    let increment = after.minus(&LinearForm::var(var, after.bits));
+    if increment.as_constant() == Some(0) {
         return Ok(None);
     }
-    let kept = |sum: &Sum| sum.terms.keys().all(|var| updates.is_kept(program, *var));
-    let wide = arithmetic(ty);
-    let text = |sum: &Sum| Ok::<_, String>(sum_text(site, sum, ty)?.unwrap_or_else(|| number(0, ty)));
-    if kept(&after) && !after.terms.contains_key(&var) {
-        return Ok(Some(Closed { name, ty, value: text(&after)? }));
+    if updates.is_invariant(program, &after) {
+        return builder.linear(&after, ty).map(Some);
     }
-    // One iteration adds `amount`, whose terms grow by constants themselves: the sum of an arithmetic series.
-    let amount = after.minus(&own);
-    if amount.terms.contains_key(&var) {
-        return Err(unknown());
+    let slope = updates.change(program, &increment)?;
+    if increment.terms.contains_key(&var) || !updates.is_invariant(program, &slope) {
+        return Err(unsolved());
     }
-    let slope = updates.change(program, &amount)?;
-    if !kept(&slope) {
-        return Err(unknown());
+    value = value + count.cast(wide) * builder.linear(&increment, ty)?;
+    if slope.as_constant() != Some(0) {
+        // n * (n - 1) / 2, dividing the even factor before the product can wrap around.
+        let pairs = (count % 2).select(count * ((count - 1) / 2), count / 2 * (count - 1));
+        value = value + pairs.cast(wide) * builder.linear(&slope, ty)?;
     }
-    let mut value = format!("({wide}){name}");
-    if amount != Sum::constant(0, after.bits) {
-        value.push_str(&format!(" + ({wide})%n * ({})", text(&amount)?));
-    }
-    if slope != Sum::constant(0, after.bits) {
-        // n * (n - 1) / 2 without overflow before the division.
-        let pairs = "(%n % 2 == 0 ? %n / 2 * (%n - 1) : %n * ((%n - 1) / 2))";
-        value.push_str(&format!(" + ({wide}){pairs} * ({})", text(&slope)?));
-    }
-    Ok(Some(Closed { name, ty, value }))
+    Ok(Some(value))
+}
+
+/// Solves `n * step = distance` modulo 2^bits of `ty` for the least `n`; `step` is a non-zero
+/// residue. Returns `n` and, for an even step, a term that is non-zero if there is no solution.
+pub(crate) fn solve_congruence(step: i128, distance: Term<'_>, ty: IntTy) -> (Term<'_>, Option<Term<'_>>) {
+    let twos = step.trailing_zeros();
+    let bits = ty.bits - twos;
+    let solution = ((distance >> i128::from(twos)) * inverse(step >> twos, bits)) & ((1 << bits) - 1);
+    (solution, (twos > 0).then(|| distance & ((1 << twos) - 1)))
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The strategy analysis: takes those strategies that the precision at a location allows (section 3.2).
+//! The strategy CPA: follows the strategies that the precision allows (section 3.2).
 //!
-//! All it does is to refuse edges of the strategy-augmented automaton. The precision says for each choice which strategies
-//! are excluded; it is handed down along paths, as each path has its own counterexamples. A strategy that was excluded
-//! often enough at a choice is excluded there for all paths.
+//! Its transfer relation only blocks edges of the strategy-augmented CFA. The precision lists the
+//! strategies excluded at each choice and is inherited along paths. A strategy that was excluded
+//! repeatedly at a choice is excluded there globally.
 //!
-//! The decision is taken on the step to a branch and kept in the state there: the branch has two steps, and the graph may
-//! explore one of them anew without the other, when the precision has changed.
+//! The decision is made on the edge before a branch and stored in the state, because after a
+//! refinement one successor of the branch may be re-explored without the other.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,13 +17,14 @@ use std::sync::Arc;
 use cpa_core::{Cpa, Cx, PartitionKey, Step, Stop};
 
 use crate::augment::{Augmented, ChoiceId};
+use crate::graft::Role;
 use crate::order::Order;
 use crate::strategy::Strategy;
 
-/// So many exclusions at single nodes of the graph make one for all.
-const ENOUGH: u32 = 4;
+/// After this many local exclusions a strategy is excluded on all paths.
+const GLOBAL_THRESHOLD: u32 = 4;
 
-/// Nothing, or at a branch whether its strategy is entered and whether the others are asked for. One of them is true.
+/// At a branch of a choice: whether its strategy, and whether a later one, is selected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct StrategyState {
     decision: Option<(bool, bool)>,
@@ -70,7 +71,7 @@ impl Exclusions {
     }
 
     fn everywhere(&self, choice: ChoiceId, strategy: Strategy) -> bool {
-        self.count.get(&(choice, strategy)).is_some_and(|count| *count >= ENOUGH)
+        self.count.get(&(choice, strategy)).is_some_and(|count| *count >= GLOBAL_THRESHOLD)
     }
 }
 
@@ -83,7 +84,7 @@ pub struct StrategyCpa {
 }
 
 impl StrategyCpa {
-    /// Takes the most abstract ones of the allowed strategies; the base strategy is taken where none of them is left.
+    /// Selects the most abstract allowed strategies, or the base strategy if none is left.
     pub fn new(augmented: Arc<Augmented>, order: Order, allowed: BTreeSet<Strategy>) -> Self {
         Self { augmented, order, allowed, exclusions: Rc::default() }
     }
@@ -126,19 +127,15 @@ impl Cpa for StrategyCpa {
         step: Step,
         precision: &StrategyPrecision,
     ) -> Result<Vec<StrategyState>, Stop> {
-        if let Some(&(choice, at)) = self.augmented.questions.get(&step.edge()) {
+        let role = self.augmented.tags[&step.edge()].role;
+        if let Role::Select(choice, at) = role {
             let mut selected = self.select(choice, at, precision);
             let enters = selected.remove(&self.augmented.choices[choice].strategies[at]);
             return Ok(vec![StrategyState { decision: Some((enters, !selected.is_empty())) }]);
         }
-        let open = match (self.augmented.branches.get(&step.edge()), state.decision) {
-            (Some(branch), Some((enters, others))) => {
-                if branch.enters {
-                    enters
-                } else {
-                    others
-                }
-            }
+        let open = match (role, state.decision) {
+            (Role::Enter(..), Some((enters, _))) => enters,
+            (Role::Decline, Some((_, others))) => others,
             _ => true,
         };
         Ok(if open { vec![StrategyState::default()] } else { Vec::new() })

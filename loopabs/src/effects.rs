@@ -1,132 +1,191 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a loop does to the rest of the program: mod(B) of the paper (section 3.1) and what else matters to strategies.
+//! Interprocedural side-effect analysis of loops (mod(B) in section 3.1 of the paper).
 //!
-//! Computed on the automaton: writes through pointers are writes to regions of memory, a called function counts with all
-//! that it calls, and so do loops within. Temporaries of the lowering are left out, they are written before they are read.
+//! A grafted summary must over-approximate the CFA. An emitted one must over-approximate the C
+//! program, which does more: it performs dead stores, assigns variables of unsupported types, and
+//! runs code in other translation units. [`Facts`] accounts for these under [`Purpose::Emission`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{EdgeId, FuncId, HavocOrigin, LoopSite, NodeId, Op, Program, RegionId, Scope, VarId};
+use cfa::{EdgeId, FuncId, HavocOrigin, LoopGraph, NodeId, Op, Program, Scope, Span, UndefinedFunctions, VarId};
 
-/// What some edges do, including the functions that they call.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Effects {
-    /// The variables that are written, without temporaries and without those of called functions.
-    pub vars: BTreeSet<VarId>,
-    /// The parts of memory that are written.
-    pub regions: BTreeSet<RegionId>,
-    /// The functions that are called, also indirectly.
-    pub callees: BTreeSet<FuncId>,
-    /// The first construct that is not supported.
-    pub unsupported: Option<String>,
-    /// Whether the property may be violated on the way.
-    pub violates: bool,
-    /// Whether inputs are read.
-    pub inputs: bool,
-    /// Whether memory is allocated or freed.
-    pub allocates: bool,
-    /// Whether memory is read.
-    pub loads: bool,
+use crate::emit::File;
+use crate::loops::Purpose;
+
+/// Functions of the C library and the compiler that end the execution.
+const TERMINATORS: [&str; 8] =
+    ["abort", "exit", "_exit", "_Exit", "quick_exit", "__assert_fail", "__builtin_trap", "__builtin_unreachable"];
+
+/// What a loop may do, including the functions that it calls.
+#[derive(Debug, Default)]
+pub(crate) struct Effects {
+    /// The assigned variables, without the locals of callees.
+    pub(crate) vars: BTreeSet<VarId>,
+    /// The edges that write to memory.
+    pub(crate) stores: Vec<EdgeId>,
+    /// The transitive callees.
+    pub(crate) callees: BTreeSet<FuncId>,
+    /// A construct whose effects are unknown.
+    pub(crate) unknown: Option<String>,
+    /// Whether it contains a target.
+    pub(crate) violates: bool,
+    /// Whether it reads inputs.
+    pub(crate) inputs: bool,
+    /// Whether it accesses, allocates or frees memory.
+    pub(crate) memory: bool,
+    /// Whether it accesses variables with static storage duration.
+    pub(crate) globals: bool,
 }
 
-/// Finds effects; functions are examined once.
-pub(crate) struct Finder<'p> {
-    program: &'p Program,
-    targets: &'p BTreeSet<NodeId>,
-    /// The edges of each function.
-    edges: Vec<Vec<EdgeId>>,
-    /// The functions that each function calls, also indirectly.
-    reach: BTreeMap<FuncId, BTreeSet<FuncId>>,
+/// Whole-program facts that the analyses of all loops share.
+pub(crate) struct Facts<'p> {
+    pub(crate) program: &'p Program,
+    pub(crate) targets: &'p BTreeSet<NodeId>,
+    pub(crate) purpose: Purpose,
+    pub(crate) files: Vec<File<'p>>,
+    /// The locations where something happens that no edge describes, and what it is.
+    pub(crate) unknown: BTreeMap<NodeId, String>,
+    /// Reachable code that is missing from the CFA. It may create aliases and call back, so
+    /// points-to sets and invariants of the CFA need not hold in the C program.
+    pub(crate) missing_code: Option<String>,
+    /// A called function without a body that may obtain the address of a function of the program.
+    pub(crate) asynchronous: Option<String>,
+    /// An unsupported attribute or pragma, which may affect any statement.
+    pub(crate) pervasive: Option<String>,
+    /// The locations of each function.
+    nodes: Vec<Vec<NodeId>>,
+    /// The direct callees of each function.
+    calls: Vec<BTreeSet<FuncId>>,
 }
 
-impl<'p> Finder<'p> {
-    pub(crate) fn new(program: &'p Program, targets: &'p BTreeSet<NodeId>) -> Self {
-        let mut edges = vec![Vec::new(); program.funcs.len()];
-        for id in program.edge_ids() {
-            edges[program.node(program.edge(id).src).func.index()].push(id);
+impl<'p> Facts<'p> {
+    pub(crate) fn new(program: &'p Program, targets: &'p BTreeSet<NodeId>, purpose: Purpose) -> Self {
+        let mut nodes = vec![Vec::new(); program.funcs.len()];
+        for node in program.node_ids() {
+            nodes[program.node(node).func.index()].push(node);
         }
-        Self { program, targets, edges, reach: BTreeMap::new() }
+        let mut calls = vec![BTreeSet::new(); program.funcs.len()];
+        let mut unknown = BTreeMap::new();
+        let mut pervasive = None;
+        for edge in &program.edges {
+            if let Op::Call { callee, .. } = edge.op {
+                calls[program.node(edge.src).func.index()].insert(callee);
+            } else if let Op::Unsupported { construct } = &edge.op {
+                let what = format!("an unsupported construct at {}: {construct}", program.location(edge.span));
+                if edge.span.start == edge.span.end {
+                    pervasive = Some(what.clone());
+                }
+                unknown.insert(edge.src, what);
+            }
+        }
+        let files = program.sources[..program.user_sources].iter().map(|source| File::new(&source.text)).collect();
+        let mut facts = Self {
+            program,
+            targets,
+            purpose,
+            files,
+            unknown,
+            missing_code: None,
+            asynchronous: None,
+            pervasive,
+            nodes,
+            calls,
+        };
+        if purpose == Purpose::Emission {
+            facts.add_source_effects();
+        }
+        facts
     }
 
-    /// All functions that a run may enter when it calls `func`, with `func` itself.
-    pub(crate) fn reach(&mut self, func: FuncId) -> &BTreeSet<FuncId> {
-        if !self.reach.contains_key(&func) {
-            let mut found = BTreeSet::from([func]);
-            let mut todo = vec![func];
-            while let Some(next) = todo.pop() {
-                for edge in &self.edges[next.index()] {
-                    if let Op::Call { callee, .. } = self.program.edge(*edge).op
-                        && found.insert(callee)
-                    {
-                        todo.push(callee);
-                    }
+    fn add_source_effects(&mut self) {
+        let program = self.program;
+        if program.options.undefined_functions != UndefinedFunctions::Skip {
+            for (name, node, _) in program.calls.iter().filter(|(_, node, _)| !self.targets.contains(node)) {
+                let noreturn = program.node(*node).leaving.is_empty() && !TERMINATORS.contains(&&**name);
+                if program.loop_sites.weak.contains(&**name) {
+                    self.unknown.insert(*node, format!("a call of the weak '{name}', which another file may override"));
+                } else if noreturn || program.undefined.contains(name) {
+                    self.unknown
+                        .insert(*node, format!("a call of '{name}', which has no body; see --undefined-functions"));
                 }
             }
-            self.reach.insert(func, found);
         }
-        &self.reach[&func]
+        let live = self.reachable([program.main]);
+        let missing = self.unknown.iter().find(|(node, _)| live.contains(&program.node(**node).func));
+        self.missing_code = missing.map(|(_, what)| what.clone());
+        // Functions are objects, of size 0, only if their address is taken.
+        if program.objects.iter().any(|object| object.size == 0) {
+            let external = |node: &NodeId| self.unknown.contains_key(node) && live.contains(&program.node(*node).func);
+            self.asynchronous = program.calls.iter().find(|call| external(&call.1)).map(|call| call.0.to_string());
+        }
+        for (node, name) in &program.loop_sites.opaque_accesses {
+            self.unknown.entry(*node).or_insert_with(|| format!("an access to '{name}', whose type is not supported"));
+        }
     }
 
-    /// The effects of a loop.
-    pub(crate) fn of(&mut self, site: &LoopSite) -> Effects {
-        let mut effects = Effects::default();
-        for edge in &site.edges {
-            self.edge(*edge, &mut effects);
-        }
-        for callee in effects.callees.clone() {
-            let reached = self.reach(callee).clone();
-            effects.callees.extend(reached);
-        }
-        for callee in effects.callees.clone() {
-            for at in 0..self.edges[callee.index()].len() {
-                self.edge(self.edges[callee.index()][at], &mut effects);
+    /// An assumption that the CFA makes about a construct in a statement or in some functions.
+    pub(crate) fn assumption(&self, statement: Span, funcs: &BTreeSet<FuncId>) -> Option<&'p str> {
+        let mut spans = funcs.iter().map(|func| self.program.func(*func).span).chain([statement]);
+        spans.find_map(|span| {
+            let within = |at: &Span| at.file == span.file && (span.start..span.end).contains(&at.start);
+            self.program.loop_sites.assumptions.iter().find(|(at, _)| within(at)).map(|(_, text)| text.as_str())
+        })
+    }
+
+    /// The operation of an edge; for emission, as it was before dead-store elimination.
+    pub(crate) fn op(&self, edge: EdgeId) -> &'p Op {
+        let dead = self.program.loop_sites.dead_stores.get(&edge).filter(|_| self.purpose == Purpose::Emission);
+        dead.unwrap_or(&self.program.edge(edge).op)
+    }
+
+    /// The reflexive transitive closure of some functions in the call graph.
+    pub(crate) fn reachable(&self, roots: impl IntoIterator<Item = FuncId>) -> BTreeSet<FuncId> {
+        let mut found = BTreeSet::new();
+        let mut worklist = Vec::from_iter(roots);
+        while let Some(func) = worklist.pop() {
+            if found.insert(func) {
+                worklist.extend(&self.calls[func.index()]);
             }
         }
-        let program = self.program;
-        effects.vars.retain(|var| match program.var(*var).scope {
-            Scope::Global => true,
-            Scope::Local(func) => func == site.func,
-        });
-        // A recursive call has variables of its own; those of this activation are written by the loop's own edges only.
-        if effects.callees.contains(&site.func) {
-            let own: BTreeSet<VarId> = site.edges.iter().filter_map(|edge| written(program, *edge)).collect();
-            effects.vars.retain(|var| program.var(*var).scope == Scope::Global || own.contains(var));
+        found
+    }
+
+    pub(crate) fn effects(&self, graph: &LoopGraph) -> Effects {
+        let mut effects = Effects::default();
+        for node in &graph.nodes {
+            self.visit(*node, true, &mut effects);
+        }
+        for callee in self.reachable(effects.callees.clone()) {
+            for node in &self.nodes[callee.index()] {
+                self.visit(*node, false, &mut effects);
+            }
         }
         effects
     }
 
-    fn edge(&mut self, id: EdgeId, effects: &mut Effects) {
-        let edge = self.program.edge(id);
-        effects.violates |= self.targets.contains(&edge.src) || self.targets.contains(&edge.dst);
-        if let Some(var) = written(self.program, id) {
-            effects.vars.insert(var);
+    /// Adds the effects at a location. `own_frame` is false in callees, even recursive ones.
+    fn visit(&self, node: NodeId, own_frame: bool, effects: &mut Effects) {
+        let is_global = |var: &VarId| self.program.var(*var).scope == Scope::Global;
+        effects.violates |= self.targets.contains(&node);
+        if effects.unknown.is_none() {
+            effects.unknown = self.unknown.get(&node).cloned();
         }
-        match &edge.op {
-            Op::Skip | Op::Assume { .. } | Op::Assign { .. } => {}
-            Op::Havoc { origin, .. } => match origin {
-                HavocOrigin::Nondet { .. }
-                | HavocOrigin::Unmodelled { .. }
-                | HavocOrigin::NanBits
-                | HavocOrigin::Placement => effects.inputs = true,
-                HavocOrigin::Uninitialised => {}
-            },
-            Op::Load { .. } => effects.loads = true,
-            Op::Store { region, .. } | Op::Zero { region, .. } => {
-                effects.regions.insert(*region);
-            }
-            Op::Call { callee, .. } => {
-                effects.callees.insert(*callee);
-            }
-            Op::Alloc { .. } | Op::Free { .. } => effects.allocates = true,
-            Op::Unsupported { construct } => {
-                effects.unsupported.get_or_insert_with(|| construct.to_string());
+        for &edge in &self.program.node(node).leaving {
+            let op = self.op(edge);
+            effects.vars.extend(op.written().filter(|var| own_frame || is_global(var)));
+            effects.globals |= self.program.read_by(op).iter().chain(&op.written()).any(is_global);
+            match op {
+                Op::Skip | Op::Assume { .. } | Op::Assign { .. } | Op::Unsupported { .. } => {}
+                Op::Havoc { origin, .. } => effects.inputs |= *origin != HavocOrigin::Uninitialised,
+                Op::Load { .. } | Op::Alloc { .. } | Op::Free { .. } => effects.memory = true,
+                Op::Store { .. } | Op::Zero { .. } => {
+                    effects.memory = true;
+                    effects.stores.push(edge);
+                }
+                Op::Call { callee, .. } => {
+                    effects.callees.insert(*callee);
+                }
             }
         }
     }
-}
-
-/// The variable of the source that an edge writes. What passes a returned structure is written before it is read, like a
-/// temporary.
-pub(crate) fn written(program: &Program, edge: EdgeId) -> Option<VarId> {
-    program.edge(edge).op.written().filter(|var| !program.var(*var).temporary)
 }

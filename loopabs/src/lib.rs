@@ -1,38 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Loop abstraction: other code in place of loops, chosen by refinement.
+//! Loop abstraction: replaces loops by summaries, chosen by abstraction refinement.
 //!
-//! Follows Beyer, Lingsch Rosenfeld, Spiessl, *A Unifying Approach for Control-Flow-Based Loop Abstraction* (2022). A
-//! strategy (`strategy/`, one file each) turns a loop into a [`Summary`]: C code with holes for the parts of the
-//! original, and what it is worth. There is one consumer of summaries, the printer (`render`). What it prints for one
-//! strategy a loop is the abstracted program that users get; what it prints for several, with a choice in front of each
-//! loop, is read again and becomes the strategy-augmented automaton (`augment`), which the analyses explore. So the two
-//! cannot differ. The strategy analysis (`cpa`) takes the choices, the refiner (`refiner`) takes them back.
+//! Follows Beyer, Lingsch Rosenfeld, Spiessl, *A Unifying Approach for Control-Flow-Based Loop
+//! Abstraction* (2022). A [`Strategy`] turns a loop into a [`Summary`], a small structured program
+//! over the variables of the control-flow automaton (CFA). Summaries have two back ends:
 //!
-//! `effects` finds what a loop modifies, `names` says how C can name it, `updates` what an iteration adds to variables,
-//! `closed` what many iterations make of them, `paths` which ways through the body there are.
+//! - [`Augmented`] grafts them into the CFA, either one per loop or several as alternatives, among
+//!   which [`StrategyCpa`] selects and [`StrategyRefiner`] refines;
+//! - [`Emitter`] prints them into the source text and validates the result.
+//!
+//! ```
+//! use cfa::{Options, Property, Source};
+//! use loopabs::{Augmented, Emitter, Loops, Purpose, Strategy};
+//!
+//! let text = "int main(void) { unsigned x = 1000; while (x > 0) x -= 2; return x; }";
+//! let source = Source { name: "countdown.c".into(), text: text.into() };
+//! let program = cfa::load(&[source], &Options { loop_sites: true, ..Options::default() })?;
+//! let targets = program.targets(&Property::default_errors());
+//! let loops = Loops::new(&program, &targets, Purpose::Emission);
+//!
+//! let abstracted = Augmented::fixed(&program, &loops, |_| Strategy::Havoc);
+//! assert!(abstracted.program.loops.heads.is_empty());
+//!
+//! let emitted = Emitter::new(&program, &loops, 0, |_| Strategy::Havoc).preprocessed()?;
+//! assert!(emitted.contains("x = __VERIFIER_nondet_uint();"));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 
 mod augment;
+mod builder;
 mod closed;
 mod context;
 mod cpa;
 mod effects;
+mod emit;
+mod graft;
+mod loops;
+mod modified;
 mod names;
 mod order;
-mod patch;
 mod paths;
 mod refiner;
-mod render;
 mod strategy;
 mod summary;
 mod updates;
 
-pub use augment::{AugmentError, Augmented, Choice, ChoiceId};
-pub use context::{Loops, Report};
+pub use augment::{Augmented, Choice, ChoiceId};
 pub use cpa::{StrategyCpa, StrategyPrecision, StrategyState};
-pub use effects::Effects;
+pub use emit::{EmitError, Emitter, same_tokens, unified_diff};
+pub use loops::{Loops, Purpose, Report};
 pub use order::Order;
-pub use patch::{Edit, applied, unified_diff};
 pub use refiner::StrategyRefiner;
-pub use render::{Rendered, Replacement};
 pub use strategy::Strategy;
 pub use summary::{Fidelity, Summary};

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Complete iterations of a loop, path by path: what must hold for an iteration to take a path, and what it then does.
+//! Symbolic execution of single iterations: the path condition and the effect of each path.
 //!
-//! A path leads from the head back to the head, through called functions as well. Values are linear forms over the values
-//! at the beginning of the iteration (`updates`), or truth values of comparisons of such. Paths that do more than compute
-//! with variables are left out.
+//! A path leads from the loop head back to it, through called functions. Values are linear forms
+//! over the values at the head (`updates`), or comparisons of such forms. Paths with any effect
+//! other than assignments to variables are omitted.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use cfa::{CmpOp, EdgeId, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, NodeId, Op, Program, Scope, VarId};
+use cfa::{CmpOp, EdgeId, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, NodeId, Op, Program, VarId};
 
 use crate::context::Site;
-use crate::updates::{Env, Sum, linear_in};
+use crate::updates::{Env, LinearForm, linear_in};
 
-/// So many paths are looked at, and so many steps are made for that.
+/// Limits on the number of paths and on the locations visited to find them.
 const MAX_PATHS: usize = 8;
-const MAX_STEPS: usize = 4000;
+const MAX_STEPS: usize = 8000;
 
 /// A condition on the values at the beginning of an iteration.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Cond {
     /// A comparison of values of a type, which have at least its width.
-    Cmp(CmpOp, Sum, Sum, IntTy),
+    Cmp(CmpOp, LinearForm, LinearForm, IntTy),
     Not(Rc<Cond>),
     And(Rc<Cond>, Rc<Cond>),
     Or(Rc<Cond>, Rc<Cond>),
@@ -29,10 +29,10 @@ pub(crate) enum Cond {
     Unknown,
 }
 
-/// A way through the body.
+/// A path through the body.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Path {
-    /// What holds or does not, at the beginning of each iteration that takes the path; nothing else decides that.
+    /// The path condition: an iteration takes the path if and only if it holds at the head.
     pub(crate) guards: Vec<(Rc<Cond>, bool)>,
     /// The values at the end.
     pub(crate) end: Env,
@@ -40,16 +40,15 @@ pub(crate) struct Path {
     truths: BTreeMap<VarId, Rc<Cond>>,
 }
 
-/// The paths of the complete iterations that only compute, without those where the search for them ended.
+/// The paths that only assign to variables, as far as the limits allow.
 pub(crate) fn paths(site: &Site<'_>) -> Vec<Path> {
-    let Some(head) = site.loop_site.head else { return Vec::new() };
-    let func = site.loop_site.func;
+    let (head, func) = (site.graph.head, site.statement.func);
     let mut search = Search { site, head, steps: 0, visited: Vec::new(), found: Vec::new() };
     search.walk(head, Path::default(), &mut vec![Frame { func, back: None }]);
     search.found
 }
 
-/// A function that is executed, and the call that it comes back from.
+/// An active function and its call edge.
 struct Frame {
     func: FuncId,
     back: Option<EdgeId>,
@@ -59,7 +58,7 @@ struct Search<'s, 'p> {
     site: &'s Site<'p>,
     head: NodeId,
     steps: usize,
-    /// The locations on the way, so that inner loops are not gone around.
+    /// The locations on the current path, so that inner loops are not unrolled.
     visited: Vec<NodeId>,
     found: Vec<Path>,
 }
@@ -69,18 +68,19 @@ impl Search<'_, '_> {
         let program = self.site.program;
         self.steps += 1;
         let full = self.steps > MAX_STEPS || self.found.len() >= MAX_PATHS;
-        if full || self.visited.contains(&node) || self.site.is_target(node) {
+        let facts = self.site.facts;
+        if full || self.visited.contains(&node) || facts.targets.contains(&node) || facts.unknown.contains_key(&node) {
             return;
         }
         let frame = frames.last().expect("the loop's function");
         let at_exit =
             frame.back.is_some() && program.func(frame.func).body.as_ref().map(|body| body.exit) == Some(node);
         if at_exit {
-            return self.come_back(path, frames);
+            return self.return_to_caller(path, frames);
         }
         self.visited.push(node);
         for id in program.node(node).leaving.clone() {
-            let inside = frames.len() > 1 || self.site.loop_site.edges.binary_search(&id).is_ok();
+            let inside = frames.len() > 1 || self.site.graph.nodes.contains(&program.edge(id).dst);
             if inside {
                 self.edge(id, path.clone(), frames);
             }
@@ -91,7 +91,7 @@ impl Search<'_, '_> {
     fn edge(&mut self, id: EdgeId, mut path: Path, frames: &mut Vec<Frame>) {
         let program = self.site.program;
         let edge = program.edge(id);
-        match &edge.op {
+        match self.site.facts.op(id) {
             Op::Skip => {}
             Op::Assume { cond, truth } => {
                 if !program.exprs.is_total(*cond) {
@@ -136,10 +136,10 @@ impl Search<'_, '_> {
             | Op::Free { .. }
             | Op::Unsupported { .. } => return,
         }
-        self.go_on(edge.dst, path, frames);
+        self.advance(edge.dst, path, frames);
     }
 
-    fn go_on(&mut self, node: NodeId, path: Path, frames: &mut Vec<Frame>) {
+    fn advance(&mut self, node: NodeId, path: Path, frames: &mut Vec<Frame>) {
         if frames.len() == 1 && node == self.head {
             if self.found.len() < MAX_PATHS {
                 self.found.push(path);
@@ -149,7 +149,7 @@ impl Search<'_, '_> {
         }
     }
 
-    fn come_back(&mut self, mut path: Path, frames: &mut Vec<Frame>) {
+    fn return_to_caller(&mut self, mut path: Path, frames: &mut Vec<Frame>) {
         let program = self.site.program;
         let Some(Frame { func, back: Some(call) }) = frames.pop() else { return };
         let edge = program.edge(call);
@@ -160,8 +160,8 @@ impl Search<'_, '_> {
             }
         }
         let inside = std::mem::take(&mut self.visited);
-        // Where the caller was is lost, so inner loops around calls could be gone around; the number of steps bounds that.
-        self.go_on(edge.dst, path, frames);
+        // Inner loops that contain calls may be unrolled; `MAX_STEPS` bounds that.
+        self.advance(edge.dst, path, frames);
         self.visited = inside;
         frames.push(Frame { func, back: Some(call) });
     }
@@ -230,32 +230,14 @@ impl Path {
         let side = |expr: ExprId| linear_in(program, &self.end, expr, ty.bits);
         let right = match right {
             Some(right) => side(right)?,
-            None => Sum::constant(0, ty.bits),
+            None => LinearForm::constant(0, ty.bits),
         };
         Some(Cond::Cmp(op, side(left)?, right, ty))
     }
 
-    /// The variables that outlive an iteration and are written on the path; fails if C has no name for one.
-    pub(crate) fn written(&self, site: &Site<'_>) -> Result<Vec<VarId>, String> {
-        let mut result = Vec::new();
-        for (var, value) in &self.end {
-            let of = site.program.var(*var);
-            if value.as_ref() == Some(&Sum::var(*var, of.ty.bits)) {
-                continue;
-            }
-            match of.scope {
-                _ if of.temporary => {}
-                Scope::Local(func) if func != site.loop_site.func => {}
-                // What is local and has no name here is declared within the loop.
-                Scope::Local(_) if !site.is_visible(*var) => {}
-                Scope::Local(_) | Scope::Global => {
-                    if crate::names::integer(site.program, site.loop_site, *var).is_none() {
-                        return Err(format!("it modifies '{}', which is no integer with a name there", of.name));
-                    }
-                    result.push(*var);
-                }
-            }
-        }
-        Ok(result)
+    /// The variables that the path changes and that outlive the iteration.
+    pub(crate) fn written(&self, site: &Site<'_>) -> Vec<VarId> {
+        let changed = |var: &VarId| self.end[var] != Some(LinearForm::var(*var, site.program.var(*var).ty.bits));
+        self.end.keys().copied().filter(|var| changed(var) && site.outlives_iteration(*var)).collect()
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The strategy refiner, chained after the refiner of the analysis (section 3.2, equation 2).
 //!
-//! A path that the wrapped refiner finds feasible is a run of the augmented automaton. If it enters no strategy that
-//! over-approximates, it is a run of the program. Otherwise the first such strategy is excluded where it was entered, and
-//! everything behind that is explored anew.
+//! A path that the wrapped refiner finds feasible is an execution of the augmented CFA. If it
+//! enters no over-approximating summary, it is a real counterexample. Otherwise the first such
+//! strategy is excluded where it was entered, and the ARG is pruned there.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -40,7 +40,7 @@ impl StrategyRefiner {
     fn first_abstract(&self, steps: &[Step]) -> Option<(usize, ChoiceId, Strategy)> {
         steps.iter().enumerate().find_map(|(at, step)| {
             let (choice, strategy) = self.augmented.entered(step.edge())?;
-            (!self.augmented.is_exact(choice, strategy)).then_some((at, choice, strategy))
+            self.augmented.approximation(step.edge()).map(|_| (at, choice, strategy))
         })
     }
 }
@@ -56,8 +56,8 @@ impl Refiner for StrategyRefiner {
         let Refinement::Feasible(run) = &found else { return Ok(found) };
         let steps = if run.rest.is_none() { run.steps.clone() } else { arg.path_to(target).steps };
         let Some((at, choice, strategy)) = self.first_abstract(&steps) else { return Ok(found) };
-        // The branch itself goes away, so that the question in front of it is answered anew.
-        let pivot = at.checked_sub(1).and_then(|question| node_behind(arg, target, &steps, question));
+        // Pruning the branch node makes the strategy CPA select again.
+        let pivot = at.checked_sub(1).and_then(|select| node_after(arg, target, &steps, select));
         let Some(pivot) = pivot else {
             return Err(Stop::GaveUp("a run through a loop abstraction is not in the graph".to_owned()));
         };
@@ -71,8 +71,8 @@ impl Refiner for StrategyRefiner {
 
 /// The node that a path to `target` reaches by its step at a position. Nodes may have several parents, so the path is
 /// followed backwards along all that fit.
-fn node_behind(arg: &Arg, target: ArgId, steps: &[Step], at: usize) -> Option<ArgId> {
-    // For each position the nodes behind that step from which the target is reached by the rest, and one successor each.
+fn node_after(arg: &Arg, target: ArgId, steps: &[Step], at: usize) -> Option<ArgId> {
+    // For each step, the nodes after it from which the remaining steps reach the target.
     let mut layers: Vec<BTreeMap<ArgId, ArgId>> = vec![BTreeMap::from([(target, target)])];
     for step in steps[at + 1..].iter().rev() {
         let mut before = BTreeMap::new();

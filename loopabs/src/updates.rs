@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What one iteration of a loop makes of variables: linear forms over the values at its beginning, modulo a power of two.
+//! The transition relation of one iteration: linear forms over the values at the loop head.
 //!
-//! A forward data-flow analysis from the head to the back edges. Machine arithmetic is a ring modulo 2^bits, and so is
-//! every narrowing conversion, so the forms are exact under wrap-around. Whatever is not linear is unknown.
+//! A forward data-flow analysis from the head to the back edges. Machine arithmetic is a ring
+//! modulo 2^bits and truncation is a ring homomorphism, so the forms are exact under wrap-around.
+//! Nonlinear values and addresses are unknown.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{BinOp, ExprId, ExprKind, IntTy, LoopSite, NodeId, Op, Program, Scope, UnOp, VarId};
+use cfa::{BinOp, ExprId, ExprKind, IntTy, NodeId, Op, Program, Scope, UnOp, VarId};
 
 use crate::context::Site;
-use crate::effects::Effects;
-use crate::names;
+use crate::modified::object_at;
 
 /// `constant` plus the sum of the terms, modulo 2^bits.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Sum {
+pub(crate) struct LinearForm {
     pub(crate) terms: BTreeMap<VarId, i128>,
     pub(crate) constant: i128,
     pub(crate) bits: u32,
 }
 
-impl Sum {
+impl LinearForm {
     pub(crate) fn constant(value: i128, bits: u32) -> Self {
         Self { terms: BTreeMap::new(), constant: residue(value, bits), bits }
     }
@@ -45,7 +45,7 @@ impl Sum {
         Self { terms, constant: times(self.constant), bits: self.bits }
     }
 
-    pub(crate) fn plus(&self, other: &Sum) -> Self {
+    pub(crate) fn plus(&self, other: &LinearForm) -> Self {
         let bits = self.bits.min(other.bits);
         let mut result = self.narrowed(bits);
         for (var, factor) in &other.terms {
@@ -57,7 +57,7 @@ impl Sum {
         result
     }
 
-    pub(crate) fn minus(&self, other: &Sum) -> Self {
+    pub(crate) fn minus(&self, other: &LinearForm) -> Self {
         self.plus(&other.scaled(-1))
     }
 
@@ -72,17 +72,10 @@ pub(crate) fn residue(value: i128, bits: u32) -> i128 {
     IntTy { bits, signed: false }.wrap(value)
 }
 
-/// How a variable grows: `amount` is added in every complete iteration, and does not change itself.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Growth {
-    pub(crate) var: VarId,
-    pub(crate) amount: Sum,
-}
+/// A symbolic store over the values at the loop head; missing variables are unchanged.
+pub(crate) type Env = BTreeMap<VarId, Option<LinearForm>>;
 
-/// The values of variables in terms of those at the beginning of the iteration; those that are missing are unchanged.
-pub(crate) type Env = BTreeMap<VarId, Option<Sum>>;
-
-/// What one complete iteration makes of the variables.
+/// The effect of one complete iteration on the variables.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Updates {
     end: Env,
@@ -91,20 +84,20 @@ pub(crate) struct Updates {
 }
 
 impl Updates {
-    pub(crate) fn of(program: &Program, site: &LoopSite, effects: &Effects) -> Self {
-        let Some(head) = site.head else { return Self::default() };
-        let mut leaving: BTreeMap<NodeId, Vec<_>> = BTreeMap::new();
-        for id in &site.edges {
-            leaving.entry(program.edge(*id).src).or_default().push(*id);
-        }
+    /// Requires that the loop contains no construct with unknown effects.
+    pub(crate) fn of(site: &Site<'_>) -> Self {
+        let (program, effects, head) = (site.program, &site.effects, site.graph.head);
         let global = |var: &VarId| program.var(*var).scope == Scope::Global;
         let by_calls: BTreeSet<VarId> = effects.vars.iter().copied().filter(global).collect();
         let mut at: BTreeMap<NodeId, Env> = BTreeMap::from([(head, Env::new())]);
         let mut end: Option<Env> = None;
-        let mut todo = vec![head];
-        while let Some(node) = todo.pop() {
-            for id in leaving.get(&node).into_iter().flatten() {
+        let mut worklist = vec![head];
+        while let Some(node) = worklist.pop() {
+            for id in &program.node(node).leaving {
                 let edge = program.edge(*id);
+                if !site.graph.nodes.contains(&edge.dst) {
+                    continue;
+                }
                 let mut env = at[&node].clone();
                 match &edge.op {
                     Op::Assign { var, value } => {
@@ -119,7 +112,7 @@ impl Updates {
                         env.extend(result.iter().map(|var| (*var, None)));
                         env.extend(by_calls.iter().map(|var| (*var, None)));
                     }
-                    Op::Unsupported { .. } => return Self::default(),
+                    Op::Unsupported { .. } => unreachable!("`Site::modified` refuses such loops"),
                     Op::Skip | Op::Assume { .. } | Op::Store { .. } | Op::Free { .. } | Op::Zero { .. } => {}
                 }
                 if edge.dst == head {
@@ -135,7 +128,7 @@ impl Updates {
                 };
                 if at.get(&edge.dst) != Some(&joined) {
                     at.insert(edge.dst, joined);
-                    todo.push(edge.dst);
+                    worklist.push(edge.dst);
                 }
             }
         }
@@ -148,45 +141,47 @@ impl Updates {
     }
 
     /// The value of a variable after one iteration.
-    pub(crate) fn after(&self, program: &Program, var: VarId) -> Option<Sum> {
+    pub(crate) fn after(&self, program: &Program, var: VarId) -> Option<LinearForm> {
         value(program, &self.end, var)
     }
 
-    /// The value of an expression at a location of the loop, in terms of the values at the beginning of the iteration.
-    pub(crate) fn value_at(&self, program: &Program, node: NodeId, expr: ExprId) -> Option<Sum> {
+    /// The value of an expression at a location of the loop, over the values at the head.
+    pub(crate) fn value_at(&self, program: &Program, node: NodeId, expr: ExprId) -> Option<LinearForm> {
         linear(program, self.at.get(&node)?, expr)
     }
 
-    /// Whether a variable has the same value at the beginning of each iteration.
-    pub(crate) fn is_kept(&self, program: &Program, var: VarId) -> bool {
-        self.after(program, var) == Some(Sum::var(var, program.var(var).ty.bits))
+    /// Whether all variables of a form have the same value at the beginning of each iteration.
+    pub(crate) fn is_invariant(&self, program: &Program, form: &LinearForm) -> bool {
+        form.terms.keys().all(|var| self.after(program, *var) == Some(LinearForm::var(*var, program.var(*var).ty.bits)))
     }
 
-    /// By how much one iteration changes a sum; fails with the variable that it changes in an unknown way.
-    pub(crate) fn change(&self, program: &Program, sum: &Sum) -> Result<Sum, String> {
-        let mut total = Sum::constant(0, sum.bits);
+    /// The increment of a form in one iteration; fails if one of its variables is not linear.
+    pub(crate) fn change(&self, program: &Program, sum: &LinearForm) -> Result<LinearForm, String> {
+        let mut total = LinearForm::constant(0, sum.bits);
         for (var, factor) in &sum.terms {
-            let unknown = || format!("it is not known what an iteration makes of '{}'", program.var(*var).name);
+            let unknown = || format!("'{}' has no closed form", program.var(*var).name);
             let after = self.after(program, *var).filter(|after| after.bits >= sum.bits).ok_or_else(unknown)?;
-            total = total.plus(&after.narrowed(sum.bits).minus(&Sum::var(*var, sum.bits)).scaled(*factor));
+            total = total.plus(&after.narrowed(sum.bits).minus(&LinearForm::var(*var, sum.bits)).scaled(*factor));
         }
         Ok(total)
     }
 
-    /// How a variable grows, if every iteration adds the same to it.
-    pub(crate) fn growth(&self, site: &Site<'_>, var: VarId) -> Option<Growth> {
-        let program = site.program;
-        names::integer(program, site.loop_site, var)?;
+    /// The constant increment of one side of a comparison of type `ty`, as a signed number.
+    pub(crate) fn step(&self, program: &Program, side: &LinearForm, ty: IntTy) -> Result<i128, String> {
+        let step = self.change(program, side)?.as_constant().ok_or("a condition changes by varying amounts")?;
+        Ok(IntTy { signed: true, ..ty }.wrap(step))
+    }
+
+    /// The loop-invariant increment of a variable, if it is a basic induction variable.
+    pub(crate) fn increment(&self, program: &Program, var: VarId) -> Option<LinearForm> {
         let after = self.after(program, var)?;
-        let amount = after.minus(&Sum::var(var, after.bits));
-        let same = amount.terms.keys().all(|other| *other != var && self.is_kept(program, *other));
-        same.then_some(Growth { var, amount })
+        Some(after.minus(&LinearForm::var(var, after.bits))).filter(|increment| self.is_invariant(program, increment))
     }
 }
 
 /// The value of a variable.
-pub(crate) fn value(program: &Program, env: &Env, var: VarId) -> Option<Sum> {
-    env.get(&var).cloned().unwrap_or_else(|| Some(Sum::var(var, program.var(var).ty.bits)))
+pub(crate) fn value(program: &Program, env: &Env, var: VarId) -> Option<LinearForm> {
+    env.get(&var).cloned().unwrap_or_else(|| Some(LinearForm::var(var, program.var(var).ty.bits)))
 }
 
 fn join(program: &Program, one: &Env, other: &Env) -> Env {
@@ -199,18 +194,22 @@ fn join(program: &Program, one: &Env, other: &Env) -> Env {
 }
 
 /// A linear form with the value of an expression modulo 2^bits; none if it is not linear or narrower.
-pub(crate) fn linear_in(program: &Program, env: &Env, expr: ExprId, bits: u32) -> Option<Sum> {
+pub(crate) fn linear_in(program: &Program, env: &Env, expr: ExprId, bits: u32) -> Option<LinearForm> {
     linear(program, env, expr).filter(|sum| sum.bits >= bits).map(|sum| sum.narrowed(bits))
 }
 
 /// A linear form with the value of an expression; none if it is not linear.
-pub(crate) fn linear(program: &Program, env: &Env, expr: ExprId) -> Option<Sum> {
+pub(crate) fn linear(program: &Program, env: &Env, expr: ExprId) -> Option<LinearForm> {
     let bits = program.exprs.ty(expr).bits;
     match program.exprs.get(expr).kind {
-        ExprKind::Const(value) => Some(Sum::constant(value, bits)),
+        // The addresses of the CFA are not those of the compiled program.
+        ExprKind::Const(value) if object_at(program, value).is_some() => None,
+        ExprKind::Const(value) => Some(LinearForm::constant(value, bits)),
         ExprKind::Var(var) => value(program, env, var),
         ExprKind::Unary(UnOp::Neg, a) => Some(linear(program, env, a)?.scaled(-1)),
-        ExprKind::Unary(UnOp::BitNot, a) => Some(linear(program, env, a)?.scaled(-1).plus(&Sum::constant(-1, bits))),
+        ExprKind::Unary(UnOp::BitNot, a) => {
+            Some(linear(program, env, a)?.scaled(-1).plus(&LinearForm::constant(-1, bits)))
+        }
         ExprKind::Binary(BinOp::Add, a, b) => Some(linear(program, env, a)?.plus(&linear(program, env, b)?)),
         ExprKind::Binary(BinOp::Sub, a, b) => Some(linear(program, env, a)?.minus(&linear(program, env, b)?)),
         ExprKind::Binary(BinOp::Mul, a, b) => {
@@ -231,7 +230,7 @@ pub(crate) fn linear(program: &Program, env: &Env, expr: ExprId) -> Option<Sum> 
     }
 }
 
-/// The inverse of an odd number modulo 2^bits, by Newton's iteration: each step doubles the number of right bits.
+/// The inverse of an odd number modulo 2^bits, by Newton's iteration.
 pub(crate) fn inverse(odd: i128, bits: u32) -> i128 {
     let mut guess = odd;
     for _ in 0..6 {
@@ -239,30 +238,4 @@ pub(crate) fn inverse(odd: i128, bits: u32) -> i128 {
         guess = residue(guess.wrapping_mul(error), bits);
     }
     guess
-}
-
-/// The unsigned type in which C computes modulo 2^bits without promotion to a signed type.
-pub(crate) fn arithmetic(ty: IntTy) -> &'static str {
-    if ty.bits <= 32 { "unsigned int" } else { "unsigned long long" }
-}
-
-/// A constant of that type.
-pub(crate) fn number(value: i128, ty: IntTy) -> String {
-    format!("{}{}", residue(value, ty.bits), if ty.bits <= 32 { "U" } else { "ULL" })
-}
-
-/// A sum in C, in the unsigned arithmetic for values of the given type; none if it is 0. Fails if a variable has no name.
-pub(crate) fn sum_text(site: &Site<'_>, sum: &Sum, ty: IntTy) -> Result<Option<String>, String> {
-    let mut parts = Vec::new();
-    for (var, factor) in &sum.terms {
-        let Some((name, _)) = names::integer(site.program, site.loop_site, *var) else {
-            return Err(format!("the value of '{}' matters, which has no name there", site.program.var(*var).name));
-        };
-        let value = format!("({}){name}", arithmetic(ty));
-        parts.push(if *factor == 1 { value } else { format!("{} * {value}", number(*factor, ty)) });
-    }
-    if sum.constant != 0 {
-        parts.push(number(sum.constant, ty));
-    }
-    Ok((!parts.is_empty()).then(|| parts.join(" + ")))
 }

@@ -7,7 +7,11 @@ use std::rc::Rc;
 
 use cfa::machine::{Asked, Code, End, Inputs, Machine, NoInputs, Setup, Storage};
 use cfa::{IntTy, Options, Program, Property, Source};
-use loopabs::{Loops, Strategy};
+use loopabs::{Augmented, Emitter, Loops, Purpose, Strategy};
+
+fn emit(program: &Program, loops: &Loops, strategy: impl Fn(usize) -> Strategy) -> String {
+    Emitter::new(program, loops, 0, strategy).preprocessed().unwrap()
+}
 
 fn load(text: &str) -> Program {
     let source = Source { name: "t.c".into(), text: text.into() };
@@ -21,6 +25,15 @@ fn execute(program: &Program, inputs: &mut impl Inputs) -> Option<End> {
     let setup = Setup::new(&targets, Storage::Inputs);
     let mut machine = Machine::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
     machine.run(inputs, 1 << 21)
+}
+
+/// Runs the emitted program; if it returns, so must the grafted CFA.
+fn execute_both(emitted: &str, grafted: &Augmented) -> Option<End> {
+    let end = execute(&load(emitted), &mut NoInputs);
+    if end == Some(End::Returned) {
+        assert_eq!(execute(&grafted.program, &mut NoInputs), end, "{emitted}");
+    }
+    end
 }
 
 /// The text with another name for a variable.
@@ -59,10 +72,11 @@ fn twice(ty: &str, header: &str, body: &str, [start, bound]: [i128; 2]) -> Strin
 /// Compares the second loop after an exact strategy with the first one; says whether both ended.
 fn compare(text: &str, strategy: Strategy) -> bool {
     let program = load(text);
-    let loops = Loops::new(&program, &BTreeSet::new());
+    let loops = Loops::new(&program, &BTreeSet::new(), Purpose::Emission);
     assert!(loops.summary(1, strategy).is_ok(), "{:?}\n{text}", loops.summary(1, strategy));
-    let printed = loops.render(&program, 0, |site| if site == 1 { strategy } else { Strategy::Base }).text;
-    match execute(&load(&printed), &mut NoInputs) {
+    let printed = emit(&program, &loops, |site| if site == 1 { strategy } else { Strategy::Base });
+    let grafted = Augmented::fixed(&program, &loops, |site| if site == 1 { strategy } else { Strategy::Base });
+    match execute_both(&printed, &grafted) {
         None => false,
         Some(End::Returned) => true,
         Some(end) => panic!("{end:?}\n{printed}"),
@@ -91,7 +105,7 @@ fn constant_extrapolation_is_exact_in_machine_arithmetic() {
         let (start, bound) = (base + i128::from(next(300)) - 40, base + i128::from(next(300)) - 40);
         let text = twice(ty, header, &body, [int.wrap(start), int.wrap(bound)]);
         let program = load(&text);
-        let loops = Loops::new(&program, &BTreeSet::new());
+        let loops = Loops::new(&program, &BTreeSet::new(), Purpose::Emission);
         // Loops that move away from their bound are refused.
         if loops.summary(1, Strategy::Constant).is_ok() {
             all += 1;
@@ -143,13 +157,15 @@ fn phase_extrapolation_is_exact_in_machine_arithmetic() {
         let outer: Vec<usize> =
             (0..program.loop_sites.sites.len()).filter(|at| program.loop_sites.sites[*at].parent.is_none()).collect();
         let [_, second] = outer[..] else { panic!("two loops\n{text}") };
-        let loops = Loops::new(&program, &BTreeSet::new());
+        let loops = Loops::new(&program, &BTreeSet::new(), Purpose::Emission);
         if loops.summary(second, Strategy::Phases).is_err() {
             continue;
         }
         all += 1;
-        let printed = loops.render(&program, 0, |at| if at == second { Strategy::Phases } else { Strategy::Base }).text;
-        match execute(&load(&printed), &mut NoInputs) {
+        let printed = emit(&program, &loops, |at| if at == second { Strategy::Phases } else { Strategy::Base });
+        let grafted =
+            Augmented::fixed(&program, &loops, |at| if at == second { Strategy::Phases } else { Strategy::Base });
+        match execute_both(&printed, &grafted) {
             None => {}
             Some(End::Returned) => ended += 1,
             Some(end) => panic!("{end:?}\n{printed}"),
@@ -179,8 +195,8 @@ fn phases_are_made_at_once() {
             int main(void) {{ {body} if (!({expected})) reach_error(); return 0; }}"
         );
         let program = load(&text);
-        let loops = Loops::new(&program, &program.targets(&Property::default_errors()));
-        let printed = loops.render(&program, 0, |_| Strategy::Phases).text;
+        let loops = Loops::new(&program, &program.targets(&Property::default_errors()), Purpose::Emission);
+        let printed = emit(&program, &loops, |_| Strategy::Phases);
         assert_eq!(execute(&load(&printed), &mut NoInputs), Some(End::Returned), "{printed}");
     }
 }
@@ -190,7 +206,7 @@ fn a_loop_that_never_ends_ends_the_execution() {
     let text = "extern void reach_error(void); extern void abort(void);
         int main(void) { unsigned x = 7; while (x != 0) x -= 2; reach_error(); }";
     let program = load(text);
-    let printed = Loops::new(&program, &BTreeSet::new()).render(&program, 0, |_| Strategy::Constant).text;
+    let printed = emit(&program, &Loops::new(&program, &BTreeSet::new(), Purpose::Emission), |_| Strategy::Constant);
     let end = execute(&load(&printed), &mut NoInputs);
     assert!(matches!(end, Some(End::Halted(_))), "{end:?}\n{printed}");
 }
@@ -229,8 +245,8 @@ fn abstractions_contain_every_run_of_the_loop() {
                 text.replace("breat", "break")
             );
             let program = load(&text);
-            let loops = Loops::new(&program, &BTreeSet::new());
-            let printed = loops.render(&program, 0, |site| if site == 1 { strategy } else { Strategy::Base }).text;
+            let loops = Loops::new(&program, &BTreeSet::new(), Purpose::Emission);
+            let printed = emit(&program, &loops, |site| if site == 1 { strategy } else { Strategy::Base });
             let end = execute(&load(&printed), &mut Given(inputs.to_vec()));
             assert_eq!(end, Some(End::Returned), "{strategy}\n{printed}");
         }

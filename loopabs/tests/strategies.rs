@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use cfa::{Options, Program, Property, Source};
+use cfa::{CmpOp, IntTy, Options, Program, Property, Source};
 use expect_test::{Expect, expect};
-use loopabs::{Fidelity, Loops, Strategy};
+use loopabs::{Emitter, Fidelity, Loops, Purpose, Strategy};
 
 const HEADER: &str = "extern void abort(void);
 extern void reach_error(void);
@@ -14,13 +14,17 @@ extern unsigned int __VERIFIER_nondet_uint(void);
 extern unsigned long long __VERIFIER_nondet_ulonglong(void);
 ";
 
+fn emit(program: &Program, loops: &Loops, strategy: impl Fn(usize) -> Strategy) -> String {
+    Emitter::new(program, loops, 0, strategy).preprocessed().unwrap()
+}
+
 fn load(text: &str) -> Program {
     let source = Source { name: "t.c".into(), text: text.into() };
     cfa::load(&[source], &Options { loop_sites: true, ..Options::default() }).unwrap()
 }
 
 fn loops(program: &Program) -> Loops {
-    Loops::new(program, &program.targets(&Property::default_errors()))
+    Loops::new(program, &program.targets(&Property::default_errors()), Purpose::Emission)
 }
 
 /// The reasons why strategies do not apply to the loop with the given number.
@@ -33,9 +37,9 @@ fn report(body: &str, site: usize) -> String {
 /// The program with a strategy for the first loop.
 fn printed(text: &str, strategy: Strategy, expected: &Expect) {
     let program = load(text);
-    let rendered = loops(&program).render(&program, 0, |site| if site == 0 { strategy } else { Strategy::Base });
-    expected.assert_eq(&rendered.text);
-    load(&rendered.text);
+    let rendered = emit(&program, &loops(&program), |site| if site == 0 { strategy } else { Strategy::Base });
+    expected.assert_eq(&rendered);
+    load(&rendered);
 }
 
 /// Figure 1a.
@@ -54,13 +58,17 @@ fn figure_1b_havoc() {
         FIGURE_1,
         Strategy::Havoc,
         &expect![[r#"
-            extern void abort(void);
+            _Static_assert(sizeof(int) == 4 && sizeof(long) == 4 && sizeof(void *) == 4 && (char)-1 < 0,
+                           "the loops were abstracted for ILP32 with signed char");
             extern unsigned int __VERIFIER_nondet_uint(void);
+            extern void abort(void);
             int main(void) {
               unsigned int x = 0x0ffffff0;
-              if (x > 0) {
-                x = __VERIFIER_nondet_uint();
-                if (x > 0) abort();
+              {
+                if (x > 0) {
+                  x = __VERIFIER_nondet_uint();
+                  if (x > 0) abort();
+                }
               }
               return 0;
             }
@@ -74,16 +82,18 @@ fn figure_1c_constant_extrapolation() {
         FIGURE_1,
         Strategy::Constant,
         &expect![[r#"
+            _Static_assert(sizeof(int) == 4 && sizeof(long) == 4 && sizeof(void *) == 4 && (char)-1 < 0,
+                           "the loops were abstracted for ILP32 with signed char");
             extern void abort(void);
             int main(void) {
               unsigned int x = 0x0ffffff0;
-              if (x > 0) {
-                unsigned int la_distance = 4294967295U * (unsigned int)x;
-                if (la_distance & 1U) abort();
-                unsigned long long la_count = (unsigned long long)(((la_distance >> 1) * 2147483647U) & 2147483647U);
-                {
-                  unsigned int la_final_0 = (unsigned int)x + (unsigned int)la_count * (4294967294U);
-                  x = la_final_0;
+              {
+                if (x > 0) {
+                  unsigned int la_distance = x * 4294967295U;
+                  if (la_distance & 1U) abort();
+                  unsigned long long la_count = (unsigned long long)(((la_distance >> 1U) * 2147483647U) & 2147483647U);
+                  unsigned int la_final = x + (unsigned int)la_count * 4294967294U;
+                  x = la_final;
                 }
               }
               return 0;
@@ -98,18 +108,20 @@ fn figure_1d_naive() {
         FIGURE_1,
         Strategy::Naive,
         &expect![[r#"
-            extern void abort(void);
+            _Static_assert(sizeof(int) == 4 && sizeof(long) == 4 && sizeof(void *) == 4 && (char)-1 < 0,
+                           "the loops were abstracted for ILP32 with signed char");
             extern unsigned int __VERIFIER_nondet_uint(void);
+            extern void abort(void);
             int main(void) {
               unsigned int x = 0x0ffffff0;
-              if (x > 0) {
-                x = __VERIFIER_nondet_uint();
-                if (!(x > 0)) abort();
-                do {
               {
+                if (x > 0) {
+                  x = __VERIFIER_nondet_uint();
+                  if (!(x > 0)) abort();
+                  do {
                 x -= 2;
-              }
-                } while ((x > 0) && (abort(), 0));
+              } while ((x > 0) && (abort(), 0));
+                }
               }
               return 0;
             }
@@ -132,6 +144,8 @@ fn figure_2_constant_extrapolation() {
         ),
         Strategy::Constant,
         &expect![[r#"
+            _Static_assert(sizeof(int) == 4 && sizeof(long) == 4 && sizeof(void *) == 4 && (char)-1 < 0,
+                           "the loops were abstracted for ILP32 with signed char");
             extern void abort(void);
             extern void reach_error(void);
             extern int __VERIFIER_nondet_int(void);
@@ -140,17 +154,17 @@ fn figure_2_constant_extrapolation() {
             int main(void) {
               int N = __VERIFIER_nondet_int();
               int s = 0;
-              { int i = 0;
-              if (i < N) {
-                unsigned int la_distance = (unsigned int)N + 4294967295U * (unsigned int)i;
-                unsigned long long la_count = (unsigned long long)((la_distance - 1) / 1U + 1);
-                {
-                  unsigned int la_final_0 = (unsigned int)i + (unsigned int)la_count * (1U);
-                  unsigned int la_final_1 = (unsigned int)s + (unsigned int)la_count * ((unsigned int)i) + (unsigned int)(la_count % 2 == 0 ? la_count / 2 * (la_count - 1) : la_count * ((la_count - 1) / 2)) * (1U);
-                  i = la_final_0;
-                  s = la_final_1;
+              {
+                int i = 0;
+                if (i < N) {
+                  unsigned int la_distance = (unsigned int)N + (unsigned int)i * 4294967295U;
+                  unsigned long long la_count = (unsigned long long)(la_distance - 1U + 1U);
+                  unsigned int la_final = (unsigned int)s + (unsigned int)la_count * (unsigned int)i + (unsigned int)(la_count % 2ULL ? la_count * ((la_count - 1ULL) / 2ULL) : la_count / 2ULL * (la_count - 1ULL));
+                  unsigned int la_final_2 = (unsigned int)i + (unsigned int)la_count;
+                  s = la_final;
+                  i = la_final_2;
                 }
-              } }
+              }
               if (s == 7) reach_error();
             }
         "#]],
@@ -172,22 +186,19 @@ fn ways_out_of_the_loop() {
     let with = |exit: &str| {
         report(&format!("int main(void) {{ int i = 0; while (i < 10) {{ if (i == 7) {exit} i++; }} L: i--; }}"), 0)
     };
-    assert_eq!(with("break;"), "h n o p; not applicable: c (the loop can be left in several ways)");
+    assert_eq!(with("break;"), "h n o p; not applicable: c (the loop has several exits)");
     assert_eq!(
         with("return 1;"),
-        "n o p; not applicable: h (the loop contains return or goto), c (the loop can be left in several ways)"
+        "n o p; not applicable: h (the loop contains return or goto), c (the loop has several exits)"
     );
     assert_eq!(with("goto L;"), with("return 1;"));
-    assert_eq!(
-        with("{ M: i = 3; }"),
-        "none; not applicable: h n c o p (the loop contains labels, somebody may jump into it)"
-    );
+    assert_eq!(with("{ M: i = 3; }"), "none; not applicable: h n c o p (the loop contains labels)");
     // A `break` of a `switch` leaves only that.
     assert_eq!(with("switch (i) { case 7: break; }"), "h n c o p");
     // After a `break` the condition may hold.
     let program =
         load(&format!("{HEADER}int main(void) {{ int i = 0; while (i < 10) {{ if (i == 7) break; i++; }} }}"));
-    let text = loops(&program).render(&program, 0, |_| Strategy::Havoc).text;
+    let text = emit(&program, &loops(&program), |_| Strategy::Havoc);
     assert!(!text.contains("if (i < 10) abort"), "{text}");
 }
 
@@ -199,23 +210,20 @@ fn what_is_modified_needs_a_name() {
     };
     refused(
         "void f(int *p) { while (*p) (*p)--; } int main(void) { int x = 3; f(&x); }",
-        "it may write to 'main::x', which has no name there",
+        "the loop may modify 'main::x', which is not in scope",
     );
     refused(
         "int next(void) { static int c; return ++c; } int main(void) { while (next() < 5) ; }",
-        "it modifies 'next::c', which has no name there",
+        "the loop may modify 'next::c', which is not in scope",
     );
-    refused(
-        "int main(void) { int a[3]; int *p = a; while (p < a + 3) p++; }",
-        "it modifies the pointer 'p', and C has no name for any pointer",
-    );
+    refused("int main(void) { int a[3]; int *p = a; while (p < a + 3) p++; }", "the loop modifies the pointer 'p'");
     refused(
         "int g; void f(void) { g++; } int main(void) { int g = 0; while (g < 3) { f(); g++; } }",
-        "it modifies 'g', which has no name there",
+        "the loop may modify 'g', which is not in scope",
     );
     refused(
         "extern void *malloc(unsigned); int main(void) { int *p = malloc(40); for (int i = 0; i < 9; i++) p[i] = 1; }",
-        "it writes to memory that is not only that of variables",
+        "the loop may write to allocated or unknown memory",
     );
     // What lives within the loop needs none.
     assert!(
@@ -228,7 +236,7 @@ fn what_is_modified_needs_a_name() {
 fn writes_through_pointers_count() {
     let body = "int main(void) { int x = 0, y = 0; int *p = __VERIFIER_nondet_int() ? &x : &y; while (*p < 9) ++*p; }";
     let program = load(&format!("{HEADER}{body}"));
-    let text = loops(&program).render(&program, 0, |_| Strategy::Havoc).text;
+    let text = emit(&program, &loops(&program), |_| Strategy::Havoc);
     assert!(text.contains("x = __VERIFIER_nondet_int();") && text.contains("y = __VERIFIER_nondet_int();"), "{text}");
 }
 
@@ -242,7 +250,7 @@ fn what_is_modified_has_no_bits_without_a_name() {
         );
         report(&body, 0)
     };
-    let refused = "it modifies 's', which has too many parts, or some that cannot be assigned";
+    let refused = "the loop modifies 's', which is too large or not fully assignable";
     for members in
         ["char c; int i;", "int i; char c;", "unsigned a: 3; unsigned: 5; unsigned b: 24;", "char c; _Bool b;"]
     {
@@ -258,7 +266,7 @@ fn no_name_is_special() {
     let body = "int main(void) { int i = 0, __retres = 0; while (i < 9) { i++; __retres += 2; } return __retres; }";
     let program = load(&format!("{HEADER}{body}"));
     for strategy in [Strategy::Havoc, Strategy::Naive, Strategy::Output, Strategy::Constant, Strategy::Phases] {
-        let text = loops(&program).render(&program, 0, |_| strategy).text;
+        let text = emit(&program, &loops(&program), |_| strategy);
         // Beside its initialisation.
         assert_eq!(text.matches("__retres = ").count(), 2, "{text}");
     }
@@ -278,7 +286,7 @@ fn no_name_is_special() {
 
 #[test]
 fn conditions_with_effects() {
-    let reason = "the evaluation of its condition has effects";
+    let reason = "the loop condition has side effects";
     assert_eq!(
         report("int main(void) { int i = 0; while (i++ < 9) ; }", 0),
         format!("h n p; not applicable: c o ({reason})")
@@ -320,66 +328,116 @@ int main(void) {
 }
 ";
     let program = load(text);
-    let known = [(0, "i % 2 == 0".to_owned()), (1, "i >= 0".to_owned()), (2, "i >= -1".to_owned())].into();
-    let loops = Loops::with_invariants(&program, &BTreeSet::new(), &known);
+    let mut known = cpa_core::Invariants::new();
+    let i = cfa::VarId::new(program.vars.iter().position(|var| &*var.name == "main::i").unwrap());
+    for (statement, least) in program.loop_statements.iter().zip([0, 1, -1]) {
+        let (least, i) = (known.exprs.constant(IntTy::INT, least), known.exprs.var(i, IntTy::INT));
+        let bound = known.exprs.cmp(CmpOp::Le, least, i);
+        known.add_case(statement.head, vec![bound]);
+    }
+    let loops = Loops::with_invariants(&program, &BTreeSet::new(), Purpose::Emission, &known);
     assert_eq!(loops.summary(0, Strategy::Invariant).unwrap().fidelity, Fidelity::Over);
-    let rendered = loops.render(&program, 0, |_| Strategy::Invariant);
-    load(&rendered.text);
+    let rendered = emit(&program, &loops, |_| Strategy::Invariant);
+    load(&rendered);
     // At the head of the second loop the condition was not evaluated; the one of the last loop changes the variable.
     expect![[r#"
+        _Static_assert(sizeof(int) == 4 && sizeof(long) == 4 && sizeof(void *) == 4 && (char)-1 < 0,
+                       "the loops were abstracted for ILP32 with signed char");
         extern int __VERIFIER_nondet_int(void);
         extern void abort(void);
         int main(void) {
           int i = 0;
-          if (i < 6) {
-            i = __VERIFIER_nondet_int();
-            if (!(i % 2 == 0)) abort();
-            if (!(i < 6)) abort();
-            do {
           {
+            if (i < 6) {
+              i = __VERIFIER_nondet_int();
+              if (!(0 <= i)) abort();
+              if (!(i < 6)) abort();
+              do {
             i += 2;
-          }
-            } while ((i < 6) && (abort(), 0));
-            if (!(i % 2 == 0)) abort();
+          } while ((i < 6) && (abort(), 0));
+              if (!(0 <= i)) abort();
+            }
           }
           {
             i = __VERIFIER_nondet_int();
-            if (!(i >= 0)) abort();
+            if (!(1 <= i)) abort();
             do {
-          {
             i--;
+          } while ((i > 0) && (abort(), 0));
           }
-            } while ((i > 0) && (abort(), 0));
-          }
-          if (i++ < 5) {
-            i = __VERIFIER_nondet_int();
-            if (!(i >= -1)) abort();
-            if (!(i++ < 5)) abort();
-            do {
-          {}
-            } while ((i++ < 5) && (abort(), 0));
+          {
+            if (i++ < 5) {
+              i = __VERIFIER_nondet_int();
+              if (!(-1 <= i)) abort();
+              if (!(i++ < 5)) abort();
+              do {} while ((i++ < 5) && (abort(), 0));
+            }
           }
           return i;
         }
     "#]]
-    .assert_eq(&rendered.text);
-    let unknown = Loops::new(&program, &BTreeSet::new());
-    assert_eq!(unknown.summary(0, Strategy::Invariant), Err("no invariant of the loop is known"));
+    .assert_eq(&rendered);
+    let unknown = Loops::new(&program, &BTreeSet::new(), Purpose::Emission);
+    assert_eq!(unknown.summary(0, Strategy::Invariant).err(), Some("no invariant of the loop is known"));
 }
 
 #[test]
 fn phases_are_computed_in_front_of_the_loop() {
     let body = "int main(void) { int i = 0, s = 0; while (i < 100) { if (i < 50) i++; else { i++; s += 2; } } }";
     let program = load(&format!("{HEADER}{body}"));
-    let text = loops(&program).render(&program, 0, |_| Strategy::Phases).text;
+    let text = emit(&program, &loops(&program), |_| Strategy::Phases);
     // Two paths in two rounds, and the loop behind them.
-    assert_eq!(text.matches("> 0) {").count(), 4, "{text}");
-    assert!(text.contains("s = la_final_1;") && text.contains("while (i < 100)"), "{text}");
+    assert_eq!(text.matches("if (la_count").count(), 4, "{text}");
+    assert!(text.contains("s = la_final") && text.contains("while (i < 100)"), "{text}");
     assert_eq!(
         report("int main(void) { int i = 0; while (i < 100) { i = __VERIFIER_nondet_int(); } }", 0)
             .split_once("p (")
             .unwrap()
             .1,
-        "no way through its body only computes with variables)"
+        "no path through the body only assigns to variables)"
     );
+}
+
+/// The CFA omits these effects, so they prevent emission but not grafting.
+#[test]
+fn effects_that_only_the_source_has() {
+    for (declarations, before, body, reason) in [
+        ("long double a, b;", "", "a = b;", "an access to 'b'"),
+        ("long double a; void f(void) { a++; }", "", "f();", "an access to 'a'"),
+        ("__attribute__((weak)) void hook(void) {}", "", "hook();", "the weak 'hook'"),
+        ("void note(void);", "", "note();", "a call of 'note'"),
+        ("_Noreturn void die(void);", "", "if (i == 5) die();", "a call of 'die'"),
+        ("int x, y, *p = &y;", "p = _Generic(0, int: &x);", "++*p;", "aliases may be hidden"),
+        ("int y, *p = &y; void redirect(void);", "redirect();", "++*p;", "aliases may be hidden"),
+        ("void bye(int *p) {}", "", "int t __attribute__((cleanup(bye))) = 0;", "'cleanup'"),
+        ("volatile int port;", "", "port = i;", "volatile"),
+        ("typedef volatile int reg; reg a, port; void f(void) { port = 1; }", "", "f();", "volatile"),
+        ("int g; void h(void) {} void spawn(void (*)(void));", "spawn(h);", "g++;", "may start a thread"),
+        ("", "\n#pragma omp parallel for\n", "", "#pragma omp"),
+        ("", "", "\n#pragma pack(1)\n", "#pragma pack"),
+    ] {
+        let text = format!("{declarations} int main(void) {{ {before} for (int i = 0; i < 9; i++) {{ {body} }} }}");
+        let program = load(&text);
+        let refusal = loops(&program).summary(0, Strategy::Havoc).expect_err(&text).to_owned();
+        assert!(refusal.contains(reason), "{text}: {refusal}");
+        assert!(
+            Loops::new(&program, &BTreeSet::new(), Purpose::Analysis).summary(0, Strategy::Havoc).is_ok(),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn dead_stores_are_modifications() {
+    let program = load("int a[2]; int main(void) { for (int i = 0; i < 9; i++) a[1] = i; }");
+    let loops = loops(&program);
+    assert_eq!(loops.applicable(0), [Strategy::Base, Strategy::Output, Strategy::Naive, Strategy::Havoc]);
+    let text = emit(&program, &loops, |_| Strategy::Havoc);
+    assert!(text.contains("a[1] = __VERIFIER_nondet_int();") && !text.contains("a[0]"), "{text}");
+}
+
+#[test]
+fn addresses_are_not_constants() {
+    let text = "int x; int main(void) { unsigned long a = 0; for (int i = 0; i < 9; i++) a = (unsigned long)&x; }";
+    assert!(report(text, 0).starts_with("h n o;"), "{}", report(text, 0));
 }

@@ -10,13 +10,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use cfa::assertions::{self, AssertionFunction};
+use cfa::cexpr::literal;
 use cfa::ir::{FloatTy, HavocOrigin, Op, Var};
 use cfa::{MOST_ARGUMENTS, Program, Property, VarId, floats};
 use cpa_core::Counterexample;
 
 use crate::inputs::{Input, Origin, inputs};
 use crate::reading;
-use crate::text::literal;
 
 /// The exit code of a run that reaches the error.
 pub const REACHED: i32 = 107;

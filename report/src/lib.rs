@@ -2,7 +2,6 @@
 //! What the tools say about a result, in one place for writers and readers: verdict lines, counterexamples as text and as
 //! executable files.
 
-pub mod cexpr;
 pub mod counterexample;
 pub mod graph;
 pub mod graphml;

@@ -1,22 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Constants as C writes them, the same for both machine models.
-
-use cfa::IntTy;
-
-/// A constant expression with the value; of the type itself if it is at least as wide as `int`, else of type `int`.
-pub fn literal(value: i128, ty: IntTy) -> String {
-    let suffix = match (ty.bits, ty.signed) {
-        (64, true) => "LL",
-        (64, false) => "ULL",
-        (32, false) => "U",
-        _ => "",
-    };
-    // The least value has no literal: 2147483648 does not fit into int.
-    if ty.bits >= 32 && value == ty.min() && ty.signed {
-        return format!("(-{}{suffix} - 1)", ty.max());
-    }
-    format!("{value}{suffix}")
-}
+//! Quoting of strings and formatting of dates.
 
 /// A string in double quotes, as JSON and YAML read it.
 pub fn quoted(text: &str) -> String {
@@ -59,15 +42,5 @@ mod tests {
         assert_eq!(iso_time(0), "1970-01-01T00:00:00Z");
         assert_eq!(iso_time(951_827_696), "2000-02-29T12:34:56Z");
         assert_eq!(iso_time(1_795_132_800), "2026-11-20T00:00:00Z");
-    }
-
-    #[test]
-    fn extreme_constants_keep_their_type() {
-        let ty = |bits, signed| IntTy { bits, signed };
-        assert_eq!(literal(-2_147_483_648, ty(32, true)), "(-2147483647 - 1)");
-        assert_eq!(literal(i128::from(i64::MIN), ty(64, true)), "(-9223372036854775807LL - 1)");
-        assert_eq!(literal(i128::from(u64::MAX), ty(64, false)), "18446744073709551615ULL");
-        assert_eq!(literal(-128, ty(8, true)), "-128");
-        assert_eq!(literal(7, ty(32, false)), "7U");
     }
 }

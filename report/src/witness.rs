@@ -9,12 +9,12 @@
 
 use std::fmt::Write;
 
+use cfa::cexpr::invariant;
 use cfa::ir::Span;
 use cfa::names::LoopKind;
 use cfa::{FloatTy, MachineModel, NodeId, Program, Property, floats};
 use cpa_core::{Counterexample, Invariants};
 
-use crate::cexpr::invariant;
 use crate::inputs::inputs;
 use crate::sha256::{digest, hex};
 use crate::text::quoted;
@@ -93,7 +93,7 @@ pub fn loop_invariants(program: &Program, invariants: &Invariants) -> Vec<LoopIn
         }
         // In front of the body exactly the names are visible that are at the head.
         let names = program.names_at(statement.body.file, statement.body.start);
-        if let Some(text) = invariant(program, invariants, statement.head, &names) {
+        if let Some(text) = invariant(program, &invariants.exprs, invariants.at(statement.head), &names) {
             let place = if at_loop { statement.span } else { statement.body };
             found.push(LoopInvariant { node: statement.head, place, at_loop, text });
         }

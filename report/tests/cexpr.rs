@@ -109,7 +109,7 @@ fn expressions_mean_in_c_what_they_mean_in_the_automaton() {
         let expr = random.expr(&mut known.exprs, &vars, ty, 4);
         let truth = known.exprs.truth(expr);
         known.add_case(statement.head, vec![truth]);
-        let Some(text) = report::cexpr::invariant(&base, &known, statement.head, &names) else {
+        let Some(text) = cfa::cexpr::invariant(&base, &known.exprs, known.at(statement.head), &names) else {
             assert_ne!(known.exprs.as_const(truth), Some(0));
             continue;
         };
@@ -144,6 +144,6 @@ fn what_has_no_name_is_left_out() {
     let (x, inner, outer) = (positive("main::x"), positive("main::g"), positive("g"));
     let (both, either) = (exprs.and(x, outer), exprs.or(inner, outer));
     known.add_case(statement.head, vec![both, either, inner]);
-    let text = report::cexpr::invariant(&program, &known, statement.head, &names);
+    let text = cfa::cexpr::invariant(&program, &known.exprs, known.at(statement.head), &names);
     assert_eq!(text.as_deref(), Some("0 < g && 0 < x"));
 }

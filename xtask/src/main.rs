@@ -6,6 +6,7 @@ mod bench_report;
 mod docs;
 mod execute;
 mod fuzz;
+mod fuzz_loops;
 mod generate;
 mod graph;
 mod linking;
@@ -27,6 +28,10 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
        cargo xtask fuzz-link VERIFIER N [FIRST]
                                   compare symbol resolution with gcc and ld on N random
                                   programs of several files; VERIFIER is a cpa-verify binary
+       cargo xtask fuzz-loops N [--first SEED] [--per-program K] [--bin-dir DIR] [--cbmc FILE]
+                                  check that loop abstraction proves none of N random
+                                  unsafe programs, each with K strategies (default 1);
+                                  CBMC gets the abstractions of 100
        cargo xtask execute SET    compare the concrete machine with gcc on the tasks of a set
        cargo xtask fuzz N [FIRST [PRESET..]]
                                   the same on N random programs; the verifier proves
@@ -58,6 +63,7 @@ fn main() -> ExitCode {
         ["bench-report", ref crates @ ..] => bench_report::write(&root(), crates),
         ["fuzz-link", verifier, count] => fuzz_link(verifier, count, "0"),
         ["fuzz-link", verifier, count, first] => fuzz_link(verifier, count, first),
+        ["fuzz-loops", count, ref options @ ..] => fuzz_loops::run(&root(), count, options),
         ["tidy"] => tidy(&root()),
         ["docs"] => docs::write(&root()),
         ["docs", "--check"] => docs::check(&root()),

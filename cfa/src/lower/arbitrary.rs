@@ -43,7 +43,6 @@ impl Lower<'_> {
             let mut end = src;
             for (var, origin) in arbitrary.made {
                 let next = self.graph.node(func, false);
-                self.sites.continued(at, self.graph.edges.len());
                 self.graph.edge(end, next, Op::Havoc { var, origin }, span);
                 end = next;
             }

@@ -48,6 +48,7 @@ impl Lower<'_> {
     /// Records that the construct being lowered relies on an assumption.
     pub(super) fn rely_on(&mut self, assumption: Assumption, range: Range) {
         let node = (!self.at_file_scope() && !self.before_start).then_some(self.unevaluated_at.unwrap_or(self.cur));
+        self.sites.assumption(self.span(range), &assumption);
         self.reliances.push(Reliance { assumption, node, span: self.span(range) });
     }
 

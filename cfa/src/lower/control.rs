@@ -106,7 +106,7 @@ impl<'a> Lower<'a> {
 }
 
 /// Strips what only converts between truth values; the flag says whether the result has the same truth.
-fn canonical(exprs: &Exprs, cond: ExprId) -> (ExprId, bool) {
+pub(crate) fn canonical(exprs: &Exprs, cond: ExprId) -> (ExprId, bool) {
     let (mut cond, mut truth) = (cond, true);
     loop {
         match exprs.get(cond).kind {

@@ -9,51 +9,51 @@ use crate::loops::reverse_postorder;
 use rustc_hash::FxHashMap;
 
 #[derive(Default)]
-pub(super) struct RawGraph {
+pub(crate) struct RawGraph {
     /// The function of each node, and whether the node must stay: labels, call sites, entries and exits.
     nodes: Vec<(FuncId, bool)>,
-    pub(super) edges: Vec<Edge>,
+    pub(crate) edges: Vec<Edge>,
     /// The positions of the calls among them.
     calls: Vec<usize>,
 }
 
-pub(super) struct Finished {
-    pub(super) nodes: Vec<Node>,
-    pub(super) edges: Vec<Edge>,
+pub(crate) struct Finished {
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) edges: Vec<Edge>,
     /// Where the raw nodes are now; none for those that are not reachable.
-    pub(super) map: Vec<Option<NodeId>>,
+    pub(crate) map: Vec<Option<NodeId>>,
     /// Where the raw edges are now; those that went away are missing.
-    pub(super) edge_map: FxHashMap<usize, EdgeId>,
+    pub(crate) edge_map: FxHashMap<usize, EdgeId>,
 }
 
 impl RawGraph {
-    pub(super) fn node(&mut self, func: FuncId, keep: bool) -> NodeId {
+    pub(crate) fn node(&mut self, func: FuncId, keep: bool) -> NodeId {
         self.nodes.push((func, keep));
         NodeId::new(self.nodes.len() - 1)
     }
 
     /// A new node of the same function that stays if the other one does.
-    pub(super) fn node_like(&mut self, other: NodeId) -> NodeId {
+    pub(crate) fn node_like(&mut self, other: NodeId) -> NodeId {
         self.nodes.push(self.nodes[other.index()]);
         NodeId::new(self.nodes.len() - 1)
     }
 
     /// How many nodes there are.
-    pub(super) fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.nodes.len()
     }
 
     /// The function of a node.
-    pub(super) fn func(&self, node: NodeId) -> FuncId {
+    pub(crate) fn func(&self, node: NodeId) -> FuncId {
         self.nodes[node.index()].0
     }
 
     /// The edges that leave each node.
-    pub(super) fn leaving(&self) -> Adjacency {
+    pub(crate) fn leaving(&self) -> Adjacency {
         Adjacency::new(self.nodes.len(), self.edges.iter().map(|edge| edge.src.index()))
     }
 
-    pub(super) fn edge(&mut self, src: NodeId, dst: NodeId, op: Op, span: Span) {
+    pub(crate) fn edge(&mut self, src: NodeId, dst: NodeId, op: Op, span: Span) {
         if matches!(op, Op::Call { .. }) {
             self.calls.push(self.edges.len());
         }
@@ -61,12 +61,12 @@ impl RawGraph {
     }
 
     /// Whether there is a call among some edges.
-    pub(super) fn has_call(&self, edges: std::ops::Range<usize>) -> bool {
+    pub(crate) fn has_call(&self, edges: std::ops::Range<usize>) -> bool {
         self.calls.get(self.calls.partition_point(|call| *call < edges.start)).is_some_and(|call| *call < edges.end)
     }
 
     /// Finishes the graph; `start` is where the program starts. The ends of the functions are renamed.
-    pub(super) fn finish(mut self, start: NodeId, funcs: &mut [Function]) -> Finished {
+    pub(crate) fn finish(mut self, start: NodeId, funcs: &mut [Function], contract_skips: bool) -> Finished {
         let count = self.nodes.len();
         let leaving = self.leaving();
         let mut roots: Vec<NodeId> = vec![start];
@@ -85,7 +85,10 @@ impl RawGraph {
         for (node, exit) in exits.iter().enumerate() {
             reached[node] |= exit;
         }
-        let mut classes = self.contract(&reached, &leaving, &exits, &roots);
+        let mut classes = Classes { parent: (0..count).collect(), contracted: vec![false; self.edges.len()] };
+        if contract_skips {
+            self.contract(&mut classes, &reached, &leaving, &exits, &roots);
+        }
 
         // Dense numbers: function by function, within a function in reverse post-order.
         let live: Vec<usize> = (0..self.edges.len())
@@ -147,9 +150,8 @@ impl RawGraph {
 
     /// Unites the ends of skips. A node that must stay keeps its identity: it is only united with a successor that has no
     /// other predecessor.
-    fn contract(&self, reached: &[bool], leaving: &Adjacency, exits: &[bool], roots: &[NodeId]) -> Classes {
+    fn contract(&self, classes: &mut Classes, reached: &[bool], leaving: &Adjacency, exits: &[bool], roots: &[NodeId]) {
         let count = self.nodes.len();
-        let mut classes = Classes { parent: (0..count).collect(), contracted: vec![false; self.edges.len()] };
         let mut keep: Vec<bool> = self.nodes.iter().map(|(_, keep)| *keep).collect();
         let mut indegree = vec![0u32; count];
         for edge in self.edges.iter().filter(|edge| reached[edge.src.index()]) {
@@ -173,7 +175,6 @@ impl RawGraph {
             keep[b] |= keep[a];
             indegree[b] += indegree[a] - 1;
         }
-        classes
     }
 }
 
@@ -198,7 +199,7 @@ impl Classes {
 }
 
 /// Lists of items per node in one vector.
-pub(super) struct Adjacency {
+pub(crate) struct Adjacency {
     first: Vec<u32>,
     items: Vec<u32>,
 }
@@ -226,7 +227,7 @@ impl Adjacency {
         Self { first, items }
     }
 
-    pub(super) fn of(&self, node: usize) -> &[u32] {
+    pub(crate) fn of(&self, node: usize) -> &[u32] {
         &self.items[self.first[node] as usize..self.first[node + 1] as usize]
     }
 }

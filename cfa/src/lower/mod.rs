@@ -13,13 +13,13 @@ mod atomic;
 mod builtin;
 pub(crate) mod call;
 mod context;
-mod control;
+pub(crate) mod control;
 mod decl;
 mod enums;
 mod expr;
 mod float;
 mod format;
-mod graph;
+pub(crate) mod graph;
 mod heap;
 mod init;
 mod labels;
@@ -399,6 +399,7 @@ impl<'a> Lower<'a> {
 
     fn finish(mut self, start: NodeId, main: FuncId, options: &Options) -> (Program, Feedback) {
         let relied_on = self.reachable_assumptions(start);
+        self.sites.seal(self.graph.len());
         self.tail_calls(main);
         let regions = self.divide_memory(start, main);
         self.open_nans(&regions, start, main);
@@ -416,7 +417,7 @@ impl<'a> Lower<'a> {
         }));
         let named = calls.iter().map(|(name, node, _)| (name.clone(), *node)).chain(labels.iter().cloned());
         let mentions = named.map(|(name, node)| (name, graph.func(node))).collect();
-        let finished = graph.finish(start, &mut funcs);
+        let finished = graph.finish(start, &mut funcs, !sites.wanted());
         let map = |node: NodeId| finished.map[node.index()];
         let calls = calls.into_iter().filter_map(|(name, node, span)| Some((name, map(node)?, span))).collect();
         let labels = labels.into_iter().filter_map(|(name, node)| Some((name, map(node)?))).collect();
@@ -435,13 +436,13 @@ impl<'a> Lower<'a> {
             funcs,
             entry: map(start).expect("the entry is reachable"),
             main,
+            loop_sites: sites.finish(&finished),
             nodes: finished.nodes,
             edges: finished.edges,
             loops: Loops::default(),
             calls,
             labels,
             mentions,
-            loop_sites: sites.finish(&finished.map, &finished.edge_map),
             assumptions,
             undefined: self.undefined.into_iter().map(Arc::from).collect(),
             declarations: self.declarations,

@@ -148,6 +148,7 @@ impl<'a> Lower<'a> {
             Some(Binding::Var(var, ty)) => Lvalue::new(Place::Vars(Rc::new([Slot { offset: 0, var }]), 0), ty),
             Some(Binding::Place(place, ty)) => Lvalue::new(place, ty),
             Some(Binding::Opaque(ty)) => {
+                self.sites.opaque_access(self.cur, name);
                 let why = match &ty {
                     Type::Float(..) | Type::Unknown(_) => ty.describe().to_owned(),
                     _ => format!("{} '{name}'", ty.describe()),

@@ -132,7 +132,6 @@ impl Lower<'_> {
         let havoc = Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } };
         let assume = |truth| Op::Assume { cond, truth };
         for (from, to, op) in [(src, branch, havoc), (branch, next, assume(true)), (branch, next, assume(false))] {
-            self.sites.continued(at, self.graph.edges.len());
             self.graph.edge(from, to, op, span);
         }
         self.graph.edges[at].src = next;

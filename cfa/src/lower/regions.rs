@@ -56,7 +56,7 @@ impl Lower<'_> {
 
     fn set_regions(&mut self, at: usize, regions: &[RegionId]) {
         let Some((first, rest)) = regions.split_first() else {
-            self.graph.edges[at].op = Op::Skip;
+            self.sites.dead_store(at, std::mem::replace(&mut self.graph.edges[at].op, Op::Skip));
             return;
         };
         let edge = &mut self.graph.edges[at];
@@ -78,7 +78,6 @@ impl Lower<'_> {
                 *region = *next;
             }
             before = self.graph.edges.len();
-            self.sites.continued(at, before);
             self.graph.edge(middle, end, op, span);
         }
     }

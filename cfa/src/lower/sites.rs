@@ -1,56 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Records loop statements and the names that are visible there, if [`crate::Options::loop_sites`] asks for it.
+//! Records loop statements and the names in scope there, if [`crate::Options::loop_sites`] is set.
 
 use std::collections::BTreeSet;
-use std::ops::Range as Span;
 
 use rustc_hash::FxHashMap;
 
-use crate::ast::{Declarator, ExprRef, Item, Range, Stmt, StmtRef, Storage};
-use crate::ids::{EdgeId, NodeId};
+use crate::ast::{Declarator, Item, Range, Stmt, StmtRef};
+use crate::ids::NodeId;
+use crate::ir::{Op, Span};
 use crate::layout::size_align;
 use crate::sites::{
-    FileFunction, FileVariable, LoopSite, LoopSites, LoopSyntax, Part, ScalarType, SiteKind, Visible, VisibleStorage,
+    FileFunction, FileVariable, LoopGraph, LoopSite, LoopSites, LoopSyntax, Part, ScalarType, SiteKind, Visible,
+    VisibleStorage,
 };
 use crate::types::Type;
 
+use super::assumptions::Assumption;
+use super::graph::Finished;
 use super::place::{Place, Slot};
 use super::{Binding, Lower};
 
 /// Objects with more scalar parts than this are not listed.
 const MAX_PARTS: usize = 64;
 
-/// The loop statements that were found so far.
+/// What was recorded so far, in terms of the nodes and edges of the unfinished graph.
+#[derive(Default)]
 pub(super) struct Sites {
     wanted: bool,
-    found: Vec<RawSite>,
+    result: LoopSites,
+    /// For each site: its header, and the number of nodes when its lowering was complete.
+    extents: Vec<(Header, usize)>,
     open: Vec<usize>,
-    variables: Vec<FileVariable>,
-    functions: Vec<FileFunction>,
+    dead_stores: Vec<(usize, Op)>,
+    opaque_accesses: Vec<(NodeId, String)>,
+    /// The nodes from this one on were inserted into existing paths by later passes.
+    first_inserted: usize,
 }
 
-/// A loop whose nodes and edges have no final numbers yet.
-pub(super) struct RawSite {
-    site: LoopSite,
-    head: NodeId,
-    edges: Span<usize>,
-    /// Edges that were made later for one of its edges.
-    more: Vec<usize>,
-}
-
-/// The parts of a loop statement.
+/// The parts of a loop statement, and the locations described in [`LoopGraph`].
 pub(super) struct Header {
     pub(super) kind: SiteKind,
     pub(super) range: Range,
     pub(super) init: Option<StmtRef>,
-    pub(super) cond: Option<ExprRef>,
-    pub(super) step: Option<ExprRef>,
     pub(super) body: StmtRef,
+    pub(super) test: NodeId,
+    pub(super) start: NodeId,
+    pub(super) after: NodeId,
 }
 
 impl Sites {
     pub(super) fn new(wanted: bool) -> Self {
-        Self { wanted, found: Vec::new(), open: Vec::new(), variables: Vec::new(), functions: Vec::new() }
+        Self { wanted, ..Self::default() }
     }
 
     /// Whether anything is recorded.
@@ -58,39 +58,59 @@ impl Sites {
         self.wanted
     }
 
-    /// Edge `new` continues edge `at`.
-    pub(super) fn continued(&mut self, at: usize, new: usize) {
-        for raw in &mut self.found {
-            if raw.edges.contains(&at) {
-                raw.more.push(new);
-            }
-        }
+    pub(super) fn dead_store(&mut self, edge: usize, op: Op) {
+        self.dead_stores.extend(self.wanted.then_some((edge, op)));
     }
 
-    /// The sites with final numbers.
-    pub(super) fn finish(self, nodes: &[Option<NodeId>], edges: &FxHashMap<usize, EdgeId>) -> LoopSites {
-        let finish = |raw: RawSite| {
-            let mut site = raw.site;
-            let all = raw.edges.chain(raw.more);
-            site.edges = all.filter_map(|at| edges.get(&at).copied()).collect();
-            site.edges.sort_unstable();
-            site.head = nodes[raw.head.index()].filter(|_| !site.edges.is_empty());
-            site
+    pub(super) fn opaque_access(&mut self, node: NodeId, name: &str) {
+        self.opaque_accesses.extend(self.wanted.then(|| (node, name.to_owned())));
+    }
+
+    pub(super) fn assumption(&mut self, span: Span, assumption: &Assumption) {
+        self.result.assumptions.extend(self.wanted.then(|| (span, assumption.to_string())));
+    }
+
+    /// Notes that all functions are lowered, to this many nodes.
+    pub(super) fn seal(&mut self, nodes: usize) {
+        self.first_inserted = nodes;
+    }
+
+    /// Translates the records to the finished graph, whose skips must not have been contracted.
+    pub(super) fn finish(mut self, graph: &Finished) -> LoopSites {
+        if !self.wanted {
+            return self.result;
+        }
+        let map = |node: NodeId| graph.map[node.index()];
+        let raw: FxHashMap<NodeId, usize> =
+            graph.map.iter().enumerate().filter_map(|(raw, node)| Some(((*node)?, raw))).collect();
+        let subgraph = |(header, end): &(Header, usize)| {
+            let first = if header.kind == SiteKind::DoWhile { header.start } else { header.test };
+            let (head, exit) = (map(first)?, map(header.after));
+            let mut nodes = BTreeSet::new();
+            let mut worklist = vec![head];
+            while let Some(node) = worklist.pop() {
+                let inside = (first.index()..*end).contains(&raw[&node]) || raw[&node] >= self.first_inserted;
+                if inside && Some(node) != exit && nodes.insert(node) {
+                    worklist.extend(graph.nodes[node.index()].leaving.iter().map(|id| graph.edges[id.index()].dst));
+                }
+            }
+            Some(LoopGraph { head, test: map(header.test)?, body: map(header.start)?, exit, nodes })
         };
-        let sites = self.found.into_iter().map(finish).collect();
-        LoopSites { sites, variables: self.variables, functions: self.functions }
+        for (site, extent) in self.result.sites.iter_mut().zip(&self.extents) {
+            site.graph = subgraph(extent);
+        }
+        let stores = self.dead_stores.into_iter().filter_map(|(edge, op)| Some((*graph.edge_map.get(&edge)?, op)));
+        let accesses = self.opaque_accesses.into_iter().filter_map(|(node, name)| Some((map(node)?, name)));
+        LoopSites { dead_stores: stores.collect(), opaque_accesses: accesses.collect(), ..self.result }
     }
 }
 
 impl<'a> Lower<'a> {
-    /// A loop begins at `head`, where the current place is.
-    pub(super) fn begin_site(&mut self, header: &Header, head: NodeId) {
+    /// Opens a loop statement. Its head must be the first node that was created for it.
+    pub(super) fn begin_site(&mut self, header: Header) {
         if !self.sites.wanted || self.file >= self.library {
             return;
         }
-        let ast = self.ast();
-        let expr = |at: ExprRef| self.span(ast.expr_range(at));
-        let stmt = |at: StmtRef| self.span(ast.stmt_range(at));
         let mut locals: Vec<Visible> = Vec::new();
         let mut seen: BTreeSet<&str> = BTreeSet::new();
         let mut hidden = BTreeSet::new();
@@ -109,30 +129,30 @@ impl<'a> Lower<'a> {
                 }
             }
         }
-        let start = self.graph.edges.len();
         let site = LoopSite {
             kind: header.kind,
             span: self.span(header.range),
-            init: header.init.map(stmt),
-            cond: header.cond.map(expr),
-            step: header.step.map(expr),
-            body: stmt(header.body),
             func: self.cx.func,
             parent: self.sites.open.last().copied(),
-            head: None,
-            edges: Vec::new(),
-            syntax: self.loop_syntax(header),
+            graph: None,
+            syntax: self.loop_syntax(&header),
+            inner_vars: self.vars.len()..self.vars.len(),
+            inner_objects: self.memory.objects.len()..self.memory.objects.len(),
             locals,
             hidden,
         };
-        self.sites.open.push(self.sites.found.len());
-        self.sites.found.push(RawSite { site, head, edges: start..start, more: Vec::new() });
+        self.sites.open.push(self.sites.extents.len());
+        self.sites.result.sites.push(site);
+        self.sites.extents.push((header, 0));
     }
 
-    /// The loop that began last is complete.
+    /// Closes the innermost open loop statement.
     pub(super) fn end_site(&mut self) {
         if let Some(at) = self.sites.open.pop() {
-            self.sites.found[at].edges.end = self.graph.edges.len();
+            self.sites.extents[at].1 = self.graph.len();
+            let site = &mut self.sites.result.sites[at];
+            site.inner_vars.end = self.vars.len();
+            site.inner_objects.end = self.memory.objects.len();
         }
     }
 
@@ -145,22 +165,10 @@ impl<'a> Lower<'a> {
         let init = header.init.map(|init| ast.stmt_range(init));
         let mut syntax = LoopSyntax::default();
         for (stmt, range) in &within {
-            let caught = |switches: bool| {
-                within.iter().any(|(other, around)| {
-                    let catches = match other {
-                        Stmt::Switch(..) => true,
-                        Stmt::While(..) | Stmt::DoWhile(..) | Stmt::For { .. } => !switches,
-                        _ => false,
-                    };
-                    catches && *around != header.range && inside(*around, *range)
-                })
-            };
+            let encloses = |(other, _): &&(Stmt<'_>, Range)| matches!(other, Stmt::Switch(_, cases) if inside(ast.stmt_range(*cases), *range));
             match stmt {
                 Stmt::Labeled(..) => syntax.labels = true,
-                Stmt::Case(..) => syntax.labels |= !caught(true),
-                Stmt::Break => syntax.breaks |= !caught(false),
-                Stmt::Return(_) | Stmt::Goto(_) | Stmt::GotoValue(_) => syntax.leaves = true,
-                Stmt::Decl(decl) => syntax.statics |= decl.storage == Storage::Static,
+                Stmt::Case(..) => syntax.labels |= !within.iter().any(encloses),
                 _ => {}
             }
             let in_header = !inside(body, *range) && *range != header.range && init != Some(*range);
@@ -171,9 +179,13 @@ impl<'a> Lower<'a> {
 
     /// Records the variables and functions of the current file.
     pub(super) fn record_file(&mut self) {
-        if !self.sites.wanted || self.file >= self.library {
+        if !self.sites.wanted {
             return;
         }
+        let weak = self.symbols.externals().filter(|(_, symbol)| symbol.weak);
+        self.sites.result.weak = weak.map(|(name, _)| name.to_owned()).collect();
+        let slots = self.signatures.iter().filter_map(|signature| signature.ret_parts.as_deref()).flatten();
+        self.sites.result.return_slots.extend(slots.map(|slot| slot.var));
         let mut declared: FxHashMap<&str, u32> = FxHashMap::default();
         for item in &self.ast().items {
             let declarators: Vec<_> = match item {
@@ -205,19 +217,18 @@ impl<'a> Lower<'a> {
                     name: (*name).to_owned(),
                     returns,
                     plain: signature.unspecified || (signature.params.is_empty() && !signature.variadic),
-                    defined: self.funcs[func.index()].body.is_some(),
                 });
             }
         }
-        self.sites.variables.extend(variables);
-        self.sites.functions.extend(functions);
+        self.sites.result.variables.extend(variables);
+        self.sites.result.functions.extend(functions);
     }
 
     fn visible(&self, name: &str, binding: &Binding) -> Option<Visible> {
         let (storage, ty) = match binding {
-            Binding::Var(var, ty) => (VisibleStorage::Vars(vec![*var]), ty),
+            Binding::Var(var, ty) => (VisibleStorage::Vars(vec![(0, *var)]), ty),
             Binding::Place(Place::Vars(slots, 0), ty) => {
-                (VisibleStorage::Vars(slots.iter().map(|slot: &Slot| slot.var).collect()), ty)
+                (VisibleStorage::Vars(slots.iter().map(|slot: &Slot| (slot.offset, slot.var)).collect()), ty)
             }
             Binding::Place(Place::Memory(addr), ty) => {
                 let addr = self.exprs.as_const(*addr).and_then(|addr| u64::try_from(addr).ok());
@@ -229,19 +240,21 @@ impl<'a> Lower<'a> {
         };
         let mut parts = Vec::new();
         let in_memory = !matches!(storage, VisibleStorage::Vars(_));
-        let complete = self.list_parts(name, ty, in_memory, &mut parts).is_some();
+        let complete = self.list_parts(name, ty, 0, in_memory, &mut parts).is_some();
         Some(Visible { name: name.to_owned(), storage, parts: complete.then_some(parts) })
     }
 
-    /// None if there are too many parts, some that cannot be assigned, or, in memory, bits that are not those of a part.
-    fn list_parts(&self, text: &str, ty: &Type, in_memory: bool, parts: &mut Vec<Part>) -> Option<()> {
+    /// Lists the scalar parts of an lvalue that begins at `bit`. Fails if there are too many, if
+    /// one cannot be assigned, or if the object is in memory and has padding.
+    fn list_parts(&self, text: &str, ty: &Type, bit: u64, in_memory: bool, parts: &mut Vec<Part>) -> Option<()> {
+        let width = |ty: &Type| size_align(ty, &self.records, self.machine)?.0.checked_mul(8);
         match ty {
             Type::Array(element, Some(length)) => {
                 if *length > MAX_PARTS as u64 {
                     return None;
                 }
                 for at in 0..*length {
-                    self.list_parts(&format!("{text}[{at}]"), element, in_memory, parts)?;
+                    self.list_parts(&format!("{text}[{at}]"), element, bit + at * width(element)?, in_memory, parts)?;
                 }
             }
             Type::Record(index) => {
@@ -251,19 +264,21 @@ impl<'a> Lower<'a> {
                     return None;
                 }
                 for member in record.members.as_ref()? {
+                    let bit = bit + member.bit;
                     match (&member.name, member.width) {
-                        (Some(name), Some(_)) => {
-                            parts.push(Part { text: format!("{text}.{name}"), ty: scalar(&member.ty)? });
+                        (Some(name), Some(width)) => {
+                            let bits = bit..bit + u64::from(width);
+                            parts.push(Part { text: format!("{text}.{name}"), ty: scalar(&member.ty)?, bits });
                         }
                         (Some(name), None) => {
-                            self.list_parts(&format!("{text}.{name}"), &member.ty, in_memory, parts)?;
+                            self.list_parts(&format!("{text}.{name}"), &member.ty, bit, in_memory, parts)?;
                         }
                         (None, Some(_)) => continue,
-                        (None, None) => self.list_parts(text, &member.ty, in_memory, parts)?,
+                        (None, None) => self.list_parts(text, &member.ty, bit, in_memory, parts)?,
                     }
                     padding -= match member.width {
                         Some(width) => width.into(),
-                        None => size_align(&member.ty, &self.records, self.machine)?.0 * 8,
+                        None => width(&member.ty)?,
                     };
                 }
                 if in_memory && padding > 0 {
@@ -272,7 +287,7 @@ impl<'a> Lower<'a> {
             }
             // Its byte may be anything there.
             Type::Bool if in_memory => return None,
-            _ => parts.push(Part { text: text.to_owned(), ty: scalar(ty)? }),
+            _ => parts.push(Part { text: text.to_owned(), ty: scalar(ty)?, bits: bit..bit + width(ty)? }),
         }
         (parts.len() <= MAX_PARTS).then_some(())
     }

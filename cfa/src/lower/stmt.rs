@@ -47,7 +47,7 @@ impl<'a> Lower<'a> {
                 self.flow_to(head, range);
                 self.loop_statement(LoopKind::Before, *body, range);
                 let (kind, body) = (SiteKind::While, *body);
-                self.begin_site(&Header { kind, range, init: None, cond: Some(*cond), step: None, body }, head);
+                self.begin_site(Header { kind, range, init: None, body, test: head, start, after });
                 self.branch(*cond, start, after);
                 self.cur = start;
                 self.body(body, after, head)?;
@@ -60,7 +60,7 @@ impl<'a> Lower<'a> {
                 self.flow_to(head, range);
                 self.loop_statement(LoopKind::Behind, *body, range);
                 let (kind, body) = (SiteKind::DoWhile, *body);
-                self.begin_site(&Header { kind, range, init: None, cond: Some(*cond), step: None, body }, head);
+                self.begin_site(Header { kind, range, init: None, body, test, start: head, after });
                 self.body(body, after, test)?;
                 self.flow_to(test, range);
                 self.branch(*cond, head, after);
@@ -158,7 +158,7 @@ impl<'a> Lower<'a> {
         let (head, start, next, after) = (self.fresh(), self.fresh(), self.fresh(), self.fresh());
         self.flow_to(head, range);
         self.loop_statement(LoopKind::Before, body, range);
-        self.begin_site(&Header { kind: SiteKind::For, range, init, cond, step, body }, head);
+        self.begin_site(Header { kind: SiteKind::For, range, init, body, test: head, start, after });
         match cond {
             Some(cond) => self.branch(cond, start, after),
             None => self.edge(self.cur, start, Op::Skip, range),
@@ -282,6 +282,10 @@ impl<'a> Lower<'a> {
     /// A jump; variables whose declarations it passes over have arbitrary values.
     pub(super) fn jump_into(&mut self, from: NodeId, to: NodeId, alive: Alive, alive_there: Alive, range: Range) {
         let before = std::mem::replace(&mut self.cur, from);
+        if self.sites.wanted() {
+            // The rest of a `goto` does not belong to the loop statements that it leaves.
+            self.emit(Op::Skip, range);
+        }
         for birth in self.cx.bypassed(alive, alive_there) {
             self.give_birth(&birth, false, range);
         }

@@ -14,7 +14,7 @@ use rustc_hash::FxHashSet;
 
 use crate::exprs::Exprs;
 use crate::ids::{ExprId, RegionId};
-use crate::ir::{Edge, Function, Object, Op, Region, Var};
+use crate::ir::{Edge, Function, Object, Offsets, Op, Region, Var};
 
 pub use placement::MARGIN;
 pub(crate) use placement::{Dependence, Dependences, Observation};
@@ -77,7 +77,7 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
     let mut found = PointsTo::new(input, &edges);
     // The first region takes what belongs to no class: accesses that no defined execution makes, and dead code.
     let mut result = Regions {
-        regions: vec![Region { width: None, zeroed: false, objects: Vec::new(), others: true }],
+        regions: vec![Region { width: None, zeroed: false, objects: Vec::new(), others: true, offsets: Offsets::ALL }],
         of_edges: BTreeMap::new(),
         of_objects: vec![RegionId::new(0); input.objects.len()],
         placement: placement::dependences(input, &edges, &mut found),
@@ -129,6 +129,7 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
                 zeroed: zeroed.contains(&root),
                 objects: objects.get(&root).cloned().unwrap_or_default(),
                 others: made.contains(&root),
+                offsets: Offsets { start: field.start, end: field.end, stride: class.stride },
             });
             of_fields.insert((root, field.start), (id, field.loaded));
             ids.push((id, field.loaded));

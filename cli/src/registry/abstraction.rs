@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Loop abstraction around an analysis (Beyer, Lingsch Rosenfeld, Spiessl, 2022).
 //!
-//! An analysis with abstraction refinement explores the strategy-augmented automaton, with the strategy refiner behind its
-//! own. Any other one (bounded model checking, k-induction) runs on a program with one strategy a loop, again and again: a
-//! run through an over-approximating strategy takes that strategy away. Both get a part of the time. Where that did not
-//! suffice, k-induction is asked for invariants, and the same is done with abstractions by these; then the analysis runs on
-//! the program as it is. Explicit values profit from exact strategies only, so they begin with these, and with all values.
-//! FALSE is said only after the program itself was executed with the inputs of the run.
+//! An analysis with CEGAR explores the strategy-augmented CFA, with the strategy refiner chained
+//! after its own. Any other analysis runs repeatedly on CFAs with one summary per loop, and each
+//! spurious counterexample excludes a strategy. If that does not suffice within a share of the
+//! time, the same is tried with invariants from k-induction, and finally the analysis runs on the
+//! original program. Explicit-value analysis profits only from exact strategies and starts with
+//! those. A counterexample counts only after it was reproduced on the original program.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cfa::{NodeId, Op, Program, Property, Source};
+use cfa::{NodeId, Op, Program, Property};
 use cpa_core::{Counterexample, Cx, Invariants, Outcome, Reason, Step, Verdict};
-use loopabs::{Augmented, Fidelity, Loops, Order, Rendered, Strategy};
+use loopabs::{Augmented, Fidelity, Loops, Order, Purpose, Strategy};
 
 use super::loop_invariants;
 use super::strategies::{Strategies, configured};
@@ -30,13 +30,15 @@ const WITHOUT_LIMIT: Duration = Duration::from_secs(60);
 pub struct LoopAbstraction {
     original: Arc<Program>,
     targets: BTreeSet<NodeId>,
+    /// The same program, loaded with its loop sites.
+    source: Program,
     property: Property,
     loops: Loops,
     order: Order,
     /// For each loop the strategies that may still be used.
     allowed: Vec<BTreeSet<Strategy>>,
     config: Config,
-    fixed_only: bool,
+    purpose: Purpose,
     /// What runs at the moment.
     attempt: Option<Attempt>,
     phase: Phase,
@@ -54,7 +56,7 @@ pub struct LoopAbstraction {
 enum Phase {
     /// The exact strategies, with one for each loop.
     Exact,
-    /// The strategies that need nobody's help.
+    /// The strategies that need no invariants.
     Abstractions,
     /// Those with invariants of k-induction.
     WithInvariants,
@@ -76,51 +78,48 @@ impl Phase {
 /// One run of the wrapped analysis.
 struct Attempt {
     analysis: Box<dyn Analysis>,
-    program: Arc<Program>,
     kind: Kind,
 }
 
 enum Kind {
-    /// The program itself.
+    /// The original program.
     Plain,
-    /// The strategy-augmented automaton.
-    Augmented(Arc<Augmented>),
-    /// One strategy for each loop.
-    Fixed(Vec<Strategy>, Vec<Rendered>),
+    /// A CFA with grafted summaries, and the strategy of each loop unless the CFA has choices.
+    Grafted(Arc<Augmented>, Option<Vec<Strategy>>),
 }
 
 impl LoopAbstraction {
     /// Looks for runs to the targets; fails with a message when options do not fit.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, config: &Config) -> Result<Self, String> {
-        Self::build(program, targets, config, false)
+        Self::build(program, targets, config, Purpose::Analysis)
     }
 
     fn build(
         program: Arc<Program>,
         targets: BTreeSet<NodeId>,
         config: &Config,
-        fixed_only: bool,
+        purpose: Purpose,
     ) -> Result<Self, String> {
         let (strategies, order) = configured(config)?;
         let property = property_of(&program, &targets);
         let options = cfa::Options { loop_sites: true, ..program.options.clone() };
-        let original = cfa::load(&program.sources[..program.user_sources], &options)
+        let source = cfa::load(&program.sources[..program.user_sources], &options)
             .map_err(|error| format!("internal error: the program cannot be read again: {error}"))?;
-        let targets = original.targets(&property);
-        let loops = Loops::new(&original, &targets);
-        let allowed = (0..original.loop_sites.sites.len())
+        let loops = Loops::new(&source, &source.targets(&property), purpose);
+        let allowed = (0..source.loop_sites.sites.len())
             .map(|site| loops.applicable(site).into_iter().filter(|one| strategies.contains(one)).collect())
             .collect();
         let config = Config { loop_abstraction: false, ..config.clone() };
         let mut this = Self {
-            original: Arc::new(original),
+            original: program,
+            source,
             targets,
             property,
             loops,
             order,
             allowed,
             config,
-            fixed_only,
+            purpose,
             attempt: None,
             phase: Phase::Abstractions,
             deadline: None,
@@ -132,7 +131,7 @@ impl LoopAbstraction {
         let exact = |allowed: &BTreeSet<Strategy>, site: usize| allowed.iter().any(|one| this.is_exact(site, *one));
         if this.none_left() && !this.wants_invariants(&strategies) {
             this.phase = Phase::Plain;
-        } else if !fixed_only
+        } else if purpose == Purpose::Analysis
             && this.config.domains == Domains::Value
             && this.allowed.iter().enumerate().any(|(site, allowed)| exact(allowed, site))
         {
@@ -144,24 +143,19 @@ impl LoopAbstraction {
         Ok(this)
     }
 
-    /// The same, but it always runs on programs with one strategy for each loop.
-    pub fn fixed_only(program: Arc<Program>, targets: BTreeSet<NodeId>, config: &Config) -> Result<Self, String> {
-        Self::build(program, targets, config, true)
+    /// Like [`Self::new`], but with one strategy per loop, and only summaries that can be emitted.
+    pub fn for_emission(program: Arc<Program>, targets: BTreeSet<NodeId>, config: &Config) -> Result<Self, String> {
+        Self::build(program, targets, config, Purpose::Emission)
     }
 
-    /// The strategy of each loop in the program that was proved; the base strategy for all if it was the program itself.
+    /// The strategy of each loop in the program that was proved.
     pub fn proof(&self) -> Option<&[Strategy]> {
         self.proof.as_deref()
     }
 
-    /// The loops with what strategies make of them.
+    /// The summaries of the loops.
     pub fn loops(&self) -> &Loops {
         &self.loops
-    }
-
-    /// The program, read with its loop statements.
-    pub fn program(&self) -> &Arc<Program> {
-        &self.original
     }
 
     /// Whether there is no strategy left but the loops themselves.
@@ -200,12 +194,12 @@ impl LoopAbstraction {
             return Ok(());
         }
         let mut shared = cx.share(share(cx, INVARIANTS));
-        let (program, targets) = (&self.original, &self.targets);
-        let known = loop_invariants::supplied(&mut shared, program, targets, &self.config)?;
-        if known.is_empty() {
+        let (program, targets) = (&self.source, &self.source.targets(&self.property));
+        let known = loop_invariants::supplied(&mut shared, program, targets, &self.loops, &self.config)?;
+        if known.locations().next().is_none() {
             return Ok(());
         }
-        self.loops = Loops::with_invariants(program, targets, &known);
+        self.loops = Loops::with_invariants(program, targets, self.purpose, &known);
         // Where nothing is known, nothing had to be known for the proof.
         let of_site = |site: usize| {
             let applicable = self.loops.applicable(site);
@@ -226,15 +220,14 @@ impl LoopAbstraction {
     fn next(&mut self) -> Result<Attempt, String> {
         self.attempts += 1;
         if self.phase == Phase::Plain {
-            let program = Arc::clone(&self.original);
-            let analysis = analysis(Arc::clone(&program), self.targets.clone(), &self.config)?;
-            return Ok(Attempt { analysis, program, kind: Kind::Plain });
+            let analysis = analysis(Arc::clone(&self.original), self.targets.clone(), &self.config)?;
+            return Ok(Attempt { analysis, kind: Kind::Plain });
         }
         let refined = matches!(self.config.algorithm, Algorithm::Cegar | Algorithm::Cpa);
         let attempt = if self.phase == Phase::Exact {
             let config = Config { algorithm: Algorithm::Cpa, ..self.config.clone() };
             self.fixed(&config, |site, strategy| self.is_exact(site, strategy))
-        } else if refined && !self.fixed_only {
+        } else if refined && self.purpose == Purpose::Analysis {
             self.augmented()
         } else {
             self.fixed(&self.config, |_, _| true)
@@ -248,19 +241,18 @@ impl LoopAbstraction {
 
     fn augmented(&self) -> Result<Attempt, String> {
         let allowed: BTreeSet<Strategy> = self.allowed.iter().flatten().copied().collect();
-        let augmented = Augmented::new(&self.original, &self.loops, &allowed).map_err(|error| error.to_string())?;
-        let augmented = Arc::new(augmented);
+        let augmented = Arc::new(Augmented::new(&self.source, &self.loops, &allowed));
         let program = Arc::clone(&augmented.program);
         let targets = program.targets(&self.property);
         let strategies = Strategies { augmented: Arc::clone(&augmented), order: self.order.clone(), allowed };
-        let (program_, config, strategies) = (Arc::clone(&program), &self.config, Some(&strategies));
+        let (config, strategies) = (&self.config, Some(&strategies));
         let analysis: Box<dyn Analysis> =
             if config.algorithm == Algorithm::Cegar && config.domains == Domains::Predicate {
-                Box::new(CegarAnalysis::with_strategies(program_, targets, config, strategies)?)
+                Box::new(CegarAnalysis::with_strategies(program, targets, config, strategies)?)
             } else {
-                Box::new(DataAnalysis::with_strategies(program_, targets, config, strategies)?)
+                Box::new(DataAnalysis::with_strategies(program, targets, config, strategies)?)
             };
-        Ok(Attempt { analysis, program, kind: Kind::Augmented(augmented) })
+        Ok(Attempt { analysis, kind: Kind::Grafted(augmented, None) })
     }
 
     /// A program with one strategy for each loop, of those that are wanted.
@@ -270,37 +262,15 @@ impl LoopAbstraction {
             self.order.select(&offered).last().copied().unwrap_or(Strategy::Base)
         };
         let chosen: Vec<Strategy> = self.allowed.iter().enumerate().map(choose).collect();
-        let files = 0..u32::try_from(self.original.user_sources).expect("few files");
-        let rendered: Vec<Rendered> =
-            files.map(|file| self.loops.render(&self.original, file, |site| chosen[site])).collect();
-        let sources: Vec<Source> = rendered
-            .iter()
-            .zip(&self.original.sources)
-            .map(|(file, source)| Source {
-                name: format!("{} (with loop abstractions)", source.name),
-                text: file.text.clone(),
-            })
-            .collect();
-        let options = cfa::Options { loop_sites: false, ..self.original.options.clone() };
-        let program = Arc::new(cfa::load(&sources, &options).map_err(|error| error.to_string())?);
-        let analysis = analysis(Arc::clone(&program), program.targets(&self.property), config)?;
-        Ok(Attempt { analysis, program, kind: Kind::Fixed(chosen, rendered) })
+        let grafted = Arc::new(Augmented::fixed(&self.source, &self.loops, |site| chosen[site]));
+        let analysis = analysis(Arc::clone(&grafted.program), grafted.program.targets(&self.property), config)?;
+        Ok(Attempt { analysis, kind: Kind::Grafted(grafted, Some(chosen)) })
     }
 
-    /// Takes an over-approximating strategy away that a run goes through; false if there is none.
-    fn refine(&mut self, attempt: &Attempt, run: &Counterexample) -> bool {
-        let Kind::Fixed(_, rendered) = &attempt.kind else { return false };
-        let found = pivot(&attempt.program, rendered, &self.loops, run);
-        let Some((site, strategy)) = found else { return false };
+    /// Excludes a strategy at a loop; returns whether it was still allowed.
+    fn exclude(&mut self, (site, strategy): (usize, Strategy)) -> bool {
         self.removed += 1;
         self.allowed[site].remove(&strategy)
-    }
-
-    /// What was assumed about the program, not about its abstraction.
-    fn concluded(&self, outcome: &Outcome, abstracted: &Program) -> Outcome {
-        let own = outcome.assumptions().iter().filter(|text| !abstracted.assumptions.contains(text));
-        let assumptions = own.chain(&self.original.assumptions).cloned().collect();
-        Outcome::conclude(outcome.verdict().clone(), outcome.assurance().clone(), assumptions)
     }
 
     fn unknown(&self, outcome: &Outcome, reason: Reason) -> Outcome {
@@ -321,14 +291,14 @@ impl Analysis for LoopAbstraction {
                     return Outcome::conclude(Verdict::Unknown(reason), cpa_core::Assurance::full(), Vec::new());
                 }
             };
-            if let Kind::Plain = attempt.kind {
+            let Kind::Grafted(grafted, chosen) = &attempt.kind else {
                 let outcome = attempt.analysis.run(cx);
                 if let Verdict::True = outcome.verdict() {
-                    self.proof = Some(vec![Strategy::Base; self.original.loop_sites.sites.len()]);
+                    self.proof = Some(vec![Strategy::Base; self.source.loop_sites.sites.len()]);
                 }
                 self.attempt = Some(attempt);
                 return outcome;
-            }
+            };
             let now = cx.elapsed();
             let part = self.phase.part();
             let deadline = *self.deadline.get_or_insert_with(|| now + share(cx, part));
@@ -336,25 +306,15 @@ impl Analysis for LoopAbstraction {
             let outcome = attempt.analysis.run(&mut shared);
             match outcome.verdict() {
                 Verdict::True => {
-                    self.proof = match &attempt.kind {
-                        Kind::Fixed(chosen, _) => Some(chosen.clone()),
-                        Kind::Augmented(_) | Kind::Plain => None,
-                    };
-                    let outcome = self.concluded(&outcome, &attempt.program);
+                    self.proof.clone_from(chosen);
                     self.attempt = Some(attempt);
                     return outcome;
                 }
                 Verdict::False(run) => {
-                    let ignored = |edge| match &attempt.kind {
-                        Kind::Augmented(augmented) => augmented.is_question(edge),
-                        Kind::Fixed(..) | Kind::Plain => false,
-                    };
-                    let exact = match &attempt.kind {
-                        Kind::Fixed(_, rendered) => pivot(&attempt.program, rendered, &self.loops, run).is_none(),
-                        Kind::Augmented(_) | Kind::Plain => true,
-                    };
-                    let (from, to, targets) = (&*attempt.program, &*self.original, &self.targets);
-                    match (CarryOver { from, run, to, targets }).of_abstraction(cx, ignored, exact) {
+                    let pivot = pivot(grafted, run);
+                    let (from, to, targets) = (&*grafted.program, &*self.original, &self.targets);
+                    let synthetic = |edge| grafted.is_synthetic(edge);
+                    match (CarryOver { from, run, to, targets }).of_abstraction(cx, synthetic, pivot.is_none()) {
                         Err(stop) => {
                             let outcome = self.unknown(&outcome, Reason::Stopped(stop));
                             self.attempt = Some(attempt);
@@ -366,7 +326,10 @@ impl Analysis for LoopAbstraction {
                             self.attempt = Some(attempt);
                             return Outcome::conclude(verdict, outcome.assurance().clone(), assumptions);
                         }
-                        Ok(None) if self.refine(&attempt, run) && !self.none_left() => {}
+                        Ok(None)
+                            if chosen.is_some()
+                                && pivot.is_some_and(|pivot| self.exclude(pivot))
+                                && !self.none_left() => {}
                         Ok(None) => self.advance(cx),
                     }
                 }
@@ -396,7 +359,7 @@ impl Analysis for LoopAbstraction {
     fn statistics(&self) -> Vec<(String, String)> {
         let abstracted = self.allowed.iter().filter(|allowed| allowed.len() > 1).count();
         let mut entries = vec![
-            ("Number of loop statements".into(), self.original.loop_sites.sites.len().to_string()),
+            ("Number of loop statements".into(), self.source.loop_sites.sites.len().to_string()),
             ("Number of loops with strategies left".into(), abstracted.to_string()),
             ("Number of programs analysed".into(), self.attempts.to_string()),
             ("Number of strategies taken back".into(), self.removed.to_string()),
@@ -412,7 +375,7 @@ fn share(cx: &Cx, part: f64) -> Duration {
 }
 
 /// The property that has these targets.
-fn property_of(program: &Program, targets: &BTreeSet<NodeId>) -> Property {
+pub(super) fn property_of(program: &Program, targets: &BTreeSet<NodeId>) -> Property {
     let named = |all: Vec<(&str, NodeId)>| -> Vec<String> {
         let names: BTreeSet<&str> =
             all.into_iter().filter(|(_, node)| targets.contains(node)).map(|(name, _)| name).collect();
@@ -424,26 +387,10 @@ fn property_of(program: &Program, targets: &BTreeSet<NodeId>) -> Property {
     }
 }
 
-/// The first over-approximating strategy that a run goes through, preferably one whose arbitrary values it uses.
-fn pivot(program: &Program, rendered: &[Rendered], loops: &Loops, run: &Counterexample) -> Option<(usize, Strategy)> {
-    let mut first = None;
+/// The first over-approximating summary on a counterexample, preferably one that supplies inputs.
+fn pivot(grafted: &Augmented, run: &Counterexample) -> Option<(usize, Strategy)> {
     let rest = run.rest.iter().flat_map(|rest| rest.inputs.iter().map(|(edge, _)| *edge));
-    let steps = run.steps.iter().map(|step: &Step| step.edge()).chain(rest);
-    for id in steps {
-        let edge = program.edge(id);
-        let Some(file) = rendered.get(edge.span.file as usize) else { continue };
-        let at = edge.span.start as usize;
-        // Outer loops come after the loops within them.
-        let around = file.replacements.iter().rev().find(|replacement| {
-            replacement.range.contains(&at)
-                && loops.summary(replacement.site, replacement.strategy).is_ok_and(|s| s.fidelity == Fidelity::Over)
-        });
-        let Some(around) = around else { continue };
-        let found = (around.site, around.strategy);
-        if matches!(edge.op, Op::Havoc { .. }) {
-            return Some(found);
-        }
-        first = first.or(Some(found));
-    }
-    first
+    let edges = run.steps.iter().map(|step: &Step| step.edge()).chain(rest);
+    let inputs = edges.clone().filter(|edge| matches!(grafted.program.edge(*edge).op, Op::Havoc { .. }));
+    inputs.chain(edges).find_map(|edge| grafted.approximation(edge))
 }

@@ -1,48 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Invariants for loop abstraction: those with which k-induction proves the program, as C.
+//! Loop invariants for loop abstraction, taken from a proof by k-induction.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cfa::{LoopSite, NodeId, Program, SiteKind};
-use cpa_core::{Cx, Outcome, Verdict};
-use report::witness::{LoopInvariant, loop_invariants};
+use cfa::{NodeId, Program};
+use cpa_core::{Cx, Invariants, Verdict};
+use loopabs::{Augmented, Loops, Strategy};
 
 use super::{Analysis, KInductionAnalysis};
 use crate::options::Config;
 use crate::presets;
 
-/// For loops, by their position in [`cfa::LoopSites::sites`], what holds whenever control is at their heads. Empty if
-/// k-induction has no proof, since then what it knows does not suffice.
+/// Invariants at the loop heads of a program that was loaded with [`cfa::Options::loop_sites`].
+/// Empty if k-induction finds no proof, since then its invariants do not suffice.
+///
+/// # Errors
+///
+/// If the configuration is invalid.
 pub fn supplied(
     cx: &mut Cx,
-    program: &Arc<Program>,
+    program: &Program,
     targets: &BTreeSet<NodeId>,
+    loops: &Loops,
     config: &Config,
-) -> Result<BTreeMap<usize, String>, String> {
+) -> Result<Invariants, String> {
     let mut settings = config.stage_base();
     presets::apply_preset(&mut settings, "kinduction").map_err(|error| error.to_string())?;
-    let mut kind = KInductionAnalysis::new(Arc::clone(program), targets.clone(), &settings)?;
-    let outcome: Outcome = kind.run(cx);
-    if *outcome.verdict() != Verdict::True {
-        return Ok(BTreeMap::new());
+    // The same program with skips contracted; variables keep their ids.
+    let compact = Augmented::fixed(program, loops, |_| Strategy::Base).program;
+    let targets = compact.targets(&super::abstraction::property_of(program, targets));
+    let mut kind = KInductionAnalysis::new(Arc::clone(&compact), targets, &settings)?;
+    let mut result = Invariants::new();
+    if *kind.run(cx).verdict() != Verdict::True {
+        return Ok(result);
     }
-    let known = loop_invariants(program, &kind.invariants());
-    let sites = program.loop_sites.sites.iter().enumerate();
-    Ok(known.into_iter().filter_map(|known| Some((site_of(sites.clone(), &known)?, known.text))).collect())
-}
-
-/// The loop statement that an invariant belongs to.
-fn site_of<'p>(sites: impl Iterator<Item = (usize, &'p LoopSite)>, known: &LoopInvariant) -> Option<usize> {
-    let fits = |site: &LoopSite| {
-        let behind = site.kind == SiteKind::DoWhile;
-        // The place is the keyword of the loop, or the first statement in its body.
-        let around = if behind { site.body } else { site.span };
-        let inside = around.file == known.place.file && around.start <= known.place.start;
-        site.head == Some(known.node)
-            && behind != known.at_loop
-            && inside
-            && (known.place.end <= around.end && (behind || around.start == known.place.start))
-    };
-    sites.filter(|(_, site)| fits(site)).max_by_key(|(_, site)| site.span.start).map(|(at, _)| at)
+    let proved = kind.invariants();
+    result.exprs = proved.exprs.clone();
+    for original in &program.loop_statements {
+        let copy = compact.loop_statements.iter().find(|copy| copy.span == original.span);
+        for case in copy.into_iter().flat_map(|copy| proved.at(copy.head)) {
+            result.add_case(original.head, case.clone());
+        }
+    }
+    Ok(result)
 }

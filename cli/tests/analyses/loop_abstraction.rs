@@ -3,16 +3,20 @@
 //! automaton, and verdicts.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{Options, Program, Property, Source};
 use cli::registry::{Analysis, BmcAnalysis, CegarAnalysis, LoopAbstraction, Strategies, analysis};
-use cpa_core::{Cx, Outcome, Progress, Verdict};
-use loopabs::{Augmented, Choice, Loops, Order, Strategy};
+use cpa_core::{Cx, Invariants, Outcome, Progress, Verdict};
+use loopabs::{Augmented, Choice, Emitter, Loops, Order, Purpose, Strategy};
 
 use crate::{HEADER, config, load_with};
+
+fn emit(program: &Program, loops: &Loops, strategy: impl Fn(usize) -> Strategy) -> String {
+    Emitter::new(program, loops, 0, strategy).preprocessed().unwrap()
+}
 
 fn load(text: &str) -> Program {
     load_with(text, &Options { loop_sites: true, ..Options::default() })
@@ -38,23 +42,23 @@ const FIGURE_2: &str = "int main(void) {
 #[test]
 fn figure_4_the_augmented_automaton() {
     let program = load(&format!("{HEADER}{FIGURE_2}"));
-    let loops = Loops::new(&program, &program.targets(&Property::default_errors()));
-    let augmented = Augmented::new(&program, &loops, &BTreeSet::from([Strategy::Havoc])).unwrap();
+    let loops = Loops::new(&program, &program.targets(&Property::default_errors()), Purpose::Emission);
+    let augmented = Augmented::new(&program, &loops, &BTreeSet::from([Strategy::Havoc]));
     assert_eq!(augmented.choices, [Choice { site: 0, strategies: vec![Strategy::Havoc, Strategy::Base] }]);
     let entries: Vec<_> = augmented.program.edge_ids().filter_map(|edge| augmented.entered(edge)).collect();
     assert_eq!(entries, [(0, Strategy::Havoc)]);
-    assert!(!augmented.is_exact(0, Strategy::Havoc));
     // The loop itself is still there, and its program restricted to havoc has none.
     assert_eq!(augmented.program.loops.loops.len(), 1);
+    assert!(Augmented::fixed(&program, &loops, |_| Strategy::Havoc).program.loops.loops.is_empty());
 }
 
 #[test]
 fn figure_5_step_by_step() {
     let program = load(&format!("{HEADER}{FIGURE_2}"));
     let property = Property::default_errors();
-    let loops = Loops::new(&program, &program.targets(&property));
+    let loops = Loops::new(&program, &program.targets(&property), Purpose::Emission);
     let allowed = BTreeSet::from([Strategy::Base, Strategy::Havoc]);
-    let augmented = Arc::new(Augmented::new(&program, &loops, &allowed).unwrap());
+    let augmented = Arc::new(Augmented::new(&program, &loops, &allowed));
     let strategies = Strategies { augmented: Arc::clone(&augmented), order: Order::default(), allowed };
     let targets = augmented.program.targets(&property);
     let program = Arc::clone(&augmented.program);
@@ -166,7 +170,7 @@ fn bounded(program: Program) -> &'static str {
 #[test]
 fn emitted_programs_agree_with_the_augmented_automaton() {
     for body in SAMPLES {
-        agree(&load(&format!("{HEADER}{body}")), &BTreeMap::new());
+        agree(&load(&format!("{HEADER}{body}")), &Invariants::new());
     }
 }
 
@@ -189,16 +193,16 @@ fn invariants_are_asked_for_where_other_strategies_do_not_suffice() {
         assert_eq!(*run(WITH_INVARIANTS, preset, &limited).0.verdict(), Verdict::True, "{preset}");
     }
     let config = config("bmc", &[]);
-    let mut analysis = LoopAbstraction::fixed_only(Arc::new(program.clone()), targets.clone(), &config).unwrap();
+    let mut analysis = LoopAbstraction::for_emission(Arc::new(program.clone()), targets.clone(), &config).unwrap();
     assert_eq!(*analysis.run(&mut Cx::unlimited()).verdict(), Verdict::True);
     assert_eq!(analysis.proof(), Some(&[Strategy::Invariant; 2][..]));
     // The emitted program and the automaton are the same with invariants, too, and both are proved.
-    let program = Arc::new(program);
-    let known = cli::registry::loop_invariants(&mut Cx::unlimited(), &program, &targets, &config).unwrap();
-    assert_eq!(known.keys().copied().collect::<Vec<_>>(), [0, 1]);
+    let loops = Loops::new(&program, &targets, Purpose::Emission);
+    let known = cli::registry::loop_invariants(&mut Cx::unlimited(), &program, &targets, &loops, &config).unwrap();
+    assert_eq!(known.locations().count(), 2);
     agree(&program, &known);
-    let loops = Loops::with_invariants(&program, &targets, &known);
-    let emitted = loops.render(&program, 0, |_| Strategy::Invariant).text;
+    let loops = Loops::with_invariants(&program, &targets, Purpose::Emission, &known);
+    let emitted = emit(&program, &loops, |_| Strategy::Invariant);
     assert_eq!(bounded(load(&emitted)), "TRUE", "{emitted}");
 }
 
@@ -229,21 +233,21 @@ fn emitted_programs_agree_on_tasks() {
         let machine = if value("data_model") == "LP64" { cfa::MachineModel::Lp64 } else { cfa::MachineModel::Ilp32 };
         let options = Options { machine, loop_sites: true, ..Options::default() };
         let source = Source { name: task.into(), text };
-        agree(&cfa::load(&[source], &options).unwrap(), &BTreeMap::new());
+        agree(&cfa::load(&[source], &options).unwrap(), &Invariants::new());
     }
 }
 
 /// Compares the program that is printed for each strategy with the augmented automaton.
-fn agree(program: &Program, known: &BTreeMap<usize, String>) {
+fn agree(program: &Program, known: &Invariants) {
     let original = bounded(program.clone());
-    let loops = Loops::with_invariants(program, &program.targets(&Property::default_errors()), known);
-    let augmented = Augmented::new(program, &loops, &Strategy::ALL.into()).unwrap();
+    let loops =
+        Loops::with_invariants(program, &program.targets(&Property::default_errors()), Purpose::Emission, known);
     for strategy in Strategy::ALL {
         let of = |site: usize| if loops.summary(site, strategy).is_ok() { strategy } else { Strategy::Base };
-        let emitted = loops.render(program, 0, of).text;
+        let emitted = emit(program, &loops, of);
         let source = Source { name: "emitted.c".into(), text: emitted.clone() };
         let of_emitted = bounded(cfa::load(&[source], &program.options).unwrap());
-        let of_automaton = bounded(augmented.restricted(|choice| of(choice.site)));
+        let of_automaton = bounded(Arc::unwrap_or_clone(Augmented::fixed(program, &loops, of).program));
         assert_eq!(of_emitted, of_automaton, "{strategy}\n{emitted}");
         assert!(of_emitted != "TRUE" || original != "FALSE", "{strategy} proves too much\n{emitted}");
     }
@@ -253,7 +257,7 @@ fn agree(program: &Program, known: &BTreeMap<usize, String>) {
 fn proofs_name_their_strategies() {
     let program = load(&format!("{HEADER}{FIGURE_2}"));
     let targets = program.targets(&Property::default_errors());
-    let mut analysis = LoopAbstraction::fixed_only(Arc::new(program), targets, &config("bmc", &[])).unwrap();
+    let mut analysis = LoopAbstraction::for_emission(Arc::new(program), targets, &config("bmc", &[])).unwrap();
     assert_eq!(*analysis.run(&mut Cx::unlimited()).verdict(), Verdict::True);
     // Havoc is not enough, the last iteration is.
     assert_eq!(analysis.proof(), Some(&[Strategy::Naive][..]));

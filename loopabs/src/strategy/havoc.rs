@@ -1,28 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Havoc abstraction (section 3.1, Fig. 1b): `if (C) { havoc(mod(B)); assume(!C); }`.
 //!
-//! All effects of the body but those on variables are lost, so it does not apply where the body may violate the property
-//! or leave the function. A `break` leaves the loop while the condition holds, so then nothing is assumed.
+//! The body is dropped, so it must neither violate the property nor jump out of the loop. After a
+//! `break` the condition may still hold, so then nothing is assumed.
 
+use crate::builder::Builder;
 use crate::context::Site;
-use crate::strategy::{Strategy, enter, havoc_all};
-use crate::summary::{Fidelity, Summary};
+use crate::strategy::{havoc_modified, if_entered};
+use crate::summary::{Fidelity, Guard, Stmt, Summary};
 
 pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {
-    site.replaceable()?;
+    let mut block = havoc_modified(site)?;
     if site.effects.violates {
         return Err("the property may be violated within the loop".to_owned());
     }
-    let syntax = site.loop_site.syntax;
-    if syntax.leaves {
+    if site.jumps_out() {
         return Err("the loop contains return or goto".to_owned());
     }
-    let mut summary = Summary::new(Strategy::Havoc, Fidelity::Over);
-    let close = enter(site, &mut summary);
-    havoc_all(site, &mut summary, &[])?;
-    if !syntax.breaks {
-        summary.text("  ").abort_if_condition().text("\n");
+    if !site.breaks() {
+        block.push(Stmt::Assume(Guard::LoopCondition, false));
     }
-    summary.text(close);
-    Ok(summary)
+    Ok(Builder::new(site).finish(Fidelity::Over, if_entered(site, block)))
 }

@@ -1,33 +1,57 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Abstraction by an invariant that somebody supplies (section 3.1, "Observations"): the naive abstraction from a state
-//! that satisfies it, `if (C) { havoc(mod(B)); assume(I); assume(C); B; assume(!C); assume(I); }`.
+//! Naive abstraction strengthened by a loop invariant I (section 3.1, "Observations"):
+//! `if (C) { havoc(mod(B)); assume(I); assume(C); B; assume(!C); assume(I); }`.
 //!
-//! I holds whenever control is at the head of the loop. After the last iteration it holds as well, unless the loop is left
-//! by `break` or the evaluation of the condition changes something; the solver then need not derive it again.
+//! The final assumption is redundant but saves the solver from deriving it. It is valid only if
+//! the state after the loop is a state at the head.
 
-use cfa::SiteKind;
+use cfa::{ExprId, ExprKind, SiteKind};
 
+use crate::builder::{Builder, Term};
 use crate::context::Site;
-use crate::strategy::naive::assume_condition;
-use crate::strategy::{Strategy, enter, havoc_all, last_iteration};
-use crate::summary::{Fidelity, Helper, Summary};
+use crate::loops::Purpose;
+use crate::modified::object_at;
+use crate::strategy::{havoc_modified, if_entered, last_iteration};
+use crate::summary::{Fidelity, Stmt, Summary};
 
 pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {
-    let Some(invariant) = site.invariant else { return Err("no invariant of the loop is known".to_owned()) };
-    site.replaceable()?;
-    site.body_can_be_moved()?;
-    let mut summary = Summary::new(Strategy::Invariant, Fidelity::Over);
-    let close = enter(site, &mut summary);
-    havoc_all(site, &mut summary, &[])?;
-    let assume = format!("  if (!({invariant})) abort();\n");
-    summary.helpers.insert(Helper::Abort);
-    summary.text(assume.clone());
-    assume_condition(site, &mut summary);
-    last_iteration(site, &mut summary);
-    // The head of a `do` is in front of its body.
-    if site.loop_site.kind != SiteKind::DoWhile && !site.loop_site.syntax.breaks && site.pure_header().is_ok() {
-        summary.text(assume);
+    let builder = Builder::new(site);
+    let disjuncts: Option<Vec<Term<'_>>> = (site.invariants.at(site.graph.head).iter())
+        .map(|conjuncts| conjuncts.iter().filter_map(|id| weaken(&builder, *id)).reduce(Term::and))
+        .collect();
+    let invariant = disjuncts.into_iter().flatten().reduce(Term::or).ok_or("no invariant of the loop is known")?;
+    if let Some(what) = &site.facts.missing_code {
+        return Err(format!("the invariant may be broken by {what}"));
     }
-    summary.text(close);
-    Ok(summary)
+    if site.facts.purpose == Purpose::Emission
+        && let Some(assumption) = site.facts.assumption(site.statement.span, &site.facts.reachable([site.program.main]))
+    {
+        return Err(format!("the invariant assumes that {assumption}"));
+    }
+    let assume = Stmt::Assume(invariant.guard(), true);
+    let mut block = havoc_modified(site)?;
+    block.push(assume.clone());
+    block.extend(last_iteration(site));
+    if site.statement.kind != SiteKind::DoWhile && !site.breaks() && site.require_pure_condition().is_ok() {
+        block.push(assume);
+    }
+    Ok(builder.finish(Fidelity::Over, if_entered(site, block)))
+}
+
+/// A consequence of a formula that C can express at the loop; `None` stands for true.
+fn weaken<'b>(builder: &'b Builder<'_>, id: ExprId) -> Option<Term<'b>> {
+    let exprs = &builder.site.invariants.exprs;
+    let exact = || builder.import(exprs, id).filter(|_| !mentions_address(builder.site, id));
+    match exprs.get(id).kind {
+        ExprKind::And(a, b) => [a, b].into_iter().filter_map(|id| weaken(builder, id)).reduce(Term::and),
+        ExprKind::Or(a, b) => Some(weaken(builder, a)?.or(weaken(builder, b)?)),
+        ExprKind::Ite(_, a, b) => exact().or_else(|| Some(weaken(builder, a)?.or(weaken(builder, b)?))),
+        _ => exact(),
+    }
+}
+
+fn mentions_address(site: &Site<'_>, id: ExprId) -> bool {
+    let exprs = &site.invariants.exprs;
+    exprs.as_const(id).is_some_and(|value| object_at(site.program, value).is_some())
+        || exprs.operands(id).any(|operand| mentions_address(site, operand))
 }

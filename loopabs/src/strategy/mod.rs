@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The strategies, one file each. Why they are sound is written in docs/soundness.md.
 
-mod base;
 mod extrapolation;
 mod havoc;
 mod invariant;
@@ -11,27 +10,27 @@ mod phases;
 
 use std::fmt;
 
-use crate::context::Site;
-use crate::names::havoc as any_value;
-use crate::summary::{Piece, Summary};
 use cfa::SiteKind;
 
-/// A way to abstract loops.
+use crate::context::Site;
+use crate::summary::{Guard, Stmt, Summary};
+
+/// A loop abstraction strategy.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Strategy {
     /// The loop itself.
     Base,
-    /// Phase extrapolation: the iterations along each path, computed, then the loop itself.
+    /// Phase extrapolation: accelerates each path through the body, then the loop itself.
     Phases,
-    /// Arbitrary values that satisfy an invariant, then the last iteration.
+    /// Nondeterministic values that satisfy an invariant, then the last iteration.
     Invariant,
-    /// Output abstraction: arbitrary many iterations at once for what changes regularly, then the last iteration.
+    /// Output abstraction: accelerates the induction variables, then the last iteration.
     Output,
-    /// Constant extrapolation: the final values, computed.
+    /// Constant extrapolation: the final values in closed form.
     Constant,
-    /// Arbitrary values, then the last iteration.
+    /// Nondeterministic values, then the last iteration.
     Naive,
-    /// Arbitrary values for which the condition does not hold.
+    /// Nondeterministic values for which the condition does not hold.
     Havoc,
 }
 
@@ -81,7 +80,7 @@ impl Strategy {
     /// What it puts in place of a loop, or why it does not apply.
     pub(crate) fn apply(self, site: &Site<'_>) -> Result<Summary, String> {
         match self {
-            Strategy::Base => Ok(base::apply()),
+            Strategy::Base => Ok(Summary::identity()),
             Strategy::Phases => phases::apply(site),
             Strategy::Invariant => invariant::apply(site),
             Strategy::Output => output::apply(site),
@@ -98,55 +97,23 @@ impl fmt::Display for Strategy {
     }
 }
 
-/// Opens a block that is executed whether the loop is entered or not, after the first clause of a `for`; returns what
-/// closes it.
-fn enter_always(site: &Site<'_>, summary: &mut Summary) -> &'static str {
-    summary.text("{ ");
-    if site.loop_site.kind == SiteKind::For {
-        summary.piece(Piece::Init);
-    }
-    summary.text("\n");
-    "\n}"
-}
-
-/// Opens the block that is executed if the loop is entered; returns what closes it.
-fn enter(site: &Site<'_>, summary: &mut Summary) -> &'static str {
-    match site.loop_site.kind {
-        SiteKind::While => {
-            summary.text("if (").piece(Piece::Cond).text(") {\n");
-            "}"
-        }
-        SiteKind::For => {
-            summary.text("{ ").piece(Piece::Init).text("\nif (").piece(Piece::Cond).text(") {\n");
-            "} }"
-        }
-        // The body is executed at least once, whatever the condition is.
-        SiteKind::DoWhile => {
-            summary.text("{\n");
-            "}"
-        }
+/// Executes `block` if the loop is entered.
+fn if_entered(site: &Site<'_>, block: Vec<Stmt>) -> Vec<Stmt> {
+    match site.statement.kind {
+        SiteKind::While | SiteKind::For => vec![Stmt::If(Guard::LoopCondition, block, Vec::new())],
+        SiteKind::DoWhile => block,
     }
 }
 
-/// Gives arbitrary values to what the loop modifies, but for parts that are left out.
-fn havoc_all(site: &Site<'_>, summary: &mut Summary, left_out: &[&str]) -> Result<(), String> {
-    for part in &site.modified.as_ref().map_err(Clone::clone)?.parts {
-        if !left_out.contains(&part.text.as_str()) {
-            let (text, helper) = any_value(part);
-            summary.helpers.insert(helper);
-            summary.text(format!("  {text}\n"));
-        }
-    }
-    Ok(())
+/// Assigns nondeterministic values to the modified set.
+fn havoc_modified(site: &Site<'_>) -> Result<Vec<Stmt>, String> {
+    Ok(site.modified()?.into_iter().map(Stmt::Havoc).collect())
 }
 
-/// One last iteration: whoever reaches the end of the body must leave the loop then; whoever leaves it otherwise goes on.
-fn last_iteration(site: &Site<'_>, summary: &mut Summary) {
-    summary.helpers.insert(crate::summary::Helper::Abort);
-    summary.text("  do {\n").piece(Piece::Body).text("\n  } while (");
-    match site.loop_site.step {
-        Some(_) => summary.text("((").piece(Piece::Step).text("), (").piece(Piece::Cond).text("))"),
-        None => summary.text("(").piece(Piece::Cond).text(")"),
-    };
-    summary.text(" && (abort(), 0));\n");
+/// The last iteration, from the loop head.
+fn last_iteration(site: &Site<'_>) -> Vec<Stmt> {
+    match site.statement.kind {
+        SiteKind::While | SiteKind::For => vec![Stmt::Assume(Guard::LoopCondition, true), Stmt::LastIteration],
+        SiteKind::DoWhile => vec![Stmt::LastIteration],
+    }
 }

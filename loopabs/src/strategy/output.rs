@@ -1,50 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Output abstraction, which the paper names but does not define. Ours: some number of iterations is made at once, as far
-//! as it can be said what they do, then comes the last iteration as in the naive abstraction.
+//! Output abstraction, which the paper names but does not define.
 //!
-//! With V the variables to which every complete iteration adds the same value k(v), and M the others in mod(B):
-//! `if (C) { n = any; v += n * k(v) for v in V; havoc(M); assume(C); B; assume(!C); }`. It keeps how the variables of V
-//! are related, which the naive abstraction loses. Without any such variable it would be the naive abstraction, so it does
-//! not apply.
+//! With V the basic induction variables, k(v) their increments, and M the rest of mod(B):
+//! `if (C) { n = *; v += n * k(v) for v in V; havoc(M); assume(C); B; assume(!C); }`. Unlike the
+//! naive abstraction it preserves the linear relations within V.
 
+use crate::builder::{Builder, COUNT, arithmetic};
 use crate::context::Site;
-use crate::strategy::naive::assume_condition;
-use crate::strategy::{Strategy, enter, havoc_all, last_iteration};
-use crate::summary::{Fidelity, Helper, Summary};
-use crate::updates::{Growth, arithmetic, sum_text};
+use crate::modified::Storage;
+use crate::strategy::{if_entered, last_iteration};
+use crate::summary::{Fidelity, Stmt, Summary};
+use crate::updates::Updates;
 
 pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {
-    site.replaceable()?;
-    site.body_can_be_moved()?;
-    let modified = site.modified.as_ref().map_err(Clone::clone)?;
-    site.pure_header()?;
-    let mut regular = Vec::new();
-    for part in &modified.parts {
-        if let Some(var) = part.var
-            && let Some(Growth { var, amount, .. }) = site.updates.growth(site, var)
-        {
-            regular.push((part.text.as_str(), site.program.var(var).ty, amount));
-        }
+    let modified = site.modified()?;
+    site.require_pure_condition()?;
+    let (builder, updates) = (Builder::new(site), Updates::of(site));
+    let mut block = Vec::new();
+    let count = builder.declare(&mut block, "count", COUNT, None);
+    let accelerate = |storage: &Storage| {
+        let Storage::Var(var) = *storage else { return None };
+        let ty = site.program.var(var).ty;
+        let increment = builder.linear(&updates.increment(site.program, var)?, ty).ok()?;
+        let value = builder.var(var).ok()?.cast(arithmetic(ty)) + count.cast(arithmetic(ty)) * increment;
+        Some(Stmt::Assign(var, value.id))
+    };
+    // Increments read only loop-invariant variables, which keep their values here.
+    block.extend(modified.into_iter().map(|target| accelerate(&target.storage).unwrap_or(Stmt::Havoc(target))));
+    if !block.iter().any(|stmt| matches!(stmt, Stmt::Assign(..))) {
+        return Err("the loop has no induction variable".to_owned());
     }
-    if regular.is_empty() {
-        return Err("no variable changes by the same value in every iteration".to_owned());
-    }
-    let mut summary = Summary::new(Strategy::Output, Fidelity::Over);
-    let close = enter(site, &mut summary);
-    let count = site.fresh("la_count");
-    summary.helpers.insert(Helper::ULongLong);
-    summary.text(format!("  unsigned long long {count} = {}();\n", Helper::ULongLong.name()));
-    for (text, ty, amount) in &regular {
-        // What is not modified in the end keeps its value.
-        if let Some(amount) = sum_text(site, amount, *ty)? {
-            let wide = arithmetic(*ty);
-            summary.text(format!("  {text} = ({wide}){text} + ({wide}){count} * ({amount});\n"));
-        }
-    }
-    let names: Vec<&str> = regular.iter().map(|(text, ..)| *text).collect();
-    havoc_all(site, &mut summary, &names)?;
-    assume_condition(site, &mut summary);
-    last_iteration(site, &mut summary);
-    summary.text(close);
-    Ok(summary)
+    block.extend(last_iteration(site));
+    Ok(builder.finish(Fidelity::Over, if_entered(site, block)))
 }

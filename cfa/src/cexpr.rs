@@ -8,11 +8,8 @@
 
 use std::collections::BTreeMap;
 
-use cfa::names::Name;
-use cfa::{BinOp, CmpOp, ExprId, ExprKind, Exprs, FloatOp, FloatTy, IntTy, Program, UnOp, VarId, floats};
-use cpa_core::Invariants;
-
-use crate::text::literal;
+use crate::names::Name;
+use crate::{BinOp, CmpOp, ExprId, ExprKind, Exprs, FloatOp, FloatTy, IntTy, Program, UnOp, VarId, floats};
 
 /// Longer expressions are left out.
 const MAX_LENGTH: usize = 2000;
@@ -66,16 +63,40 @@ impl Piece {
     }
 }
 
-/// The C expression for what invariants say about a location, with the names of a place; none if nothing can be said.
+/// A constant expression with the value; of the type itself if it is at least as wide as `int`, else of type `int`.
+pub fn literal(value: i128, ty: IntTy) -> String {
+    let suffix = match (ty.bits, ty.signed) {
+        (64, true) => "LL",
+        (64, false) => "ULL",
+        (32, false) => "U",
+        _ => "",
+    };
+    // The least value has no literal: 2147483648 does not fit into int.
+    if ty.bits >= 32 && value == ty.min() && ty.signed {
+        return format!("(-{}{suffix} - 1)", ty.max());
+    }
+    format!("{value}{suffix}")
+}
+
+/// A C expression with the value of `id`, if there is one. `names` may also name integer variables
+/// that the program does not have.
+pub fn expression(program: &Program, exprs: &Exprs, id: ExprId, names: &BTreeMap<VarId, Name>) -> Option<String> {
+    if exprs.depth(id) > MAX_DEPTH || !exprs.is_total(id) {
+        return None;
+    }
+    Some(Writer { program, exprs, names }.value(id)?.text)
+}
+
+/// A C expression implied by a formula in disjunctive normal form; `None` if it would be trivial.
 pub fn invariant(
     program: &Program,
-    invariants: &Invariants,
-    node: cfa::NodeId,
+    exprs: &Exprs,
+    disjuncts: &[Vec<ExprId>],
     names: &BTreeMap<VarId, Name>,
 ) -> Option<String> {
-    let writer = Writer { program, exprs: &invariants.exprs, names };
+    let writer = Writer { program, exprs, names };
     let mut cases: Vec<Piece> = Vec::new();
-    for case in invariants.at(node) {
+    for case in disjuncts {
         let parts = case.iter().filter_map(|&conjunct| writer.weakened(conjunct));
         let case = parts.reduce(|all, part| conjunction(&all, &part))?;
         if !cases.iter().any(|other| other.text == case.text) {
@@ -173,8 +194,9 @@ impl Writer<'_> {
             }
             ExprKind::Var(var) => {
                 let name = self.name(var).filter(|name| !name.pointer)?;
-                let known = self.program.var(var);
-                (known.float.is_none() && known.ty == ty)
+                let known = self.program.vars.get(var.index());
+                known
+                    .is_none_or(|known| known.float.is_none() && known.ty == ty)
                     .then(|| Piece::new(name.text.clone(), strength::PRIMARY, ty))?
             }
             ExprKind::Unary(op, arg) => self.unary(op, arg, ty),
@@ -326,5 +348,20 @@ fn operator(op: CmpOp) -> (&'static str, u8) {
         CmpOp::Ne => ("!=", strength::EQ),
         CmpOp::Lt => ("<", strength::REL),
         CmpOp::Le => ("<=", strength::REL),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn extreme_constants_keep_their_type() {
+        let ty = |bits, signed| IntTy { bits, signed };
+        assert_eq!(literal(-2_147_483_648, ty(32, true)), "(-2147483647 - 1)");
+        assert_eq!(literal(i128::from(i64::MIN), ty(64, true)), "(-9223372036854775807LL - 1)");
+        assert_eq!(literal(i128::from(u64::MAX), ty(64, false)), "18446744073709551615ULL");
+        assert_eq!(literal(-128, ty(8, true)), "-128");
+        assert_eq!(literal(7, ty(32, false)), "7U");
     }
 }

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Translation validation of emitted C with the system's compiler.
+//!
+//! The reference form (see [`Emitter::preprocessed`]) must compile, and the text that is written
+//! must preprocess to the same tokens. That one comparison covers macro capture, `__LINE__`,
+//! `__COUNTER__`, `_Pragma`, and headers that are not found from the destination.
+
+use std::path::Path;
+
+use loopabs::{Emitter, same_tokens};
+
+use crate::preprocess::{self, Mode};
+
+/// Where an emitted text will be compiled.
+#[derive(Clone, Copy)]
+pub(super) enum Destination<'a> {
+    /// In place of the original, as the result of a patch.
+    InPlace,
+    File(&'a Path),
+}
+
+/// A validated text.
+pub(super) struct Emitted {
+    pub(super) text: String,
+    /// Its reference form.
+    pub(super) preprocessed: String,
+    /// Remarks for the user.
+    pub(super) notes: Vec<String>,
+}
+
+/// A translation unit.
+pub(super) struct Unit<'a> {
+    /// What the front end read.
+    pub(super) source: &'a cfa::Source,
+    /// The file as the user wrote it.
+    pub(super) original: &'a str,
+    pub(super) lp64: bool,
+}
+
+impl Unit<'_> {
+    /// The valid form that is closest to the user's file, or why there is none.
+    pub(super) fn emit(&self, emitter: &Emitter<'_>, to: Destination<'_>) -> Result<Emitted, String> {
+        let preprocessed = emitter.preprocessed().map_err(|error| error.to_string())?;
+        let path = match to {
+            Destination::InPlace => Path::new(&self.source.name),
+            Destination::File(path) => path,
+        };
+        let compiler = |mode, text: &str| preprocess::run_on_text(mode, text, path, self.lp64);
+        let mut notes = Vec::new();
+        if let Err(error) = compiler(Mode::CheckSyntax, &preprocessed) {
+            match compiler(Mode::CheckSyntax, &self.source.text) {
+                Ok(_) => return Err(format!("the replacement does not compile: {error}")),
+                Err(error) => notes.push(format!("neither it nor the original could be compiled: {error}")),
+            }
+        }
+        if self.source.text == self.original {
+            return Ok(Emitted { text: preprocessed.clone(), preprocessed, notes });
+        }
+        let is_valid =
+            |text: &String| compiler(Mode::Preprocess, text).is_ok_and(|read| same_tokens(&read, &preprocessed));
+        let obstacle = "macros or directives prevent an equivalent edit of the source file";
+        let text = match emitter.candidates(self.original).into_iter().find(is_valid) {
+            Some(text) => text,
+            None if matches!(to, Destination::File(_)) && is_valid(&preprocessed) => {
+                notes.push(format!("written in preprocessed form, because {obstacle}"));
+                preprocessed.clone()
+            }
+            None => return Err(obstacle.to_owned()),
+        };
+        Ok(Emitted { text, preprocessed, notes })
+    }
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Construction of summaries, with operator syntax for their expressions.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::ops;
+
+use cfa::names::Name;
+use cfa::{BinOp, CmpOp, ExprId, Exprs, IntTy, VarId};
+
+use crate::context::Site;
+use crate::summary::{Fidelity, Guard, Stmt, Summary};
+use crate::updates::LinearForm;
+
+/// The type of iteration counts.
+pub(crate) const COUNT: IntTy = IntTy { bits: 64, signed: false };
+
+/// The unsigned type in which C computes modulo 2^bits of `ty` without integer promotion.
+pub(crate) fn arithmetic(ty: IntTy) -> IntTy {
+    IntTy { bits: ty.bits.max(32), signed: false }
+}
+
+/// Owns the expressions and names of a summary under construction.
+pub(crate) struct Builder<'s> {
+    pub(crate) site: &'s Site<'s>,
+    exprs: RefCell<Exprs>,
+    names: RefCell<BTreeMap<VarId, Name>>,
+}
+
+impl<'s> Builder<'s> {
+    pub(crate) fn new(site: &'s Site<'s>) -> Self {
+        Self { site, exprs: RefCell::default(), names: RefCell::default() }
+    }
+
+    pub(crate) fn finish(self, fidelity: Fidelity, stmts: Vec<Stmt>) -> Summary {
+        Summary { fidelity, stmts, exprs: self.exprs.into_inner(), names: self.names.into_inner() }
+    }
+
+    fn term(&self, build: impl FnOnce(&mut Exprs) -> ExprId) -> Term<'_> {
+        Term { id: build(&mut self.exprs.borrow_mut()), exprs: &self.exprs }
+    }
+
+    pub(crate) fn constant(&self, ty: IntTy, value: i128) -> Term<'_> {
+        self.term(|exprs| exprs.constant(ty, value))
+    }
+
+    /// An integer variable of the program. Fails if it is not in scope at the loop.
+    pub(crate) fn var(&self, var: VarId) -> Result<Term<'_>, String> {
+        let text = self.site.integer(var)?.to_owned();
+        self.names.borrow_mut().insert(var, Name { text, pointer: false });
+        Ok(self.term(|exprs| exprs.var(var, self.site.program.var(var).ty)))
+    }
+
+    /// An expression of another store, if C can express it at the loop.
+    pub(crate) fn import(&self, from: &Exprs, id: ExprId) -> Option<Term<'_>> {
+        let named = from.vars(id).into_iter().map(|var| Some((var, self.site.name(var)?)));
+        let names: BTreeMap<VarId, Name> = named.collect::<Option<_>>()?;
+        cfa::cexpr::expression(self.site.program, from, id, &names)?;
+        self.names.borrow_mut().extend(names);
+        Some(self.term(|exprs| exprs.import(from, id, &|var| var)))
+    }
+
+    /// A term of type `arithmetic(ty)` that is congruent to a linear form modulo 2^bits of `ty`.
+    pub(crate) fn linear(&self, form: &LinearForm, ty: IntTy) -> Result<Term<'_>, String> {
+        let mut sum = self.constant(arithmetic(ty), 0);
+        for (var, factor) in &form.terms {
+            sum = sum + self.var(*var)?.cast(arithmetic(ty)) * *factor;
+        }
+        Ok(sum + form.constant)
+    }
+
+    /// The least non-negative residue of a linear form modulo 2^bits of `ty`.
+    pub(crate) fn residue(&self, form: &LinearForm, ty: IntTy) -> Result<Term<'_>, String> {
+        Ok(self.linear(form, ty)?.cast(IntTy { signed: false, ..ty }).cast(arithmetic(ty)))
+    }
+
+    /// Appends the declaration of an auxiliary variable with the given value.
+    pub(crate) fn bind(&self, block: &mut Vec<Stmt>, name: &str, value: Term<'_>) -> Term<'_> {
+        self.declare(block, name, value.ty(), Some(value.id))
+    }
+
+    /// Appends the declaration of an auxiliary variable whose name occurs nowhere in the file.
+    pub(crate) fn declare(&self, block: &mut Vec<Stmt>, name: &str, ty: IntTy, value: Option<ExprId>) -> Term<'_> {
+        let mut names = self.names.borrow_mut();
+        let var = VarId::new(self.site.program.vars.len() + names.len());
+        let text = (1..)
+            .map(|number| if number == 1 { format!("la_{name}") } else { format!("la_{name}_{number}") })
+            .find(|text| !self.site.file().mentions(text) && names.values().all(|name| name.text != *text))
+            .expect("finitely many names are taken");
+        names.insert(var, Name { text, pointer: false });
+        block.push(Stmt::Let(var, ty, value));
+        self.term(|exprs| exprs.var(var, ty))
+    }
+}
+
+/// An expression of a summary. Operands of binary operators must have the same type.
+#[derive(Clone, Copy)]
+pub(crate) struct Term<'b> {
+    pub(crate) id: ExprId,
+    exprs: &'b RefCell<Exprs>,
+}
+
+impl Term<'_> {
+    fn derive(self, build: impl FnOnce(&mut Exprs) -> ExprId) -> Self {
+        Term { id: build(&mut self.exprs.borrow_mut()), ..self }
+    }
+
+    fn ty(self) -> IntTy {
+        self.exprs.borrow().ty(self.id)
+    }
+
+    pub(crate) fn guard(self) -> Guard {
+        Guard::Expr(self.id)
+    }
+
+    pub(crate) fn cast(self, ty: IntTy) -> Self {
+        self.derive(|exprs| exprs.cast(self.id, ty))
+    }
+
+    pub(crate) fn compare(self, op: CmpOp, other: Self) -> Self {
+        self.derive(|exprs| exprs.cmp(op, self.id, other.id))
+    }
+
+    pub(crate) fn and(self, other: Self) -> Self {
+        self.derive(|exprs| exprs.and(self.id, other.id))
+    }
+
+    pub(crate) fn or(self, other: Self) -> Self {
+        self.derive(|exprs| exprs.or(self.id, other.id))
+    }
+
+    /// `self ? yes : no`.
+    pub(crate) fn select(self, yes: Self, no: Self) -> Self {
+        self.derive(|exprs| exprs.ite(self.id, yes.id, no.id))
+    }
+}
+
+macro_rules! operators {
+    ($($op:ident $method:ident),*) => {$(
+        impl ops::$op for Term<'_> {
+            type Output = Self;
+            fn $method(self, other: Self) -> Self {
+                self.derive(|exprs| exprs.binary(BinOp::$op, self.id, other.id))
+            }
+        }
+
+        impl ops::$op<i128> for Term<'_> {
+            type Output = Self;
+            fn $method(self, value: i128) -> Self {
+                ops::$op::$method(self, self.derive(|exprs| exprs.constant(exprs.ty(self.id), value)))
+            }
+        }
+    )*};
+}
+
+operators!(Add add, Sub sub, Mul mul, Div div, Rem rem, Shr shr, BitAnd bitand);

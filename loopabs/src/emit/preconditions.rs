@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Conditions on the source text under which a summary of the CFA is also one of the C program.
+
+use super::clauses_at;
+use crate::context::Site;
+
+/// Fails with the reason if no summary of the loop may be emitted.
+pub(crate) fn check_preconditions(site: &Site<'_>) -> Result<(), String> {
+    let (facts, file, span) = (site.facts, site.file(), site.statement.span);
+    if let Some(what) = &facts.pervasive {
+        return Err(format!("the loop may be affected by {what}"));
+    }
+    if let Some(name) = &facts.asynchronous
+        && (site.effects.globals || site.effects.memory)
+    {
+        return Err(format!("'{name}' may start a thread or install a handler that shares data with the loop"));
+    }
+    if let Some(assumption) = facts.assumption(span, &site.effects.callees) {
+        return Err(format!("a summary would assume that {assumption}"));
+    }
+    if file.mentions("__builtin_LINE") {
+        return Err("the value of __builtin_LINE would change".to_owned());
+    }
+    let clauses = clauses_at(file, span).ok_or("the text of the loop cannot be delimited")?;
+    // A type definition would be duplicated, and its enumerators could capture names.
+    if [&clauses.cond, &clauses.step].into_iter().flat_map(|clause| file.within(clause)).any(|token| token.text == "{")
+    {
+        return Err("the loop header contains braces".to_owned());
+    }
+    let preceding = file.within(&(0..clauses.whole.start)).iter().rev().take_while(|token| token.directive().is_some());
+    for token in preceding.chain(file.within(&clauses.whole)).filter(|token| !token.is_loop_hint()) {
+        if !matches!(token.directive().as_deref(), None | Some(["pragma", "GCC" | "clang", "diagnostic", ..])) {
+            return Err(format!("the effect of '{}' may change", token.text.trim_end()));
+        }
+    }
+    Ok(())
+}

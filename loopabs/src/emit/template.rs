@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Prints a summary as a C compound statement with holes for the clauses of the loop.
+
+use std::collections::BTreeSet;
+
+use cfa::{ExprId, IntTy, ScalarType, SiteKind};
+
+use super::clauses_at;
+use crate::context::Site;
+use crate::summary::{Guard, Stmt, Summary};
+
+/// A piece of a template.
+#[derive(Clone, Debug)]
+pub(super) enum Piece {
+    /// C code; the indentation of the loop is added after each line break.
+    Text(String),
+    Init,
+    Cond,
+    Step,
+    Body,
+}
+
+/// The C code of a summary.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Template {
+    pub(super) pieces: Vec<Piece>,
+    /// Prototypes of the functions that it calls and that are not declared before the loop.
+    pub(super) prototypes: BTreeSet<String>,
+}
+
+impl Template {
+    /// Fails if the program gives another meaning to a function that the code needs.
+    pub(crate) fn new(site: &Site<'_>, summary: &Summary) -> Result<Self, String> {
+        let clauses = clauses_at(site.file(), site.statement.span).expect("checked as a precondition");
+        let has_step = !clauses.step.is_empty();
+        let mut printer = Printer { site, summary, has_step, depth: 1, template: Template::default() };
+        // The braces keep an `else` after the loop from binding to an `if` of the summary.
+        printer.text("{");
+        if !clauses.init.is_empty() {
+            printer.line("").hole(Piece::Init).text(";");
+        }
+        summary.stmts.iter().try_for_each(|stmt| printer.stmt(stmt))?;
+        printer.text("\n}");
+        Ok(printer.template)
+    }
+}
+
+struct Printer<'a> {
+    site: &'a Site<'a>,
+    summary: &'a Summary,
+    has_step: bool,
+    depth: usize,
+    template: Template,
+}
+
+impl Printer<'_> {
+    fn hole(&mut self, piece: Piece) -> &mut Self {
+        self.template.pieces.push(piece);
+        self
+    }
+
+    fn text(&mut self, text: &str) -> &mut Self {
+        self.hole(Piece::Text(text.to_owned()))
+    }
+
+    fn line(&mut self, text: &str) -> &mut Self {
+        self.text(&format!("\n{}{text}", "  ".repeat(self.depth)))
+    }
+
+    fn block(&mut self, stmts: &[Stmt]) -> Result<(), String> {
+        self.text("{").depth += 1;
+        stmts.iter().try_for_each(|stmt| self.stmt(stmt))?;
+        self.depth -= 1;
+        self.line("}");
+        Ok(())
+    }
+
+    fn stmt(&mut self, stmt: &Stmt) -> Result<(), String> {
+        let names = &self.summary.names;
+        match stmt {
+            Stmt::Havoc(target) => {
+                for part in &target.parts {
+                    let value = self.nondet(part.ty)?;
+                    self.line(&format!("{} = {value};", part.text));
+                }
+            }
+            Stmt::Let(var, ty, value) => {
+                let value = match value {
+                    Some(value) => self.expr(*value)?,
+                    None => self.nondet(ScalarType::Int(*ty))?,
+                };
+                self.line(&format!("{} {} = {value};", ty.c_name(), names[var].text));
+            }
+            Stmt::Assign(var, value) => {
+                self.line(&format!("{} = {};", names[var].text, self.expr(*value)?));
+            }
+            Stmt::Assume(guard, truth) => {
+                self.require("abort", "void", None)?;
+                let (open, close) = if *truth { ("if (!(", "))") } else { ("if (", ")") };
+                self.line(open).guard(*guard)?.text(close).text(" abort();");
+            }
+            Stmt::If(guard, then, otherwise) => {
+                self.line("if (").guard(*guard)?.text(") ").block(then)?;
+                if !otherwise.is_empty() {
+                    self.text(" else ").block(otherwise)?;
+                }
+            }
+            // A `do` that never repeats preserves the meaning of `break` and `continue`.
+            Stmt::LastIteration => {
+                self.require("abort", "void", None)?;
+                self.line("do ").hole(Piece::Body).text(" while ((");
+                if self.has_step {
+                    self.hole(Piece::Step).text(", ");
+                }
+                self.hole(Piece::Cond).text(") && (abort(), 0));");
+            }
+            Stmt::Loop if self.site.statement.kind == SiteKind::DoWhile => {
+                self.line("do ").hole(Piece::Body).text(" while (").hole(Piece::Cond).text(");");
+            }
+            Stmt::Loop if self.has_step => {
+                self.line("for (; ").hole(Piece::Cond).text("; ").hole(Piece::Step).text(") ").hole(Piece::Body);
+            }
+            Stmt::Loop => {
+                self.line("while (").hole(Piece::Cond).text(") ").hole(Piece::Body);
+            }
+        }
+        Ok(())
+    }
+
+    fn guard(&mut self, guard: Guard) -> Result<&mut Self, String> {
+        Ok(match guard {
+            Guard::LoopCondition => self.hole(Piece::Cond),
+            Guard::Expr(cond) => self.text(&self.expr(cond)?),
+        })
+    }
+
+    fn expr(&self, id: ExprId) -> Result<String, String> {
+        let text = cfa::cexpr::expression(self.site.program, &self.summary.exprs, id, &self.summary.names);
+        text.ok_or_else(|| "an expression of the summary is too large".to_owned())
+    }
+
+    /// An expression that may have any value of a type.
+    fn nondet(&mut self, ty: ScalarType) -> Result<String, String> {
+        let c_type = match ty {
+            ScalarType::Bool => return Ok(format!("{} != 0", self.nondet(ScalarType::Int(IntTy::INT))?)),
+            ScalarType::Int(IntTy { bits: 8, signed: true }) => "char",
+            ScalarType::Int(ty) => ty.c_name(),
+            ScalarType::Float => "float",
+            ScalarType::Double => "double",
+            ScalarType::Pointer => unreachable!("`Site::modified` refuses pointers"),
+        };
+        let name = format!("__VERIFIER_nondet_{}", c_type.replace("unsigned ", "u").replace(' ', ""));
+        self.require(&name, c_type, Some(ty))?;
+        Ok(format!("{name}()"))
+    }
+
+    /// Makes sure that `name` denotes an external function without parameters at the loop.
+    fn require(&mut self, name: &str, c_type: &str, returns: Option<ScalarType>) -> Result<(), String> {
+        let (program, span) = (self.site.program, self.site.statement.span);
+        if self.site.shadows(name)
+            || program
+                .funcs
+                .iter()
+                .any(|func| &*func.name == name && func.body.is_some() && program.is_users(func.span))
+            || program.loop_sites.variables.iter().any(|global| global.variable.name == name)
+        {
+            return Err(format!("the program defines '{name}' itself"));
+        }
+        let known = program.loop_sites.functions.iter().find(|func| func.file == span.file && func.name == name);
+        if known.is_some_and(|func| !func.plain || func.returns != Some(returns)) {
+            return Err(format!("the program declares '{name}' with another type"));
+        }
+        if known.is_none_or(|func| func.declared >= span.start) {
+            self.template.prototypes.insert(format!("extern {c_type} {name}(void);\n"));
+        }
+        Ok(())
+    }
+}

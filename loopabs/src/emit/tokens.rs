@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A tokenizer for C before or after preprocessing, and the token-level structure of loops.
+//!
+//! The front end sees only preprocessed text with attributes and pragmas blanked. Editing a file as
+//! the user wrote it needs all of its tokens.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+const PUNCTUATORS: [&str; 22] = [
+    "<<=", ">>=", "...", "->", "++", "--", "<<", ">>", "<=", ">=", "==", "!=", "&&", "||", "+=", "-=", "*=", "/=",
+    "%=", "&=", "|=", "^=",
+];
+
+/// A token, or a whole preprocessing directive.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Token<'t> {
+    pub(super) text: &'t str,
+    /// Its offset in bytes.
+    pub(super) start: usize,
+}
+
+impl<'t> Token<'t> {
+    /// The words of a directive after the `#`.
+    pub(super) fn directive(self) -> Option<Vec<&'t str>> {
+        Some(self.text.strip_prefix('#')?.split(|c| !is_word(c)).filter(|word| !word.is_empty()).collect())
+    }
+
+    /// Whether it is a pragma that must precede a loop and affects only its optimisation.
+    pub(super) fn is_loop_hint(self) -> bool {
+        matches!(
+            self.directive().as_deref(),
+            Some(
+                ["pragma", "GCC", "unroll" | "ivdep" | "novector", ..]
+                    | ["pragma", "clang", "loop", ..]
+                    | ["pragma", "unroll" | "nounroll", ..]
+            )
+        )
+    }
+
+    fn is_line_marker(self) -> bool {
+        matches!(self.directive().as_deref(), Some([name, ..]) if *name == "line" || name.parse::<u64>().is_ok())
+    }
+}
+
+/// The byte ranges of the parts of a loop statement. A missing clause is an empty range.
+#[derive(Clone, Debug)]
+pub(super) struct Clauses {
+    /// The statement with the optimisation hints that precede it.
+    pub(super) whole: Range<usize>,
+    pub(super) init: Range<usize>,
+    pub(super) cond: Range<usize>,
+    pub(super) step: Range<usize>,
+    pub(super) body: Range<usize>,
+}
+
+/// A tokenized file, without comments and line markers.
+pub(crate) struct File<'t> {
+    pub(super) text: &'t str,
+    pub(super) tokens: Vec<Token<'t>>,
+    spellings: BTreeSet<&'t str>,
+}
+
+impl<'t> File<'t> {
+    pub(crate) fn new(text: &'t str) -> Self {
+        let tokens = tokenize(text);
+        let spellings = tokens.iter().map(|token| token.text).collect();
+        Self { text, tokens, spellings }
+    }
+
+    pub(crate) fn mentions(&self, name: &str) -> bool {
+        self.spellings.contains(name)
+    }
+
+    /// The index of the first token at or after an offset.
+    pub(super) fn index_at(&self, offset: usize) -> usize {
+        self.tokens.partition_point(|token| token.start < offset)
+    }
+
+    pub(super) fn within(&self, bytes: &Range<usize>) -> &[Token<'t>] {
+        &self.tokens[self.index_at(bytes.start)..self.index_at(bytes.end)]
+    }
+
+    /// The spelling of a token; empty beyond the ends of the file.
+    fn at(&self, index: usize) -> &'t str {
+        self.tokens.get(index).map_or("", |token| token.text)
+    }
+
+    /// The first token from `from` on that is `stop` outside brackets, or an unmatched closing bracket.
+    fn find(&self, from: usize, stop: &str) -> Option<usize> {
+        let mut depth = 0;
+        (from..self.tokens.len()).find(|index| {
+            match self.at(*index) {
+                "(" | "[" | "{" => depth += 1,
+                ")" | "]" | "}" => depth -= 1,
+                _ => {}
+            }
+            depth < 0 || (depth == 0 && self.at(*index) == stop)
+        })
+    }
+
+    /// The index after the bracket that closes the one at `open`.
+    fn after_group(&self, open: usize) -> Option<usize> {
+        Some(self.find(open + 1, "")? + 1)
+    }
+
+    /// The index after the unlabelled statement that begins at `start`.
+    fn after_statement(&self, start: usize) -> Option<usize> {
+        match self.at(start) {
+            "{" => self.after_group(start),
+            "while" | "for" | "switch" => self.after_statement(self.after_group(start + 1)?),
+            "if" => {
+                let end = self.after_statement(self.after_group(start + 1)?)?;
+                if self.at(end) == "else" { self.after_statement(end + 1) } else { Some(end) }
+            }
+            "do" => Some(self.find(self.after_statement(start + 1)?, ";")? + 1),
+            "case" | "default" => self.after_statement(self.find(start, ":")? + 1),
+            directive if directive.starts_with('#') => self.after_statement(start + 1),
+            _ => Some(self.find(start, ";")? + 1),
+        }
+    }
+
+    /// The clauses of the loop whose keyword has the given index.
+    pub(super) fn clauses(&self, keyword: usize) -> Option<Clauses> {
+        let bytes = |indices: Range<usize>| {
+            let tokens = self.tokens.get(indices)?;
+            Some(tokens.last().map_or(0..0, |last| tokens[0].start..last.start + last.text.len()))
+        };
+        let end = self.after_statement(keyword)?;
+        let (mut init, mut step) = (0..0, 0..0);
+        let (mut cond, body) = if self.at(keyword) == "do" {
+            let tail = self.after_statement(keyword + 1)?;
+            (tail + 2..end - 2, keyword + 1..tail)
+        } else {
+            let body = self.after_group(keyword + 1)?;
+            (keyword + 2..body - 1, body..end)
+        };
+        if self.at(keyword) == "for" {
+            init = cond.start..self.find(cond.start, ";")?;
+            step = self.find(init.end + 1, ";")? + 1..cond.end;
+            cond = init.end + 1..step.start - 1;
+        }
+        let hints = self.tokens[..keyword].iter().rev().take_while(|token| token.is_loop_hint()).count();
+        let whole = bytes(keyword - hints..end)?;
+        Some(Clauses { whole, init: bytes(init)?, cond: bytes(cond)?, step: bytes(step)?, body: bytes(body)? })
+    }
+}
+
+/// Whether two texts differ at most in white space, comments and line markers.
+pub fn same_tokens(one: &str, other: &str) -> bool {
+    tokenize(one).iter().map(|token| token.text).eq(tokenize(other).iter().map(|token| token.text))
+}
+
+fn is_word(c: char) -> bool {
+    c.is_ascii_alphanumeric() || c == '_' || c == '$' || !c.is_ascii()
+}
+
+fn tokenize(text: &str) -> Vec<Token<'_>> {
+    let mut tokens = Vec::new();
+    let mut start = 0;
+    while let Some(first) = text[start..].chars().next() {
+        let rest = &text[start..];
+        let (length, significant) = match first {
+            '/' if rest.starts_with("//") => (unescaped(rest, b'\n'), false),
+            '/' if rest.starts_with("/*") => (rest[2..].find("*/").map_or(rest.len(), |end| end + 4), false),
+            '#' => (unescaped(rest, b'\n'), true),
+            '"' | '\'' => (rest.len().min(unescaped(rest, first as u8) + 1), true),
+            _ if is_word(first) => (rest.find(|c| !is_word(c)).unwrap_or(rest.len()), true),
+            _ if first.is_whitespace() || first == '\\' => (1, false),
+            _ => (PUNCTUATORS.iter().find(|one| rest.starts_with(**one)).map_or(1, |one| one.len()), true),
+        };
+        let token = Token { text: &rest[..length], start };
+        if significant && !token.is_line_marker() {
+            tokens.push(token);
+        }
+        start += length;
+    }
+    tokens
+}
+
+/// The offset of the first unescaped `delimiter` or line end after the first byte.
+fn unescaped(text: &str, delimiter: u8) -> usize {
+    let mut at = 1;
+    loop {
+        at += match text.as_bytes()[at..] {
+            [b'\\', b'\r', b'\n', ..] => 3,
+            [b'\\', b'\n', ..] => 2,
+            [b'\\', _, ..] if delimiter != b'\n' => 2,
+            [byte, ..] if byte != delimiter && byte != b'\n' => 1,
+            _ => return at,
+        };
+    }
+}

@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Grafts summaries into the CFA.
+//!
+//! The graph is copied on demand from the function entries. At the head of an abstracted loop the
+//! summary is lowered instead. Each use of the loop's condition or body is an *instance*: a fresh
+//! copy of that subgraph with its boundary locations bound to locations of the summary. A jump out
+//! of the loop resolves in the enclosing instance.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use cfa::{ExprId, HavocOrigin, IntTy, LoopGraph, LoopSite, NodeId, Op, Program, Rewriter, Scope, Var, VarId};
+
+use crate::augment::{Augmented, Choice, ChoiceId};
+use crate::loops::Loops;
+use crate::modified::Storage;
+use crate::strategy::Strategy;
+use crate::summary::{Fidelity, Guard, Stmt, Summary};
+
+/// Choices in nested loops multiply. None are added once the graph has grown by this factor and
+/// has more than `MIN_EDGE_LIMIT` edges.
+const MAX_GROWTH: usize = 20;
+const MIN_EDGE_LIMIT: usize = 1 << 13;
+
+/// The provenance of an edge.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Tag {
+    pub(crate) role: Role,
+    /// See [`Augmented::approximation`].
+    pub(crate) approximation: Option<(usize, Strategy)>,
+}
+
+/// What an edge is for. The indices refer to [`Choice::strategies`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Role {
+    /// A copy of an original edge.
+    Copy,
+    /// A statement of a summary.
+    Summary,
+    /// Assigns the selector that the following `Enter` and `Decline` edges test.
+    Select(ChoiceId, usize),
+    Enter(ChoiceId, usize),
+    Decline,
+}
+
+/// Rewrites the program; `plan` lists the applicable strategies to offer at each loop.
+pub(crate) fn graft(program: &Program, loops: &Loops, plan: impl Fn(usize) -> Vec<Strategy>) -> Augmented {
+    let planned = |(site, statement): (usize, &LoopSite)| {
+        let (head, strategies) = (statement.graph.as_ref()?.head, plan(site));
+        strategies.iter().any(|one| *one != Strategy::Base).then_some((head, Choice { site, strategies }))
+    };
+    let plans: BTreeMap<NodeId, Choice> = program.loop_sites.sites.iter().enumerate().filter_map(planned).collect();
+    let mut grafter = Grafter {
+        program,
+        loops,
+        out: Rewriter::new(program),
+        instances: vec![Instance { within: None, nodes: BTreeMap::new() }],
+        worklist: VecDeque::new(),
+        choices: Vec::new(),
+        auxiliaries: BTreeMap::new(),
+    };
+    for node in program.boundaries() {
+        grafter.resolve(0, node);
+    }
+    let limit = (program.edges.len() * MAX_GROWTH).max(MIN_EDGE_LIMIT);
+    while let Some((instance, original, copy)) = grafter.worklist.pop_front() {
+        let within = grafter.instances[instance].within;
+        let approximation = within.and_then(|cx| cx.approximation);
+        if let Some(plan) = plans.get(&original)
+            && within.is_none_or(|cx| cx.graph.head != original)
+            && (plan.strategies.len() == 1 || grafter.out.edge_count() < limit)
+        {
+            let statement = &program.loop_sites.sites[plan.site];
+            let graph = statement.graph.as_ref().expect("planned loops have a subgraph");
+            grafter.replace(Context { statement, graph, parent: instance, approximation }, plan, copy);
+            continue;
+        }
+        for edge in program.node(original).leaving.iter().map(|id| program.edge(*id)) {
+            let dst = grafter.resolve(instance, edge.dst);
+            grafter.out.edge(copy, dst, edge.op.clone(), edge.span, Tag { role: Role::Copy, approximation });
+        }
+    }
+    let (program, tags) = grafter.out.finish();
+    Augmented { program: Arc::new(program), choices: grafter.choices, tags }
+}
+
+/// The loop that is being replaced.
+#[derive(Clone, Copy)]
+struct Context<'p> {
+    statement: &'p LoopSite,
+    graph: &'p LoopGraph,
+    /// The instance that contains the loop.
+    parent: usize,
+    approximation: Option<(usize, Strategy)>,
+}
+
+/// A copy of a part of a loop, or of the whole program.
+struct Instance<'p> {
+    within: Option<Context<'p>>,
+    /// From original locations to those of the result.
+    nodes: BTreeMap<NodeId, NodeId>,
+}
+
+struct Grafter<'p> {
+    program: &'p Program,
+    loops: &'p Loops,
+    out: Rewriter<Tag>,
+    instances: Vec<Instance<'p>>,
+    /// Locations whose edges are still to be copied: instance, original, copy.
+    worklist: VecDeque<(usize, NodeId, NodeId)>,
+    choices: Vec<Choice>,
+    /// The variables of the result for the auxiliary variables of the current summary.
+    auxiliaries: BTreeMap<VarId, VarId>,
+}
+
+impl<'p> Grafter<'p> {
+    /// The location of the result that an original location denotes in an instance.
+    fn resolve(&mut self, instance: usize, original: NodeId) -> NodeId {
+        let Instance { within, nodes } = &mut self.instances[instance];
+        if let Some(known) = nodes.get(&original) {
+            return *known;
+        }
+        if let Some(cx) = within.filter(|cx| !cx.graph.nodes.contains(&original)) {
+            return self.resolve(cx.parent, original);
+        }
+        let copy = self.out.copy_node(original);
+        nodes.insert(original, copy);
+        self.worklist.push_back((instance, original, copy));
+        copy
+    }
+
+    /// Continues from `from` in a new instance of the loop's subgraph at `entry`. The instance ends
+    /// where it leaves the loop, at `exit`, and at the location that `stop` binds.
+    fn instantiate(
+        &mut self,
+        cx: Context<'p>,
+        from: NodeId,
+        entry: NodeId,
+        stop: Option<(NodeId, NodeId)>,
+        exit: NodeId,
+    ) {
+        let nodes = cx.graph.exit.map(|original| (original, exit)).into_iter().chain(stop).collect();
+        self.instances.push(Instance { within: Some(cx), nodes });
+        let entry = self.resolve(self.instances.len() - 1, entry);
+        self.jump(cx, from, entry);
+    }
+
+    /// Lowers the planned alternatives of a loop, starting at `at`.
+    fn replace(&mut self, cx: Context<'p>, plan: &Choice, mut at: NodeId) {
+        let choice = self.choices.len();
+        if plan.strategies.len() > 1 {
+            self.choices.push(plan.clone());
+        }
+        for (index, &strategy) in plan.strategies.iter().enumerate() {
+            let summary = self.loops.summary(plan.site, strategy).expect("planned strategies apply");
+            let own = (summary.fidelity == Fidelity::Over).then_some((plan.site, strategy));
+            let inner = Context { approximation: cx.approximation.or(own), ..cx };
+            let mut entry = at;
+            if index + 1 < plan.strategies.len() {
+                let (var, cond) = self.variable(cx, "__strategy", IntTy::INT, true);
+                let branch = self.append(cx, at, nondet(var), Role::Select(choice, index));
+                entry = self.append(inner, branch, Op::Assume { cond, truth: true }, Role::Enter(choice, index));
+                at = self.append(cx, branch, Op::Assume { cond, truth: false }, Role::Decline);
+            }
+            let end = self.block(inner, summary, &summary.stmts, entry);
+            if let Some(exit) = cx.graph.exit {
+                let exit = self.resolve(cx.parent, exit);
+                self.jump(inner, end, exit);
+            }
+        }
+    }
+
+    /// Lowers statements starting at `at`; returns the location after them.
+    fn block(&mut self, cx: Context<'p>, summary: &Summary, stmts: &[Stmt], at: NodeId) -> NodeId {
+        stmts.iter().fold(at, |at, stmt| self.stmt(cx, summary, stmt, at))
+    }
+
+    fn stmt(&mut self, cx: Context<'p>, summary: &Summary, stmt: &Stmt, at: NodeId) -> NodeId {
+        match stmt {
+            Stmt::Havoc(target) => self.havoc(cx, &target.storage, at),
+            Stmt::Let(auxiliary, ty, value) => {
+                let (var, _) = self.variable(cx, &summary.names[auxiliary].text, *ty, false);
+                self.auxiliaries.insert(*auxiliary, var);
+                let op = value.map_or(nondet(var), |value| Op::Assign { var, value: self.expr(summary, value) });
+                self.append(cx, at, op, Role::Summary)
+            }
+            Stmt::Assign(var, value) => {
+                let value = self.expr(summary, *value);
+                self.assign(cx, at, *var, value)
+            }
+            Stmt::Assume(guard, truth) => {
+                let [yes, no] = self.branch(cx, summary, *guard, at);
+                if *truth { yes } else { no }
+            }
+            Stmt::If(guard, then, otherwise) => {
+                let join = self.out.node(cx.statement.func);
+                for (entry, block) in self.branch(cx, summary, *guard, at).into_iter().zip([then, otherwise]) {
+                    let end = self.block(cx, summary, block, entry);
+                    self.jump(cx, end, join);
+                }
+                join
+            }
+            Stmt::LastIteration => {
+                let test = self.out.node(cx.statement.func);
+                let [_, exit] = self.branch(cx, summary, Guard::LoopCondition, test);
+                self.instantiate(cx, at, cx.graph.body, Some((cx.graph.test, test)), exit);
+                exit
+            }
+            Stmt::Loop => {
+                let exit = self.out.node(cx.statement.func);
+                self.instantiate(cx, at, cx.graph.head, None, exit);
+                exit
+            }
+        }
+    }
+
+    /// Evaluates a guard; returns the locations where it is true and where it is false.
+    fn branch(&mut self, cx: Context<'p>, summary: &Summary, guard: Guard, at: NodeId) -> [NodeId; 2] {
+        let [yes, no] = [(); 2].map(|()| self.out.node(cx.statement.func));
+        match guard {
+            Guard::LoopCondition => self.instantiate(cx, at, cx.graph.test, Some((cx.graph.body, yes)), no),
+            Guard::Expr(cond) => {
+                let cond = self.expr(summary, cond);
+                self.out.branch(at, cond, [yes, no], cx.statement.span, cx.tag(Role::Summary));
+            }
+        }
+        [yes, no]
+    }
+
+    fn havoc(&mut self, cx: Context<'p>, storage: &Storage, at: NodeId) -> NodeId {
+        match storage {
+            Storage::Var(var) => self.append(cx, at, nondet(*var), Role::Summary),
+            Storage::Bool(var) => {
+                let (input, value) = self.variable(cx, "__havoc", IntTy::INT, true);
+                let at = self.append(cx, at, nondet(input), Role::Summary);
+                let value = self.out.exprs().truth(value);
+                self.assign(cx, at, *var, value)
+            }
+            Storage::Memory(cells) => cells.iter().fold(at, |at, cell| {
+                let (input, value) = self.variable(cx, "__havoc", IntTy { bits: cell.bits, signed: false }, true);
+                let at = self.append(cx, at, nondet(input), Role::Summary);
+                let addr = self.out.exprs().constant(self.program.machine.size_type(), cell.addr.into());
+                self.append(cx, at, Op::Store { addr, value, region: cell.region }, Role::Summary)
+            }),
+        }
+    }
+
+    fn assign(&mut self, cx: Context<'p>, at: NodeId, var: VarId, value: ExprId) -> NodeId {
+        let value = self.out.exprs().cast(value, self.program.var(var).ty);
+        self.append(cx, at, Op::Assign { var, value }, Role::Summary)
+    }
+
+    fn expr(&mut self, summary: &Summary, id: ExprId) -> ExprId {
+        self.out.exprs().import(&summary.exprs, id, &|var| self.auxiliaries.get(&var).copied().unwrap_or(var))
+    }
+
+    /// A new local variable and the expression that reads it.
+    fn variable(&mut self, cx: Context<'p>, name: &str, ty: IntTy, temporary: bool) -> (VarId, ExprId) {
+        let func = cx.statement.func;
+        let name = format!("{}::{name}", self.program.func(func).name).into();
+        let var = self.out.var(Var { name, ty, float: None, scope: Scope::Local(func), temporary, truth: false });
+        (var, self.out.exprs().var(var, ty))
+    }
+
+    fn append(&mut self, cx: Context<'p>, at: NodeId, op: Op, role: Role) -> NodeId {
+        let next = self.out.node(cx.statement.func);
+        self.out.edge(at, next, op, cx.statement.span, cx.tag(role));
+        next
+    }
+
+    fn jump(&mut self, cx: Context<'p>, from: NodeId, to: NodeId) {
+        self.out.edge(from, to, Op::Skip, cx.statement.span, cx.tag(Role::Summary));
+    }
+}
+
+impl Context<'_> {
+    fn tag(self, role: Role) -> Tag {
+        Tag { role, approximation: self.approximation }
+    }
+}
+
+fn nondet(var: VarId) -> Op {
+    Op::Havoc { var, origin: HavocOrigin::Nondet { function: "(loop summary)".into() } }
+}

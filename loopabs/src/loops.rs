@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The summaries of all loops of a program, and the reasons why strategies do not apply.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cfa::{LoopSite, NodeId, Program};
+use cpa_core::Invariants;
+
+use crate::context::Site;
+use crate::effects::Facts;
+use crate::emit::{self, Template};
+use crate::strategy::Strategy;
+use crate::summary::{Fidelity, Summary};
+
+/// What summaries must over-approximate.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Purpose {
+    /// The CFA, under the assumptions that it states. The summaries can only be grafted.
+    Analysis,
+    /// The C program, as other tools read it. The summaries can be grafted and emitted.
+    Emission,
+}
+
+/// A summary with its C code, if it was computed for emission.
+type Entry = (Summary, Option<Template>);
+
+/// The result of every strategy for every loop. Loops are identified by their index in
+/// [`cfa::LoopSites::sites`].
+#[derive(Clone, Debug)]
+pub struct Loops {
+    summaries: Vec<BTreeMap<Strategy, Result<Entry, String>>>,
+    has_invariants: bool,
+}
+
+impl Loops {
+    /// Applies all strategies to all loops of a program loaded with [`cfa::Options::loop_sites`].
+    pub fn new(program: &Program, targets: &BTreeSet<NodeId>, purpose: Purpose) -> Self {
+        Self::with_invariants(program, targets, purpose, &Invariants::new())
+    }
+
+    /// Like [`Loops::new`], with invariants at loop heads for [`Strategy::Invariant`].
+    pub fn with_invariants(
+        program: &Program,
+        targets: &BTreeSet<NodeId>,
+        purpose: Purpose,
+        invariants: &Invariants,
+    ) -> Self {
+        let facts = Facts::new(program, targets, purpose);
+        let emitted = purpose == Purpose::Emission;
+        let summarize = |statement: &LoopSite| {
+            let mut site = Site::new(&facts, statement, invariants);
+            if emitted {
+                site = site.and_then(|site| emit::check_preconditions(&site).map(|()| site));
+            }
+            let apply = |strategy: Strategy| {
+                if strategy == Strategy::Base {
+                    return Ok((Summary::identity(), None));
+                }
+                let site = site.as_ref().map_err(Clone::clone)?;
+                let summary = strategy.apply(site)?;
+                let template = emitted.then(|| Template::new(site, &summary)).transpose()?;
+                Ok((summary, template))
+            };
+            Strategy::ALL.into_iter().map(|strategy| (strategy, apply(strategy))).collect()
+        };
+        let summaries = program.loop_sites.sites.iter().map(summarize).collect();
+        Self { summaries, has_invariants: invariants.locations().next().is_some() }
+    }
+
+    /// The summary of a loop under a strategy.
+    ///
+    /// # Errors
+    ///
+    /// The reason why the strategy does not apply.
+    pub fn summary(&self, site: usize, strategy: Strategy) -> Result<&Summary, &str> {
+        self.summaries[site][&strategy].as_ref().map(|(summary, _)| summary).map_err(String::as_str)
+    }
+
+    pub(crate) fn template(&self, site: usize, strategy: Strategy) -> Option<&Template> {
+        self.summaries[site][&strategy].as_ref().ok()?.1.as_ref()
+    }
+
+    /// The strategies that apply to a loop, the base strategy first.
+    pub fn applicable(&self, site: usize) -> Vec<Strategy> {
+        Strategy::ALL.into_iter().filter(|strategy| self.summary(site, *strategy).is_ok()).collect()
+    }
+
+    /// One report per loop. [`Strategy::Invariant`] is listed only if invariants were supplied.
+    pub fn reports(&self, program: &Program) -> Vec<Report> {
+        let listed = |strategy: &Strategy| {
+            *strategy != Strategy::Base && (*strategy != Strategy::Invariant || self.has_invariants)
+        };
+        let report = |(site, statement): (usize, &LoopSite)| {
+            let (mut applicable, mut refused) = (Vec::new(), Vec::new());
+            for strategy in Strategy::ALL.into_iter().rev().filter(listed) {
+                match self.summary(site, strategy) {
+                    Ok(summary) => applicable.push((strategy, summary.fidelity)),
+                    Err(reason) => refused.push((strategy, reason.to_owned())),
+                }
+            }
+            Report { site, location: program.location(statement.span), applicable, refused }
+        };
+        program.loop_sites.sites.iter().enumerate().map(report).collect()
+    }
+}
+
+/// Which strategies apply to one loop.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Report {
+    /// Its index in [`cfa::LoopSites::sites`].
+    pub site: usize,
+    /// Its source location.
+    pub location: cfa::Location,
+    /// The strategies that apply, the most abstract one first.
+    pub applicable: Vec<(Strategy, Fidelity)>,
+    /// The other strategies, each with the reason.
+    pub refused: Vec<(Strategy, String)>,
+}
+
+impl std::fmt::Display for Report {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let letters: Vec<String> = self.applicable.iter().map(|(strategy, _)| strategy.to_string()).collect();
+        let letters = if letters.is_empty() { "none".to_owned() } else { letters.join(" ") };
+        write!(f, "loop {}:{} strategies: {letters}", self.location.file, self.location.line)?;
+        if !self.refused.is_empty() {
+            let mut grouped: Vec<(&str, Vec<String>)> = Vec::new();
+            for (strategy, reason) in &self.refused {
+                match grouped.iter_mut().find(|(known, _)| known == reason) {
+                    Some((_, strategies)) => strategies.push(strategy.to_string()),
+                    None => grouped.push((reason, vec![strategy.to_string()])),
+                }
+            }
+            let reasons: Vec<String> =
+                grouped.iter().map(|(reason, strategies)| format!("{} ({reason})", strategies.join(" "))).collect();
+            write!(f, "; not applicable: {}", reasons.join(", "))?;
+        }
+        Ok(())
+    }
+}
