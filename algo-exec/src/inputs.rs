@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use cfa::ir::{FloatTy, HavocOrigin, Op};
 use cfa::machine::{Asked, Inputs, Random};
-use cfa::{EdgeId, IntTy, MOST_ARGUMENTS, Program};
+use cfa::{Choice, EdgeId, IntTy, MOST_ARGUMENTS, Program};
 use rustc_hash::FxHashMap;
 
 use crate::constants::{Constants, small};
@@ -78,6 +78,9 @@ pub(crate) struct Chosen {
     constants: Rc<Constants>,
     random: Random,
     plan: Plan,
+    /// A call of the C library fails with a chance of one in this; 0 for never. Most runs inject no
+    /// fault, since a fault usually ends the run early.
+    fault_one_in: usize,
     /// The way of each place.
     ways: FxHashMap<EdgeId, Way>,
     /// How often all places were asked.
@@ -112,6 +115,7 @@ impl Chosen {
             constants: Rc::clone(constants),
             random,
             plan,
+            fault_one_in: if number < Self::PLAIN { 0 } else { [0, 2, 0, 0, 16, 0, 0, 256, 0][(number % 9) as usize] },
             ways: FxHashMap::default(),
             count: 0,
             earlier: Rc::from([]),
@@ -160,6 +164,11 @@ impl Chosen {
 
     fn choose(&mut self, edge: EdgeId, ty: IntTy) -> i128 {
         let random = &mut self.random;
+        if let Op::Havoc { origin: HavocOrigin::Nondet { function }, .. } = &self.program.edge(edge).op
+            && Choice::of(function).is_some_and(Choice::is_fault)
+        {
+            return i128::from(self.fault_one_in != 0 && random.below(self.fault_one_in) == 0);
+        }
         let way = match self.plan {
             Plan::Uniform(way) => way,
             Plan::Mixed => way(random),

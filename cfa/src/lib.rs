@@ -65,11 +65,11 @@ pub use ir::{
     AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function, HavocOrigin, IntTy,
     Linkage, Node, Object, Op, Region, Scope, Span, UnOp, Var,
 };
-pub use library::{VERSIONS, plain_name, reading_functions};
+pub use library::{Choice, VERSIONS, modelled_functions, plain_name, reading_functions};
 pub use location::Location;
 pub use loops::{Loop, Loops};
 pub use memory::MARGIN;
-pub use program::{MOST_ARGUMENTS, Options, Program, Source, UndefinedFunctions};
+pub use program::{Allocation, MOST_ARGUMENTS, Options, Program, Source, UndefinedFunctions};
 pub use property::{Property, PropertyError};
 pub use rewrite::Rewriter;
 pub use scc::components;
@@ -80,11 +80,6 @@ pub use sites::{
 pub use slice::Slice;
 pub use summarized::{LargeBlock, SummarizedCfa};
 pub use types::MachineModel;
-
-/// Whether a function without a body is known to change nothing that a program can see: one that prints, for instance.
-pub fn is_silent(function: &str) -> bool {
-    lower::call::is_silent(function)
-}
 
 /// Whether a text has directives that only a preprocessor understands.
 pub fn needs_preprocessor(text: &str) -> bool {

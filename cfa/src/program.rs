@@ -34,6 +34,18 @@ pub enum UndefinedFunctions {
     Skip,
 }
 
+/// When `malloc` and its relatives return a null pointer.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub enum Allocation {
+    /// Never, whatever the size: the rule of SV-COMP.
+    #[default]
+    NeverFails,
+    /// Exactly if more than `PTRDIFF_MAX` bytes are requested.
+    FailsIfTooLarge,
+    /// Always if more than `PTRDIFF_MAX` bytes are requested, and otherwise nondeterministically.
+    MayFail,
+}
+
 /// How a program is read.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Options {
@@ -43,6 +55,8 @@ pub struct Options {
     pub entry: String,
     /// What a call of a function without body means.
     pub undefined_functions: UndefinedFunctions,
+    /// When allocation fails.
+    pub allocation: Allocation,
     /// Whether line markers say where the text comes from, as in the output of a preprocessor.
     pub line_markers: bool,
     /// Whether [`Program::loop_sites`] is filled. Skip edges are then not contracted, so that
@@ -56,6 +70,7 @@ impl Default for Options {
             machine: MachineModel::Ilp32,
             entry: "main".to_owned(),
             undefined_functions: UndefinedFunctions::default(),
+            allocation: Allocation::default(),
             line_markers: false,
             loop_sites: false,
         }
@@ -123,6 +138,20 @@ impl Program {
     /// Whether the program can look at the bits of a floating-point result that is not a number.
     pub fn sees_nans(&self) -> bool {
         self.edges.iter().any(|edge| matches!(edge.op, Op::Havoc { origin: HavocOrigin::NanBits, .. }))
+    }
+
+    /// What a verdict assumes about allocation, if the program allocates and some failures are excluded.
+    pub fn allocation_assumption(&self) -> Option<&'static str> {
+        let is_allocator = |name: &str| {
+            matches!(crate::plain_name(name), "malloc" | "calloc" | "realloc" | "aligned_alloc" | "memalign")
+                && self.find_func(name).is_none_or(|func| self.func(func).body.is_none())
+        };
+        let text = match self.options.allocation {
+            Allocation::NeverFails => "allocation never fails",
+            Allocation::FailsIfTooLarge => "allocation of at most PTRDIFF_MAX bytes never fails",
+            Allocation::MayFail => return None,
+        };
+        self.calls.iter().any(|(name, ..)| is_allocator(name)).then_some(text)
     }
 
     /// A location.

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use crate::ids::NodeId;
 use crate::ir::{Edge, Op};
-use crate::lower::{NO_BODY, ORDER_MATTERS};
+use crate::lower::{NO_BODY, NO_MODEL, ORDER_MATTERS};
 use crate::program::Program;
 
 impl Program {
@@ -54,7 +54,7 @@ impl Program {
     fn may_call(&self, edge: &Edge, indirect: bool) -> bool {
         match &edge.op {
             // The arguments stand on the edges before.
-            Op::Unsupported { construct } if construct.ends_with(NO_BODY) => indirect,
+            Op::Unsupported { construct } if construct.ends_with(NO_BODY) || construct.ends_with(NO_MODEL) => indirect,
             // The calls stand on the edges behind.
             Op::Unsupported { construct } if **construct == *ORDER_MATTERS => false,
             Op::Unsupported { .. } => contains_call(self.text(edge.span)),

@@ -109,6 +109,10 @@ pub struct Args {
     /// could change something through a pointer), it is an error, or it returns any value in any case.
     #[arg(long, value_name = "MEANING", default_value = "havoc")]
     pub undefined_functions: Undefined,
+    /// Assume that malloc and its relatives succeed unless more than PTRDIFF_MAX bytes are requested. By default any
+    /// allocation may fail; with --spec none does, as in SV-COMP.
+    #[arg(long)]
+    pub no_malloc_may_fail: bool,
     /// Limit for the CPU time, such as 900s.
     #[arg(long, value_name = "TIME")]
     pub timelimit: Option<String>,

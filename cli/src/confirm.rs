@@ -3,6 +3,7 @@
 
 use std::fs;
 use std::io::ErrorKind;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
 use std::thread;
@@ -28,8 +29,8 @@ pub fn confirm(
 ) -> Result<String, String> {
     let folder = Folder::new()?;
     let sources = sources(program, property, counterexample, harness, &folder)?;
-    let executable = folder.0.join("run");
-    let how = compile(program, &sources, &folder, &executable)?;
+    let executable = folder.0.path().join("run");
+    let how = compile(program, harness, &sources, &folder, &executable)?;
     let mut command = Command::new(&executable);
     command.args((0..harness.arguments).map(|_| "")).env("MALLOC_PERTURB_", "255");
     let (status, _) = run(command, &folder)?;
@@ -45,27 +46,21 @@ pub fn confirm(
     }
 }
 
-/// A folder for the files, which goes away with it.
-struct Folder(PathBuf);
+/// A temporary directory with an unpredictable name that only its owner can access.
+struct Folder(tempfile::TempDir);
 
 impl Folder {
     fn new() -> Result<Self, String> {
-        let path = std::env::temp_dir().join(format!("cpa-verify-confirm-{}", std::process::id()));
-        fs::create_dir_all(&path).map_err(|error| format!("cannot make {}: {error}", path.display()))?;
-        Ok(Folder(path))
+        let private = fs::Permissions::from_mode(0o700);
+        let folder = tempfile::Builder::new().prefix("cpa-verify-confirm-").permissions(private).tempdir();
+        folder.map(Folder).map_err(|error| format!("cannot create a temporary directory: {error}"))
     }
 
     fn file(&self, name: &str, text: &str) -> Result<PathBuf, String> {
-        let path = self.0.join(name);
+        let path = self.0.path().join(name);
         fs::write(&path, cfa::encoding::encode(text))
             .map_err(|error| format!("cannot write {}: {error}", path.display()))?;
         Ok(path)
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
     }
 }
 
@@ -115,11 +110,17 @@ fn with_visible_label(text: &str, label: &str) -> String {
 }
 
 /// Compiles the files; answers with what.
-fn compile(program: &Program, sources: &[PathBuf], folder: &Folder, executable: &Path) -> Result<String, String> {
+fn compile(
+    program: &Program,
+    harness: &Harness,
+    sources: &[PathBuf],
+    folder: &Folder,
+    executable: &Path,
+) -> Result<String, String> {
     let lp64 = program.machine == MachineModel::Lp64;
     let width = if lp64 { "-m64" } else { "-m32" };
     let mut flags = vec![width, "-std=gnu11", "-w", "-O0", "-fwrapv", "-fno-builtin", "-fno-math-errno"];
-    flags.push("-Wl,-z,muldefs");
+    flags.push(&harness.linker_flag);
     if !lp64 {
         flags.extend(["-msse2", "-mfpmath=sse"]);
     }
@@ -147,9 +148,6 @@ fn compile(program: &Program, sources: &[PathBuf], folder: &Folder, executable: 
         return Err(error);
     }
     let mut files = sources.to_vec();
-    if let Some(library) = program.sources.iter().find(|source| source.name.starts_with('<')) {
-        files.push(folder.file("library.c", &format!("#include <stddef.h>\n#include <stdint.h>\n{}", library.text))?);
-    }
     files.push(folder.file("freestanding.c", FREESTANDING)?);
     let alone = ["-ffreestanding", "-nostdlib", "-static", "-fno-stack-protector", "-fno-pie"];
     attempt(&alone, &files)
@@ -171,7 +169,7 @@ fn first_error(messages: &str) -> String {
 
 /// Runs a program without input; its exit status, none if it took too long, and what it says on standard error.
 fn run(mut command: Command, folder: &Folder) -> Result<(Option<ExitStatus>, String), String> {
-    let messages = folder.0.join("messages");
+    let messages = folder.0.path().join("messages");
     let file = fs::File::create(&messages).map_err(|error| format!("cannot write {}: {error}", messages.display()))?;
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(file).current_dir(&folder.0);
     let name = command.get_program().to_string_lossy().into_owned();

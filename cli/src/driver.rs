@@ -198,7 +198,20 @@ pub(crate) fn input(args: &Args, config: &Config) -> Result<Input, String> {
         Undefined::Error => UndefinedFunctions::Error,
         Undefined::Skip => UndefinedFunctions::Skip,
     };
-    Ok(Input { sources, property, lp64, entry: config.entry_function.clone(), undefined_functions, line_markers })
+    let allocation = match (&property, args.no_malloc_may_fail) {
+        (Some(_), _) => cfa::Allocation::NeverFails,
+        (None, true) => cfa::Allocation::FailsIfTooLarge,
+        (None, false) => cfa::Allocation::MayFail,
+    };
+    Ok(Input {
+        sources,
+        property,
+        lp64,
+        entry: config.entry_function.clone(),
+        undefined_functions,
+        allocation,
+        line_markers,
+    })
 }
 
 pub(crate) fn read(path: &Path) -> Result<String, String> {

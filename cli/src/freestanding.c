@@ -49,7 +49,7 @@ WEAK void *memcpy(void *to, const void *from, size_t count) { return memmove(to,
 static char *chunk, *chunk_end;
 WEAK void *malloc(size_t size) {
   size_t room = (size + 31) & ~15u;
-  if (room < size) abort();
+  if (size > ~0u / 2) return 0;
   if (chunk == 0) {
     chunk = (char *)((syscall1(45, 0) + 15) & ~15);
     chunk_end = chunk;
@@ -66,10 +66,10 @@ WEAK void *malloc(size_t size) {
   return block;
 }
 WEAK void free(void *block) { }
-WEAK void *calloc(size_t count, size_t size) { return malloc(count * size); }
+WEAK void *calloc(size_t count, size_t size) { return (u64)count * size >> 32 ? 0 : malloc(count * size); }
 WEAK void *realloc(void *old, size_t size) {
-  void *block = malloc(size);
-  if (old != 0) memmove(block, old, ((size_t *)old)[-1] < size ? ((size_t *)old)[-1] : size);
+  void *block = old != 0 && size == 0 ? 0 : malloc(size);
+  if (old != 0 && block != 0) memmove(block, old, ((size_t *)old)[-1] < size ? ((size_t *)old)[-1] : size);
   return block;
 }
 
@@ -80,7 +80,11 @@ WEAK int puts() { return 0; }
 WEAK int putchar(int c) { return c; }
 WEAK int fflush() { return 0; }
 WEAK void perror() { }
-WEAK void *stdin, *stdout, *stderr;
+WEAK void *stdin = &stdin, *stdout = &stdout, *stderr = &stderr;
+WEAK int *__errno_location(void) {
+  static int value;
+  return &value;
+}
 
 static u64 divide(u64 a, u64 b, u64 *rest) {
   u64 quotient = 0, r = 0;

@@ -183,6 +183,7 @@ impl<'a> Job<'a> {
             machine: if input.lp64 { MachineModel::Lp64 } else { MachineModel::Ilp32 },
             entry: input.entry.clone(),
             undefined_functions: input.undefined_functions,
+            allocation: input.allocation,
             line_markers: input.line_markers,
             loop_sites: true,
         };

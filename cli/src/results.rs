@@ -59,6 +59,7 @@ impl Results<'_> {
             Verdict::True => {
                 summary.verdict = VerdictLine::True;
                 summary.warnings = self.unchecked();
+                summary.assumptions.extend(self.program.allocation_assumption().map(str::to_owned));
                 self.proof(&mut summary)?;
             }
             Verdict::False(run) => {

@@ -49,6 +49,8 @@ pub struct Input {
     pub entry: String,
     /// What a call of an unknown function without body means.
     pub undefined_functions: UndefinedFunctions,
+    /// When allocation fails.
+    pub allocation: cfa::Allocation,
     /// Whether line markers say where the text comes from.
     pub line_markers: bool,
 }
@@ -83,6 +85,7 @@ pub(crate) fn load(input: &Input) -> Result<Program, RunError> {
         machine,
         entry: input.entry.clone(),
         undefined_functions: input.undefined_functions,
+        allocation: input.allocation,
         line_markers: input.line_markers,
         loop_sites: false,
     };
@@ -293,6 +296,7 @@ fn validate(task: &Task<'_>, path: &Path, name: &str, args: &Args) -> Result<Sum
     let said = match task.check(&witness)? {
         Validity::Proof => {
             summary.verdict = VerdictLine::True;
+            summary.assumptions.extend(task.program.allocation_assumption().map(str::to_owned));
             "accepted: the invariants hold, and the error is not reached".to_string()
         }
         Validity::Violation => {

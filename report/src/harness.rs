@@ -16,7 +16,7 @@ use cfa::{MOST_ARGUMENTS, Program, Property, VarId, floats};
 use cpa_core::Counterexample;
 
 use crate::inputs::{Input, Origin, inputs};
-use crate::reading;
+use crate::{faults, reading};
 
 /// The exit code of a run that reaches the error.
 pub const REACHED: i32 = 107;
@@ -32,6 +32,8 @@ pub struct Harness {
     pub text: String,
     /// How many command-line arguments the program needs.
     pub arguments: usize,
+    /// The option `-Wl,..` with which it must be linked.
+    pub linker_flag: String,
     /// Why an execution may differ from the counterexample.
     pub caveats: Vec<String>,
 }
@@ -43,16 +45,19 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
     if counterexample.memory.values().any(|byte| *byte != 0) {
         caveats.push("memory that was never written holds values other than 0".to_string());
     }
-    let mut text = head(program, &caveats, arguments);
+    caveats.extend(faults::caveats(&inputs));
+    let (wrappers, wrapped) = faults::wrappers(program, &inputs);
+    let linker_flag = wrapped.iter().fold("-Wl,-z,muldefs".to_owned(), |flag, name| flag + ",--wrap=" + name);
+    let mut text = head(program, &caveats, arguments, &linker_flag) + &wrappers;
     error_functions(program, property, &mut text);
     input_functions(program, &inputs, &mut text);
     reading::functions(program, &mut text);
     other_functions(program, property, &mut text);
     entry(program, &inputs, &mut text);
-    Harness { text, arguments, caveats }
+    Harness { text, arguments, linker_flag, caveats }
 }
 
-fn head(program: &Program, caveats: &[String], arguments: usize) -> String {
+fn head(program: &Program, caveats: &[String], arguments: usize, linker_flag: &str) -> String {
     let width = program.machine.long_bits();
     let files: Vec<&str> = own_sources(program).map(|source| source.name.as_str()).collect();
     let files = files.join(" ");
@@ -60,7 +65,7 @@ fn head(program: &Program, caveats: &[String], arguments: usize) -> String {
     let mut text = format!(
         "/* An executable counterexample, written by cpa-verify. Compile and run it{argument}; exit code {REACHED} means that\n   \
          the error was reached.\n\n     \
-         cc -m{width} -w -O0 -fwrapv -ftrivial-auto-var-init=zero -Wl,-z,muldefs -o counterexample HARNESS {files} -lm\n\n   \
+         cc -m{width} -w -O0 -fwrapv -ftrivial-auto-var-init=zero {linker_flag} -o counterexample HARNESS {files} -lm\n\n   \
          -Wl,-z,muldefs lets the functions of this file replace those of the program that have the same names. */\n"
     );
     for caveat in caveats {
@@ -120,7 +125,7 @@ pub(crate) fn giving_inputs(program: &Program) -> BTreeMap<&str, VarId> {
     let mut functions = BTreeMap::new();
     for edge in &program.edges {
         if let Op::Havoc { var, origin: HavocOrigin::Nondet { function } } = &edge.op
-            && !cfa::is_silent(function)
+            && cfa::Choice::of(function).is_none()
         {
             functions.entry(&**function).or_insert(*var);
         }

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use cfa::ir::{HavocOrigin, Op};
-use cfa::{EdgeId, Program, VarId};
+use cfa::{Choice, EdgeId, Program, VarId};
 use cpa_core::Counterexample;
 
 /// Where an input comes from.
@@ -13,6 +13,8 @@ use cpa_core::Counterexample;
 pub enum Origin {
     /// The value that a function without body returns.
     Function(Arc<str>),
+    /// A choice of the environment inside the C library.
+    Library(Choice),
     /// The value of a variable that the program has not initialised.
     Uninitialised,
 }
@@ -53,7 +55,9 @@ pub fn inputs(program: &Program, counterexample: &Counterexample) -> Vec<Input> 
 fn input(program: &Program, edge: EdgeId, step: Option<usize>, value: i128) -> Option<Input> {
     let Op::Havoc { var, origin } = &program.edge(edge).op else { return None };
     let origin = match origin {
-        HavocOrigin::Nondet { function } => Origin::Function(Arc::clone(function)),
+        HavocOrigin::Nondet { function } => {
+            Choice::of(function).map_or_else(|| Origin::Function(Arc::clone(function)), Origin::Library)
+        }
         HavocOrigin::Uninitialised => Origin::Uninitialised,
         HavocOrigin::Unmodelled { .. } | HavocOrigin::NanBits | HavocOrigin::Placement => return None,
     };

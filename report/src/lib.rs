@@ -3,6 +3,7 @@
 //! executable files.
 
 pub mod counterexample;
+mod faults;
 pub mod graph;
 pub mod graphml;
 pub mod harness;

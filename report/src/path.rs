@@ -272,7 +272,10 @@ impl<'a> Walk<'a> {
                     shown.kind = Kind::Input;
                     let value = program.var(*var).float.map_or(seen.to_string(), |ty| floats::decimal(ty, seen));
                     self.mean(*var, format!("{function}()"));
-                    shown.text = format!("{function}() returns {value}");
+                    shown.text = match cfa::Choice::of(function) {
+                        Some(choice) => choice.describe(seen),
+                        None => format!("{function}() returns {value}"),
+                    };
                     shown.values.clear();
                 } else {
                     let name = short(&program.var(*var).name);

@@ -15,6 +15,7 @@ typedef __PTRDIFF_TYPE__ ssize_t;
 void *malloc(size_t);
 void free(void *);
 void __VERIFIER_assume(int);
+#define __clobber_errno()
 ";
 
 /// Reads the format of `scanf` and stores inputs as long as others say that conversions succeed.
@@ -22,6 +23,8 @@ const SCAN: (&str, &str) = (
     "
 static int __cpa_scan(const char *at, __builtin_va_list list) {
   int done = 0, may_mismatch = 0;
+  while (*at == ' ' || (*at >= 9 && *at <= 13)) at++;
+  if (!*at) return 0;
   for (; *at; at++) {
     if (*at != '%' || *++at == '%') {
       if (*at != ' ' && (*at < 9 || *at > 13) && done == 0) may_mismatch = 1;

@@ -133,6 +133,7 @@ impl Tools {
         let model = if is_64 { "--64" } else { "--32" };
         command
             .args(["--preset", preset, "--exit-code-verdict", "--timelimit", "30s", "--cores", "1", model])
+            .arg("--no-malloc-may-fail")
             .arg(file);
         finish(command.stdout(Stdio::null()), LIMIT)?.0
     }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Functions of <string.h>, <strings.h> and <stdlib.h> on bytes and strings. Each definition stands between blank lines; the
-// front end takes those that a program calls without defining them.
+// Models of <string.h>. Comparisons return the difference of the first bytes that differ.
 
 void *memset(void *dst, int value, size_t count) {
   unsigned char *to = dst;
@@ -19,6 +18,16 @@ void *mempcpy(void *dst, const void *src, size_t count) {
   return (char *)memcpy(dst, src, count) + count;
 }
 
+void *memccpy(void *dst, const void *src, int last, size_t count) {
+  unsigned char *to = dst;
+  const unsigned char *from = src;
+  for (size_t i = 0; i < count; i++) {
+    to[i] = from[i];
+    if (from[i] == (unsigned char)last) return to + i + 1;
+  }
+  return 0;
+}
+
 void *memmove(void *dst, const void *src, size_t count) {
   unsigned char *to = dst;
   const unsigned char *from = src;
@@ -34,13 +43,9 @@ int memcmp(const void *left, const void *right, size_t count) {
   const unsigned char *a = left;
   const unsigned char *b = right;
   for (size_t i = 0; i < count; i++) {
-    if (a[i] != b[i]) return __ordering(a[i] < b[i]);
+    if (a[i] != b[i]) return a[i] - b[i];
   }
   return 0;
-}
-
-int bcmp(const void *left, const void *right, size_t count) {
-  return memcmp(left, right, count);
 }
 
 void *memchr(const void *bytes, int wanted, size_t count) {
@@ -51,12 +56,26 @@ void *memchr(const void *bytes, int wanted, size_t count) {
   return 0;
 }
 
-void bzero(void *dst, size_t count) {
-  memset(dst, 0, count);
+void *memrchr(const void *bytes, int wanted, size_t count) {
+  const unsigned char *at = bytes;
+  for (size_t i = count; i > 0; i--) {
+    if (at[i - 1] == (unsigned char)wanted) return (void *)(at + i - 1);
+  }
+  return 0;
 }
 
-void bcopy(const void *src, void *dst, size_t count) {
-  memmove(dst, src, count);
+void *rawmemchr(const void *bytes, int wanted) {
+  const unsigned char *at = bytes;
+  while (*at != (unsigned char)wanted) at++;
+  return (void *)at;
+}
+
+void *memmem(const void *bytes, size_t count, const void *part, size_t length) {
+  const char *at = bytes;
+  for (size_t i = 0; i + length <= count; i++) {
+    if (!memcmp(at + i, part, length)) return (void *)(at + i);
+  }
+  return 0;
 }
 
 size_t strlen(const char *text) {
@@ -74,24 +93,15 @@ size_t strnlen(const char *text, size_t limit) {
 int strcmp(const char *left, const char *right) {
   size_t i = 0;
   while (left[i] && left[i] == right[i]) i++;
-  if (left[i] == right[i]) return 0;
-  return __ordering((unsigned char)left[i] < (unsigned char)right[i]);
+  return (unsigned char)left[i] - (unsigned char)right[i];
 }
 
 int strncmp(const char *left, const char *right, size_t count) {
   for (size_t i = 0; i < count; i++) {
-    if (left[i] != right[i]) return __ordering((unsigned char)left[i] < (unsigned char)right[i]);
+    if (left[i] != right[i]) return (unsigned char)left[i] - (unsigned char)right[i];
     if (!left[i]) break;
   }
   return 0;
-}
-
-int strcasecmp(const char *left, const char *right) {
-  size_t i = 0;
-  while (left[i] && tolower((unsigned char)left[i]) == tolower((unsigned char)right[i])) i++;
-  int a = tolower((unsigned char)left[i]);
-  int b = tolower((unsigned char)right[i]);
-  return a == b ? 0 : __ordering(a < b);
 }
 
 char *strcpy(char *dst, const char *src) {
@@ -115,6 +125,24 @@ char *strncpy(char *dst, const char *src, size_t count) {
   return dst;
 }
 
+char *stpncpy(char *dst, const char *src, size_t count) {
+  size_t i = 0;
+  for (; i < count && src[i]; i++) dst[i] = src[i];
+  char *end = dst + i;
+  for (; i < count; i++) dst[i] = 0;
+  return end;
+}
+
+size_t strlcpy(char *dst, const char *src, size_t size) {
+  size_t length = strlen(src);
+  if (size) {
+    size_t count = length < size ? length : size - 1;
+    memcpy(dst, src, count);
+    dst[count] = 0;
+  }
+  return length;
+}
+
 char *strcat(char *dst, const char *src) {
   strcpy(dst + strlen(dst), src);
   return dst;
@@ -128,11 +156,22 @@ char *strncat(char *dst, const char *src, size_t count) {
   return dst;
 }
 
+size_t strlcat(char *dst, const char *src, size_t size) {
+  size_t before = strnlen(dst, size);
+  if (before == size) return size + strlen(src);
+  return before + strlcpy(dst + before, src, size - before);
+}
+
 char *strchr(const char *text, int wanted) {
   for (;; text++) {
     if (*text == (char)wanted) return (char *)text;
     if (!*text) return 0;
   }
+}
+
+char *strchrnul(const char *text, int wanted) {
+  while (*text && *text != (char)wanted) text++;
+  return (char *)text;
 }
 
 char *strrchr(const char *text, int wanted) {
@@ -141,14 +180,6 @@ char *strrchr(const char *text, int wanted) {
     if (*text == (char)wanted) found = (char *)text;
     if (!*text) return found;
   }
-}
-
-char *index(const char *text, int wanted) {
-  return strchr(text, wanted);
-}
-
-char *rindex(const char *text, int wanted) {
-  return strrchr(text, wanted);
 }
 
 size_t strspn(const char *text, const char *set) {
@@ -182,80 +213,49 @@ char *strdup(const char *text) {
   return copy ? memcpy(copy, text, size) : 0;
 }
 
-int atoi(const char *text) {
-  while (isspace((unsigned char)*text)) text++;
-  int negative = *text == '-';
-  if (*text == '-' || *text == '+') text++;
-  int value = 0;
-  for (; isdigit((unsigned char)*text); text++) value = 10 * value - (*text - '0');
-  return negative ? value : -value;
+char *strndup(const char *text, size_t limit) {
+  size_t length = strnlen(text, limit);
+  char *copy = malloc(length + 1);
+  if (!copy) return 0;
+  memcpy(copy, text, length);
+  copy[length] = 0;
+  return copy;
 }
 
-long atol(const char *text) { return strtol(text, 0, 10); }
-
-long long atoll(const char *text) { return strtoll(text, 0, 10); }
-
-long strtol(const char *text, char **end, int base) {
-  unsigned long most = ~0ul >> 1;
-  return __number(text, end, base, most, most + 1ull);
-}
-
-long long strtoll(const char *text, char **end, int base) {
-  unsigned long long most = ~0ull >> 1;
-  return __number(text, end, base, most, most + 1);
-}
-
-unsigned long strtoul(const char *text, char **end, int base) { return __number(text, end, base, ~0ul, ~0ul); }
-
-unsigned long long strtoull(const char *text, char **end, int base) { return __number(text, end, base, ~0ull, ~0ull); }
-
-// The number at the beginning of a text; `most` and `least` are the greatest amounts with and without a sign in front. Where
-// they are the same, the type has no negative numbers: what is too large is the greatest number, with a sign, too.
-static unsigned long long __number(const char *text, char **end, int base, unsigned long long most, unsigned long long least) {
-  const char *at = text;
-  while (isspace((unsigned char)*at)) at++;
-  _Bool negative = *at == '-';
-  if (*at == '-' || *at == '+') at++;
-  if (*at == '0' && (at[1] == 'x' || at[1] == 'X') && (base == 0 || base == 16) && __digit(at[2]) < 16) {
-    at += 2;
-    base = 16;
+char *strtok_r(char *text, const char *separators, char **rest) {
+  if (!text) text = *rest;
+  text += strspn(text, separators);
+  if (!*text) {
+    *rest = text;
+    return 0;
   }
-  if (base == 0) base = *at == '0' ? 8 : 10;
-  if (base < 2 || base > 36) return 0;
-  unsigned long long limit = negative ? least : most, value = 0;
-  _Bool found = 0, large = 0;
-  for (; __digit(*at) < base; at++) {
-    unsigned digit = __digit(*at);
-    found = 1;
-    if (value > limit / base || (value == limit / base && digit > limit % base)) large = 1;
-    else value = value * base + digit;
+  char *end = text + strcspn(text, separators);
+  *rest = end;
+  if (*end) {
+    *end = 0;
+    *rest = end + 1;
   }
-  if (end) *end = (char *)(found ? at : text);
-  if (large) return negative && most != least ? -limit : limit;
-  return negative ? -value : value;
+  return text;
 }
 
-static int __digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'z') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'Z') return c - 'A' + 10;
-  return 36;
+char *__strtok_r(char *text, const char *separators, char **rest) { return strtok_r(text, separators, rest); }
+
+char *strtok(char *text, const char *separators) {
+  static char *rest;
+  return strtok_r(text, separators, &rest);
 }
 
-// How a number is read is not followed.
-double strtod(const char *text, char **end) {
-  const char *at = text;
-  while (*at && __unmodelled_int()) at++;
-  if (end) *end = (char *)at;
-  return __unmodelled_double();
+char *strsep(char **text, const char *separators) {
+  char *start = *text;
+  if (!start) return 0;
+  char *end = start + strcspn(start, separators);
+  if (*end) {
+    *end = 0;
+    *text = end + 1;
+  } else {
+    *text = 0;
+  }
+  return start;
 }
 
-float strtof(const char *text, char **end) { return strtod(text, end); }
-
-double atof(const char *text) { return __unmodelled_double(); }
-
-// C leaves open which negative or positive number a comparison returns.
-static int __ordering(_Bool less) {
-  int result = __VERIFIER_nondet_int();
-  return less ? (result < 0 ? result : -1) : (result > 0 ? result : 1);
-}
+int strcoll(const char *left, const char *right) { return strcmp(left, right); }

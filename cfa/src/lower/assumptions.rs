@@ -16,6 +16,10 @@ pub(super) enum Assumption {
     EnumeratorIsInt,
     UndefinedWeak(String),
     ExternalDefinition(String),
+    /// One of [`crate::library::names::assumption`].
+    Library(&'static str),
+    NoModel(String),
+    GlibcResult(String),
 }
 
 impl fmt::Display for Assumption {
@@ -26,6 +30,15 @@ impl fmt::Display for Assumption {
                 "an enumeration constant that fits into int has type int even if others of its enumeration do not, \
                  as in gcc 12 and unlike C23 and gcc 14",
             ),
+            Self::Library(text) => f.write_str(text),
+            Self::NoModel(name) => write!(
+                f,
+                "'{name}' of the C library, which is not modelled, returns, changes only variables of the library, \
+                 and calls nothing of the program"
+            ),
+            Self::GlibcResult(name) => {
+                write!(f, "'{name}' returns the values that it has with GCC and glibc; C allows others")
+            }
             Self::UndefinedWeak(name) => {
                 write!(f, "no library defines the weak symbol '{name}', so its address is null")
             }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Calls: of functions with a body, of inputs and assumptions, of functions that end the execution.
+//! Function calls, direct and through pointers: dispatch to a body, a model, an input or an
+//! undefined function.
 
 use std::sync::Arc;
 
@@ -7,13 +8,13 @@ use crate::assertions::AssertionFunction;
 use crate::ast::{Expr, ExprRef, Range, Unary};
 use crate::ids::{ExprId, FuncId, NodeId, VarId};
 use crate::ir::{CmpOp, FloatTy, HavocOrigin, IntTy, Op};
-use crate::library;
+use crate::library::names::{self, is_side_effect_free};
+use crate::library::{self, Usage};
 use crate::program::UndefinedFunctions;
 use crate::types::{FunctionType, MachineModel, Type, int};
 
 use super::expr::opaque;
 use super::format::format_of;
-use super::math::{self, Math};
 use super::place::{Lvalue, Place, Slot};
 use super::unsequenced::{Begin, Between};
 use super::{Binding, Lower, Val};
@@ -36,76 +37,21 @@ pub(super) const ENDING: [&str; 14] = [
     "reach_error",
 ];
 
-/// Functions without a body that change nothing that a program without threads can see, but for `%n`; they return anything.
-const SILENT: [&str; 32] = [
-    "printf",
-    "fprintf",
-    "dprintf",
-    "vprintf",
-    "vfprintf",
-    "puts",
-    "fputs",
-    "putchar",
-    "fputc",
-    "putc",
-    "perror",
-    "fflush",
-    "wprintf",
-    "fwrite",
-    "write",
-    "fopen",
-    "fclose",
-    "feof",
-    "ferror",
-    "fseek",
-    "ftell",
-    "rewind",
-    "close",
-    "srand",
-    "srandom",
-    "clock",
-    "sleep",
-    "usleep",
-    "syslog",
-    "__builtin_prefetch",
-    "__VERIFIER_atomic_begin",
-    "__VERIFIER_atomic_end",
-];
-
-/// Functions of the standard library whose results are not followed, but are none that somebody may choose.
-const DETERMINED: [&str; 12] = [
-    "strcoll", "strxfrm", "wcslen", "wcscmp", "difftime", "drand48", "lrand48", "ilogb", "htonl", "htons", "ntohl",
-    "ntohs",
-];
-
-/// Functions that change what the program can see even without pointers to it, or are about how numbers are rounded; names
-/// that begin with two underscores belong to the compiler and are among them.
-pub(super) const KEEPERS: [&str; 19] = [
-    "malloc",
-    "calloc",
-    "realloc",
-    "alloca",
-    "aligned_alloc",
-    "memalign",
-    "valloc",
-    "sbrk",
-    "mmap",
-    "free",
-    "fork",
-    "vfork",
-    "setjmp",
-    "_setjmp",
-    "sigsetjmp",
-    "longjmp",
-    "fesetround",
-    "fegetround",
-    "fetestexcept",
-];
-
-/// Whether a function without a body changes nothing that a program can see.
-pub(crate) fn is_silent(name: &str) -> bool {
-    SILENT.contains(&name) || SILENT.contains(&library::plain_name(name))
+/// A call whose callee is known.
+#[derive(Clone, Copy)]
+pub(super) struct Call<'c, 'a> {
+    pub(super) name: &'c str,
+    /// The declaration of the callee, unless it is implicit.
+    pub(super) func: Option<FuncId>,
+    pub(super) args: &'a [ExprRef],
+    /// In a call through a pointer, the values of `args`: they are evaluated before the dispatch.
+    pub(super) evaluated: Option<&'c [Val]>,
+    pub(super) usage: Usage,
+    pub(super) range: Range,
 }
+
+/// The suffix of the message for an unsupported call of the C library.
+pub(crate) const NO_MODEL: &str = " of the C library, which is not modelled";
 
 /// The end of what is said of a call of a function that nobody knows.
 pub(crate) const NO_BODY: &str = ", which has no body";
@@ -115,6 +61,7 @@ const NO_FUNCTION: &str = "call through a pointer to no function of its type";
 
 impl<'a> Lower<'a> {
     pub(super) fn call(&mut self, callee: ExprRef, args: &'a [ExprRef], range: Range) -> Val {
+        let usage = self.libc.usages[self.file][callee.0 as usize];
         // `(*f)(x)` and `(&f)(x)` are `f(x)` for the name of a function.
         let mut direct = callee;
         while let Expr::Unary(Unary::Deref | Unary::AddrOf, inner) = self.ast().expr(direct) {
@@ -134,20 +81,17 @@ impl<'a> Lower<'a> {
                 return self.refused(format!("call of {why}"), range);
             }
             self.note_reference(name, range);
+            let call = |func| Call { name, func, args, evaluated: None, usage, range };
             match func {
-                Some((Some(func), _)) => return self.call_body(func, args, range),
-                Some((None, func)) => {
-                    let value = self.call_external(name, func, args, range);
-                    self.errno_may_change(name, range);
-                    return value;
-                }
+                Some((Some(func), _)) => return self.call_body(func, &call(Some(func))),
+                Some((None, func)) => return self.call_external(&call(func)),
                 None => {}
             }
         }
         let begin = self.begin();
         match self.value(callee) {
             Val::Int(pointer, Type::Pointer(inner)) => match &*inner {
-                Type::Function(ty) => self.call_pointer(begin, pointer, ty, args, range),
+                Type::Function(ty) => self.call_pointer(begin, pointer, ty, args, usage, range),
                 _ => self.refused("call of something that is no function".into(), range),
             },
             _ => {
@@ -165,6 +109,7 @@ impl<'a> Lower<'a> {
         pointer: ExprId,
         ty: &FunctionType,
         args: &'a [ExprRef],
+        usage: Usage,
         range: Range,
     ) -> Val {
         let pointer = match self.exprs.as_const(pointer) {
@@ -191,10 +136,15 @@ impl<'a> Lower<'a> {
             }
             let addr = self.function_address(func);
             let cond = self.exprs.cmp(CmpOp::Eq, pointer, addr);
+            if self.exprs.as_const(cond) == Some(0) {
+                continue;
+            }
             let (yes, no) = (self.fresh(), self.fresh());
             self.assume(cond, yes, no, range);
             self.cur = yes;
-            let value = self.call_function(func, values.clone(), range);
+            let name = self.funcs[at].name.clone();
+            let call = Call { name: &name, func: Some(func), args, evaluated: Some(&values), usage, range };
+            let value = self.call_candidate(func, &call);
             match (value, &result) {
                 (Val::Aggregate(from, _), Some(place)) => self.copy(place, &from, &ty.ret, range),
                 (value @ Val::Int(..), Some(place)) => {
@@ -232,20 +182,17 @@ impl<'a> Lower<'a> {
             && (ty.ret == Type::Void || alike(&ty.ret, &signature.ret))
     }
 
-    /// A call of a known function with evaluated arguments.
-    fn call_function(&mut self, func: FuncId, values: Vec<Val>, range: Range) -> Val {
+    /// One branch of a call through a pointer.
+    fn call_candidate(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Val {
+        let Call { name, range, .. } = *call;
         if self.funcs[func.index()].body.is_some() {
-            return self.call_values(func, values, range);
+            return self.call_body(func, call);
         }
-        let name = self.funcs[func.index()].name.clone();
-        if let Some(value) = self.assertion(&name, Some(func), &values, range) {
-            return value;
+        let asserts = AssertionFunction::called(name, call.args.len()).is_some();
+        if asserts || self.links.is_ending(name) || names::is_function(name) || name == super::globals::ERRNO_LOCATION {
+            return self.call_external(call);
         }
-        self.call_site(&name, range);
-        if self.links.is_ending(&name) {
-            self.cur = self.fresh();
-            return Val::Void;
-        }
+        self.call_site(name, range);
         self.unsupported(format!("call of '{name}'{NO_BODY}"), range);
         Val::Void
     }
@@ -276,6 +223,18 @@ impl<'a> Lower<'a> {
         values
     }
 
+    /// The arguments of a call, converted to the types of `params`.
+    pub(super) fn values(&mut self, call: &Call<'_, 'a>, params: &[Type]) -> Vec<Val> {
+        let Some(evaluated) = call.evaluated else { return self.arguments(call.args, params, call.range) };
+        let mut values = evaluated.to_vec();
+        for (value, ty) in values.iter_mut().zip(params) {
+            if ty.storage(self.machine).is_some() {
+                *value = self.convert(value.clone(), ty, call.range);
+            }
+        }
+        values
+    }
+
     /// The node where a call happens next.
     pub(super) fn call_site(&mut self, name: &str, range: Range) -> NodeId {
         let node = self.graph.node(self.cx.func, true);
@@ -285,24 +244,13 @@ impl<'a> Lower<'a> {
         node
     }
 
-    fn call_body(&mut self, func: FuncId, args: &'a [ExprRef], range: Range) -> Val {
-        if let Some(value) = self.sorting(func, args, range).or_else(|| self.printing(func, args, range)) {
-            return value;
+    fn call_body(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Val {
+        if self.funcs[func.index()].span.file as usize >= self.library {
+            return self.call_model(func, call);
         }
         let params = self.signatures[func.index()].params.clone();
-        let values = self.arguments(args, &params, range);
-        let name = self.funcs[func.index()].name.clone();
-        // On some systems the format is another argument; it is the last one that has a name.
-        let format = format_of(&name).and_then(|_| params.len().checked_sub(1));
-        let counts = format.is_some_and(|at| self.may_count(at, args, &values));
-        if self.funcs[func.index()].span.file as usize >= self.library && counts {
-            return self.refused(format!("call of '{name}' with a format that may store numbers"), range);
-        }
-        let value = self.call_values(func, values, range);
-        if self.library_function(&name) == Some(func) {
-            self.errno_may_change(&name, range);
-        }
-        value
+        let values = self.values(call, &params);
+        self.call_values(func, values, call.range)
     }
 
     pub(super) fn call_values(&mut self, func: FuncId, values: Vec<Val>, range: Range) -> Val {
@@ -348,7 +296,9 @@ impl<'a> Lower<'a> {
         }
     }
 
-    fn call_external(&mut self, name: &str, func: Option<FuncId>, args: &'a [ExprRef], range: Range) -> Val {
+    /// A call of a function without a body.
+    pub(super) fn call_external(&mut self, call: &Call<'_, 'a>) -> Val {
+        let Call { name, func, args, range, .. } = *call;
         if matches!(name, "__builtin_expect" | "__builtin_expect_with_probability") && !args.is_empty() {
             let values = self.arguments(args, &[], range);
             // The parameter and the result have type `long`.
@@ -371,52 +321,23 @@ impl<'a> Lower<'a> {
         if let Some(value) = self.overflow(name, args, range).or_else(|| self.atomic(name, args, range)) {
             return value;
         }
-        let found = self.allocation(name, func, args, range);
-        if let Some(value) = found.or_else(|| self.division(name, func, args, range)) {
+        if let Some(value) = self.lowered_model(call) {
             return value;
-        }
-        if let Some(math) = math::known(name, args.len())
-            && self.is_declared_as(name, math, func)
-        {
-            let params = func.map(|func| self.signatures[func.index()].params.clone()).unwrap_or_default();
-            let values = self.arguments(args, &params, range);
-            self.call_site(name, range);
-            return match self.math(name, math, values, args, range) {
-                Some(value) => value,
-                None => self.refused(format!("call of '{name}' for a long double value"), range),
-            };
-        }
-        if self.file >= self.library
-            && let Some(ty) = name.strip_prefix("__unmodelled_").and_then(|suffix| nondet_type(suffix, self.machine))
-        {
-            if ty == Type::Bool {
-                return self.choice_of_sorting(range);
-            }
-            let function = self.cx.name.clone();
-            return self.unmodelled(library::called_name(&function), &ty, range);
         }
         let nondet = name.strip_prefix("__VERIFIER_nondet_").or_else(|| name.strip_prefix("nondet_"));
         let asserts = AssertionFunction::called(name, args.len()).is_some();
-        if nondet.is_some() || asserts || self.links.is_ending(name) || is_silent(name) {
-            return self.call_without_values(name, nondet, func, args, range);
+        let ends = self.links.is_ending(name) && !names::has_global_effects(name);
+        if nondet.is_some() || asserts || ends || is_side_effect_free(name) {
+            return self.call_without_values(call, nondet);
         }
-        if let Some(value) = self.scanning(name, args, range) {
-            return value;
-        }
-        let values = self.arguments(args, &[], range);
+        let values = self.values(call, &[]);
         self.call_site(name, range);
-        self.undefined(name, func, args, &values, range)
+        self.undefined(call, &values)
     }
 
     /// A call of a function that does not look at its arguments.
-    fn call_without_values(
-        &mut self,
-        name: &str,
-        nondet: Option<&str>,
-        func: Option<FuncId>,
-        args: &'a [ExprRef],
-        range: Range,
-    ) -> Val {
+    fn call_without_values(&mut self, call: &Call<'_, 'a>, nondet: Option<&str>) -> Val {
+        let Call { name, func, args, range, .. } = *call;
         // Texts need not be in memory.
         let is_text = |arg: &ExprRef| match self.ast().expr(*arg) {
             Expr::Str(_) => true,
@@ -425,15 +346,13 @@ impl<'a> Lower<'a> {
         };
         let texts: Vec<bool> = args.iter().map(is_text).collect();
         let has_condition = AssertionFunction::named(name) == Some(AssertionFunction::Conditional);
-        let values = self.arguments_but(args, range, |at| texts[at] && !(has_condition && at == 0));
+        let values = self.values_except(call, |at| texts[at] && !(has_condition && at == 0));
         if let Some(value) = self.assertion(name, func, &values, range) {
             return value;
         }
-        if name == "exit" {
-            self.run_exit_handlers(range);
-        }
         self.call_site(name, range);
         if self.links.is_ending(name) {
+            self.run_exit_handlers(name, range);
             self.cur = self.fresh();
             return match func.map(|func| self.signatures[func.index()].ret.clone()) {
                 Some(ty) if ty.storage(self.machine).is_some() => self.constant(0, ty),
@@ -451,16 +370,15 @@ impl<'a> Lower<'a> {
             }
             return self.nondet(name, suffix, func, range);
         }
-        self.undefined(name, func, args, &values, range)
+        self.undefined(call, &values)
     }
 
-    /// Evaluates arguments from left to right but for those at some positions.
-    pub(super) fn arguments_but(
-        &mut self,
-        args: &'a [ExprRef],
-        range: Range,
-        without: impl Fn(usize) -> bool,
-    ) -> Vec<Val> {
+    /// The arguments of a call; those at the positions `without` need not be evaluated.
+    pub(super) fn values_except(&mut self, call: &Call<'_, 'a>, without: impl Fn(usize) -> bool) -> Vec<Val> {
+        let Call { args, evaluated, range, .. } = *call;
+        if let Some(values) = evaluated {
+            return values.to_vec();
+        }
         let begin = self.begin();
         let mut values = Vec::new();
         for (at, arg) in args.iter().enumerate() {
@@ -470,29 +388,25 @@ impl<'a> Lower<'a> {
         values
     }
 
-    /// A call of a function whose body nobody knows.
-    fn undefined(
-        &mut self,
-        name: &str,
-        func: Option<FuncId>,
-        args: &'a [ExprRef],
-        values: &[Val],
-        range: Range,
-    ) -> Val {
+    /// A call of a function that has neither a body nor a model. Its result is an input, unless it
+    /// belongs to the C library.
+    fn undefined(&mut self, call: &Call<'_, 'a>, values: &[Val]) -> Val {
+        let Call { name, func, args, range, .. } = *call;
+        let in_library = names::is_function(name);
         let ret = func.map_or(Type::INT, |func| self.signatures[func.index()].ret.clone());
         let list = values.last().and_then(|value| match value {
-            Val::Int(list, Type::VaList) if is_silent(name) && format_of(name).is_some() => Some(*list),
+            Val::Int(list, Type::VaList) if is_side_effect_free(name) && format_of(name).is_some() => Some(*list),
             _ => None,
         });
-        let harmless =
-            list.is_some() || (is_silent(name) && !format_of(name).is_some_and(|at| self.may_count(at, args, values)));
+        let harmless = list.is_some()
+            || (is_side_effect_free(name) && !format_of(name).is_some_and(|at| self.may_count(at, args, values)));
         if let Some(list) = list {
             self.printed_list(name, list, range);
         }
         self.forget_lists(values, range);
         let mut may_write = args.iter().zip(values).any(|(arg, value)| self.may_be_written(*arg, value));
         may_write |= args.iter().any(|arg| self.is_address(*arg));
-        may_write |= name.starts_with("__") || KEEPERS.contains(&name);
+        may_write |= name.starts_with("__") || names::has_global_effects(name);
         let meaning = if harmless { UndefinedFunctions::Skip } else { self.undefined_functions };
         let supported = match meaning {
             UndefinedFunctions::Error => false,
@@ -500,9 +414,12 @@ impl<'a> Lower<'a> {
             UndefinedFunctions::Skip => true,
         };
         if !supported {
-            self.unsupported(format!("call of '{name}'{NO_BODY}"), range);
+            self.unsupported(format!("call of '{name}'{}", if in_library { NO_MODEL } else { NO_BODY }), range);
+        } else if in_library {
+            self.unmodelled_effects(name, harmless, range);
         } else if !harmless {
             self.undefined.insert(name.to_owned());
+            self.clobber_errno(range);
         }
         if ret == Type::Void {
             return Val::Void;
@@ -510,7 +427,7 @@ impl<'a> Lower<'a> {
         if ret.storage(self.machine).is_none() {
             return opaque(ret);
         }
-        if supported && !harmless && DETERMINED.contains(&name) {
+        if supported && in_library {
             return self.unmodelled(name, &ret, range);
         }
         let var = self.typed_temporary(&ret);
@@ -542,16 +459,6 @@ impl<'a> Lower<'a> {
             Val::Int(..) | Val::Void => false,
             Val::Aggregate(..) => true,
             Val::Opaque(ty, _) => !ty.is_float(),
-        }
-    }
-
-    /// Whether a function of the program can be the one of the library that has its name.
-    fn is_declared_as(&self, name: &str, math: Math, func: Option<FuncId>) -> bool {
-        let number = matches!(math, Math::Number(..) | Math::Constant(..) | Math::Inexact(_));
-        match func {
-            Some(func) => self.signatures[func.index()].ret.is_float() == number,
-            // Without a declaration it returns `int`, unless the compiler knows it.
-            None => name.starts_with("__builtin_") || !number,
         }
     }
 

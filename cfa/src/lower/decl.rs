@@ -79,14 +79,7 @@ impl<'a> Lower<'a> {
             Binding::Place(place, ty) => (place.clone(), ty.clone()),
             _ => return,
         };
-        let key = match &place {
-            Place::Vars(slots, _) => match slots.first() {
-                Some(slot) => self.exprs.var(slot.var, self.vars[slot.var.index()].ty),
-                None => return,
-            },
-            Place::Memory(addr) => *addr,
-            Place::Nowhere(_) => return,
-        };
+        let Some(key) = self.init_key(&place) else { return };
         let rank = match init {
             None if is_extern => Rank::Declared,
             None => Rank::Tentative,
@@ -118,7 +111,16 @@ impl<'a> Lower<'a> {
         }
     }
 
-    fn static_zero(&mut self, place: &Place, ty: &Type, range: Range) {
+    /// The key of an object with static storage in `init_of`.
+    pub(super) fn init_key(&mut self, place: &Place) -> Option<ExprId> {
+        match place {
+            Place::Vars(slots, _) => slots.first().map(|slot| self.exprs.var(slot.var, self.vars[slot.var.index()].ty)),
+            Place::Memory(addr) => Some(*addr),
+            Place::Nowhere(_) => None,
+        }
+    }
+
+    pub(super) fn static_zero(&mut self, place: &Place, ty: &Type, range: Range) {
         match place {
             Place::Vars(slots, _) => {
                 for slot in slots.iter() {
@@ -138,7 +140,7 @@ impl<'a> Lower<'a> {
     }
 
     /// The operations of an initialisation that takes place before the program starts.
-    fn captured(&mut self, run: impl FnOnce(&mut Self)) -> Vec<Op> {
+    pub(super) fn captured(&mut self, run: impl FnOnce(&mut Self)) -> Vec<Op> {
         let before = self.cur;
         let start = self.fresh();
         let mark = self.graph.edges.len();

@@ -9,7 +9,7 @@ use crate::types::MachineModel;
 use crate::{library, literals};
 
 /// Functions that read a format, and which argument it is.
-const FORMATTED: [(&str, usize); 10] = [
+const FORMATTED: [(&str, usize); 16] = [
     ("printf", 0),
     ("fprintf", 1),
     ("dprintf", 1),
@@ -17,6 +17,12 @@ const FORMATTED: [(&str, usize); 10] = [
     ("vfprintf", 1),
     ("wprintf", 0),
     ("syslog", 1),
+    ("warn", 0),
+    ("warnx", 0),
+    ("err", 1),
+    ("errx", 1),
+    ("error", 2),
+    ("error_at_line", 4),
     ("sprintf", 1),
     ("snprintf", 2),
     ("swprintf", 2),
@@ -73,13 +79,23 @@ impl Lower<'_> {
     /// Whether a function that gets its format at some place may store a number of characters: the format has `%n`, or it is
     /// not known and an argument behind it is a pointer.
     pub(super) fn may_count(&self, at: usize, args: &[ExprRef], values: &[Val]) -> bool {
-        match args.get(at).map(|arg| self.ast().expr(*arg)) {
-            None => false,
-            // Between the two there can be flags, a width and a length; zeros are the upper halves of wide characters.
-            Some(Expr::Str(text)) => text.replace("\\000", "").replace("%%", "").split('%').skip(1).any(|rest| {
-                rest.trim_start_matches(|c: char| c.is_ascii_digit() || "-+ #'*$.hlqjztL".contains(c)).starts_with('n')
-            }),
-            Some(_) => args.iter().zip(values).skip(at + 1).any(|(arg, value)| self.may_be_written(*arg, value)),
+        let Some(format) = args.get(at) else { return false };
+        if let Expr::Str(literal) = self.ast().expr(*format)
+            && let Some((units, _)) = literals::string(literal)
+        {
+            // Zeros are the upper halves of wide characters that are spelled as bytes.
+            let text: String = units.into_iter().filter(|unit| *unit != 0).map(|unit| char::from(unit as u8)).collect();
+            let mut rest = text.as_str();
+            while let Some((_, specification)) = rest.split_once('%') {
+                let is_modifier = |c: char| c.is_ascii_digit() || "-+ #'I*$.hlqjzZtL".contains(c);
+                let mut conversion = specification.trim_start_matches(is_modifier).chars();
+                if conversion.next() == Some('n') {
+                    return true;
+                }
+                rest = conversion.as_str();
+            }
+            return false;
         }
+        args.iter().zip(values).skip(at + 1).any(|(arg, value)| self.may_be_written(*arg, value))
     }
 }

@@ -5,11 +5,14 @@
 //! many bytes `realloc` copies.
 
 use crate::ast::{Ast, Expr, ExprRef, Range};
-use crate::ids::{ExprId, FuncId, RegionId};
+use crate::ids::{ExprId, RegionId};
 use crate::ir::{AllocKind, BinOp, CmpOp, Op};
 use crate::layout::size_align;
+use crate::library::{Choice, plain_name};
+use crate::program::Allocation;
 use crate::types::Type;
 
+use super::call::Call;
 use super::place::Place;
 use super::{Lower, Val};
 
@@ -17,59 +20,116 @@ use super::{Lower, Val};
 /// aligned for everything.
 const HEADER: i128 = 16;
 
-/// Whether a program calls `realloc`.
+const ENOMEM: i128 = 12;
+
+/// The modelled functions and the number of their arguments.
+pub(super) const FUNCTIONS: [(&str, usize); 7] =
+    [("malloc", 1), ("calloc", 2), ("realloc", 2), ("aligned_alloc", 2), ("memalign", 2), ("alloca", 1), ("free", 1)];
+
+/// Whether a program may call `realloc`.
 pub(super) fn reallocates(asts: &[Ast<'_>]) -> bool {
-    asts.iter().flat_map(Ast::calls_by_name).any(|(name, _)| name == "realloc")
+    let mut exprs = asts.iter().flat_map(|ast| &ast.exprs);
+    exprs.any(|(expr, _)| matches!(expr, Expr::Ident("realloc" | "__builtin_realloc")))
 }
 
 impl<'a> Lower<'a> {
-    /// A call of `malloc`, which never fails here, of one of its relatives, or of `free`; none for other functions.
-    pub(super) fn allocation(
-        &mut self,
-        name: &str,
-        func: Option<FuncId>,
-        args: &'a [ExprRef],
-        range: Range,
-    ) -> Option<Val> {
-        let kind = match (name, args.len()) {
-            ("malloc" | "__builtin_malloc", 1) | ("calloc" | "__builtin_calloc", 2) | ("realloc", 2) => AllocKind::Heap,
-            ("aligned_alloc" | "memalign", 2) => AllocKind::Heap,
-            ("alloca" | "__builtin_alloca", 1) => AllocKind::Stack,
-            ("free" | "__builtin_free" | "cfree", 1) => {
-                let pointer = Type::Pointer(Type::Void.into());
-                let values = self.arguments(args, std::slice::from_ref(&pointer), range);
-                self.call_site(name, range);
-                let value = values.into_iter().next().expect("there is an argument");
-                let addr = self.convert_int(value, &pointer, range);
-                self.release(addr, range);
-                return Some(Val::Void);
-            }
-            _ => return None,
-        };
+    /// Lowers a call of one of [`FUNCTIONS`]; `None` for other functions.
+    pub(super) fn allocation(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        let Call { func, args, range, .. } = *call;
+        let name = plain_name(call.name);
+        if !FUNCTIONS.contains(&(name, args.len())) {
+            return None;
+        }
         let size_type = Type::Int(self.machine.size_type());
         let pointer = Type::Pointer(Type::Void.into());
-        let first = if name == "realloc" { pointer.clone() } else { size_type.clone() };
-        let params = [first.clone(), size_type.clone()];
-        let values = self.arguments(args, &params, range);
-        self.call_site(name, range);
-        let mut exprs = Vec::new();
-        for (value, ty) in values.into_iter().zip(&params) {
-            exprs.push(self.convert_int(value, ty, range));
-        }
-        let addr = match (name, exprs.as_slice()) {
-            ("calloc" | "__builtin_calloc", [count, size]) => {
-                let size = self.exprs.binary(BinOp::Mul, *count, *size);
-                let size = self.bounded(size, range);
-                self.fresh_object(size, kind, true, range)
+        let first = if matches!(name, "realloc" | "free") { &pointer } else { &size_type };
+        let params = [first.clone(), size_type];
+        let values = self.values(call, &params);
+        self.call_site(call.name, range);
+        let exprs: Vec<ExprId> =
+            values.into_iter().zip(&params).map(|(value, ty)| self.convert_int(value, ty, range)).collect();
+        let (first, size) = (exprs[0], exprs[exprs.len() - 1]);
+        let addr = match name {
+            "free" => {
+                self.release(first, range);
+                return Some(Val::Void);
             }
-            ("realloc", [old, size]) => {
+            "alloca" => self.fresh_object(size, AllocKind::Stack, false, range),
+            "calloc" => self.fallible(Some(first), size, range, |lower| {
+                let size = lower.exprs.binary(BinOp::Mul, first, size);
+                let size = lower.bounded(size, range);
+                lower.fresh_object(size, AllocKind::Heap, true, range)
+            }),
+            "realloc" => {
                 let of = self.element_type(args[0]);
-                self.reallocation(*old, *size, &of, range)
+                // glibc frees an object that is resized to 0 bytes.
+                let is_empty = self.exprs.not(size);
+                let frees = self.exprs.and(is_empty, first);
+                let resize = |lower: &mut Self| lower.reallocation(first, size, &of, range);
+                let free = |lower: &mut Self| lower.release(first, range);
+                self.null_if(frees, range, free, |lower| lower.fallible(None, size, range, resize))
             }
-            (_, exprs) => self.fresh_object(*exprs.last()?, kind, false, range),
+            _ => self.fallible(None, size, range, |lower| lower.fresh_object(size, AllocKind::Heap, false, range)),
         };
         let ty = func.map(|func| self.signatures[func.index()].ret.clone());
         Some(Val::Int(addr, ty.filter(|ty| matches!(ty, Type::Pointer(_))).unwrap_or(pointer)))
+    }
+
+    /// The result of `allocate`, or null if a request for `count` times `size` bytes fails.
+    fn fallible(
+        &mut self,
+        count: Option<ExprId>,
+        size: ExprId,
+        range: Range,
+        allocate: impl FnOnce(&mut Self) -> ExprId,
+    ) -> ExprId {
+        // Even a successful allocation may have made a system call that failed.
+        self.clobber_errno(range);
+        let fails = match self.libc.allocation {
+            Allocation::NeverFails => return allocate(self),
+            Allocation::FailsIfTooLarge => self.is_too_large(count, size),
+            Allocation::MayFail => {
+                let exhausted = self.choose(Choice::AllocationFailure, range);
+                let (exhausted, too_large) = (self.condition(exhausted, range), self.is_too_large(count, size));
+                self.exprs.or(exhausted, too_large)
+            }
+        };
+        let code = self.constant(ENOMEM, Type::INT);
+        self.null_if(fails, range, |lower| lower.set_errno(code, range), allocate)
+    }
+
+    /// Whether the mathematical product of `count` and `size` exceeds `PTRDIFF_MAX`.
+    fn is_too_large(&mut self, count: Option<ExprId>, size: ExprId) -> ExprId {
+        let ty = self.machine.size_type();
+        let [one, most] = [1, ty.max() >> 1].map(|value| self.exprs.constant(ty, value));
+        let count = count.unwrap_or(one);
+        // A division by a constant is folded.
+        let (factor, divisor) = if self.exprs.as_const(count).is_some() { (size, count) } else { (count, size) };
+        let non_zero = self.exprs.truth(divisor);
+        let divisor = self.exprs.ite(non_zero, divisor, one);
+        let limit = self.exprs.binary(BinOp::Div, most, divisor);
+        let exceeds = self.exprs.cmp(CmpOp::Lt, limit, factor);
+        self.exprs.and(non_zero, exceeds)
+    }
+
+    /// Lowers `cond ? (effect, NULL) : otherwise`.
+    fn null_if(
+        &mut self,
+        cond: ExprId,
+        range: Range,
+        effect: impl FnOnce(&mut Self),
+        otherwise: impl FnOnce(&mut Self) -> ExprId,
+    ) -> ExprId {
+        if self.exprs.as_const(cond) == Some(0) {
+            return otherwise(self);
+        }
+        let (yes, no) = (self.fresh(), self.fresh());
+        self.assume(cond, yes, no, range);
+        self.cur = yes;
+        effect(self);
+        let null = (std::mem::replace(&mut self.cur, no), self.exprs.constant(self.machine.size_type(), 0));
+        let addr = otherwise(self);
+        self.join(null, (self.cur, addr), &Type::Pointer(Type::Void.into()), range)
     }
 
     /// A pointer to a new object.

@@ -9,7 +9,7 @@ use crate::links::Link;
 use crate::symbols::Symbols;
 
 use super::assumptions::Assumption;
-use super::call::{ENDING, KEEPERS, is_silent};
+use super::call::ENDING;
 use super::place::Place;
 use super::{Binding, Lower};
 
@@ -88,6 +88,5 @@ impl Lower<'_> {
 
 /// Whether a name is reserved for the implementation or known as that of a library function.
 fn may_be_in_libc(name: &str) -> bool {
-    let known = ENDING.contains(&name) || KEEPERS.contains(&name) || is_silent(name) || library::has_model(name);
-    known || name.starts_with('_') || name.starts_with("pthread_")
+    ENDING.contains(&name) || library::names::is_function(name) || name.starts_with('_')
 }

@@ -2,17 +2,19 @@
 //! The functions of `<math.h>`, C11 7.12 and F.10, and the compiler's own ones: those with an exact result become
 //! expressions, the others give any value, which a counterexample must not depend on.
 //!
-//! The rounding mode is to nearest. Functions that raise exceptions or set `errno` do nothing else here.
+//! The rounding mode is to nearest. Floating-point exceptions are not modelled.
 
 use crate::ast::{Binary, Expr, ExprRef, Range};
-use crate::ids::ExprId;
-use crate::ir::{BinOp, CmpOp, FloatFn, FloatOp, FloatTy, HavocOrigin, IntTy, Op};
+use crate::ids::{ExprId, FuncId};
+use crate::ir::{BinOp, CmpOp, FloatFn, FloatOp, FloatTy, IntTy};
+use crate::library::Usage;
 use crate::types::{Type, int};
 
+use super::call::Call;
 use super::{Lower, Val};
 
 /// Functions whose results are rounded in a way that C leaves open.
-const INEXACT: [&str; 37] = [
+const INEXACT: [&str; 35] = [
     "sin",
     "cos",
     "tan",
@@ -40,13 +42,11 @@ const INEXACT: [&str; 37] = [
     "erf",
     "erfc",
     "tgamma",
-    "fmod",
     "remainder",
     "ldexp",
     "scalbn",
     "nextafter",
     "fma",
-    "lgamma",
     "scalbln",
     "drem",
     "exp10",
@@ -54,7 +54,7 @@ const INEXACT: [&str; 37] = [
 
 /// What a call of a function of the library or the compiler means.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Math {
+enum Math {
     /// A number from numbers of the same format: the function without suffix, and the format.
     Number(&'static str, FloatTy),
     /// A constant.
@@ -68,7 +68,7 @@ pub(super) enum Math {
 }
 
 /// The functions of one format and the number of their arguments.
-const EXACT: [(&str, usize); 14] = [
+const EXACT: [(&str, usize); 13] = [
     ("fabs", 1),
     ("sqrt", 1),
     ("floor", 1),
@@ -82,18 +82,15 @@ const EXACT: [(&str, usize); 14] = [
     ("fmin", 2),
     ("fmax", 2),
     ("fdim", 2),
-    ("chgsign", 1),
 ];
 
-const PREDICATES: [(&str, usize); 17] = [
+const PREDICATES: [(&str, usize); 15] = [
     ("isnan", 1),
     ("isinf", 1),
     ("isinf_sign", 1),
     ("isfinite", 1),
     ("finite", 1),
     ("isnormal", 1),
-    ("issubnormal", 1),
-    ("iszero", 1),
     ("signbit", 1),
     ("fpclassify", 1),
     ("fpclassify", 6),
@@ -105,30 +102,40 @@ const PREDICATES: [(&str, usize); 17] = [
     ("isunordered", 2),
 ];
 
+/// The functions that round to an integer type, with the fields of [`Math::ToInteger`].
+const TO_INTEGER: [(&str, FloatFn, u32); 4] = [
+    ("lround", FloatFn::Round, 0),
+    ("llround", FloatFn::Round, 64),
+    ("lrint", FloatFn::RoundEven, 0),
+    ("llrint", FloatFn::RoundEven, 64),
+];
+
+/// The constants and the number of their arguments.
+const CONSTANTS: [(&str, usize); 4] = [("nan", 1), ("nans", 1), ("inf", 0), ("huge_val", 0)];
+
+/// The names of the modelled functions, without the prefix `__builtin_`.
+pub(super) fn functions() -> impl Iterator<Item = String> {
+    let stems = EXACT.into_iter().chain(CONSTANTS).map(|(name, _)| name);
+    let stems = stems.chain(INEXACT).chain(TO_INTEGER.map(|(name, ..)| name));
+    stems.flat_map(|stem| [stem.to_owned(), format!("{stem}f")]).chain(PREDICATES.map(|(name, _)| name.to_owned()))
+}
+
 /// The meaning of a function without body, by its name and the number of its arguments.
-pub(super) fn known(name: &str, args: usize) -> Option<Math> {
+fn known(name: &str, args: usize) -> Option<Math> {
     let plain = name.strip_prefix("__builtin_").or_else(|| name.strip_prefix("__")).unwrap_or(name);
     let formats = [(plain, FloatTy::F64), (plain.strip_suffix('f').unwrap_or(""), FloatTy::F32)];
     for (stem, format) in formats {
         if let Some((exact, _)) = EXACT.iter().find(|(exact, count)| *exact == stem && *count == args) {
             return Some(Math::Number(exact, format));
         }
-        let constants = [("nan", 1), ("nans", 1), ("inf", 0), ("huge_val", 0)];
         let is_constant = |(constant, count): &&(&str, usize)| *constant == stem && *count == args;
         // C has no functions `inf` and `huge_val`.
-        if let Some((constant, _)) = constants.iter().find(is_constant)
+        if let Some((constant, _)) = CONSTANTS.iter().find(is_constant)
             && (stem == "nan" || plain != name)
         {
             return Some(Math::Constant(constant, format));
         }
-        let to_integer = match stem {
-            "lround" => Some((FloatFn::Round, 0)),
-            "llround" => Some((FloatFn::Round, 64)),
-            "lrint" => Some((FloatFn::RoundEven, 0)),
-            "llrint" => Some((FloatFn::RoundEven, 64)),
-            _ => None,
-        };
-        if let (Some((function, bits)), 1) = (to_integer, args) {
+        if let (Some((_, function, bits)), 1) = (TO_INTEGER.into_iter().find(|(known, ..)| *known == stem), args) {
             return Some(Math::ToInteger(function, format, bits));
         }
         if INEXACT.contains(&stem) {
@@ -137,7 +144,7 @@ pub(super) fn known(name: &str, args: usize) -> Option<Math> {
         // `__isnanf` and `__finitef` of older libraries, `__builtin_isnan`, and macros that were not expanded.
         if let Some((predicate, _)) = PREDICATES.iter().find(|(p, count)| *p == stem && *count == args) {
             // As a function of glibc it says which infinity it is.
-            let signed = *predicate == "isinf" && name.starts_with("__isinf");
+            let signed = *predicate == "isinf" && !name.starts_with("__builtin_");
             return Some(Math::Predicate(if signed { "isinf_sign" } else { predicate }));
         }
     }
@@ -145,8 +152,55 @@ pub(super) fn known(name: &str, args: usize) -> Option<Math> {
 }
 
 impl<'a> Lower<'a> {
+    /// Lowers a call of a mathematical function; `None` for other functions.
+    pub(super) fn math(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        let Call { name, func, args, usage, range, .. } = *call;
+        let math = known(name, args.len()).filter(|math| self.is_declared_as(name, *math, func))?;
+        let params = func.map(|func| self.signatures[func.index()].params.clone()).unwrap_or_default();
+        let values = self.values(call, &params);
+        self.call_site(name, range);
+        self.math_errors(math, &values, range);
+        let is_single = matches!(values.first(), Some(Val::Int(_, ty)) if ty.format() == Some(FloatTy::F32));
+        Some(match self.math_value(name, math, values, args, range) {
+            // GCC returns different bits for true, depending on the format and the instruction set.
+            Some(Val::Int(negative, ty))
+                if math == Math::Predicate("signbit") && usage > Usage::Truth && !self.before_start =>
+            {
+                let chosen = self.implementation_choice(if is_single { "signbitf" } else { "signbit" }, &ty, range);
+                let is_true = self.exprs.and(negative, chosen);
+                Val::Int(self.exprs.ite(is_true, chosen, negative), ty)
+            }
+            Some(value) => value,
+            None => self.refused(format!("call of '{name}' for a long double value"), range),
+        })
+    }
+
+    /// Clobbers `errno` where a domain or range error may occur, C17 7.12.1.
+    fn math_errors(&mut self, math: Math, values: &[Val], range: Range) {
+        match (math, values) {
+            _ if self.libc.errno.is_none() || self.before_start => {}
+            (Math::Number("sqrt", format), [value @ Val::Int(..)]) => {
+                let (x, zero) = (self.in_format(value.clone(), format, range), self.exprs.constant(format.bits(), 0));
+                let negative = self.exprs.float_cmp(CmpOp::Lt, format, x, zero);
+                self.when(negative, range, |lower| lower.clobber_errno(range));
+            }
+            (Math::Number("fdim", _) | Math::Inexact(_) | Math::ToInteger(..), _) => self.clobber_errno(range),
+            _ => {}
+        }
+    }
+
+    /// Whether a function of the program can be the one of the library that has its name.
+    fn is_declared_as(&self, name: &str, math: Math, func: Option<FuncId>) -> bool {
+        let number = matches!(math, Math::Number(..) | Math::Constant(..) | Math::Inexact(_));
+        match func {
+            Some(func) => self.signatures[func.index()].ret.is_float() == number,
+            // Without a declaration it returns `int`, unless the compiler knows it.
+            None => name.starts_with("__builtin_") || !number,
+        }
+    }
+
     /// The value of a call; the arguments are evaluated. None if it is not one of numbers in a known format.
-    pub(super) fn math(
+    fn math_value(
         &mut self,
         name: &str,
         math: Math,
@@ -181,19 +235,19 @@ impl<'a> Lower<'a> {
                 let expr = self.exprs.float_fn(function, format, expr);
                 let ty = int(if bits == 0 { self.machine.long_bits() } else { bits }, true);
                 let storage = ty.storage(self.machine).expect("an integer type");
+                // Out of range the result is unspecified, not undefined; on x86 it is the minimum.
+                let least = self.exprs.constant(storage, storage.min());
+                let low = self.exprs.float_from_int(format, least);
+                let high = self.negated(low, format);
+                let above = self.exprs.float_cmp(CmpOp::Le, format, low, expr);
+                let below = self.exprs.float_cmp(CmpOp::Lt, format, expr, high);
+                let fits = self.exprs.and(above, below);
+                let expr = self.exprs.ite(fits, expr, low);
                 let expr = self.exprs.float_to_int(format, expr, storage);
                 Some(Val::Int(self.bounded(expr, range), ty))
             }
             Math::Predicate(function) => self.predicate(function, values, range),
         }
-    }
-
-    /// Any value of a type that has a representation.
-    pub(super) fn unmodelled(&mut self, name: &str, ty: &Type, range: Range) -> Val {
-        let var = self.typed_temporary(ty);
-        let what = format!("result of '{name}'").into();
-        self.emit(Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } }, range);
-        self.read(var, ty)
     }
 
     fn number(&mut self, function: &str, format: FloatTy, args: &[ExprId], range: Range) -> ExprId {
@@ -212,7 +266,6 @@ impl<'a> Lower<'a> {
         }
         match function {
             "fabs" => self.magnitude(x, format),
-            "chgsign" => self.negated(x, format),
             "copysign" => {
                 let sign = self.sign_bit(format);
                 let sign = self.exprs.binary(BinOp::BitAnd, args[1], sign);

@@ -11,7 +11,7 @@ mod assertion;
 mod assumptions;
 mod atomic;
 mod builtin;
-pub(crate) mod call;
+mod call;
 mod context;
 pub(crate) mod control;
 mod decl;
@@ -19,9 +19,11 @@ mod enums;
 mod expr;
 mod float;
 mod format;
+mod globals;
 pub(crate) mod graph;
 mod heap;
 mod init;
+mod intrinsic;
 mod labels;
 mod linked;
 mod links;
@@ -40,7 +42,7 @@ mod scan;
 mod scope;
 mod sites;
 mod sorting;
-mod standard;
+pub(crate) mod standard;
 mod start;
 mod stmt;
 mod survey;
@@ -69,7 +71,7 @@ use crate::qualifiers::Qualification;
 use crate::symbols::{SymbolKey, Symbols};
 use crate::types::{FunctionType, MachineModel, Type};
 
-pub(crate) use call::NO_BODY;
+pub(crate) use call::{NO_BODY, NO_MODEL};
 use context::{Alive, Cx, Feedback, Label, Switch};
 use decl::params_of;
 use graph::RawGraph;
@@ -247,8 +249,7 @@ struct Lower<'a> {
     library: usize,
     /// Whether objects on the heap have their sizes in front of them.
     sizes_kept: bool,
-    /// Whether the program reads something from a stream behind which not every character can follow.
-    characters_restricted: bool,
+    libc: standard::Libc,
     undefined_functions: UndefinedFunctions,
     line_markers: bool,
     sites: sites::Sites,
@@ -348,7 +349,7 @@ fn lowering<'a>(
         scans: Vec::new(),
         library,
         sizes_kept: heap::reallocates(asts),
-        characters_restricted: scan::restricts_characters(asts),
+        libc: standard::Libc::new(asts, options),
         undefined_functions: options.undefined_functions,
         line_markers: options.line_markers,
         sites: sites::Sites::new(options.loop_sites),
@@ -382,6 +383,7 @@ impl<'a> Lower<'a> {
         let is_entry =
             |f: &&Pending<'_>| f.file == entry.file as usize && (f.range.0..f.range.1).contains(&entry.start);
         let main = pending.iter().find(is_entry).ok_or_else(|| LoadError::NoEntry(options.entry.clone()))?.func;
+        self.define_errno();
         for function in &pending {
             self.file = function.file;
             self.view_results();
@@ -491,24 +493,6 @@ impl<'a> Lower<'a> {
             }
         }
         Ok(pending)
-    }
-
-    /// Whether the library's function of this name can be the one that the program declares: the types are alike.
-    fn can_define(&self, name: &str, ty: &FunctionType) -> bool {
-        let Some(Binding::Func(func)) = self.externals.get(name) else {
-            return !self.externals.contains_key(name);
-        };
-        if self.funcs[func.index()].body.is_some() {
-            return false;
-        }
-        let declared = &self.signatures[func.index()];
-        let alike = |(a, b): (&Type, &Type)| match (a.decayed(), b.decayed()) {
-            (Type::Pointer(_), Type::Pointer(_)) | (Type::Int(_) | Type::Bool, Type::Int(_) | Type::Bool) => true,
-            (a, b) => a == b,
-        };
-        let params = declared.unspecified
-            || (declared.params.len() == ty.params.len() && declared.params.iter().zip(&ty.params).all(alike));
-        params && (declared.ret == Type::Void || alike((&declared.ret, &ty.ret)))
     }
 
     /// Gives a function with a body its variables and the ends of its graph.

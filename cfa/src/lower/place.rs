@@ -66,6 +66,9 @@ impl Lvalue {
 impl<'a> Lower<'a> {
     /// Where the object lies that an expression designates.
     pub(super) fn lvalue(&mut self, at: ExprRef) -> Lvalue {
+        if let Some(errno) = self.as_errno(at) {
+            return errno;
+        }
         let range = self.expr_range(at);
         match self.ast().expr(at) {
             Expr::Ident(name) => self.named(name, range),

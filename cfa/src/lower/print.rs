@@ -1,15 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-//! `sprintf` and `snprintf`, C11 7.21.6.5 and 7.21.6.6, with a format that is a literal: what it says is written piece by piece.
-//! What is not followed, such as a floating-point number, is any text.
+//! The `printf` family, C17 7.21.6, with a literal format, which is interpreted piece by piece.
+//!
+//! Conversions that are not modelled, such as those of floating-point numbers, write any string.
+//! Output to a stream is only counted, and only if the program uses the count.
 
-use crate::ast::{ExprRef, Range};
-use crate::ids::{ExprId, FuncId};
+use crate::ast::{Binary, Range};
+use crate::ids::ExprId;
 use crate::ir::{BinOp, CmpOp, IntTy};
-use crate::library;
+use crate::library::{self, Usage};
 use crate::types::{Type, int};
 
-use super::format::{Size, literal_format};
+use super::call::Call;
+use super::format::{Size, format_of, literal_format};
 use super::{Lower, Val};
+
+/// The functions whose formats are interpreted.
+pub(super) const PRINTING: [&str; 5] = ["sprintf", "snprintf", "printf", "fprintf", "dprintf"];
 
 /// A piece of what a format writes.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -104,37 +110,38 @@ fn pieces(format: &[u8]) -> Option<Vec<Piece>> {
 }
 
 impl<'a> Lower<'a> {
-    /// A call of a function of the library that writes what a format says; none for other functions and formats.
-    pub(super) fn printing(&mut self, func: FuncId, args: &'a [ExprRef], range: Range) -> Option<Val> {
-        let name = self.funcs[func.index()].name.clone();
-        let at = match library::plain_name(&name) {
-            "sprintf" => 1,
-            "snprintf" => 2,
-            _ => return None,
-        };
-        let params = self.signatures[func.index()].params.clone();
-        if self.library_function(&name) != Some(func) || self.file >= self.library || params.len() != at + 1 {
-            return None;
-        }
+    /// Lowers a call of one of [`PRINTING`]; `None` for other functions and formats.
+    pub(super) fn printing(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        let Call { args, range, .. } = *call;
+        let name = library::plain_name(call.name);
+        let at = format_of(name).filter(|_| PRINTING.contains(&name))?;
+        let to_stream = !matches!(name, "sprintf" | "snprintf");
+        self.library_function(if to_stream { "__output" } else { name })?;
         let pieces = pieces(&literal_format(self.ast(), *args.get(at)?)?)?;
         let arguments = pieces.iter().filter(|piece| matches!(piece, Piece::Argument(_))).count();
-        if args.len() < at + 1 + arguments {
+        let is_exact = !pieces.iter().any(|piece| matches!(piece, Piece::Argument(Argument { kind: Kind::Any, .. })));
+        if args.len() < at + 1 + arguments || (to_stream && (call.usage == Usage::Discarded || !is_exact)) {
             return None;
         }
-        let mut values = self.arguments_but(args, range, |other| other == at);
-        self.call_site(&name, range);
+        let mut values = self.values_except(call, |other| other == at);
+        self.call_site(name, range);
         let arguments = values.split_off(at + 1);
-        let size_type = Type::Int(self.machine.size_type());
-        let to = self.convert_int(values[0].clone(), &params[0], range);
-        let size = match values.get(1).filter(|_| at == 2) {
-            Some(size) => self.convert_int(size.clone(), &size_type, range),
-            None => self.exprs.constant(self.machine.size_type(), self.machine.size_type().max()),
+        let (size_type, pointer) = (Type::Int(self.machine.size_type()), Type::Pointer(int(8, true).into()));
+        let to = if to_stream { self.constant(0, pointer) } else { self.convert(values[0].clone(), &pointer, range) };
+        let size = match name {
+            "sprintf" => self.constant(self.machine.size_type().max(), size_type.clone()),
+            "snprintf" => self.convert(values[1].clone(), &size_type, range),
+            _ => self.constant(0, size_type.clone()),
         };
-        let target = Target { to: Val::Int(to, params[0].clone()), size: Val::Int(size, size_type.clone()) };
+        let target = Target { to, size };
         let mut end = self.constant(0, size_type);
         let mut arguments = arguments.into_iter();
         for piece in pieces {
             end = match piece {
+                Piece::Character(_) if to_stream => {
+                    let one = self.constant(1, Type::INT);
+                    self.arithmetic(Binary::Add, end, one, range)
+                }
                 Piece::Character(c) => {
                     let character = self.constant(i128::from(c as i8), int(8, true));
                     self.print("__print_character", &target, end, vec![character], range)
@@ -145,8 +152,10 @@ impl<'a> Lower<'a> {
                 }
             };
         }
+        if to_stream {
+            return Some(self.call_values(self.library_function("__output")?, vec![end], range));
+        }
         self.print("__print_end", &target, end.clone(), Vec::new(), range);
-        self.errno_may_change(&name, range);
         Some(self.convert(end, &Type::INT, range))
     }
 
@@ -238,6 +247,7 @@ impl<'a> Lower<'a> {
         let ty = self.exprs.ty(number);
         let zero = self.exprs.constant(ty, 0);
         let negative = self.exprs.cmp(CmpOp::Lt, number, zero);
+        let [zero, number] = [zero, number].map(|value| self.exprs.cast(value, IntTy { signed: false, ..ty }));
         let opposite = self.exprs.binary(BinOp::Sub, zero, number);
         (self.exprs.ite(negative, opposite, number), negative)
     }

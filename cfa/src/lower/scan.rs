@@ -12,16 +12,16 @@ use crate::ir::{CmpOp, IntTy, Op};
 use crate::library;
 use crate::types::{Type, int};
 
-use super::call::nondet_type;
+use super::call::{Call, nondet_type};
 use super::format::{Size, literal_format};
 use super::place::{Lvalue, Place};
 use super::{Lower, Val};
 
 /// Functions that read what a format says, and which argument it is.
-const SCANNING: [(&str, usize); 3] = [("scanf", 0), ("fscanf", 1), ("sscanf", 1)];
+pub(super) const SCANNING: [(&str, usize); 3] = [("scanf", 0), ("fscanf", 1), ("sscanf", 1)];
 
 /// Functions of the library that read characters from a stream.
-const READING: [&str; 7] = ["getchar", "getc", "fgetc", "fgets", "getline", "read", "fread"];
+const READING: [&str; 7] = ["getchar", "getc", "fgetc", "fgets", "getdelim", "read", "fread"];
 
 /// What a conversion stores.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -55,6 +55,8 @@ struct Format {
     restricts: bool,
     /// Whether it is not known which conversions can succeed, as behind the 5 in `%d5`, which belongs to the number.
     unclear: bool,
+    /// Whether it only skips white space, which cannot fail.
+    only_white_space: bool,
 }
 
 /// What a character directly behind a conversion may belong to.
@@ -137,14 +139,18 @@ pub(super) fn places_read<'a>(ast: &'a Ast<'a>, name: &str, args: &'a [ExprRef])
 
 /// Whether a program reads something from a stream behind which not every character can follow.
 pub(super) fn restricts_characters(asts: &[Ast<'_>]) -> bool {
-    let mut scans =
-        asts.iter().flat_map(|ast| ast.calls_by_name().filter_map(|(name, args)| Scan::of(ast, name, args)));
-    scans.any(|scan| !scan.from_text && scan.format.is_none_or(|format| format.restricts))
+    asts.iter().any(|ast| {
+        let reads_stream = |name: &str| matches!(library::plain_name(name), "scanf" | "fscanf");
+        let mentions = ast.exprs.iter().filter(|(expr, _)| matches!(expr, Expr::Ident(name) if reads_stream(name)));
+        let scans = ast.calls_by_name().filter_map(|(name, args)| Scan::of(ast, name, args));
+        let free = scans.filter(|scan| !scan.from_text && scan.format.as_ref().is_some_and(|format| !format.restricts));
+        mentions.count() > free.count()
+    })
 }
 
 /// What a format says; none if a part of it is not modelled.
 fn format(text: &str) -> Option<Format> {
-    let mut found = Format::default();
+    let mut found = Format { only_white_space: text.trim().is_empty(), ..Format::default() };
     let mut rest = text;
     // Whether blanks are skipped in front of what follows, and what it is directly behind.
     let (mut blank, mut behind_conversion) = (false, Behind::Nothing);
@@ -209,12 +215,13 @@ fn stored(kind: char, length: &str, width: Option<u32>, blank: bool) -> Option<S
 
 impl<'a> Lower<'a> {
     /// A call of a function that reads what a format says; none for other functions and formats.
-    pub(super) fn scanning(&mut self, name: &str, args: &'a [ExprRef], range: Range) -> Option<Val> {
+    pub(super) fn scanning(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        let Call { name, args, range, .. } = *call;
         let scan = Scan::of(self.ast(), name, args)?;
         let format = scan.format.as_ref()?;
-        let variables = variables_read(self.ast(), &scan, args);
+        let variables = if call.evaluated.is_none() { variables_read(self.ast(), &scan, args) } else { Vec::new() };
         let is_evaluated = |at: usize| at + 1 != scan.first && variables.iter().all(|(other, _)| *other != at);
-        let values = self.arguments_but(args, range, |at| !is_evaluated(at));
+        let values = self.values_except(call, |at| !is_evaluated(at));
         self.call_site(name, range);
         let begin = self.graph.edges.len();
         if args.len() < scan.first + format.conversions.len() {
@@ -236,7 +243,7 @@ impl<'a> Lower<'a> {
             let is_input = is_followed
                 && match any {
                     Any::Always => true,
-                    Any::Alone => !self.characters_restricted,
+                    Any::Alone => !self.libc.characters_restricted,
                     Any::Never => false,
                 };
             let target = match variables.iter().find(|(other, _)| *other == at) {
@@ -251,11 +258,13 @@ impl<'a> Lower<'a> {
             }
         }
         match format.conversions.len() {
+            0 if format.only_white_space => self.counted(count, 0, range),
             0 => self.nothing_read(count, Some((name, is_followed)), range),
             all => self.counted(count, all as i128, range),
         }
         self.flow_to(after, range);
         self.scans.push(begin..self.graph.edges.len());
+        self.clobber_errno(range);
         Some(Val::Int(self.exprs.var(count, IntTy::INT), Type::INT))
     }
 
@@ -340,7 +349,9 @@ impl<'a> Lower<'a> {
 
     /// Whether a function of the library reads characters where not every one can follow.
     pub(super) fn reads_restricted(&self) -> bool {
-        self.file >= self.library && self.characters_restricted && READING.contains(&&*self.cx.name)
+        self.file >= self.library
+            && self.libc.characters_restricted
+            && READING.contains(&library::called_name(&self.cx.name))
     }
 }
 

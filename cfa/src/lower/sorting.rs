@@ -2,12 +2,13 @@
 //! `qsort` and `bsearch`. C leaves open which elements are compared, in which order and how often, so nothing is said of
 //! programs whose comparison does something that others see: writes, prints, ends the execution, reaches an error.
 
-use crate::ast::{ExprRef, Range};
+use crate::ast::Range;
 use crate::ids::{FuncId, NodeId};
 use crate::ir::{HavocOrigin, IntTy, Op};
 use crate::library::called_name;
 use crate::types::Type;
 
+use super::call::Call;
 use super::unsequenced::Known;
 use super::{Lower, Val};
 
@@ -17,15 +18,15 @@ const SORTING: [&str; 6] = ["qsort", "bsearch", "__qsort_1", "__qsort_2", "__qso
 impl<'a> Lower<'a> {
     /// A call of a function of the library that sorts or searches; none for other functions. Elements with the size of an integer are
     /// moved as such.
-    pub(super) fn sorting(&mut self, func: FuncId, args: &'a [ExprRef], range: Range) -> Option<Val> {
-        let name = self.funcs[func.index()].name.clone();
-        if self.library_function(&name) != Some(func) || !SORTING.contains(&&*name) || self.file >= self.library {
+    pub(super) fn sorting(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Option<Val> {
+        let Call { name, args, range, .. } = *call;
+        if !SORTING.contains(&name) {
             return None;
         }
-        let size = if &*name == "qsort" { args.get(2).and_then(|size| self.constant_value(*size)) } else { None };
+        let size = if name == "qsort" { args.get(2).and_then(|size| self.constant_value(*size)) } else { None };
         let special = size.and_then(|size| self.library_function(&format!("__qsort_{size}")));
         let params = self.signatures[func.index()].params.clone();
-        let mut values = self.arguments(args, &params, range);
+        let mut values = self.values(call, &params);
         let called = special.filter(|_| values.len() == 4).unwrap_or(func);
         if called != func {
             values.remove(2);

@@ -74,8 +74,8 @@ pub(super) struct Effects {
     writes: BTreeSet<VarId>,
     loads: BTreeSet<RegionId>,
     stores: BTreeSet<RegionId>,
-    /// What may have any value afterwards, so that it does not matter who was last.
-    leaves_open: BTreeSet<RegionId>,
+    /// The variables that it havocs: two such writes commute.
+    clobbers: BTreeSet<VarId>,
     /// Whether it reads or writes memory that is in no known region.
     loads_any: bool,
     stores_any: bool,
@@ -96,7 +96,7 @@ impl Effects {
         self.writes.extend(&other.writes);
         self.loads.extend(&other.loads);
         self.stores.extend(&other.stores);
-        self.leaves_open.extend(&other.leaves_open);
+        self.clobbers.extend(&other.clobbers);
         self.loads_any |= other.loads_any;
         self.stores_any |= other.stores_any;
         self.callees.extend(&other.callees);
@@ -106,11 +106,10 @@ impl Effects {
     pub(super) fn disturbs(&self, other: &Effects, private: &impl Fn(RegionId) -> bool) -> bool {
         let touched = |region: &RegionId| other.loads.contains(region) || other.stores.contains(region);
         let anything = |any: bool, regions: &BTreeSet<RegionId>| any || regions.iter().any(|region| !private(*region));
-        let stores = anything(self.stores_any, &self.stores) || !self.leaves_open.is_empty();
+        let stores = anything(self.stores_any, &self.stores);
         let touches = anything(other.loads_any || other.stores_any, &other.loads) || anything(false, &other.stores);
-        self.writes.iter().any(|var| other.reads.contains(var) || other.writes.contains(var))
+        self.writes.union(&self.clobbers).any(|var| other.reads.contains(var) || other.writes.contains(var))
             || self.stores.iter().any(|region| !private(*region) && touched(region))
-            || self.leaves_open.iter().any(touched)
             || (self.stores_any && touches)
             || (stores && (other.loads_any || other.stores_any))
     }
@@ -311,7 +310,7 @@ impl Lower<'_> {
         };
         let pure = effects.writes.is_empty()
             && !effects.stores_any
-            && effects.leaves_open.is_empty()
+            && effects.clobbers.is_empty()
             && effects.stores.iter().all(own);
         (pure, effects.callees)
     }
@@ -403,12 +402,14 @@ impl Lower<'_> {
                 effects.stores.insert(*region);
             }
             Op::Free { .. } => effects.stores_any = true,
-            Op::Call { callee, .. } if self.makes_errno_any(*callee) => {
-                effects.leaves_open.extend(self.errno_region());
-            }
-            Op::Call { callee, .. } => {
-                effects.callees.insert(*callee);
-            }
+            Op::Call { callee, .. } => match &self.libc.errno {
+                Some(Place::Vars(errno, _)) if self.clobbers_errno(*callee) => {
+                    effects.clobbers.insert(errno[0].var);
+                }
+                _ => {
+                    effects.callees.insert(*callee);
+                }
+            },
             Op::Assign { .. } | Op::Havoc { .. } | Op::Alloc { .. } => {}
             Op::Skip | Op::Assume { .. } | Op::Unsupported { .. } => {}
         }

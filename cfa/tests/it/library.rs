@@ -169,8 +169,8 @@ fn what_formats_read() {
             vec!["bool", "bool", "call of 'scanf' with an argument that does not fit its format"],
         ),
         ("return scanf(\"%d\");", vec!["call of 'scanf' with too few arguments"]),
-        ("return scanf(\"%n\", &x);", vec!["call of 'scanf', which has no body"]),
-        ("return scanf(b, &x);", vec!["call of 'scanf', which has no body"]),
+        ("return scanf(\"%n\", &x);", vec!["call of 'scanf' of the C library, which is not modelled"]),
+        ("return scanf(b, &x);", vec!["call of 'scanf' of the C library, which is not modelled"]),
     ] {
         let mut found = origins(main);
         others(&mut found, &["bool", "char", text, text]);
@@ -230,7 +230,7 @@ fn orders_of_reading_by_formats() {
 fn library_functions_have_definitions() {
     let program = load(
         "int isalnum(int); int printf(const char *, ...); int main(void) { \
-                        printf(\"x\"); return isalnum(65) + __builtin_clz(1); }",
+                        printf(\"x\"); return !isalnum(65) + __builtin_clz(1); }",
     );
     assert_eq!(unsupported(&program), [""; 0]);
     assert_eq!(program.assumptions, [""; 0]);

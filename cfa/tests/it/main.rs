@@ -8,6 +8,7 @@ mod errors;
 mod exprs;
 mod floats;
 mod functions;
+mod glibc;
 mod graph;
 mod labels;
 mod layouts;

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+// Models of <time.h>. The time of day and the time zone are inputs.
+
+long time(long *result) {
+  long now = __VERIFIER_nondet_long() & (~0ul >> 1);
+  if (result) *result = now;
+  return now;
+}
+
+// The variable TZ can specify any offset of less than 25 hours.
+void tzset(void) {
+  __set_global("daylight", __choose_time_zone() != 0);
+  __set_global("timezone", __choose_time_zone() % (25 * 3600));
+  __clobber_global("tzname");
+  __clobber_errno();
+}

@@ -1,0 +1,9 @@
+// expect: FALSE
+// run: --64 --confirm
+// output: Confirmed:
+// output: the allocation fails
+#include <stdlib.h>
+extern void reach_error(void);
+int main(void) {
+  if (malloc(100) == NULL) reach_error();
+}

@@ -1,0 +1,10 @@
+// expect: UNKNOWN
+// run: --64 --preset bmc-incremental
+// output: call of 'printf'
+#include <stdio.h>
+void reach_error(void);
+int main(void) {
+  int n = 0;
+  printf("ab%" "n", &n);
+  if (n) reach_error();
+}
