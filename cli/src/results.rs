@@ -54,7 +54,9 @@ impl Results<'_> {
         if self.answer.panicked {
             summary.notes.push("some stage of the plan ended by an internal error".to_string());
         }
-        summary.assumptions = outcome.assumptions().to_vec();
+        // The assumptions of the front end hold whichever analysis has answered.
+        let assumptions: BTreeSet<_> = outcome.assumptions().iter().chain(&self.program.assumptions).collect();
+        summary.assumptions = assumptions.into_iter().cloned().collect();
         match outcome.verdict() {
             Verdict::True => {
                 summary.verdict = VerdictLine::True;
