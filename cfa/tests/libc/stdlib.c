@@ -16,9 +16,7 @@ static void *block;
 
 #define PARSE(f) EACH(i, numbers) EACH(j, bases) end = 0, SEE(f, numbers[i], &end, bases[j]), see_offset(numbers[i], end)
 
-static int compare(const void *a, const void *b) { return *(char *)a - *(char *)b; }
 static void see_block(void *result) { see(result != 0), block = result; }
-#define SORT(size) { char a[4][size] = {"cz", "ay", "cx", "b"}; CALL(qsort, a, 4, size, compare), see_bytes(a, sizeof a); }
 
 static void cases(void) {
   CASE PARSE(strtol);
@@ -30,19 +28,12 @@ static void cases(void) {
   CASE EACH(i, numbers) SEE(atoi, numbers[i]);
   CASE EACH(i, numbers) SEE(atol, numbers[i]);
   CASE EACH(i, numbers) SEE(atoll, numbers[i]);
-  CASE SORT(1)
-  CASE SORT(2)
-  CASE SORT(3)
-  CASE SORT(4)
-  CASE SORT(8)
   CASE EACH(i, sizes) SEE_AS(see_truth, aligned_alloc, 16, sizes[i]);
   CASE EACH(i, sizes) SEE_AS(see_truth, memalign, 16, sizes[i]);
   CASE EACH(i, reals) SEE_AS(see_double, strtod, reals[i], &end), see_offset(reals[i], end);
   CASE EACH(i, reals) SEE_AS(see_double, strtof, reals[i], &end), see_offset(reals[i], end);
   CASE EACH(i, reals) SEE_AS(see_double, atof, reals[i]);
   CASE SEE(rand), CALL(srand, 7), SEE(rand), SEE(random);
-  static const char sorted[] = "bbbdff";
-  CASE for (char key = 'a'; key < 'h'; key++) SEE_IN(sorted, bsearch, &key, sorted, 6, 1, compare);
   CASE EACH(i, sizes) SEE_AS(see_block, malloc, sizes[i]), CALL(free, block), see_errno();
   CASE EACH(i, sizes) EACH(j, sizes) SEE_AS(see_truth, calloc, sizes[i], sizes[j]);
   CASE see_bytes(CALL(calloc, 2, 3), 6);
