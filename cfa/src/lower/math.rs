@@ -13,6 +13,8 @@ use crate::types::{Type, int};
 use super::call::Call;
 use super::{Lower, Val};
 
+const EDOM: i128 = 33;
+
 /// Functions whose results are rounded in a way that C leaves open.
 const INEXACT: [&str; 35] = [
     "sin",
@@ -175,14 +177,15 @@ impl<'a> Lower<'a> {
         })
     }
 
-    /// Clobbers `errno` where a domain or range error may occur, C17 7.12.1.
+    /// Writes `errno` where a domain or range error may occur, C17 7.12.1.
     fn math_errors(&mut self, math: Math, values: &[Val], range: Range) {
         match (math, values) {
             _ if self.libc.errno.is_none() || self.before_start => {}
             (Math::Number("sqrt", format), [value @ Val::Int(..)]) => {
                 let (x, zero) = (self.in_format(value.clone(), format, range), self.exprs.constant(format.bits(), 0));
                 let negative = self.exprs.float_cmp(CmpOp::Lt, format, x, zero);
-                self.when(negative, range, |lower| lower.clobber_errno(range));
+                let code = self.constant(EDOM, Type::INT);
+                self.when(negative, range, |lower| lower.set_errno(code, range));
             }
             (Math::Number("fdim", _) | Math::Inexact(_) | Math::ToInteger(..), _) => self.clobber_errno(range),
             _ => {}

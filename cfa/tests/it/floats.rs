@@ -101,11 +101,11 @@ fn results_that_are_not_modelled() {
               n11 -> n12: [d != e]
               n11 -> n14: [d == e]
               n12 -> n13: __tmp2 = ? (result of 'fmin of zeros of different signs')
-              n13 -> n15: __tmp3 = __tmp2 ? d : e
+              n13 -> n15: __tmp3 = (uint8_t)(__tmp2 != 0) ? d : e
               n14 -> n15: __tmp3 = ltf64(d, e) ? d : ltf64(e, d) ? e : eqf64(d, d) ? d : e
               n15 -> n16: e = __tmp3
               n16: call log
-              n16 -> n17: x = log()
+              n16 -> n17: x = ? (result of 'log')
               n17 -> n18: unsupported: long double value
               n18 -> n19: d = __tmp4
               n19 -> n20: __ret = 0

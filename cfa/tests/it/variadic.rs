@@ -45,9 +45,9 @@ fn arguments_of_the_types_that_are_asked_for() {
     for body in ["return sum(0)", "return sum(2, 1, (char)2)", "return sum(1, 2u, 3.0, text)", "return real(1, 2.0f)"] {
         assert_eq!(run(body), "returned", "{body}");
     }
-    // What a function prints that nobody knows is arbitrary.
+    // The result of `vprintf` is not modelled, but nothing depends on it.
     for body in ["return print(\"x\")", "return print(\"x\", 1, \"s\", 2.0)", "return print(text, k, (char *)0)"] {
-        assert_eq!(run(body), "an input", "{body}");
+        assert_eq!(run(body), "returned", "{body}");
     }
 }
 
