@@ -222,8 +222,17 @@ impl Inputs for Tape<'_> {
             return Some(self.program.var(var).float.map_or(0, |format| in_format(self.missing, format)));
         };
         self.next += 1;
-        let text = point.value.as_deref()?.trim().strip_prefix("\\result")?.trim().strip_prefix("==")?;
-        constant(text.trim(), self.program.var(var).float)
+        let text = point.value.as_deref()?.trim().strip_prefix("\\result")?.trim();
+        if let Op::Havoc { origin: cfa::HavocOrigin::Nondet { function }, .. } = &edge.op
+            && cfa::Choice::of(function) == Some(cfa::Choice::AllocationFailure)
+        {
+            return match text.replace(' ', "").as_str() {
+                "==0" => Some(1),
+                "!=0" => Some(0),
+                _ => None,
+            };
+        }
+        constant(text.strip_prefix("==")?.trim(), self.program.var(var).float)
     }
 
     fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {

@@ -15,7 +15,7 @@ use cfa::names::LoopKind;
 use cfa::{FloatTy, MachineModel, NodeId, Program, Property, floats};
 use cpa_core::{Counterexample, Invariants};
 
-use crate::inputs::inputs;
+use crate::inputs::{Input, Origin, inputs};
 use crate::sha256::{digest, hex};
 use crate::text::quoted;
 
@@ -111,8 +111,15 @@ pub fn violation(
 ) -> Option<String> {
     let (node, end) = target(program, property, counterexample)?;
     let mut content = String::new();
-    for input in inputs(program, counterexample).iter().take(MAX_WAYPOINTS) {
-        if input.called(program).is_none() {
+    let inputs = inputs(program, counterexample);
+    let allocates = |input: &Input| {
+        input.origin == Origin::Library(cfa::Choice::AllocationFailure)
+            && program.is_users(program.edge(input.edge).span)
+    };
+    // If one allocation fails, all are listed, so that the calls at one location can be told apart.
+    let lists_allocations = inputs.iter().any(|input| allocates(input) && input.value != 0);
+    for input in inputs.iter().take(MAX_WAYPOINTS) {
+        if input.called(program).is_none() && !(lists_allocations && allocates(input)) {
             continue;
         }
         let edge = program.edge(input.edge);
@@ -135,7 +142,11 @@ pub fn violation(
             "  - segment:\n      - waypoint:\n          type: function_return\n          action: follow"
         );
         let _ = writeln!(content, "          location: {}", location(program, call, edge.src));
-        let value = quoted(&format!("\\result == {value}"));
+        let value = match (allocates(input), input.value) {
+            (true, 0) => quoted("\\result != 0"),
+            (true, _) => quoted("\\result == 0"),
+            (false, _) => quoted(&format!("\\result == {value}")),
+        };
         let _ = writeln!(content, "          constraint: {{value: {value}, format: acsl_expression}}");
     }
     let _ = writeln!(content, "  - segment:\n      - waypoint:\n          type: target\n          action: follow");

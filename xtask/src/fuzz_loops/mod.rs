@@ -158,7 +158,8 @@ impl Fuzzer {
     /// The program with a strategy at all loops where it applies; `None` if there is no such loop.
     fn emit(&mut self, strategy: &str) -> Result<Option<String>, String> {
         let input = if strategy == "i" { "twin.c" } else { "program.c" };
-        let arguments = [input, "--64", "--timelimit", "500ms", "--strategies", strategy, "--emit-program", "emitted.c"];
+        let arguments =
+            [input, "--64", "--timelimit", "500ms", "--strategies", strategy, "--emit-program", "emitted.c"];
         let (code, output) = self.execute(self.binaries.join("cpa-loopabs"), &arguments)?;
         let row = format!("emitted {strategy}");
         // Validation is a safety net: on these programs the emitter itself must be right.

@@ -1,5 +1,5 @@
 // expect: FALSE
-// run: --64 --confirm
+// run: --64 --confirm --self-check
 // output: Confirmed:
 // output: the allocation fails
 #include <stdlib.h>
