@@ -588,7 +588,7 @@ impl Scanner<'_> {
                 }
                 return Ok(());
             }
-            b"asm" | b"__asm" | b"__asm__" => {}
+            b"asm" | b"__asm" | b"__asm__" | b"_Alignas" | b"alignas" => {}
             _ if (self.previous == Token::Start && self.is_function_without_type(end)?)
                 || self.lacks_type(start, end)? =>
             {

@@ -48,6 +48,7 @@ mod stmt;
 mod survey;
 mod tail;
 mod unsequenced;
+mod variables;
 mod variadic;
 
 use std::collections::BTreeSet;
@@ -60,7 +61,7 @@ use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef};
 use crate::error::{LoadError, syntax_error};
 use crate::exprs::Exprs;
 use crate::ids::{ExprId, FuncId, NodeId, VarId};
-use crate::ir::{Body, Function, HavocOrigin, IntTy, Op, Scope as VarScope, Span, Var};
+use crate::ir::{Body, Function, HavocOrigin, Op, Scope as VarScope, Span, Var};
 use crate::layout::{Record, leaves, split};
 use crate::location::LineTable;
 use crate::loops::Loops;
@@ -621,46 +622,6 @@ impl<'a> Lower<'a> {
     /// Whether declarations outside of functions are being lowered.
     fn at_file_scope(&self) -> bool {
         self.cx.name.is_empty()
-    }
-
-    /// A name of which there is no other one: `x`, `x#2`.
-    fn unique_name(&mut self, name: &str) -> Arc<str> {
-        let count = self.var_names.entry(name.to_owned()).or_insert(0);
-        *count += 1;
-        if *count == 1 { name.into() } else { format!("{name}#{count}").into() }
-    }
-
-    fn new_var(&mut self, name: &str, ty: IntTy, scope: VarScope, temporary: bool) -> VarId {
-        let name = self.unique_name(name);
-        self.vars.push(Var { name, ty, float: None, scope, temporary, truth: false });
-        VarId::new(self.vars.len() - 1)
-    }
-
-    /// A variable for values of a type, if they have a representation.
-    fn typed_var(&mut self, name: &str, ty: &Type, scope: VarScope, temporary: bool) -> Option<VarId> {
-        let storage = ty.storage(self.machine)?;
-        let var = self.new_var(name, storage, scope, temporary);
-        self.describe(var, ty);
-        Some(var)
-    }
-
-    /// Records what a variable holds beside its storage.
-    fn describe(&mut self, var: VarId, ty: &Type) {
-        self.vars[var.index()].float = ty.format();
-    }
-
-    /// A temporary for values of a type that has a representation.
-    fn typed_temporary(&mut self, ty: &Type) -> VarId {
-        let var = self.temporary(ty.storage(self.machine).expect("a type with a representation"));
-        self.describe(var, ty);
-        var
-    }
-
-    fn temporary(&mut self, ty: IntTy) -> VarId {
-        self.cx.temporaries += 1;
-        let name = format!("{}::__tmp{}", self.cx.name, self.cx.temporaries);
-        let scope = if self.before_start { VarScope::Global } else { VarScope::Local(self.cx.func) };
-        self.new_var(&name, ty, scope, true)
     }
 
     fn edge(&mut self, src: NodeId, dst: NodeId, op: Op, range: Range) {
