@@ -88,7 +88,7 @@ impl<'a> Emitter<'a> {
         let location = Some(self.program.location(span)).filter(|location| location.file == self.name)?;
         let start = span.start as usize;
         let keyword = self.file.tokens[self.file.index_at(start)].text;
-        let before = self.file.within(&(start + 1 - location.column as usize..start));
+        let before = self.file.within(&(self.file.text[..start].rfind('\n').map_or(0, |end| end + 1)..start));
         let ordinal = before.iter().filter(|token| token.text == keyword).count();
         let mut lines = original.text.split_inclusive('\n').map(str::len);
         let line_start: usize = lines.by_ref().take((location.line as usize).checked_sub(1)?).sum();
