@@ -49,6 +49,8 @@ pub struct Input {
     pub entry: String,
     /// What a call of an unknown function without body means.
     pub undefined_functions: UndefinedFunctions,
+    /// When allocation fails.
+    pub allocation: cfa::Allocation,
     /// Whether line markers say where the text comes from.
     pub line_markers: bool,
 }
@@ -83,6 +85,7 @@ pub(crate) fn load(input: &Input) -> Result<Program, RunError> {
         machine,
         entry: input.entry.clone(),
         undefined_functions: input.undefined_functions,
+        allocation: input.allocation,
         line_markers: input.line_markers,
         loop_sites: false,
     };
@@ -267,7 +270,7 @@ const CARRYING: Duration = Duration::from_secs(60);
 
 /// The slice that the plan runs on, if it shall and if the slice is less than the program.
 fn sliced(program: &Program, targets: &BTreeSet<NodeId>, config: &Config, plan: &Plan) -> Option<Slice> {
-    // Loop abstraction changes the text.
+    // Loop abstraction needs the loop statements, which a slice does not preserve.
     if !config.slice || plan.stages.iter().any(|stage| stage.config.loop_abstraction) {
         return None;
     }
@@ -293,6 +296,7 @@ fn validate(task: &Task<'_>, path: &Path, name: &str, args: &Args) -> Result<Sum
     let said = match task.check(&witness)? {
         Validity::Proof => {
             summary.verdict = VerdictLine::True;
+            summary.assumptions.extend(task.program.allocation_assumption().map(str::to_owned));
             "accepted: the invariants hold, and the error is not reached".to_string()
         }
         Validity::Violation => {

@@ -2,8 +2,8 @@
 //! What the tools say about a result, in one place for writers and readers: verdict lines, counterexamples as text and as
 //! executable files.
 
-pub mod cexpr;
 pub mod counterexample;
+mod faults;
 pub mod graph;
 pub mod graphml;
 pub mod harness;

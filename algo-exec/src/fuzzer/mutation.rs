@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use cfa::ir::{FloatTy, HavocOrigin, Op};
 use cfa::machine::{Asked, Inputs, Random};
-use cfa::{EdgeId, IntTy, MOST_ARGUMENTS, Program};
+use cfa::{Choice, EdgeId, IntTy, MOST_ARGUMENTS, Program};
 use rustc_hash::FxHashMap;
 
 use super::dictionary::{Dictionary, small};
@@ -16,6 +16,8 @@ const MAX_INPUTS: usize = 1 << 21;
 
 /// Every `SWEEP`-th run gives all inputs the same value, counting up from 0.
 const SWEEP: u64 = 8;
+/// Inverse fault probabilities of successive runs. Most inject none, as a fault ends a run early.
+const FAULTS: [usize; 9] = [0, 2, 0, 0, 16, 0, 0, 256, 0];
 const EXTREME_FLOATS: [f64; 8] =
     [0.0, -0.0, f64::MAX, f64::MIN_POSITIVE, f64::INFINITY, f64::NEG_INFINITY, f64::NAN, 5e-324];
 
@@ -80,6 +82,8 @@ pub(crate) struct InputGenerator {
     dictionary: Rc<Dictionary>,
     random: Random,
     strategy: Strategy,
+    /// The inverse probability that a library call fails; 0 for never.
+    fault_one_in: usize,
     by_edge: FxHashMap<EdgeId, Distribution>,
     /// The number of inputs read so far.
     count: i128,
@@ -119,6 +123,11 @@ impl InputGenerator {
             dictionary: Rc::clone(dictionary),
             random,
             strategy,
+            fault_one_in: if number < Self::SEEDS {
+                0
+            } else {
+                FAULTS[number as usize % FAULTS.len()]
+            },
             by_edge: FxHashMap::default(),
             count: 0,
             parent: Rc::from([]),
@@ -170,6 +179,12 @@ impl InputGenerator {
 
     fn choose(&mut self, edge: EdgeId, ty: IntTy) -> i128 {
         let random = &mut self.random;
+        if let Op::Havoc { origin: HavocOrigin::Nondet { function }, .. } =
+            &self.program.edge(edge).op
+            && Choice::of(function).is_some_and(Choice::is_fault)
+        {
+            return i128::from(self.fault_one_in != 0 && random.below(self.fault_one_in) == 0);
+        }
         let distribution = match self.strategy {
             Strategy::Uniform(distribution) => distribution,
             Strategy::Mixed => distribution(random),

@@ -66,6 +66,9 @@ impl Lvalue {
 impl<'a> Lower<'a> {
     /// Where the object lies that an expression designates.
     pub(super) fn lvalue(&mut self, at: ExprRef) -> Lvalue {
+        if let Some(errno) = self.as_errno(at) {
+            return errno;
+        }
         let range = self.expr_range(at);
         match self.ast().expr(at) {
             Expr::Ident(name) => self.named(name, range),
@@ -108,6 +111,7 @@ impl<'a> Lower<'a> {
                 } else {
                     self.lvalue(*object)
                 };
+                self.qualify_member(at, &record.ty);
                 match self.member_of(&record, field) {
                     Some(member) => member,
                     None => {
@@ -142,10 +146,12 @@ impl<'a> Lower<'a> {
     }
 
     fn named(&mut self, name: &str, range: Range) -> Lvalue {
+        self.note_reference(name, range);
         match self.lookup(name).cloned() {
             Some(Binding::Var(var, ty)) => Lvalue::new(Place::Vars(Rc::new([Slot { offset: 0, var }]), 0), ty),
             Some(Binding::Place(place, ty)) => Lvalue::new(place, ty),
             Some(Binding::Opaque(ty)) => {
+                self.sites.opaque_access(self.cur, name);
                 let why = match &ty {
                     Type::Float(..) | Type::Unknown(_) => ty.describe().to_owned(),
                     _ => format!("{} '{name}'", ty.describe()),
@@ -154,8 +160,8 @@ impl<'a> Lower<'a> {
             }
             Some(Binding::Func(func)) => {
                 let ty = self.signatures[func.index()].function_type();
-                if let Some(why) = self.links.address(name).filter(|_| self.funcs[func.index()].body.is_none()) {
-                    return Lvalue::nowhere(why, Type::Function(ty.into()));
+                if let Some(place) = self.unallocated(name) {
+                    return Lvalue::new(place, Type::Function(ty.into()));
                 }
                 let addr = self.function_address(func);
                 Lvalue::new(Place::Memory(addr), Type::Function(ty.into()))
@@ -293,9 +299,7 @@ impl<'a> Lower<'a> {
             (_, place, Some(storage), Some(bits)) => {
                 let unit = self.load(&place, bits.unit, None, range);
                 let expr = self.cut(unit, bits.shift, bits.width, storage);
-                let promoted = if bits.width < 32 && ty != Type::Bool { Type::INT } else { ty };
-                let storage = promoted.storage(self.machine).expect("an integer type");
-                Val::Int(self.exprs.cast(expr, storage), promoted)
+                self.promoted_field(expr, ty, bits.width)
             }
             (_, place, Some(storage), None) => {
                 let expr = self.load(&place, storage, ty.format(), range);
@@ -319,6 +323,17 @@ impl<'a> Lower<'a> {
             (Type::Record(_), place, ..) => Val::Aggregate(place, ty),
             (Type::Void, ..) => Val::Void,
             _ => Val::Opaque(ty.decayed(), ty.describe().into()),
+        }
+    }
+
+    /// The value of a bit-field after the integer promotions, which go by its width (C17 6.3.1.1p2).
+    fn promoted_field(&mut self, value: ExprId, ty: Type, width: u32) -> Val {
+        match ty {
+            Type::Int(declared) if width <= 32 => {
+                let promoted = IntTy { bits: 32, signed: width < 32 || declared.signed };
+                Val::Int(self.exprs.cast(value, promoted), Type::Int(promoted))
+            }
+            ty => Val::Int(value, ty),
         }
     }
 
@@ -504,7 +519,8 @@ impl<'a> Lower<'a> {
         } else {
             (self.exprs.cast(value, bits.unit), 0)
         };
-        Val::Int(self.cut(unit, shift, bits.width, storage), lvalue.ty.clone())
+        let value = self.cut(unit, shift, bits.width, storage);
+        self.promoted_field(value, lvalue.ty.clone(), bits.width)
     }
 
     /// Whether a value is another one after something has been written to a place.

@@ -3,7 +3,9 @@
 
 use crate::ast::{Decl, Declarator, Designator, Expr, ExprRef, Field, InitItem, Param, Storage, TypeName, TypeSpec};
 use crate::attributes::LayoutAttribute;
+use crate::links::{self, Link};
 use crate::prepass::Refusal;
+use crate::qualifiers::Qualifiers;
 use crate::tree::Node;
 
 use super::{Builder, children};
@@ -22,9 +24,6 @@ impl<'a> Builder<'a, '_> {
                     _ => {}
                 },
                 "attribute_declaration" => return self.refuse(child, "an attribute"),
-                "type_qualifier" if child.first_named_child().is_some() => {
-                    return self.refuse(child, "an alignment that is no number");
-                }
                 _ => {}
             }
         }
@@ -34,10 +33,12 @@ impl<'a> Builder<'a, '_> {
             // `auto x = 1;` has the type of the value since C23.
             spec = TypeSpec::Name("auto");
         }
+        let spec = self.qualified(spec, node);
         if node.kind() == "field_declaration" {
             return Ok((storage, spec));
         }
-        let all = self.own_attributes(node).into_iter().fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
+        let all =
+            self.own(node, self.layout).into_iter().fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
         // The alignment of an object is not that of its type, and `packed` belongs to structures and members.
         let aligned = all.aligned.filter(|_| node.kind() == "type_definition");
         let all = LayoutAttribute { packed: false, aligned, ..all };
@@ -45,9 +46,64 @@ impl<'a> Builder<'a, '_> {
         Ok((storage, spec))
     }
 
-    /// The attributes about layout in a declaration: not those of structures that it defines, of its parameters, and within
-    /// values.
-    fn own_attributes(&self, node: Node<'_>) -> Vec<(u32, LayoutAttribute)> {
+    /// The qualifiers of a declaration, type name or pointer declarator.
+    fn qualifiers(&self, node: Node<'_>) -> Qualifiers {
+        let has = |word| qualifier_nodes(node).flat_map(Node::children).any(|keyword| keyword.kind() == word);
+        Qualifiers { volatile: has("volatile"), atomic: has("_Atomic") }
+    }
+
+    fn qualified(&self, spec: TypeSpec<'a>, node: Node<'_>) -> TypeSpec<'a> {
+        let qualifiers = self.qualifiers(node);
+        if qualifiers == Qualifiers::default() { spec } else { TypeSpec::Qualified(spec.into(), qualifiers) }
+    }
+
+    /// The operands of the alignment specifiers of a declaration (C17 6.7.5).
+    fn alignas(&mut self, node: Node<'_>) -> Result<Vec<ExprRef>, Refusal> {
+        let operands = qualifier_nodes(node).filter_map(|qualifier| qualifier.first_named_child()?.first_named_child());
+        let value = |operand: Node<'_>| {
+            if operand.kind() != "type_descriptor" {
+                return self.expr(operand);
+            }
+            let name = self.type_name(operand)?;
+            Ok(self.push_expr(Expr::AlignofType(name.into()), self.range(operand)))
+        };
+        operands.map(value).collect()
+    }
+
+    /// Attaches the annotations of a declaration to its declarators. Those among the specifiers
+    /// apply to all declarators (GCC manual, "Attribute Syntax").
+    pub(super) fn annotate<'d>(&mut self, node: Node<'_>, declarators: impl IntoIterator<Item = &'d Declarator<'d>>) {
+        let mut own = self.own(node, self.links);
+        let mut commas = Vec::new();
+        for child in node.children() {
+            match child.kind() {
+                "," => commas.push(self.range(child).0),
+                "storage_class_specifier" if self.name(child).contains("inline") => {
+                    own.push((self.range(child).0, Link::Inline));
+                }
+                _ => {}
+            }
+        }
+        // The pre-pass leaves the assembler labels of block-scope functions in the tree.
+        for outer in node.children_by_field("declarator") {
+            let nested = std::iter::successors(Some(outer), |inner| inner.child_by_field("declarator"));
+            for label in nested.flat_map(Node::children).chain([outer]).filter(|n| n.kind() == "gnu_asm_expression") {
+                let (start, end) = self.range(label);
+                own.extend(links::read(self.source, &[(start as usize, end as usize)]));
+            }
+        }
+        let first = node.child_by_field("declarator").map_or(0, |first| self.range(first).0);
+        let position = |at: u32| commas.partition_point(|comma| *comma < at);
+        for (_, (name, _)) in declarators.into_iter().filter_map(Declarator::name) {
+            for (_, link) in own.iter().filter(|(at, _)| *at < first || position(*at) == position(name)) {
+                self.ast.annotations.entry(name).or_default().push(link.clone());
+            }
+        }
+    }
+
+    /// Those of `all` attributes that belong to a declaration itself, and not to a structure that
+    /// it defines, a parameter or an initialiser.
+    fn own<T: Clone>(&self, node: Node<'_>, all: &[(u32, T)]) -> Vec<(u32, T)> {
         // Attributes are blanks in the text that is parsed.
         let is_blank = |byte: &&u8| byte.is_ascii_whitespace();
         let before = self.text.bytes[..node.start_byte()].iter().rev().take_while(is_blank).count();
@@ -55,8 +111,8 @@ impl<'a> Builder<'a, '_> {
         // What is behind a semicolon or a body belongs to the next declaration.
         let open = matches!(node.kind(), "parameter_declaration" | "type_descriptor");
         let end = if open { self.behind(node) } else { self.range(node).1 };
-        let first = self.layout.partition_point(|(at, _)| *at < start);
-        let inside: Vec<_> = self.layout[first..].iter().take_while(|(at, _)| *at < end).copied().collect();
+        let first = all.partition_point(|(at, _)| *at < start);
+        let inside: Vec<_> = all[first..].iter().take_while(|(at, _)| *at < end).cloned().collect();
         if inside.is_empty() {
             return inside;
         }
@@ -110,6 +166,7 @@ impl<'a> Builder<'a, '_> {
                 _ => items.push((self.declarator(declarator)?, None, range)),
             }
         }
+        self.annotate(node, items.iter().map(|(declarator, ..)| declarator));
         Ok(Decl { storage, spec, items })
     }
 
@@ -166,6 +223,11 @@ impl<'a> Builder<'a, '_> {
                     // The `int` that somebody left out.
                     return Ok(TypeSpec::Words(vec!["int"]));
                 }
+                if name == "_Atomic" {
+                    let spec =
+                        self.typeofs.get(&range.0).cloned().unwrap_or(TypeSpec::Unknown("value of an atomic type"));
+                    return Ok(TypeSpec::Qualified(spec.into(), Qualifiers { atomic: true, volatile: false }));
+                }
                 if matches!(name, "typeof" | "__typeof" | "__typeof__") {
                     let known = self.typeofs.get(&range.0).cloned();
                     return Ok(known.unwrap_or(TypeSpec::Unknown("value of a typeof type")));
@@ -196,7 +258,8 @@ impl<'a> Builder<'a, '_> {
                     return Ok(TypeSpec::Record { union, tag, fields: None, pack: None, align: None });
                 };
                 let fields = self.fields(body)?;
-                let position = self.packs.partition_point(|(at, _)| *at < self.range(node).0);
+                // gcc lays a record out at its closing brace.
+                let position = self.packs.partition_point(|(at, _)| *at < self.range(body).1);
                 let limit = position.checked_sub(1).and_then(|position| self.packs[position].1);
                 let own = self.record_attributes(node, body).unwrap_or_default();
                 let pack = if own.packed { Some(1) } else { limit };
@@ -258,7 +321,7 @@ impl<'a> Builder<'a, '_> {
                 }
             }
             let mut attributes = vec![LayoutAttribute::default(); declarators.len().max(1)];
-            for (at, found) in self.own_attributes(node) {
+            for (at, found) in self.own(node, self.layout) {
                 // In front of the first declarator it is about all of them.
                 match starts.iter().rposition(|(start, _)| *start <= at) {
                     Some(last) => {
@@ -281,7 +344,7 @@ impl<'a> Builder<'a, '_> {
                 _ if mode => TypeSpec::Unknown(CHANGED),
                 _ => spec,
             };
-            fields.push(Field { spec, declarators, attributes, plain });
+            fields.push(Field { spec, declarators, attributes, alignas: self.alignas(node)?, plain });
         }
         Ok(fields)
     }
@@ -297,7 +360,9 @@ impl<'a> Builder<'a, '_> {
                 (start, end) if start == end => Declarator::Abstract,
                 range => Declarator::Name(self.name(node), range),
             },
-            "pointer_declarator" | "abstract_pointer_declarator" => Declarator::Pointer(inner(self)?),
+            "pointer_declarator" | "abstract_pointer_declarator" => {
+                Declarator::Pointer(inner(self)?, self.qualifiers(node))
+            }
             "array_declarator" | "abstract_array_declarator" => {
                 let size = node.child_by_field("size").filter(|size| size.is_named());
                 let size = size.map(|size| self.expr(size)).transpose()?;
@@ -333,7 +398,9 @@ impl<'a> Builder<'a, '_> {
 
     pub(super) fn type_name(&mut self, node: Node<'_>) -> Result<TypeName<'a>, Refusal> {
         let spec = self.type_spec(self.required(node, "type")?)?;
-        let all = self.own_attributes(node).into_iter().fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
+        let spec = self.qualified(spec, node);
+        let all =
+            self.own(node, self.layout).into_iter().fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
         let spec = attributed(spec, LayoutAttribute { packed: false, ..all }, has_plain_declarator(node));
         let declarator = match node.child_by_field("declarator") {
             Some(declarator) => self.declarator(declarator)?,
@@ -397,6 +464,12 @@ impl<'a> Builder<'a, '_> {
     }
 }
 
+/// The qualifiers and alignment specifiers of a node, including those within `long const long`.
+fn qualifier_nodes(node: Node<'_>) -> impl Iterator<Item = Node<'_>> {
+    let inner = node.children().filter(|child| child.kind() == "sized_type_specifier").flat_map(Node::children);
+    node.children().chain(inner).filter(|child| child.kind() == "type_qualifier")
+}
+
 /// What a type is whose attribute changes it in a way that is not followed.
 const CHANGED: &str = "type with an attribute that changes it";
 
@@ -435,6 +508,7 @@ fn layout_changed(spec: TypeSpec<'_>) -> TypeSpec<'_> {
             }
             TypeSpec::Record { union, tag, fields: Some(fields), pack, align }
         }
+        TypeSpec::Qualified(spec, qualifiers) => TypeSpec::Qualified(layout_changed(*spec).into(), qualifiers),
         _ => TypeSpec::Unknown(CHANGED),
     }
 }
