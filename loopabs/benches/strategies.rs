@@ -16,7 +16,9 @@ fn program(loops: usize) -> String {
     for at in 0..loops {
         let body = match at % 3 {
             0 => "unsigned i = 0, x = n; while (i < n) { i++; x += 3; } if (x < n) reach_error();",
-            1 => "unsigned i = 0; while (i < n) { if (i < 50) i += 2; else i += 1; } if (i < n) reach_error();",
+            1 => {
+                "unsigned i = 0; while (i < n) { if (i < 50) i += 2; else i += 1; } if (i < n) reach_error();"
+            }
             _ => {
                 "for (unsigned i = 0; i < n; i++) { for (int k = 0; k < 100; k++) a[k] += i; if (a[i % 100] < 0) break; }"
             }
@@ -45,7 +47,8 @@ fn main() {
         });
         group.bench_function(BenchmarkId::new("printing", count), |bench| {
             bench.iter(|| {
-                let most_abstract = |site| *loops.applicable(site).last().expect("the loop itself applies");
+                let most_abstract =
+                    |site| *loops.applicable(site).last().expect("the loop itself applies");
                 black_box(Emitter::new(&program, &loops, 0, most_abstract).preprocessed())
             });
         });

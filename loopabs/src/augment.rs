@@ -39,14 +39,17 @@ impl Augmented {
     /// Offers at each loop those of `strategies` that apply, and the loop itself.
     pub fn new(program: &Program, loops: &Loops, strategies: &BTreeSet<Strategy>) -> Self {
         graft(program, loops, |site| {
-            let offered = |strategy: &Strategy| *strategy == Strategy::Base || strategies.contains(strategy);
+            let offered =
+                |strategy: &Strategy| *strategy == Strategy::Base || strategies.contains(strategy);
             loops.applicable(site).into_iter().rev().filter(offered).collect()
         })
     }
 
     /// Replaces each loop by the summary of one strategy, if that strategy applies.
     pub fn fixed(program: &Program, loops: &Loops, strategy: impl Fn(usize) -> Strategy) -> Self {
-        graft(program, loops, |site| loops.applicable(site).into_iter().filter(|one| *one == strategy(site)).collect())
+        graft(program, loops, |site| {
+            loops.applicable(site).into_iter().filter(|one| *one == strategy(site)).collect()
+        })
     }
 
     /// Whether an edge has no counterpart in the original program.

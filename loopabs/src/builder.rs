@@ -80,12 +80,24 @@ impl<'s> Builder<'s> {
     }
 
     /// Appends the declaration of an auxiliary variable whose name occurs nowhere in the file.
-    pub(crate) fn declare(&self, block: &mut Vec<Stmt>, name: &str, ty: IntTy, value: Option<ExprId>) -> Term<'_> {
+    pub(crate) fn declare(
+        &self,
+        block: &mut Vec<Stmt>,
+        name: &str,
+        ty: IntTy,
+        value: Option<ExprId>,
+    ) -> Term<'_> {
         let mut names = self.names.borrow_mut();
         let var = VarId::new(self.site.program.vars.len() + names.len());
         let text = (1..)
-            .map(|number| if number == 1 { format!("la_{name}") } else { format!("la_{name}_{number}") })
-            .find(|text| !self.site.file().mentions(text) && names.values().all(|name| name.text != *text))
+            .map(
+                |number| {
+                    if number == 1 { format!("la_{name}") } else { format!("la_{name}_{number}") }
+                },
+            )
+            .find(|text| {
+                !self.site.file().mentions(text) && names.values().all(|name| name.text != *text)
+            })
             .expect("finitely many names are taken");
         names.insert(var, Name { text, pointer: false });
         block.push(Stmt::Let(var, ty, value));

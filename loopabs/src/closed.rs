@@ -61,9 +61,14 @@ fn closed_form<'b>(
 
 /// Solves `n * step = distance` modulo 2^bits of `ty` for the least `n`; `step` is a non-zero
 /// residue. Returns `n` and, for an even step, a term that is non-zero if there is no solution.
-pub(crate) fn solve_congruence(step: i128, distance: Term<'_>, ty: IntTy) -> (Term<'_>, Option<Term<'_>>) {
+pub(crate) fn solve_congruence(
+    step: i128,
+    distance: Term<'_>,
+    ty: IntTy,
+) -> (Term<'_>, Option<Term<'_>>) {
     let twos = step.trailing_zeros();
     let bits = ty.bits - twos;
-    let solution = ((distance >> i128::from(twos)) * inverse(step >> twos, bits)) & ((1 << bits) - 1);
+    let solution =
+        ((distance >> i128::from(twos)) * inverse(step >> twos, bits)) & ((1 << bits) - 1);
     (solution, (twos > 0).then(|| distance & ((1 << twos) - 1)))
 }

@@ -37,22 +37,38 @@ impl<'p> Site<'p> {
             return Err("a loop header contains a statement expression".to_owned());
         }
         // The front end lowers some operands twice, for instance to determine their type.
-        if within(program, statement).filter(|other| other.span == statement.span && other.graph.is_some()).count() > 1
+        if within(program, statement)
+            .filter(|other| other.span == statement.span && other.graph.is_some())
+            .count()
+            > 1
         {
             return Err("the loop has several instances in the control-flow automaton".to_owned());
         }
         let iterates = |graph: &&LoopGraph| {
-            program.node(graph.head).entering.iter().any(|edge| graph.nodes.contains(&program.edge(*edge).src))
+            program
+                .node(graph.head)
+                .entering
+                .iter()
+                .any(|edge| graph.nodes.contains(&program.edge(*edge).src))
         };
         let graph = statement.graph.as_ref().filter(iterates).ok_or("the loop never repeats")?;
         let mut condition = BTreeSet::new();
         let mut worklist = vec![graph.test];
         while let Some(node) = worklist.pop() {
             if node != graph.body && graph.nodes.contains(&node) && condition.insert(node) {
-                worklist.extend(program.node(node).leaving.iter().map(|edge| program.edge(*edge).dst));
+                worklist
+                    .extend(program.node(node).leaving.iter().map(|edge| program.edge(*edge).dst));
             }
         }
-        Ok(Self { program, facts, statement, graph, invariants, effects: facts.effects(graph), condition })
+        Ok(Self {
+            program,
+            facts,
+            statement,
+            graph,
+            invariants,
+            effects: facts.effects(graph),
+            condition,
+        })
     }
 
     pub(crate) fn file(&self) -> &'p File<'p> {
@@ -61,29 +77,44 @@ impl<'p> Site<'p> {
 
     /// The edges that start in the loop.
     pub(crate) fn edges(&self) -> impl Iterator<Item = &'p Edge> {
-        self.graph.nodes.iter().flat_map(|node| &self.program.node(*node).leaving).map(|id| self.program.edge(*id))
+        self.graph
+            .nodes
+            .iter()
+            .flat_map(|node| &self.program.node(*node).leaving)
+            .map(|id| self.program.edge(*id))
     }
 
     /// Whether a `break` leaves the loop.
     pub(crate) fn breaks(&self) -> bool {
-        self.edges().any(|edge| Some(edge.dst) == self.graph.exit && !self.condition.contains(&edge.src))
+        self.edges()
+            .any(|edge| Some(edge.dst) == self.graph.exit && !self.condition.contains(&edge.src))
     }
 
     /// Whether a `return` or `goto` leaves the loop.
     pub(crate) fn jumps_out(&self) -> bool {
-        self.edges().any(|edge| Some(edge.dst) != self.graph.exit && !self.graph.nodes.contains(&edge.dst))
+        self.edges()
+            .any(|edge| Some(edge.dst) != self.graph.exit && !self.graph.nodes.contains(&edge.dst))
     }
 
     /// Whether the loop contains another one that may repeat.
     pub(crate) fn has_inner_loop(&self) -> bool {
-        self.graph.nodes.iter().any(|node| *node != self.graph.head && self.program.loops.is_head(*node))
+        self.graph
+            .nodes
+            .iter()
+            .any(|node| *node != self.graph.head && self.program.loops.is_head(*node))
     }
 
     /// Fails if the loop condition may have side effects.
     pub(crate) fn require_pure_condition(&self) -> Result<(), String> {
         let has_effect = |op: &Op| {
-            matches!(op, Op::Call { .. } | Op::Store { .. } | Op::Zero { .. } | Op::Alloc { .. } | Op::Free { .. })
-                || op.written().is_some_and(|var| self.outlives_iteration(var))
+            matches!(
+                op,
+                Op::Call { .. }
+                    | Op::Store { .. }
+                    | Op::Zero { .. }
+                    | Op::Alloc { .. }
+                    | Op::Free { .. }
+            ) || op.written().is_some_and(|var| self.outlives_iteration(var))
         };
         let mut edges = self.condition.iter().flat_map(|node| &self.program.node(*node).leaving);
         if edges.any(|edge| has_effect(self.facts.op(*edge))) {

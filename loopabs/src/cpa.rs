@@ -94,12 +94,19 @@ impl StrategyCpa {
     }
 
     /// The function `select` of the paper at a choice, for the strategies from a position on.
-    fn select(&self, choice: ChoiceId, from: usize, precision: &StrategyPrecision) -> BTreeSet<Strategy> {
+    fn select(
+        &self,
+        choice: ChoiceId,
+        from: usize,
+        precision: &StrategyPrecision,
+    ) -> BTreeSet<Strategy> {
         let exclusions = self.exclusions.borrow();
         let offered = self.augmented.choices[choice].strategies[from..].iter().copied();
         let available: BTreeSet<Strategy> = offered
             .filter(|strategy| self.allowed.contains(strategy))
-            .filter(|strategy| precision.allows(choice, *strategy) && !exclusions.everywhere(choice, *strategy))
+            .filter(|strategy| {
+                precision.allows(choice, *strategy) && !exclusions.everywhere(choice, *strategy)
+            })
             .collect();
         if available.is_empty() {
             return BTreeSet::from([Strategy::Base]);
@@ -141,22 +148,35 @@ impl Cpa for StrategyCpa {
         Ok(if open { vec![StrategyState::default()] } else { Vec::new() })
     }
 
-    fn leq(&mut self, _cx: &mut Cx, lesser: &StrategyState, greater: &StrategyState) -> Result<bool, Stop> {
+    fn leq(
+        &mut self,
+        _cx: &mut Cx,
+        lesser: &StrategyState,
+        greater: &StrategyState,
+    ) -> Result<bool, Stop> {
         Ok(lesser == greater)
     }
 
     fn partition(&self, state: &StrategyState) -> Option<PartitionKey> {
-        state.decision.map(|(enters, others)| PartitionKey(u64::from(enters) << 1 | u64::from(others)))
+        state
+            .decision
+            .map(|(enters, others)| PartitionKey(u64::from(enters) << 1 | u64::from(others)))
     }
 
     fn merges(&self) -> bool {
         false
     }
 
-    fn join_precision(&self, new: &StrategyPrecision, old: &StrategyPrecision) -> StrategyPrecision {
+    fn join_precision(
+        &self,
+        new: &StrategyPrecision,
+        old: &StrategyPrecision,
+    ) -> StrategyPrecision {
         if new.excluded.is_subset(&old.excluded) {
             return old.clone();
         }
-        StrategyPrecision { excluded: Rc::new(new.excluded.union(&old.excluded).copied().collect()) }
+        StrategyPrecision {
+            excluded: Rc::new(new.excluded.union(&old.excluded).copied().collect()),
+        }
     }
 }

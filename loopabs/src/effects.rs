@@ -7,14 +7,25 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{EdgeId, FuncId, HavocOrigin, LoopGraph, NodeId, Op, Program, Scope, Span, UndefinedFunctions, VarId};
+use cfa::{
+    EdgeId, FuncId, HavocOrigin, LoopGraph, NodeId, Op, Program, Scope, Span, UndefinedFunctions,
+    VarId,
+};
 
 use crate::emit::File;
 use crate::loops::Purpose;
 
 /// Functions of the C library and the compiler that end the execution.
-const TERMINATORS: [&str; 8] =
-    ["abort", "exit", "_exit", "_Exit", "quick_exit", "__assert_fail", "__builtin_trap", "__builtin_unreachable"];
+const TERMINATORS: [&str; 8] = [
+    "abort",
+    "exit",
+    "_exit",
+    "_Exit",
+    "quick_exit",
+    "__assert_fail",
+    "__builtin_trap",
+    "__builtin_unreachable",
+];
 
 /// What a loop may do, including the functions that it calls.
 #[derive(Debug, Default)]
@@ -59,7 +70,11 @@ pub(crate) struct Facts<'p> {
 }
 
 impl<'p> Facts<'p> {
-    pub(crate) fn new(program: &'p Program, targets: &'p BTreeSet<NodeId>, purpose: Purpose) -> Self {
+    pub(crate) fn new(
+        program: &'p Program,
+        targets: &'p BTreeSet<NodeId>,
+        purpose: Purpose,
+    ) -> Self {
         let mut nodes = vec![Vec::new(); program.funcs.len()];
         for node in program.node_ids() {
             nodes[program.node(node).func.index()].push(node);
@@ -71,14 +86,20 @@ impl<'p> Facts<'p> {
             if let Op::Call { callee, .. } = edge.op {
                 calls[program.node(edge.src).func.index()].insert(callee);
             } else if let Op::Unsupported { construct } = &edge.op {
-                let what = format!("an unsupported construct at {}: {construct}", program.location(edge.span));
+                let what = format!(
+                    "an unsupported construct at {}: {construct}",
+                    program.location(edge.span)
+                );
                 if edge.span.start == edge.span.end {
                     pervasive = Some(what.clone());
                 }
                 unknown.insert(edge.src, what);
             }
         }
-        let files = program.sources[..program.user_sources].iter().map(|source| File::new(&source.text)).collect();
+        let files = program.sources[..program.user_sources]
+            .iter()
+            .map(|source| File::new(&source.text))
+            .collect();
         let mut facts = Self {
             program,
             targets,
@@ -100,26 +121,40 @@ impl<'p> Facts<'p> {
     fn add_source_effects(&mut self) {
         let program = self.program;
         if program.options.undefined_functions != UndefinedFunctions::Skip {
-            for (name, node, _) in program.calls.iter().filter(|(_, node, _)| !self.targets.contains(node)) {
-                let noreturn = program.node(*node).leaving.is_empty() && !TERMINATORS.contains(&&**name);
+            for (name, node, _) in
+                program.calls.iter().filter(|(_, node, _)| !self.targets.contains(node))
+            {
+                let noreturn =
+                    program.node(*node).leaving.is_empty() && !TERMINATORS.contains(&&**name);
                 if program.loop_sites.weak.contains(&**name) {
-                    self.unknown.insert(*node, format!("a call of the weak '{name}', which another file may override"));
+                    self.unknown.insert(
+                        *node,
+                        format!("a call of the weak '{name}', which another file may override"),
+                    );
                 } else if noreturn || program.undefined.contains(name) {
-                    self.unknown
-                        .insert(*node, format!("a call of '{name}', which has no body; see --undefined-functions"));
+                    self.unknown.insert(
+                        *node,
+                        format!("a call of '{name}', which has no body; see --undefined-functions"),
+                    );
                 }
             }
         }
         let live = self.reachable([program.main]);
-        let missing = self.unknown.iter().find(|(node, _)| live.contains(&program.node(**node).func));
+        let missing =
+            self.unknown.iter().find(|(node, _)| live.contains(&program.node(**node).func));
         self.missing_code = missing.map(|(_, what)| what.clone());
         // Functions are objects, of size 0, only if their address is taken.
         if program.objects.iter().any(|object| object.size == 0) {
-            let external = |node: &NodeId| self.unknown.contains_key(node) && live.contains(&program.node(*node).func);
-            self.asynchronous = program.calls.iter().find(|call| external(&call.1)).map(|call| call.0.to_string());
+            let external = |node: &NodeId| {
+                self.unknown.contains_key(node) && live.contains(&program.node(*node).func)
+            };
+            self.asynchronous =
+                program.calls.iter().find(|call| external(&call.1)).map(|call| call.0.to_string());
         }
         for (node, name) in &program.loop_sites.opaque_accesses {
-            self.unknown.entry(*node).or_insert_with(|| format!("an access to '{name}', whose type is not supported"));
+            self.unknown
+                .entry(*node)
+                .or_insert_with(|| format!("an access to '{name}', whose type is not supported"));
         }
     }
 
@@ -127,14 +162,25 @@ impl<'p> Facts<'p> {
     pub(crate) fn assumption(&self, statement: Span, funcs: &BTreeSet<FuncId>) -> Option<&'p str> {
         let mut spans = funcs.iter().map(|func| self.program.func(*func).span).chain([statement]);
         spans.find_map(|span| {
-            let within = |at: &Span| at.file == span.file && (span.start..span.end).contains(&at.start);
-            self.program.loop_sites.assumptions.iter().find(|(at, _)| within(at)).map(|(_, text)| text.as_str())
+            let within =
+                |at: &Span| at.file == span.file && (span.start..span.end).contains(&at.start);
+            self.program
+                .loop_sites
+                .assumptions
+                .iter()
+                .find(|(at, _)| within(at))
+                .map(|(_, text)| text.as_str())
         })
     }
 
     /// The operation of an edge; for emission, as it was before dead-store elimination.
     pub(crate) fn op(&self, edge: EdgeId) -> &'p Op {
-        let dead = self.program.loop_sites.dead_stores.get(&edge).filter(|_| self.purpose == Purpose::Emission);
+        let dead = self
+            .program
+            .loop_sites
+            .dead_stores
+            .get(&edge)
+            .filter(|_| self.purpose == Purpose::Emission);
         dead.unwrap_or(&self.program.edge(edge).op)
     }
 

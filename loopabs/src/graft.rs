@@ -9,7 +9,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use cfa::{ExprId, HavocOrigin, IntTy, LoopGraph, LoopSite, NodeId, Op, Program, Rewriter, Scope, Var, VarId};
+use cfa::{
+    ExprId, HavocOrigin, IntTy, LoopGraph, LoopSite, NodeId, Op, Program, Rewriter, Scope, Var,
+    VarId,
+};
 
 use crate::augment::{Augmented, Choice, ChoiceId};
 use crate::loops::Loops;
@@ -44,12 +47,20 @@ pub(crate) enum Role {
 }
 
 /// Rewrites the program; `plan` lists the applicable strategies to offer at each loop.
-pub(crate) fn graft(program: &Program, loops: &Loops, plan: impl Fn(usize) -> Vec<Strategy>) -> Augmented {
+pub(crate) fn graft(
+    program: &Program,
+    loops: &Loops,
+    plan: impl Fn(usize) -> Vec<Strategy>,
+) -> Augmented {
     let planned = |(site, statement): (usize, &LoopSite)| {
         let (head, strategies) = (statement.graph.as_ref()?.head, plan(site));
-        strategies.iter().any(|one| *one != Strategy::Base).then_some((head, Choice { site, strategies }))
+        strategies
+            .iter()
+            .any(|one| *one != Strategy::Base)
+            .then_some((head, Choice { site, strategies }))
     };
-    let plans: BTreeMap<NodeId, Choice> = program.loop_sites.sites.iter().enumerate().filter_map(planned).collect();
+    let plans: BTreeMap<NodeId, Choice> =
+        program.loop_sites.sites.iter().enumerate().filter_map(planned).collect();
     let mut grafter = Grafter {
         program,
         loops,
@@ -72,12 +83,22 @@ pub(crate) fn graft(program: &Program, loops: &Loops, plan: impl Fn(usize) -> Ve
         {
             let statement = &program.loop_sites.sites[plan.site];
             let graph = statement.graph.as_ref().expect("planned loops have a subgraph");
-            grafter.replace(Context { statement, graph, parent: instance, approximation }, plan, copy);
+            grafter.replace(
+                Context { statement, graph, parent: instance, approximation },
+                plan,
+                copy,
+            );
             continue;
         }
         for edge in program.node(original).leaving.iter().map(|id| program.edge(*id)) {
             let dst = grafter.resolve(instance, edge.dst);
-            grafter.out.edge(copy, dst, edge.op.clone(), edge.span, Tag { role: Role::Copy, approximation });
+            grafter.out.edge(
+                copy,
+                dst,
+                edge.op.clone(),
+                edge.span,
+                Tag { role: Role::Copy, approximation },
+            );
         }
     }
     let (program, tags) = grafter.out.finish();
@@ -139,7 +160,8 @@ impl<'p> Grafter<'p> {
         stop: Option<(NodeId, NodeId)>,
         exit: NodeId,
     ) {
-        let nodes = cx.graph.exit.map(|original| (original, exit)).into_iter().chain(stop).collect();
+        let nodes =
+            cx.graph.exit.map(|original| (original, exit)).into_iter().chain(stop).collect();
         self.instances.push(Instance { within: Some(cx), nodes });
         let entry = self.resolve(self.instances.len() - 1, entry);
         self.jump(cx, from, entry);
@@ -152,14 +174,20 @@ impl<'p> Grafter<'p> {
             self.choices.push(plan.clone());
         }
         for (index, &strategy) in plan.strategies.iter().enumerate() {
-            let summary = self.loops.summary(plan.site, strategy).expect("planned strategies apply");
+            let summary =
+                self.loops.summary(plan.site, strategy).expect("planned strategies apply");
             let own = (summary.fidelity == Fidelity::Over).then_some((plan.site, strategy));
             let inner = Context { approximation: cx.approximation.or(own), ..cx };
             let mut entry = at;
             if index + 1 < plan.strategies.len() {
                 let (var, cond) = self.variable(cx, "__strategy", IntTy::INT, true);
                 let branch = self.append(cx, at, nondet(var), Role::Select(choice, index));
-                entry = self.append(inner, branch, Op::Assume { cond, truth: true }, Role::Enter(choice, index));
+                entry = self.append(
+                    inner,
+                    branch,
+                    Op::Assume { cond, truth: true },
+                    Role::Enter(choice, index),
+                );
                 at = self.append(cx, branch, Op::Assume { cond, truth: false }, Role::Decline);
             }
             let end = self.block(inner, summary, &summary.stmts, entry);
@@ -181,7 +209,10 @@ impl<'p> Grafter<'p> {
             Stmt::Let(auxiliary, ty, value) => {
                 let (var, _) = self.variable(cx, &summary.names[auxiliary].text, *ty, false);
                 self.auxiliaries.insert(*auxiliary, var);
-                let op = value.map_or(nondet(var), |value| Op::Assign { var, value: self.expr(summary, value) });
+                let op = value.map_or(nondet(var), |value| Op::Assign {
+                    var,
+                    value: self.expr(summary, value),
+                });
                 self.append(cx, at, op, Role::Summary)
             }
             Stmt::Assign(var, value) => {
@@ -194,7 +225,9 @@ impl<'p> Grafter<'p> {
             }
             Stmt::If(guard, then, otherwise) => {
                 let join = self.out.node(cx.statement.func);
-                for (entry, block) in self.branch(cx, summary, *guard, at).into_iter().zip([then, otherwise]) {
+                for (entry, block) in
+                    self.branch(cx, summary, *guard, at).into_iter().zip([then, otherwise])
+                {
                     let end = self.block(cx, summary, block, entry);
                     self.jump(cx, end, join);
                 }
@@ -215,10 +248,18 @@ impl<'p> Grafter<'p> {
     }
 
     /// Evaluates a guard; returns the locations where it is true and where it is false.
-    fn branch(&mut self, cx: Context<'p>, summary: &Summary, guard: Guard, at: NodeId) -> [NodeId; 2] {
+    fn branch(
+        &mut self,
+        cx: Context<'p>,
+        summary: &Summary,
+        guard: Guard,
+        at: NodeId,
+    ) -> [NodeId; 2] {
         let [yes, no] = [(); 2].map(|()| self.out.node(cx.statement.func));
         match guard {
-            Guard::LoopCondition => self.instantiate(cx, at, cx.graph.test, Some((cx.graph.body, yes)), no),
+            Guard::LoopCondition => {
+                self.instantiate(cx, at, cx.graph.test, Some((cx.graph.body, yes)), no)
+            }
             Guard::Expr(cond) => {
                 let cond = self.expr(summary, cond);
                 self.out.branch(at, cond, [yes, no], cx.statement.span, cx.tag(Role::Summary));
@@ -237,9 +278,11 @@ impl<'p> Grafter<'p> {
                 self.assign(cx, at, *var, value)
             }
             Storage::Memory(cells) => cells.iter().fold(at, |at, cell| {
-                let (input, value) = self.variable(cx, "__havoc", IntTy { bits: cell.bits, signed: false }, true);
+                let (input, value) =
+                    self.variable(cx, "__havoc", IntTy { bits: cell.bits, signed: false }, true);
                 let at = self.append(cx, at, nondet(input), Role::Summary);
-                let addr = self.out.exprs().constant(self.program.machine.size_type(), cell.addr.into());
+                let addr =
+                    self.out.exprs().constant(self.program.machine.size_type(), cell.addr.into());
                 self.append(cx, at, Op::Store { addr, value, region: cell.region }, Role::Summary)
             }),
         }
@@ -251,14 +294,29 @@ impl<'p> Grafter<'p> {
     }
 
     fn expr(&mut self, summary: &Summary, id: ExprId) -> ExprId {
-        self.out.exprs().import(&summary.exprs, id, &|var| self.auxiliaries.get(&var).copied().unwrap_or(var))
+        self.out
+            .exprs()
+            .import(&summary.exprs, id, &|var| self.auxiliaries.get(&var).copied().unwrap_or(var))
     }
 
     /// A new local variable and the expression that reads it.
-    fn variable(&mut self, cx: Context<'p>, name: &str, ty: IntTy, temporary: bool) -> (VarId, ExprId) {
+    fn variable(
+        &mut self,
+        cx: Context<'p>,
+        name: &str,
+        ty: IntTy,
+        temporary: bool,
+    ) -> (VarId, ExprId) {
         let func = cx.statement.func;
         let name = format!("{}::{name}", self.program.func(func).name).into();
-        let var = self.out.var(Var { name, ty, float: None, scope: Scope::Local(func), temporary, truth: false });
+        let var = self.out.var(Var {
+            name,
+            ty,
+            float: None,
+            scope: Scope::Local(func),
+            temporary,
+            truth: false,
+        });
         (var, self.out.exprs().var(var, ty))
     }
 

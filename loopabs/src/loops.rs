@@ -119,7 +119,8 @@ pub struct Report {
 
 impl std::fmt::Display for Report {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let letters: Vec<String> = self.applicable.iter().map(|(strategy, _)| strategy.to_string()).collect();
+        let letters: Vec<String> =
+            self.applicable.iter().map(|(strategy, _)| strategy.to_string()).collect();
         let letters = if letters.is_empty() { "none".to_owned() } else { letters.join(" ") };
         write!(f, "loop {}:{} strategies: {letters}", self.location.file, self.location.line)?;
         if !self.refused.is_empty() {
@@ -130,8 +131,10 @@ impl std::fmt::Display for Report {
                     None => grouped.push((reason, vec![strategy.to_string()])),
                 }
             }
-            let reasons: Vec<String> =
-                grouped.iter().map(|(reason, strategies)| format!("{} ({reason})", strategies.join(" "))).collect();
+            let reasons: Vec<String> = grouped
+                .iter()
+                .map(|(reason, strategies)| format!("{} ({reason})", strategies.join(" ")))
+                .collect();
             write!(f, "; not applicable: {}", reasons.join(", "))?;
         }
         Ok(())

@@ -37,7 +37,8 @@ pub(crate) struct Cell {
 
 /// The index of the object that contains an address or ends at it.
 pub(crate) fn object_at(program: &Program, addr: i128) -> Option<usize> {
-    let index = program.objects.partition_point(|object| i128::from(object.addr) <= addr).checked_sub(1)?;
+    let index =
+        program.objects.partition_point(|object| i128::from(object.addr) <= addr).checked_sub(1)?;
     let object = &program.objects[index];
     (addr <= i128::from(object.addr + object.size)).then_some(index)
 }
@@ -61,7 +62,10 @@ impl Site<'_> {
             writes.extend(self.written_objects(edge)?.into_iter().map(|object| (object, edge)));
         }
         writes.sort_unstable();
-        for group in writes.chunk_by(|a, b| a.0 == b.0).filter(|group| self.object_outlives_iteration(group[0].0)) {
+        for group in writes
+            .chunk_by(|a, b| a.0 == b.0)
+            .filter(|group| self.object_outlives_iteration(group[0].0))
+        {
             modified.push(self.modified_object(group[0].0, group.iter().map(|write| write.1))?);
         }
         Ok(modified)
@@ -73,7 +77,9 @@ impl Site<'_> {
         match var.scope {
             Scope::Global => !self.program.loop_sites.return_slots.contains(&id),
             Scope::Local(func) => {
-                func == self.statement.func && !var.temporary && !self.statement.inner_vars.contains(&id.index())
+                func == self.statement.func
+                    && !var.temporary
+                    && !self.statement.inner_vars.contains(&id.index())
             }
         }
     }
@@ -81,9 +87,12 @@ impl Site<'_> {
     fn object_outlives_iteration(&self, index: usize) -> bool {
         match self.program.objects[index].scope {
             Scope::Global => true,
-            Scope::Local(func) if func == self.statement.func => !self.statement.inner_objects.contains(&index),
+            Scope::Local(func) if func == self.statement.func => {
+                !self.statement.inner_objects.contains(&index)
+            }
             Scope::Local(func) => {
-                !self.effects.callees.contains(&func) || self.facts.reachable([func]).contains(&self.statement.func)
+                !self.effects.callees.contains(&func)
+                    || self.facts.reachable([func]).contains(&self.statement.func)
             }
         }
     }
@@ -91,24 +100,33 @@ impl Site<'_> {
     /// The indices of the objects that a store may write.
     fn written_objects(&self, edge: EdgeId) -> Result<Vec<usize>, String> {
         let program = self.program;
-        let (Op::Store { addr, region, .. } | Op::Zero { addr, region, .. }) = *self.facts.op(edge) else {
+        let (Op::Store { addr, region, .. } | Op::Zero { addr, region, .. }) = *self.facts.op(edge)
+        else {
             unreachable!("`Effects::stores` holds only stores");
         };
-        if let Some(object) = program.exprs.as_const(addr).and_then(|addr| object_at(program, addr)) {
+        if let Some(object) = program.exprs.as_const(addr).and_then(|addr| object_at(program, addr))
+        {
             return Ok(vec![object]);
         }
         if let Some(what) = &self.facts.missing_code {
-            return Err(format!("the loop writes through a pointer, and aliases may be hidden by {what}"));
+            return Err(format!(
+                "the loop writes through a pointer, and aliases may be hidden by {what}"
+            ));
         }
         let region = program.region(region);
         if region.others || program.loop_sites.dead_stores.contains_key(&edge) {
             return Err("the loop may write to allocated or unknown memory".to_owned());
         }
-        let objects = region.objects.iter().filter_map(|addr| object_at(program, i128::from(*addr)));
+        let objects =
+            region.objects.iter().filter_map(|addr| object_at(program, i128::from(*addr)));
         Ok(objects.filter(|index| !program.objects[*index].constant).collect())
     }
 
-    fn modified_object(&self, index: usize, stores: impl Iterator<Item = EdgeId>) -> Result<Modified, String> {
+    fn modified_object(
+        &self,
+        index: usize,
+        stores: impl Iterator<Item = EdgeId>,
+    ) -> Result<Modified, String> {
         let program = self.program;
         let object = &program.objects[index];
         let owner = self.owner_of_object(object.addr).ok_or_else(|| out_of_scope(&object.name))?;
@@ -119,24 +137,37 @@ impl Site<'_> {
             let Op::Store { addr, value, region } = *self.facts.op(edge) else {
                 return Err(format!("the loop may initialise '{}'", object.name));
             };
-            let fixed =
-                program.exprs.as_const(addr).and_then(|addr| u64::try_from(addr).ok()?.checked_sub(object.addr));
+            let fixed = program
+                .exprs
+                .as_const(addr)
+                .and_then(|addr| u64::try_from(addr).ok()?.checked_sub(object.addr));
             let (bits, offsets) = match fixed {
                 Some(offset) => (program.exprs.ty(value).bits, vec![offset]),
                 None => {
                     let cfa::Region { width, offsets, .. } = program.region(region);
                     let bits = width.unwrap_or(8);
-                    (bits, (0..object.size).step_by(bits as usize / 8).filter(|at| offsets.contains(*at)).collect())
+                    (
+                        bits,
+                        (0..object.size)
+                            .step_by(bits as usize / 8)
+                            .filter(|at| offsets.contains(*at))
+                            .collect(),
+                    )
                 }
             };
-            for offset in offsets.into_iter().filter(|offset| offset + u64::from(bits / 8) <= object.size) {
+            for offset in
+                offsets.into_iter().filter(|offset| offset + u64::from(bits / 8) <= object.size)
+            {
                 written.push((offset, bits));
                 if !program.loop_sites.dead_stores.contains_key(&edge) {
                     cells.insert(Cell { addr: object.addr + offset, bits, region });
                 }
             }
         }
-        Ok(Modified { storage: Storage::Memory(Vec::from_iter(cells)), parts: overlapping(owner, &written)? })
+        Ok(Modified {
+            storage: Storage::Memory(Vec::from_iter(cells)),
+            parts: overlapping(owner, &written)?,
+        })
     }
 }
 
@@ -145,16 +176,18 @@ fn out_of_scope(name: &str) -> String {
 }
 
 fn parts(owner: &Visible) -> Result<&[Part], String> {
-    let reason = || format!("the loop modifies '{}', which is too large or not fully assignable", owner.name);
+    let reason = || {
+        format!("the loop modifies '{}', which is too large or not fully assignable", owner.name)
+    };
     owner.parts.as_deref().ok_or_else(reason)
 }
 
 /// The lvalues that overlap some writes, each given as an offset in bytes and a width in bits.
 fn overlapping(owner: &Visible, writes: &[(u64, u32)]) -> Result<Vec<Part>, String> {
     let is_written = |part: &&Part| {
-        writes
-            .iter()
-            .any(|(offset, bits)| offset * 8 < part.bits.end && part.bits.start < offset * 8 + u64::from(*bits))
+        writes.iter().any(|(offset, bits)| {
+            offset * 8 < part.bits.end && part.bits.start < offset * 8 + u64::from(*bits)
+        })
     };
     let parts: Vec<Part> = parts(owner)?.iter().filter(is_written).cloned().collect();
     match parts.iter().find(|part| part.ty == ScalarType::Pointer) {

@@ -13,26 +13,33 @@ impl<'p> Site<'p> {
         self.statement.locals.iter().find_map(&select).or_else(|| {
             (self.program.loop_sites.variables.iter())
                 .filter(|global| global.file == span.file && global.declared < span.start)
-                .find_map(|global| select(&global.variable).filter(|_| !self.shadows(&global.variable.name)))
+                .find_map(|global| {
+                    select(&global.variable).filter(|_| !self.shadows(&global.variable.name))
+                })
         })
     }
 
     /// Whether a block-scope declaration hides a name of file scope.
     pub(crate) fn shadows(&self, name: &str) -> bool {
-        self.statement.hidden.contains(name) || self.statement.locals.iter().any(|local| local.name == name)
+        self.statement.hidden.contains(name)
+            || self.statement.locals.iter().any(|local| local.name == name)
     }
 
     /// The C variable that a CFA variable belongs to, and its offset in bytes.
     pub(crate) fn owner_of_var(&self, var: VarId) -> Option<(&'p Visible, u64)> {
         self.find_in_scope(|visible| match &visible.storage {
-            VisibleStorage::Vars(slots) => slots.iter().find(|slot| slot.1 == var).map(|slot| (visible, slot.0)),
+            VisibleStorage::Vars(slots) => {
+                slots.iter().find(|slot| slot.1 == var).map(|slot| (visible, slot.0))
+            }
             VisibleStorage::Object(_) | VisibleStorage::Elsewhere => None,
         })
     }
 
     /// The C variable that denotes the object at an address.
     pub(crate) fn owner_of_object(&self, addr: u64) -> Option<&'p Visible> {
-        self.find_in_scope(|visible| (visible.storage == VisibleStorage::Object(addr)).then_some(visible))
+        self.find_in_scope(|visible| {
+            (visible.storage == VisibleStorage::Object(addr)).then_some(visible)
+        })
     }
 
     /// The lvalue that has exactly the bits and the type of a CFA variable.
@@ -48,14 +55,17 @@ impl<'p> Site<'p> {
     }
 
     pub(crate) fn name(&self, var: VarId) -> Option<Name> {
-        self.lvalue(var).map(|part| Name { text: part.text.clone(), pointer: part.ty == ScalarType::Pointer })
+        self.lvalue(var)
+            .map(|part| Name { text: part.text.clone(), pointer: part.ty == ScalarType::Pointer })
     }
 
     /// The name of an integer variable.
     pub(crate) fn integer(&self, var: VarId) -> Result<&'p str, String> {
         match self.lvalue(var) {
             Some(Part { text, ty: ScalarType::Int(_), .. }) => Ok(text),
-            _ => Err(format!("'{}' is not an integer variable in scope", self.program.var(var).name)),
+            _ => {
+                Err(format!("'{}' is not an integer variable in scope", self.program.var(var).name))
+            }
         }
     }
 }

@@ -25,13 +25,16 @@ impl Order {
     pub fn parse(text: &str) -> Option<Self> {
         let mut less = BTreeSet::new();
         for chain in text.split(',').filter(|chain| !chain.trim().is_empty()) {
-            let strategies: Option<Vec<Strategy>> = chain.split('<').map(|name| Strategy::parse(name.trim())).collect();
+            let strategies: Option<Vec<Strategy>> =
+                chain.split('<').map(|name| Strategy::parse(name.trim())).collect();
             less.extend(strategies?.windows(2).map(|pair| (pair[0], pair[1])));
         }
         loop {
             let implied: Vec<_> = less
                 .iter()
-                .flat_map(|(a, b)| less.iter().filter(move |(c, _)| c == b).map(move |(_, d)| (*a, *d)))
+                .flat_map(|(a, b)| {
+                    less.iter().filter(move |(c, _)| c == b).map(move |(_, d)| (*a, *d))
+                })
                 .filter(|pair| !less.contains(pair))
                 .collect();
             if implied.is_empty() {
@@ -70,7 +73,10 @@ mod tests {
         assert_eq!(order.select(&BTreeSet::new()), BTreeSet::new());
         let partial = Order::parse("b < naive, b < c").unwrap();
         let two = BTreeSet::from([Strategy::Naive, Strategy::Constant]);
-        assert_eq!(partial.select(&BTreeSet::from([Strategy::Base, Strategy::Naive, Strategy::Constant])), two);
+        assert_eq!(
+            partial.select(&BTreeSet::from([Strategy::Base, Strategy::Naive, Strategy::Constant])),
+            two
+        );
     }
 
     #[test]

@@ -8,7 +8,9 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use cfa::{CmpOp, EdgeId, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, NodeId, Op, Program, VarId};
+use cfa::{
+    CmpOp, EdgeId, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, NodeId, Op, Program, VarId,
+};
 
 use crate::context::Site;
 use crate::updates::{Env, LinearForm, linear_in};
@@ -69,12 +71,16 @@ impl Search<'_, '_> {
         self.steps += 1;
         let full = self.steps > MAX_STEPS || self.found.len() >= MAX_PATHS;
         let facts = self.site.facts;
-        if full || self.visited.contains(&node) || facts.targets.contains(&node) || facts.unknown.contains_key(&node) {
+        if full
+            || self.visited.contains(&node)
+            || facts.targets.contains(&node)
+            || facts.unknown.contains_key(&node)
+        {
             return;
         }
         let frame = frames.last().expect("the loop's function");
-        let at_exit =
-            frame.back.is_some() && program.func(frame.func).body.as_ref().map(|body| body.exit) == Some(node);
+        let at_exit = frame.back.is_some()
+            && program.func(frame.func).body.as_ref().map(|body| body.exit) == Some(node);
         if at_exit {
             return self.return_to_caller(path, frames);
         }
@@ -190,7 +196,8 @@ impl Path {
     }
 
     fn copy(&mut self, program: &Program, to: VarId, from: VarId) {
-        let (sum, truth) = (crate::updates::value(program, &self.end, from), self.truths.get(&from).cloned());
+        let (sum, truth) =
+            (crate::updates::value(program, &self.end, from), self.truths.get(&from).cloned());
         self.forget(to);
         self.end.insert(to, sum.filter(|sum| sum.bits >= program.var(to).ty.bits));
         self.truths.extend(truth.map(|truth| (to, truth)));
@@ -204,12 +211,16 @@ impl Path {
             ExprKind::Not(a) => Some(Cond::Not(self.cond(program, a))),
             ExprKind::And(a, b) => Some(Cond::And(self.cond(program, a), self.cond(program, b))),
             ExprKind::Or(a, b) => Some(Cond::Or(self.cond(program, a), self.cond(program, b))),
-            ExprKind::Cmp(CmpOp::Ne, a, b) if zero(b) && self.is_truth(program, a) => return self.cond(program, a),
+            ExprKind::Cmp(CmpOp::Ne, a, b) if zero(b) && self.is_truth(program, a) => {
+                return self.cond(program, a);
+            }
             ExprKind::Cmp(CmpOp::Eq, a, b) if zero(b) && self.is_truth(program, a) => {
                 Some(Cond::Not(self.cond(program, a)))
             }
             ExprKind::Cmp(op, a, b) => self.cmp(program, op, a, Some(b)),
-            ExprKind::Var(var) if self.truths.contains_key(&var) => return Rc::clone(&self.truths[&var]),
+            ExprKind::Var(var) if self.truths.contains_key(&var) => {
+                return Rc::clone(&self.truths[&var]);
+            }
             ExprKind::Cast(a) if self.is_truth(program, a) => return self.cond(program, a),
             _ => self.cmp(program, CmpOp::Ne, expr, None),
         };
@@ -225,7 +236,13 @@ impl Path {
     }
 
     /// A comparison; without a right side with 0.
-    fn cmp(&self, program: &Program, op: CmpOp, left: ExprId, right: Option<ExprId>) -> Option<Cond> {
+    fn cmp(
+        &self,
+        program: &Program,
+        op: CmpOp,
+        left: ExprId,
+        right: Option<ExprId>,
+    ) -> Option<Cond> {
         let ty = program.exprs.ty(left);
         let side = |expr: ExprId| linear_in(program, &self.end, expr, ty.bits);
         let right = match right {
@@ -237,7 +254,13 @@ impl Path {
 
     /// The variables that the path changes and that outlive the iteration.
     pub(crate) fn written(&self, site: &Site<'_>) -> Vec<VarId> {
-        let changed = |var: &VarId| self.end[var] != Some(LinearForm::var(*var, site.program.var(*var).ty.bits));
-        self.end.keys().copied().filter(|var| changed(var) && site.outlives_iteration(*var)).collect()
+        let changed = |var: &VarId| {
+            self.end[var] != Some(LinearForm::var(*var, site.program.var(*var).ty.bits))
+        };
+        self.end
+            .keys()
+            .copied()
+            .filter(|var| changed(var) && site.outlives_iteration(*var))
+            .collect()
     }
 }

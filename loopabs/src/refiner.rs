@@ -59,7 +59,9 @@ impl Refiner for StrategyRefiner {
         // Pruning the branch node makes the strategy CPA select again.
         let pivot = at.checked_sub(1).and_then(|select| node_after(arg, target, &steps, select));
         let Some(pivot) = pivot else {
-            return Err(Stop::GaveUp("a run through a loop abstraction is not in the graph".to_owned()));
+            return Err(Stop::GaveUp(
+                "a run through a loop abstraction is not in the graph".to_owned(),
+            ));
         };
         self.answered = true;
         self.exclusions.borrow_mut().add(choice, strategy);

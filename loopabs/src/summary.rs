@@ -59,6 +59,11 @@ pub struct Summary {
 impl Summary {
     /// The loop itself.
     pub(crate) fn identity() -> Self {
-        Self { fidelity: Fidelity::Exact, stmts: vec![Stmt::Loop], exprs: Exprs::new(), names: BTreeMap::new() }
+        Self {
+            fidelity: Fidelity::Exact,
+            stmts: vec![Stmt::Loop],
+            exprs: Exprs::new(),
+            names: BTreeMap::new(),
+        }
     }
 }

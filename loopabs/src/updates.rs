@@ -38,8 +38,9 @@ impl LinearForm {
     }
 
     pub(crate) fn scaled(&self, factor: i128) -> Self {
-        let times =
-            |value: i128| residue(residue(value, self.bits).wrapping_mul(residue(factor, self.bits)), self.bits);
+        let times = |value: i128| {
+            residue(residue(value, self.bits).wrapping_mul(residue(factor, self.bits)), self.bits)
+        };
         let terms = self.terms.iter().map(|(var, value)| (*var, times(*value)));
         let terms = terms.filter(|(_, factor)| *factor != 0).collect();
         Self { terms, constant: times(self.constant), bits: self.bits }
@@ -113,7 +114,11 @@ impl Updates {
                         env.extend(by_calls.iter().map(|var| (*var, None)));
                     }
                     Op::Unsupported { .. } => unreachable!("`Site::modified` refuses such loops"),
-                    Op::Skip | Op::Assume { .. } | Op::Store { .. } | Op::Free { .. } | Op::Zero { .. } => {}
+                    Op::Skip
+                    | Op::Assume { .. }
+                    | Op::Store { .. }
+                    | Op::Free { .. }
+                    | Op::Zero { .. } => {}
                 }
                 if edge.dst == head {
                     end = Some(match end {
@@ -146,13 +151,20 @@ impl Updates {
     }
 
     /// The value of an expression at a location of the loop, over the values at the head.
-    pub(crate) fn value_at(&self, program: &Program, node: NodeId, expr: ExprId) -> Option<LinearForm> {
+    pub(crate) fn value_at(
+        &self,
+        program: &Program,
+        node: NodeId,
+        expr: ExprId,
+    ) -> Option<LinearForm> {
         linear(program, self.at.get(&node)?, expr)
     }
 
     /// Whether all variables of a form have the same value at the beginning of each iteration.
     pub(crate) fn is_invariant(&self, program: &Program, form: &LinearForm) -> bool {
-        form.terms.keys().all(|var| self.after(program, *var) == Some(LinearForm::var(*var, program.var(*var).ty.bits)))
+        form.terms.keys().all(|var| {
+            self.after(program, *var) == Some(LinearForm::var(*var, program.var(*var).ty.bits))
+        })
     }
 
     /// The increment of a form in one iteration; fails if one of its variables is not linear.
@@ -160,22 +172,36 @@ impl Updates {
         let mut total = LinearForm::constant(0, sum.bits);
         for (var, factor) in &sum.terms {
             let unknown = || format!("'{}' has no closed form", program.var(*var).name);
-            let after = self.after(program, *var).filter(|after| after.bits >= sum.bits).ok_or_else(unknown)?;
-            total = total.plus(&after.narrowed(sum.bits).minus(&LinearForm::var(*var, sum.bits)).scaled(*factor));
+            let after = self
+                .after(program, *var)
+                .filter(|after| after.bits >= sum.bits)
+                .ok_or_else(unknown)?;
+            total = total.plus(
+                &after.narrowed(sum.bits).minus(&LinearForm::var(*var, sum.bits)).scaled(*factor),
+            );
         }
         Ok(total)
     }
 
     /// The constant increment of one side of a comparison of type `ty`, as a signed number.
-    pub(crate) fn step(&self, program: &Program, side: &LinearForm, ty: IntTy) -> Result<i128, String> {
-        let step = self.change(program, side)?.as_constant().ok_or("a condition changes by varying amounts")?;
+    pub(crate) fn step(
+        &self,
+        program: &Program,
+        side: &LinearForm,
+        ty: IntTy,
+    ) -> Result<i128, String> {
+        let step = self
+            .change(program, side)?
+            .as_constant()
+            .ok_or("a condition changes by varying amounts")?;
         Ok(IntTy { signed: true, ..ty }.wrap(step))
     }
 
     /// The loop-invariant increment of a variable, if it is a basic induction variable.
     pub(crate) fn increment(&self, program: &Program, var: VarId) -> Option<LinearForm> {
         let after = self.after(program, var)?;
-        Some(after.minus(&LinearForm::var(var, after.bits))).filter(|increment| self.is_invariant(program, increment))
+        Some(after.minus(&LinearForm::var(var, after.bits)))
+            .filter(|increment| self.is_invariant(program, increment))
     }
 }
 
@@ -194,7 +220,12 @@ fn join(program: &Program, one: &Env, other: &Env) -> Env {
 }
 
 /// A linear form with the value of an expression modulo 2^bits; none if it is not linear or narrower.
-pub(crate) fn linear_in(program: &Program, env: &Env, expr: ExprId, bits: u32) -> Option<LinearForm> {
+pub(crate) fn linear_in(
+    program: &Program,
+    env: &Env,
+    expr: ExprId,
+    bits: u32,
+) -> Option<LinearForm> {
     linear(program, env, expr).filter(|sum| sum.bits >= bits).map(|sum| sum.narrowed(bits))
 }
 
@@ -210,8 +241,12 @@ pub(crate) fn linear(program: &Program, env: &Env, expr: ExprId) -> Option<Linea
         ExprKind::Unary(UnOp::BitNot, a) => {
             Some(linear(program, env, a)?.scaled(-1).plus(&LinearForm::constant(-1, bits)))
         }
-        ExprKind::Binary(BinOp::Add, a, b) => Some(linear(program, env, a)?.plus(&linear(program, env, b)?)),
-        ExprKind::Binary(BinOp::Sub, a, b) => Some(linear(program, env, a)?.minus(&linear(program, env, b)?)),
+        ExprKind::Binary(BinOp::Add, a, b) => {
+            Some(linear(program, env, a)?.plus(&linear(program, env, b)?))
+        }
+        ExprKind::Binary(BinOp::Sub, a, b) => {
+            Some(linear(program, env, a)?.minus(&linear(program, env, b)?))
+        }
         ExprKind::Binary(BinOp::Mul, a, b) => {
             let (a, b) = (linear(program, env, a)?, linear(program, env, b)?);
             match (a.as_constant(), b.as_constant()) {
@@ -221,7 +256,10 @@ pub(crate) fn linear(program: &Program, env: &Env, expr: ExprId) -> Option<Linea
             }
         }
         ExprKind::Binary(BinOp::Shl, a, b) => {
-            let amount = program.exprs.as_const(b).filter(|amount| (0..i128::from(bits)).contains(amount))?;
+            let amount = program
+                .exprs
+                .as_const(b)
+                .filter(|amount| (0..i128::from(bits)).contains(amount))?;
             Some(linear(program, env, a)?.scaled(1 << amount))
         }
         // Only the low bits of a narrower operand are known modulo a power of two.

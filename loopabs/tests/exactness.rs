@@ -75,7 +75,12 @@ fn compare(text: &str, strategy: Strategy) -> bool {
     let loops = Loops::new(&program, &BTreeSet::new(), Purpose::Emission);
     assert!(loops.summary(1, strategy).is_ok(), "{:?}\n{text}", loops.summary(1, strategy));
     let printed = emit(&program, &loops, |site| if site == 1 { strategy } else { Strategy::Base });
-    let grafted = Augmented::fixed(&program, &loops, |site| if site == 1 { strategy } else { Strategy::Base });
+    let grafted =
+        Augmented::fixed(
+            &program,
+            &loops,
+            |site| if site == 1 { strategy } else { Strategy::Base },
+        );
     match execute_both(&printed, &grafted) {
         None => false,
         Some(End::Returned) => true,
@@ -87,7 +92,12 @@ fn compare(text: &str, strategy: Strategy) -> bool {
 fn constant_extrapolation_is_exact_in_machine_arithmetic() {
     let types = [("int", 32), ("unsigned int", 32), ("long long", 64), ("unsigned long long", 64)];
     let headers = ["i < n", "i <= n", "i != n", "i > n", "i >= n", "i + 5 < n", "n > i"];
-    let bodies = ["i += K; s += 7;", "s += i; i += K;", "i -= K; s = s + 2 * n;", "s -= 3 * i; i -= K; s += n;"];
+    let bodies = [
+        "i += K; s += 7;",
+        "s += i; i += K;",
+        "i -= K; s = s + 2 * n;",
+        "s -= 3 * i; i -= K; s += n;",
+    ];
     let mut random = 12345u64;
     let mut next = |below: u64| {
         random = random.wrapping_mul(6364136223846793005).wrapping_add(1442695040888963407);
@@ -117,8 +127,10 @@ fn constant_extrapolation_is_exact_in_machine_arithmetic() {
 
 #[test]
 fn phase_extrapolation_is_exact_in_machine_arithmetic() {
-    let types = [("int", 32), ("unsigned int", 32), ("long long", 64), ("unsigned char", 8), ("short", 16)];
-    let headers = ["i < n", "i <= n", "i != n", "n > i", "i < n && s != 90", "i < n || s < 40", "n - i > 3"];
+    let types =
+        [("int", 32), ("unsigned int", 32), ("long long", 64), ("unsigned char", 8), ("short", 16)];
+    let headers =
+        ["i < n", "i <= n", "i != n", "n > i", "i < n && s != 90", "i < n || s < 40", "n - i > 3"];
     let bodies = [
         "if (i < M) { i += K; s += 7; } else { i += 1; s += i; }",
         "if (i == M) s = 5; else if (s > 60) { s -= K; } i++;",
@@ -154,17 +166,24 @@ fn phase_extrapolation_is_exact_in_machine_arithmetic() {
         );
         let program = load(&text);
         // The second loop of the two, not what is within the first one.
-        let outer: Vec<usize> =
-            (0..program.loop_sites.sites.len()).filter(|at| program.loop_sites.sites[*at].parent.is_none()).collect();
+        let outer: Vec<usize> = (0..program.loop_sites.sites.len())
+            .filter(|at| program.loop_sites.sites[*at].parent.is_none())
+            .collect();
         let [_, second] = outer[..] else { panic!("two loops\n{text}") };
         let loops = Loops::new(&program, &BTreeSet::new(), Purpose::Emission);
         if loops.summary(second, Strategy::Phases).is_err() {
             continue;
         }
         all += 1;
-        let printed = emit(&program, &loops, |at| if at == second { Strategy::Phases } else { Strategy::Base });
-        let grafted =
-            Augmented::fixed(&program, &loops, |at| if at == second { Strategy::Phases } else { Strategy::Base });
+        let printed =
+            emit(
+                &program,
+                &loops,
+                |at| if at == second { Strategy::Phases } else { Strategy::Base },
+            );
+        let grafted = Augmented::fixed(&program, &loops, |at| {
+            if at == second { Strategy::Phases } else { Strategy::Base }
+        });
         match execute_both(&printed, &grafted) {
             None => {}
             Some(End::Returned) => ended += 1,
@@ -183,10 +202,19 @@ fn phases_are_made_at_once() {
             "s == 100000000",
         ),
         ("unsigned i = 0, s = 0; while (i < 400000000) { i = up(i); s += 2; }", "s == 400000000"),
-        ("int i = 0, s = 0; for (i = 0; i < 400000000; i++) { check(i == s); s++; }", "s == 400000000"),
-        ("int i = 0, s = 0; do { i++; if (i <= 300000000) continue; s++; } while (i != 400000000);", "s == 100000000"),
+        (
+            "int i = 0, s = 0; for (i = 0; i < 400000000; i++) { check(i == s); s++; }",
+            "s == 400000000",
+        ),
+        (
+            "int i = 0, s = 0; do { i++; if (i <= 300000000) continue; s++; } while (i != 400000000);",
+            "s == 100000000",
+        ),
         ("int i = 0, s = 0; while (1) { if (i >= 400000000) break; i++; s--; }", "s == -400000000"),
-        ("int i = 0, s = 0; while (i < 400000000) { if (i >= 10 && i < 300000000) s++; i++; }", "s == 299999990"),
+        (
+            "int i = 0, s = 0; while (i < 400000000) { if (i >= 10 && i < 300000000) s++; i++; }",
+            "s == 299999990",
+        ),
     ] {
         let text = format!(
             "extern void reach_error(void); extern void abort(void);
@@ -195,7 +223,8 @@ fn phases_are_made_at_once() {
             int main(void) {{ {body} if (!({expected})) reach_error(); return 0; }}"
         );
         let program = load(&text);
-        let loops = Loops::new(&program, &program.targets(&Property::default_errors()), Purpose::Emission);
+        let loops =
+            Loops::new(&program, &program.targets(&Property::default_errors()), Purpose::Emission);
         let printed = emit(&program, &loops, |_| Strategy::Phases);
         assert_eq!(execute(&load(&printed), &mut NoInputs), Some(End::Returned), "{printed}");
     }
@@ -206,7 +235,10 @@ fn a_loop_that_never_ends_ends_the_execution() {
     let text = "extern void reach_error(void); extern void abort(void);
         int main(void) { unsigned x = 7; while (x != 0) x -= 2; reach_error(); }";
     let program = load(text);
-    let printed = emit(&program, &Loops::new(&program, &BTreeSet::new(), Purpose::Emission), |_| Strategy::Constant);
+    let printed =
+        emit(&program, &Loops::new(&program, &BTreeSet::new(), Purpose::Emission), |_| {
+            Strategy::Constant
+        });
     let end = execute(&load(&printed), &mut NoInputs);
     assert!(matches!(end, Some(End::Halted(_))), "{end:?}\n{printed}");
 }
@@ -233,11 +265,20 @@ fn abstractions_contain_every_run_of_the_loop() {
         // Left while the condition holds.
         ("while (i < 9) { i += 2; s += i; if (s > 10) break; }", [&[6, 12], &[4, 6], &[2, 6]]),
         // The last iteration is one that is cut short.
-        ("for (i = 0; i < 9; i += 2) { if (i == 8) continue; s += i; }", [&[10, 12], &[8, 12], &[4, 12]]),
+        (
+            "for (i = 0; i < 9; i += 2) { if (i == 8) continue; s += i; }",
+            [&[10, 12], &[8, 12], &[4, 12]],
+        ),
     ];
     for (text, inputs) in cases {
-        for (strategy, inputs) in [Strategy::Havoc, Strategy::Naive, Strategy::Output].into_iter().zip(inputs) {
-            let copy = text.replace('i', "j").replace('s', "t").replace("whjle", "while").replace("jf", "if");
+        for (strategy, inputs) in
+            [Strategy::Havoc, Strategy::Naive, Strategy::Output].into_iter().zip(inputs)
+        {
+            let copy = text
+                .replace('i', "j")
+                .replace('s', "t")
+                .replace("whjle", "while")
+                .replace("jf", "if");
             let copy = copy.replace("contjnue", "continue");
             let text = format!(
                 "extern void reach_error(void);
@@ -246,7 +287,8 @@ fn abstractions_contain_every_run_of_the_loop() {
             );
             let program = load(&text);
             let loops = Loops::new(&program, &BTreeSet::new(), Purpose::Emission);
-            let printed = emit(&program, &loops, |site| if site == 1 { strategy } else { Strategy::Base });
+            let printed =
+                emit(&program, &loops, |site| if site == 1 { strategy } else { Strategy::Base });
             let end = execute(&load(&printed), &mut Given(inputs.to_vec()));
             assert_eq!(end, Some(End::Returned), "{strategy}\n{printed}");
         }

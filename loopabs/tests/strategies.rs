@@ -37,7 +37,8 @@ fn report(body: &str, site: usize) -> String {
 /// The program with a strategy for the first loop.
 fn printed(text: &str, strategy: Strategy, expected: &Expect) {
     let program = load(text);
-    let rendered = emit(&program, &loops(&program), |site| if site == 0 { strategy } else { Strategy::Base });
+    let rendered =
+        emit(&program, &loops(&program), |site| if site == 0 { strategy } else { Strategy::Base });
     expected.assert_eq(&rendered);
     load(&rendered);
 }
@@ -184,7 +185,12 @@ fn figure_3_a_violation_inside() {
 #[test]
 fn ways_out_of_the_loop() {
     let with = |exit: &str| {
-        report(&format!("int main(void) {{ int i = 0; while (i < 10) {{ if (i == 7) {exit} i++; }} L: i--; }}"), 0)
+        report(
+            &format!(
+                "int main(void) {{ int i = 0; while (i < 10) {{ if (i == 7) {exit} i++; }} L: i--; }}"
+            ),
+            0,
+        )
     };
     assert_eq!(with("break;"), "h n o p; not applicable: c (the loop has several exits)");
     assert_eq!(
@@ -196,8 +202,9 @@ fn ways_out_of_the_loop() {
     // A `break` of a `switch` leaves only that.
     assert_eq!(with("switch (i) { case 7: break; }"), "h n c o p");
     // After a `break` the condition may hold.
-    let program =
-        load(&format!("{HEADER}int main(void) {{ int i = 0; while (i < 10) {{ if (i == 7) break; i++; }} }}"));
+    let program = load(&format!(
+        "{HEADER}int main(void) {{ int i = 0; while (i < 10) {{ if (i == 7) break; i++; }} }}"
+    ));
     let text = emit(&program, &loops(&program), |_| Strategy::Havoc);
     assert!(!text.contains("if (i < 10) abort"), "{text}");
 }
@@ -216,7 +223,10 @@ fn what_is_modified_needs_a_name() {
         "int next(void) { static int c; return ++c; } int main(void) { while (next() < 5) ; }",
         "the loop may modify 'next::c', which is not in scope",
     );
-    refused("int main(void) { int a[3]; int *p = a; while (p < a + 3) p++; }", "the loop modifies the pointer 'p'");
+    refused(
+        "int main(void) { int a[3]; int *p = a; while (p < a + 3) p++; }",
+        "the loop modifies the pointer 'p'",
+    );
     refused(
         "int g; void f(void) { g++; } int main(void) { int g = 0; while (g < 3) { f(); g++; } }",
         "the loop may modify 'g', which is not in scope",
@@ -227,8 +237,11 @@ fn what_is_modified_needs_a_name() {
     );
     // What lives within the loop needs none.
     assert!(
-        report("int main(void) { int i = 0; while (i < 9) { int j = i; int *p = &j; ++*p; i = j; } }", 0)
-            .starts_with("h n")
+        report(
+            "int main(void) { int i = 0; while (i < 9) { int j = i; int *p = &j; ++*p; i = j; } }",
+            0
+        )
+        .starts_with("h n")
     );
 }
 
@@ -237,7 +250,11 @@ fn writes_through_pointers_count() {
     let body = "int main(void) { int x = 0, y = 0; int *p = __VERIFIER_nondet_int() ? &x : &y; while (*p < 9) ++*p; }";
     let program = load(&format!("{HEADER}{body}"));
     let text = emit(&program, &loops(&program), |_| Strategy::Havoc);
-    assert!(text.contains("x = __VERIFIER_nondet_int();") && text.contains("y = __VERIFIER_nondet_int();"), "{text}");
+    assert!(
+        text.contains("x = __VERIFIER_nondet_int();")
+            && text.contains("y = __VERIFIER_nondet_int();"),
+        "{text}"
+    );
 }
 
 /// Only the lowering knows which variables it made; the source may use any name.
@@ -251,12 +268,17 @@ fn what_is_modified_has_no_bits_without_a_name() {
         report(&body, 0)
     };
     let refused = "the loop modifies 's', which is too large or not fully assignable";
-    for members in
-        ["char c; int i;", "int i; char c;", "unsigned a: 3; unsigned: 5; unsigned b: 24;", "char c; _Bool b;"]
-    {
+    for members in [
+        "char c; int i;",
+        "int i; char c;",
+        "unsigned a: 3; unsigned: 5; unsigned b: 24;",
+        "char c; _Bool b;",
+    ] {
         assert!(said(members).contains(refused), "{members}: {}", said(members));
     }
-    for members in ["char c; char d; short e;", "unsigned a: 3; unsigned b: 29;", "struct { int i; } t[2];"] {
+    for members in
+        ["char c; char d; short e;", "unsigned a: 3; unsigned b: 29;", "struct { int i; } t[2];"]
+    {
         assert!(!said(members).contains(refused), "{members}: {}", said(members));
     }
 }
@@ -265,7 +287,9 @@ fn what_is_modified_has_no_bits_without_a_name() {
 fn no_name_is_special() {
     let body = "int main(void) { int i = 0, __retres = 0; while (i < 9) { i++; __retres += 2; } return __retres; }";
     let program = load(&format!("{HEADER}{body}"));
-    for strategy in [Strategy::Havoc, Strategy::Naive, Strategy::Output, Strategy::Constant, Strategy::Phases] {
+    for strategy in
+        [Strategy::Havoc, Strategy::Naive, Strategy::Output, Strategy::Constant, Strategy::Phases]
+    {
         let text = emit(&program, &loops(&program), |_| strategy);
         // Beside its initialisation.
         assert_eq!(text.matches("__retres = ").count(), 2, "{text}");
@@ -298,7 +322,10 @@ fn names_that_mean_something_else() {
     let text = "int __VERIFIER_nondet_int(void) { return 4; } int main(void) { int i = 0; while (i < 9) i++; }";
     let program = load(text);
     let report = loops(&program).reports(&program)[0].to_string();
-    assert!(report.contains("h n (the program defines '__VERIFIER_nondet_int' itself)"), "{report}");
+    assert!(
+        report.contains("h n (the program defines '__VERIFIER_nondet_int' itself)"),
+        "{report}"
+    );
 }
 
 #[test]
@@ -307,7 +334,9 @@ fn fidelity() {
     let loops = loops(&program);
     let exact: BTreeSet<Strategy> = Strategy::ALL
         .into_iter()
-        .filter(|strategy| loops.summary(0, *strategy).is_ok_and(|summary| summary.fidelity == Fidelity::Exact))
+        .filter(|strategy| {
+            loops.summary(0, *strategy).is_ok_and(|summary| summary.fidelity == Fidelity::Exact)
+        })
         .collect();
     assert_eq!(exact, BTreeSet::from([Strategy::Base, Strategy::Phases, Strategy::Constant]));
 }
@@ -378,7 +407,10 @@ int main(void) {
     "#]]
     .assert_eq(&rendered);
     let unknown = Loops::new(&program, &BTreeSet::new(), Purpose::Emission);
-    assert_eq!(unknown.summary(0, Strategy::Invariant).err(), Some("no invariant of the loop is known"));
+    assert_eq!(
+        unknown.summary(0, Strategy::Invariant).err(),
+        Some("no invariant of the loop is known")
+    );
 }
 
 #[test]
@@ -411,17 +443,31 @@ fn effects_that_only_the_source_has() {
         ("int y, *p = &y; void redirect(void);", "redirect();", "++*p;", "aliases may be hidden"),
         ("void bye(int *p) {}", "", "int t __attribute__((cleanup(bye))) = 0;", "'cleanup'"),
         ("volatile int port;", "", "port = i;", "volatile"),
-        ("typedef volatile int reg; reg a, port; void f(void) { port = 1; }", "", "f();", "volatile"),
-        ("int g; void h(void) {} void spawn(void (*)(void));", "spawn(h);", "g++;", "may start a thread"),
+        (
+            "typedef volatile int reg; reg a, port; void f(void) { port = 1; }",
+            "",
+            "f();",
+            "volatile",
+        ),
+        (
+            "int g; void h(void) {} void spawn(void (*)(void));",
+            "spawn(h);",
+            "g++;",
+            "may start a thread",
+        ),
         ("", "\n#pragma omp parallel for\n", "", "#pragma omp"),
         ("", "", "\n#pragma pack(1)\n", "#pragma pack"),
     ] {
-        let text = format!("{declarations} int main(void) {{ {before} for (int i = 0; i < 9; i++) {{ {body} }} }}");
+        let text = format!(
+            "{declarations} int main(void) {{ {before} for (int i = 0; i < 9; i++) {{ {body} }} }}"
+        );
         let program = load(&text);
         let refusal = loops(&program).summary(0, Strategy::Havoc).expect_err(&text).to_owned();
         assert!(refusal.contains(reason), "{text}: {refusal}");
         assert!(
-            Loops::new(&program, &BTreeSet::new(), Purpose::Analysis).summary(0, Strategy::Havoc).is_ok(),
+            Loops::new(&program, &BTreeSet::new(), Purpose::Analysis)
+                .summary(0, Strategy::Havoc)
+                .is_ok(),
             "{text}"
         );
     }
@@ -431,7 +477,10 @@ fn effects_that_only_the_source_has() {
 fn dead_stores_are_modifications() {
     let program = load("int a[2]; int main(void) { for (int i = 0; i < 9; i++) a[1] = i; }");
     let loops = loops(&program);
-    assert_eq!(loops.applicable(0), [Strategy::Base, Strategy::Output, Strategy::Naive, Strategy::Havoc]);
+    assert_eq!(
+        loops.applicable(0),
+        [Strategy::Base, Strategy::Output, Strategy::Naive, Strategy::Havoc]
+    );
     let text = emit(&program, &loops, |_| Strategy::Havoc);
     assert!(text.contains("a[1] = __VERIFIER_nondet_int();") && !text.contains("a[0]"), "{text}");
 }

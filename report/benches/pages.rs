@@ -31,14 +31,16 @@ fn program(functions: usize, rounds: usize) -> Program {
         writeln!(text, "  s ^= f{at}({rounds});").expect("strings take everything");
     }
     text.push_str("  reach_error();\n  return s;\n}\n");
-    cfa::load(&[Source { name: "bench.c".into(), text }], &Options::default()).expect("it is a program")
+    cfa::load(&[Source { name: "bench.c".into(), text }], &Options::default())
+        .expect("it is a program")
 }
 
 /// The only run of the program.
 fn run(program: &Program) -> Counterexample {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
-    let mut machine = Machine::new(Rc::new(Code::new(program, &setup).expect("it is small")), 1 << 20);
+    let mut machine =
+        Machine::new(Rc::new(Code::new(program, &setup).expect("it is small")), 1 << 20);
     machine.limit_steps(usize::MAX);
     machine.run(&mut NoInputs, u64::MAX).expect("it ends");
     let steps = machine.steps().iter().map(|taken| Step::from(*taken));
@@ -70,8 +72,11 @@ fn main() {
         let program = program(functions, rounds);
         let run = run(&program);
         let id = |name: &str| BenchmarkId::new(name, run.steps.len());
-        group.bench_function(id("steps"), |bench| bench.iter(|| black_box(steps(&program, &property, &run))));
-        let violation = Violation { steps: steps(&program, &property, &run), ..Violation::default() };
+        group.bench_function(id("steps"), |bench| {
+            bench.iter(|| black_box(steps(&program, &property, &run)))
+        });
+        let violation =
+            Violation { steps: steps(&program, &property, &run), ..Violation::default() };
         let verdict = VerdictLine::False { property: None };
         let unknown = Summary::unknown("0", "unreach-call", "");
         let summary = Summary { verdict, reason: None, violation: Some(violation), ..unknown };
@@ -79,10 +84,13 @@ fn main() {
             bench.iter(|| black_box(report(&program, &summary, &Extras::default())));
         });
     }
-    for (name, count) in [("graph in layers", 10), ("graph in layers", 60), ("graph in rows", 600)] {
+    for (name, count) in [("graph in layers", 10), ("graph in layers", 60), ("graph in rows", 600)]
+    {
         let graph = diamonds(count);
         assert_eq!(draw(&graph).layered, name == "graph in layers");
-        group.bench_function(BenchmarkId::new(name, 3 * count), |bench| bench.iter(|| black_box(draw(&graph))));
+        group.bench_function(BenchmarkId::new(name, 3 * count), |bench| {
+            bench.iter(|| black_box(draw(&graph)))
+        });
     }
     group.finish();
     criterion.final_summary();

@@ -22,7 +22,8 @@ fn shown(var: &Var, value: i128) -> String {
 pub fn inputs(program: &Program, counterexample: &Counterexample) -> Vec<String> {
     let bytes = counterexample.memory.iter().filter(|(_, byte)| **byte != 0);
     // Headers declare many variables that a program does not use.
-    let read: BTreeSet<VarId> = program.edges.iter().flat_map(|edge| program.read_by(&edge.op)).collect();
+    let read: BTreeSet<VarId> =
+        program.edges.iter().flat_map(|edge| program.read_by(&edge.op)).collect();
     let is_unused = |input: &Input| {
         input.origin == Origin::Uninitialised
             && program.var(input.var).scope == Scope::Global
@@ -43,7 +44,11 @@ pub fn line(program: &Program, input: &Input) -> Option<String> {
     let value = shown(var, input.value);
     match &input.origin {
         Origin::Function(function) => Some(format!("{place}: {function}() = {value}")),
-        Origin::Library(choice) => (input.value != 0).then(|| format!("{place}: {}", choice.describe(input.value))),
-        Origin::Uninitialised => (!var.temporary).then(|| format!("{place}: {} = {value} (uninitialised)", var.name)),
+        Origin::Library(choice) => {
+            (input.value != 0).then(|| format!("{place}: {}", choice.describe(input.value)))
+        }
+        Origin::Uninitialised => {
+            (!var.temporary).then(|| format!("{place}: {} = {value} (uninitialised)", var.name))
+        }
     }
 }

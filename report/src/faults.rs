@@ -21,7 +21,12 @@ const ALLOCATORS: [(&str, &str, &str, &str); 9] = [
     ("reallocarray", "void *p, size_t k, size_t n", "p, k, n", "(!p || (k && n))"),
     ("aligned_alloc", "size_t a, size_t n", "a, n", "1"),
     ("memalign", "size_t a, size_t n", "a, n", "1"),
-    ("posix_memalign", "void **p, size_t a, size_t n", "p, a, n", "a >= sizeof *p && !(a & (a - 1))"),
+    (
+        "posix_memalign",
+        "void **p, size_t a, size_t n",
+        "p, a, n",
+        "a >= sizeof *p && !(a & (a - 1))",
+    ),
     ("strdup", "const char *s", "s", "1"),
     ("strndup", "const char *s, size_t n", "s, n", "1"),
 ];
@@ -41,15 +46,19 @@ pub(crate) fn wrappers(program: &Program, inputs: &[Input]) -> (String, Vec<&'st
     let (mut text, mut wrapped) = (String::new(), Vec::new());
     let called: BTreeSet<&str> = called(program).into_iter().map(plain_name).collect();
     let is_imported = |name: &str| {
-        let mut own = program.funcs.iter().filter(|func| func.body.is_some() && program.is_users(func.span));
+        let mut own =
+            program.funcs.iter().filter(|func| func.body.is_some() && program.is_users(func.span));
         called.contains(name) && !own.any(|func| *func.name == *name)
     };
     let failed = failures(inputs, Choice::AllocationFailure);
     if !failed.is_empty() {
         text += "typedef __SIZE_TYPE__ size_t;\n";
         text += &schedule("__cpa_allocation_fails", &failed, ENOMEM);
-        for (name, params, args, allocates) in ALLOCATORS.into_iter().filter(|(name, ..)| is_imported(name)) {
-            let (result, failure) = if name == "posix_memalign" { ("int ", ENOMEM) } else { ("void *", 0) };
+        for (name, params, args, allocates) in
+            ALLOCATORS.into_iter().filter(|(name, ..)| is_imported(name))
+        {
+            let (result, failure) =
+                if name == "posix_memalign" { ("int ", ENOMEM) } else { ("void *", 0) };
             let _ = writeln!(
                 text,
                 "{result}__real_{name}({params});\n{result}__wrap_{name}({params}) {{\n  \
@@ -69,9 +78,9 @@ pub(crate) fn wrappers(program: &Program, inputs: &[Input]) -> (String, Vec<&'st
 /// The choices of the counterexample that no wrapper reproduces.
 pub(crate) fn caveats(inputs: &[Input]) -> BTreeSet<String> {
     let caveat = |input: &Input| match input.origin {
-        Origin::Library(choice @ (Choice::OutputFailure | Choice::TimeZone | Choice::Implementation)) => {
-            Some(format!("in the counterexample {}", choice.describe(input.value)))
-        }
+        Origin::Library(
+            choice @ (Choice::OutputFailure | Choice::TimeZone | Choice::Implementation),
+        ) => Some(format!("in the counterexample {}", choice.describe(input.value))),
         _ => None,
     };
     inputs.iter().filter(|input| input.value != 0).filter_map(caveat).collect()

@@ -61,7 +61,11 @@ pub fn draw(graph: &Graph) -> Drawing {
         None
     };
     let is_layered = layered.is_some();
-    Drawing { svg: layered.unwrap_or_else(|| rows(&blocks, &edges)), blocks: blocks.len(), layered: is_layered }
+    Drawing {
+        svg: layered.unwrap_or_else(|| rows(&blocks, &edges)),
+        blocks: blocks.len(),
+        layered: is_layered,
+    }
 }
 
 /// Puts chains together. A block never reaches behind a node that is to be seen.
@@ -148,21 +152,33 @@ fn layers(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
         graph.set_edge(&from, &to, Some(EdgeLabel::default()), Some(name(dashed)));
     }
     let ranker = Ranker::LongestPath;
-    let options = LayoutOptions { ranker, nodesep: 24.0, edgesep: 10.0, ranksep: 34.0, ..LayoutOptions::default() };
+    let options = LayoutOptions {
+        ranker,
+        nodesep: 24.0,
+        edgesep: 10.0,
+        ranksep: 34.0,
+        ..LayoutOptions::default()
+    };
     dagre::layout(&mut graph, Some(options));
     let (mut body, mut right, mut bottom) = (String::new(), 0.0f64, 0.0f64);
     for &(from, to, dashed) in edges {
-        let Some(edge) = graph.edge(&from.to_string(), &to.to_string(), Some(name(dashed))) else { continue };
+        let Some(edge) = graph.edge(&from.to_string(), &to.to_string(), Some(name(dashed))) else {
+            continue;
+        };
         let mut path = String::new();
         for (at, point) in edge.points.iter().enumerate() {
-            let _ = write!(path, "{}{:.0} {:.0}", if at == 0 { "M" } else { "L" }, point.x, point.y);
+            let _ =
+                write!(path, "{}{:.0} {:.0}", if at == 0 { "M" } else { "L" }, point.x, point.y);
             (right, bottom) = (right.max(point.x), bottom.max(point.y));
         }
         let _ = write!(body, "<path class=\"{}\" d=\"{path}\"/>", class(from, to, dashed));
     }
     for (at, (block, lines)) in blocks.iter().zip(&texts).enumerate() {
         let Some(label) = graph.node(&at.to_string()) else { continue };
-        let (x, y) = (label.x.unwrap_or(0.0) - label.width / 2.0, label.y.unwrap_or(0.0) - label.height / 2.0);
+        let (x, y) = (
+            label.x.unwrap_or(0.0) - label.width / 2.0,
+            label.y.unwrap_or(0.0) - label.height / 2.0,
+        );
         (right, bottom) = (right.max(x + label.width), bottom.max(y + label.height));
         let _ = write!(
             body,
@@ -174,7 +190,8 @@ fn layers(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
         );
         for (row, line) in lines.iter().enumerate() {
             let base = y + (row * ROW + 17) as f64;
-            let _ = write!(body, "<text x=\"{:.0}\" y=\"{base:.0}\">{}</text>", x + 8.0, escape(line));
+            let _ =
+                write!(body, "<text x=\"{:.0}\" y=\"{base:.0}\">{}</text>", x + 8.0, escape(line));
         }
         body.push_str("</g>");
     }
@@ -200,7 +217,11 @@ fn rows(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
     let mut longest = 0;
     for (at, block) in blocks.iter().enumerate() {
         let class = if block.marked { "block marked" } else { "block" };
-        let more = if block.lines.len() > 1 { format!(" (+{})", block.lines.len() - 1) } else { String::new() };
+        let more = if block.lines.len() > 1 {
+            format!(" (+{})", block.lines.len() - 1)
+        } else {
+            String::new()
+        };
         let first: String = block.lines[0].chars().take(2 * MAX_LINE).collect();
         longest = longest.max(first.chars().count() + more.len());
         let _ = write!(
@@ -246,13 +267,18 @@ mod tests {
 
     fn graph(count: usize, edges: &[(usize, usize)]) -> Graph {
         let nodes = (0..count).map(|at| (format!("N{at} <x>"), false)).collect();
-        Graph { nodes, edges: edges.iter().map(|&(from, to)| (from, to, false)).collect(), omitted: 0 }
+        Graph {
+            nodes,
+            edges: edges.iter().map(|&(from, to)| (from, to, false)).collect(),
+            omitted: 0,
+        }
     }
 
     #[test]
     fn chains_are_one_block() {
         // A branch at 2 whose sides meet at 5, and a loop back to 1.
-        let mut graph = graph(8, &[(0, 1), (1, 2), (2, 3), (2, 4), (3, 5), (4, 5), (5, 6), (6, 7), (6, 1)]);
+        let mut graph =
+            graph(8, &[(0, 1), (1, 2), (2, 3), (2, 4), (3, 5), (4, 5), (5, 6), (6, 7), (6, 1)]);
         graph.nodes[6].1 = true;
         let (blocks, edges) = collapse(&graph);
         let lines: Vec<usize> = blocks.iter().map(|block| block.lines.len()).collect();
@@ -267,7 +293,8 @@ mod tests {
 
     #[test]
     fn large_graphs_are_rows() {
-        let edges: Vec<(usize, usize)> = (0..3000).flat_map(|at| [(at, at + 1), (at, (at * 7 + 3) % 3000)]).collect();
+        let edges: Vec<(usize, usize)> =
+            (0..3000).flat_map(|at| [(at, at + 1), (at, (at * 7 + 3) % 3000)]).collect();
         let drawing = draw(&graph(3001, &edges));
         assert!(!drawing.layered && drawing.svg.contains("circle"));
     }

@@ -94,7 +94,10 @@ fn document(kind: &str, program: &Program, metadata: &Metadata, body: &str) -> S
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<graphml xmlns=\"http://graphml.graphdrawing.org/xmlns\">\n",
     );
     for (name, ty, of) in KEYS {
-        let _ = writeln!(text, "<key id=\"{name}\" attr.name=\"{name}\" attr.type=\"{ty}\" for=\"{of}\"/>");
+        let _ = writeln!(
+            text,
+            "<key id=\"{name}\" attr.name=\"{name}\" attr.type=\"{ty}\" for=\"{of}\"/>"
+        );
     }
     let architecture = if program.machine == MachineModel::Lp64 { "64bit" } else { "32bit" };
     let (file, hash) = metadata.files.first().map_or(("", ""), |(file, hash)| (file, hash));

@@ -47,7 +47,8 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
     }
     caveats.extend(faults::caveats(&inputs));
     let (wrappers, wrapped) = faults::wrappers(program, &inputs);
-    let linker_flag = wrapped.iter().fold("-Wl,-z,muldefs".to_owned(), |flag, name| flag + ",--wrap=" + name);
+    let linker_flag =
+        wrapped.iter().fold("-Wl,-z,muldefs".to_owned(), |flag, name| flag + ",--wrap=" + name);
     let mut text = head(program, &caveats, arguments, &linker_flag) + &wrappers;
     error_functions(program, property, &mut text);
     input_functions(program, &inputs, &mut text);
@@ -61,7 +62,8 @@ fn head(program: &Program, caveats: &[String], arguments: usize, linker_flag: &s
     let width = program.machine.long_bits();
     let files: Vec<&str> = own_sources(program).map(|source| source.name.as_str()).collect();
     let files = files.join(" ");
-    let argument = if arguments == 0 { String::new() } else { format!(" with {arguments} arguments") };
+    let argument =
+        if arguments == 0 { String::new() } else { format!(" with {arguments} arguments") };
     let mut text = format!(
         "/* An executable counterexample, written by cpa-verify. Compile and run it{argument}; exit code {REACHED} means that\n   \
          the error was reached.\n\n     \
@@ -85,15 +87,20 @@ fn from_outside(program: &Program, inputs: &[Input]) -> (usize, Vec<String>) {
     let params = &program.func(program.main).params;
     let mut arguments = 0;
     let mut caveats = Vec::new();
-    for input in inputs.iter().filter(|input| input.origin == Origin::Uninitialised && input.value != 0) {
+    for input in
+        inputs.iter().filter(|input| input.origin == Origin::Uninitialised && input.value != 0)
+    {
         if params.first() == Some(&input.var) {
             match usize::try_from(input.value) {
                 Ok(count @ 1..=MOST_ARGUMENTS) => arguments = count - 1,
-                _ => caveats.push(format!("the program must be started with argc = {}", input.value)),
+                _ => {
+                    caveats.push(format!("the program must be started with argc = {}", input.value))
+                }
             }
         } else if !params.contains(&input.var) {
             let name = &program.var(input.var).name;
-            caveats.push(format!("the uninitialised variable {name} has the value {}", input.value));
+            caveats
+                .push(format!("the uninitialised variable {name} has the value {}", input.value));
         }
     }
     caveats.dedup();
@@ -170,13 +177,19 @@ fn input_function(program: &Program, name: &str, var: VarId, values: &[&Input], 
     let _ = writeln!(text, "  static const {element} values[] = {{");
     for input in values {
         let place = program.location(program.edge(input.edge).span);
-        let number = var.float.map(|ty| format!("{} ", floats::decimal(ty, input.value))).unwrap_or_default();
+        let number = var
+            .float
+            .map(|ty| format!("{} ", floats::decimal(ty, input.value)))
+            .unwrap_or_default();
         let _ = writeln!(text, "    {}, /* {number}{place} */", literal(input.value, var.ty));
     }
     let _ = writeln!(text, "  }};\n  static unsigned next;");
     let _ = writeln!(text, "  if (next == sizeof values / sizeof values[0]) _exit({EXHAUSTED});");
     if var.float.is_some() {
-        let _ = writeln!(text, "  union {{ {element} bits; {result} number; }} value = {{ values[next++] }};");
+        let _ = writeln!(
+            text,
+            "  union {{ {element} bits; {result} number; }} value = {{ values[next++] }};"
+        );
         let _ = writeln!(text, "  return value.number;\n}}");
     } else {
         let _ = writeln!(text, "  return values[next++];\n}}");
@@ -214,10 +227,16 @@ fn other_functions(program: &Program, property: &Property, text: &mut String) {
             Some(AssertionFunction::FailureHandler) | None => Ok(()),
         };
     }
-    for name in ["reach_error", "__VERIFIER_error"].into_iter().filter(|name| missing(name) && !violation(name)) {
+    for name in ["reach_error", "__VERIFIER_error"]
+        .into_iter()
+        .filter(|name| missing(name) && !violation(name))
+    {
         let _ = writeln!(text, "void {name}() {{ _exit(1); }}");
     }
-    for name in ["__VERIFIER_atomic_begin", "__VERIFIER_atomic_end"].into_iter().filter(|name| missing(name)) {
+    for name in ["__VERIFIER_atomic_begin", "__VERIFIER_atomic_end"]
+        .into_iter()
+        .filter(|name| missing(name))
+    {
         let _ = writeln!(text, "void {name}() {{ }}");
     }
     let gives_input = |name: &str| {
@@ -237,11 +256,17 @@ fn entry(program: &Program, inputs: &[Input], text: &mut String) {
         return;
     }
     let argument = |param: &VarId| {
-        let given = inputs.iter().find(|input| input.var == *param && input.origin == Origin::Uninitialised);
+        let given = inputs
+            .iter()
+            .find(|input| input.var == *param && input.origin == Origin::Uninitialised);
         let ty = program.var(*param).ty;
         format!("({}){}", ty.c_name(), literal(given.map_or(0, |input| input.value), ty))
     };
     let arguments: Vec<String> = main.params.iter().map(argument).collect();
     let name = &main.name;
-    let _ = writeln!(text, "\nextern void {name}();\nint main(void) {{ {name}({}); return 0; }}", arguments.join(", "));
+    let _ = writeln!(
+        text,
+        "\nextern void {name}();\nint main(void) {{ {name}({}); return 0; }}",
+        arguments.join(", ")
+    );
 }

@@ -34,22 +34,37 @@ pub struct Extras {
 
 /// The report.
 pub fn report(program: &Program, summary: &Summary, extras: &Extras) -> String {
-    let title = format!("cpa-verify: {}", summary.verdict.to_string().trim_start_matches("Verification result: "));
+    let title = format!(
+        "cpa-verify: {}",
+        summary.verdict.to_string().trim_start_matches("Verification result: ")
+    );
     let mut page = format!(
         "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><title>{}</title>\n<style>{}</style></head><body>\n",
         escape(&title),
         include_str!("report.css")
     );
-    let _ = write!(page, "{ARROW}<header><h1>{}</h1><nav id=\"tabs\"></nav></header>\n<main>\n", escape(&title));
+    let _ = write!(
+        page,
+        "{ARROW}<header><h1>{}</h1><nav id=\"tabs\"></nav></header>\n<main>\n",
+        escape(&title)
+    );
     section(&mut page, "Source", "<div id=\"steps\"></div><div id=\"source\"></div>");
     section(&mut page, "Control flow", &automata(program, summary));
     if let Some(graph) = &extras.explored {
         section(&mut page, "Explored states", &drawing(graph));
     }
     section(&mut page, "Result", &result(summary));
-    section(&mut page, "Statistics", &table(summary.statistics.iter().map(|(a, b)| (a.as_str(), b.as_str()))));
+    section(
+        &mut page,
+        "Statistics",
+        &table(summary.statistics.iter().map(|(a, b)| (a.as_str(), b.as_str()))),
+    );
     section(&mut page, "Log", &format!("<pre>{}</pre>", escape(&extras.log.join("\n"))));
-    section(&mut page, "Options", &table(extras.options.iter().map(|(a, b)| (a.as_str(), b.as_str()))));
+    section(
+        &mut page,
+        "Options",
+        &table(extras.options.iter().map(|(a, b)| (a.as_str(), b.as_str()))),
+    );
     let data = data(program, summary).to_string().replace("</", "<\\/");
     let _ = write!(
         page,
@@ -64,9 +79,14 @@ fn section(page: &mut String, title: &str, content: &str) {
 }
 
 fn table<'a>(rows: impl Iterator<Item = (&'a str, &'a str)>) -> String {
-    let rows: String =
-        rows.map(|(key, value)| format!("<tr><td>{}</td><td>{}</td></tr>", escape(key), escape(value))).collect();
-    if rows.is_empty() { "<p>Nothing was recorded.</p>".to_string() } else { format!("<table>{rows}</table>") }
+    let rows: String = rows
+        .map(|(key, value)| format!("<tr><td>{}</td><td>{}</td></tr>", escape(key), escape(value)))
+        .collect();
+    if rows.is_empty() {
+        "<p>Nothing was recorded.</p>".to_string()
+    } else {
+        format!("<table>{rows}</table>")
+    }
 }
 
 fn list(title: &str, lines: &[String]) -> String {
@@ -99,13 +119,15 @@ fn result(summary: &Summary) -> String {
             let _ = write!(out, "<p>{}</p>", escape(&text));
         }
     }
-    let invariants: Vec<String> = summary.invariants.iter().map(|(at, text)| format!("{at}: {text}")).collect();
+    let invariants: Vec<String> =
+        summary.invariants.iter().map(|(at, text)| format!("{at}: {text}")).collect();
     out + &list("Invariants", &invariants)
 }
 
 fn drawing(graph: &Graph) -> String {
     let drawing = draw(graph);
-    let mut about = format!("{} nodes in {} blocks without branches. ", graph.nodes.len(), drawing.blocks);
+    let mut about =
+        format!("{} nodes in {} blocks without branches. ", graph.nodes.len(), drawing.blocks);
     if graph.omitted > 0 {
         let _ = write!(about, "{} further nodes are not drawn. ", graph.omitted);
     }
@@ -121,13 +143,17 @@ fn drawing(graph: &Graph) -> String {
 fn automata(program: &Program, summary: &Summary) -> String {
     let steps = summary.violation.iter().flat_map(|violation| &violation.steps);
     let passed: BTreeSet<&str> = steps.map(|step| step.function.as_str()).collect();
-    let mut functions: Vec<FuncId> =
-        (0..program.funcs.len()).map(FuncId::new).filter(|&func| program.func(func).body.is_some()).collect();
-    functions.sort_by_key(|&func| (!passed.contains(&*program.func(func).name), func != program.main));
+    let mut functions: Vec<FuncId> = (0..program.funcs.len())
+        .map(FuncId::new)
+        .filter(|&func| program.func(func).body.is_some())
+        .collect();
+    functions
+        .sort_by_key(|&func| (!passed.contains(&*program.func(func).name), func != program.main));
     let (mut out, mut drawn) = (String::new(), 0);
     let mut left_out = Vec::new();
     for func in functions {
-        let nodes: Vec<NodeId> = program.node_ids().filter(|&node| program.node(node).func == func).collect();
+        let nodes: Vec<NodeId> =
+            program.node_ids().filter(|&node| program.node(node).func == func).collect();
         let name = program.func(func).name.to_string();
         if drawn + nodes.len() > MAX_NODES {
             left_out.push(format!("{name}: {} locations", nodes.len()));
@@ -136,7 +162,12 @@ fn automata(program: &Program, summary: &Summary) -> String {
         drawn += nodes.len();
         let open = if func == program.main { " open" } else { "" };
         let graph = automaton(program, &nodes);
-        let _ = write!(out, "<details{open}><summary>{}</summary>{}</details>", escape(&name), drawing(&graph));
+        let _ = write!(
+            out,
+            "<details{open}><summary>{}</summary>{}</details>",
+            escape(&name),
+            drawing(&graph)
+        );
     }
     out + &list("Too large to be drawn", &left_out)
 }
@@ -157,7 +188,8 @@ fn automaton(program: &Program, nodes: &[NodeId]) -> Graph {
             .collect();
         let line = node.leaving.first().map(|&edge| program.location(program.edge(edge).span).line);
         let line = line.map(|line| format!(" line {line}")).unwrap_or_default();
-        let text: String = format!("{id}{line}: {}", leaving.join("  |  ")).chars().take(MAX_TEXT).collect();
+        let text: String =
+            format!("{id}{line}: {}", leaving.join("  |  ")).chars().take(MAX_TEXT).collect();
         graph.nodes.push((text, program.loops.heads.contains(&id)));
         for &edge in &node.leaving {
             graph.edges.push((id.index() - first, program.edge(edge).dst.index() - first, false));
@@ -169,7 +201,8 @@ fn automaton(program: &Program, nodes: &[NodeId]) -> Graph {
 /// What the script shows.
 fn data(program: &Program, summary: &Summary) -> Value {
     let own = || program.sources.iter().filter(|source| !source.name.starts_with('<'));
-    let files: Vec<Value> = own().map(|source| json!({"name": source.name, "text": source.text})).collect();
+    let files: Vec<Value> =
+        own().map(|source| json!({"name": source.name, "text": source.text})).collect();
     let steps: Vec<Value> = summary
         .violation
         .iter()
@@ -187,7 +220,10 @@ fn data(program: &Program, summary: &Summary) -> Value {
             })
         })
         .collect();
-    let invariants: Vec<Value> =
-        summary.invariants.iter().map(|(at, text)| json!({"file": at.file, "line": at.line, "text": text})).collect();
+    let invariants: Vec<Value> = summary
+        .invariants
+        .iter()
+        .map(|(at, text)| json!({"file": at.file, "line": at.line, "text": text}))
+        .collect();
     json!({"files": files, "steps": steps, "invariants": invariants})
 }

@@ -46,20 +46,26 @@ impl Input {
 
 /// All inputs of a run in the order of execution.
 pub fn inputs(program: &Program, counterexample: &Counterexample) -> Vec<Input> {
-    let listed =
-        counterexample.inputs.iter().map(|&(index, value)| (counterexample.steps[index].edge(), Some(index), value));
-    let rest = counterexample.rest.iter().flat_map(|rest| rest.inputs.iter().map(|&(edge, value)| (edge, None, value)));
+    let listed = counterexample
+        .inputs
+        .iter()
+        .map(|&(index, value)| (counterexample.steps[index].edge(), Some(index), value));
+    let rest = counterexample
+        .rest
+        .iter()
+        .flat_map(|rest| rest.inputs.iter().map(|&(edge, value)| (edge, None, value)));
     listed.chain(rest).filter_map(|(edge, step, value)| input(program, edge, step, value)).collect()
 }
 
 fn input(program: &Program, edge: EdgeId, step: Option<usize>, value: i128) -> Option<Input> {
     let Op::Havoc { var, origin } = &program.edge(edge).op else { return None };
     let origin = match origin {
-        HavocOrigin::Nondet { function } => {
-            Choice::of(function).map_or_else(|| Origin::Function(Arc::clone(function)), Origin::Library)
-        }
+        HavocOrigin::Nondet { function } => Choice::of(function)
+            .map_or_else(|| Origin::Function(Arc::clone(function)), Origin::Library),
         HavocOrigin::Uninitialised => Origin::Uninitialised,
-        HavocOrigin::Unmodelled { .. } | HavocOrigin::NanBits | HavocOrigin::Placement => return None,
+        HavocOrigin::Unmodelled { .. } | HavocOrigin::NanBits | HavocOrigin::Placement => {
+            return None;
+        }
     };
     let value = if program.var(*var).truth { i128::from(value != 0) } else { value };
     Some(Input { edge, step, origin, var: *var, value })

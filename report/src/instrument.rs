@@ -45,17 +45,34 @@ pub fn with_checks(program: &Program, claims: &[Claim]) -> Result<Vec<Source>, S
         let text = &program.sources[source].text;
         let checks: String = values.iter().map(|value| check(value)).collect();
         let place = || program.location(statement.span);
-        let form = loop_form(text, statement).ok_or_else(|| format!("{}: the loop is not understood", place()))?;
+        let form = loop_form(text, statement)
+            .ok_or_else(|| format!("{}: the loop is not understood", place()))?;
         let condition = &text[form.condition.0..form.condition.1];
-        let test = if condition.trim().is_empty() { String::new() } else { format!("if (!({condition})) break; ") };
+        let test = if condition.trim().is_empty() {
+            String::new()
+        } else {
+            format!("if (!({condition})) break; ")
+        };
         let replaced = form.condition.1 - form.condition.0;
         edits[source].push(Edit { at: form.condition.0, replaced, text: " 1 ".to_string() });
-        edits[source].push(Edit { at: form.body, replaced: 0, text: format!(" {{ {checks}{test}") });
-        edits[source].push(Edit { at: statement.span.end as usize, replaced: 0, text: " }".to_string() });
+        edits[source].push(Edit {
+            at: form.body,
+            replaced: 0,
+            text: format!(" {{ {checks}{test}"),
+        });
+        edits[source].push(Edit {
+            at: statement.span.end as usize,
+            replaced: 0,
+            text: " }".to_string(),
+        });
     }
-    let sources = program.sources.iter().zip(edits).filter(|(source, _)| !source.name.starts_with('<'));
+    let sources =
+        program.sources.iter().zip(edits).filter(|(source, _)| !source.name.starts_with('<'));
     let mut sources: Vec<Source> = sources
-        .map(|(source, edits)| Source { name: source.name.clone(), text: applied(&source.text, edits) })
+        .map(|(source, edits)| Source {
+            name: source.name.clone(),
+            text: applied(&source.text, edits),
+        })
         .collect();
     // With a body, so that no analysis has to know what it does.
     if let Some(last) = sources.last_mut() {
@@ -86,7 +103,9 @@ fn find_loop<'a>(program: &'a Program, at: &At) -> Option<&'a LoopStatement> {
     for statement in &program.loop_statements {
         let place = program.location(statement.span);
         let here = place.line == at.line && same_file(&place.file, &at.file);
-        if here && at.column.is_none_or(|column| column == place.column) && found.is_none_or(|(c, _)| place.column < c)
+        if here
+            && at.column.is_none_or(|column| column == place.column)
+            && found.is_none_or(|(c, _)| place.column < c)
         {
             found = Some((place.column, statement));
         }
@@ -118,11 +137,14 @@ fn find_statement(program: &Program, at: &At) -> Option<(usize, usize)> {
     let start: usize = text.split_inclusive('\n').take(line).map(str::len).sum();
     let whole = text[start..].lines().next()?;
     let column = match at.column {
-        Some(column) => cfa::encoding::text_offset(whole, usize::try_from(column).ok()?.checked_sub(1)?),
+        Some(column) => {
+            cfa::encoding::text_offset(whole, usize::try_from(column).ok()?.checked_sub(1)?)
+        }
         None => whole.len() - whole.trim_start().len(),
     };
     let offset = start + column;
-    let span = cfa::Span { file: u32::try_from(source).ok()?, start: u32::try_from(offset).ok()?, end: 0 };
+    let span =
+        cfa::Span { file: u32::try_from(source).ok()?, start: u32::try_from(offset).ok()?, end: 0 };
     (column < whole.len() && program.location(span).line == at.line).then_some((source, offset))
 }
 
@@ -173,7 +195,9 @@ fn code(text: &str, start: usize, end: usize) -> Vec<(usize, u8)> {
     while at < end {
         let next = bytes.get(at + 1).copied();
         match bytes[at] {
-            b'/' if next == Some(b'*') => at = text[at + 2..].find("*/").map_or(end, |to| at + 2 + to + 2),
+            b'/' if next == Some(b'*') => {
+                at = text[at + 2..].find("*/").map_or(end, |to| at + 2 + to + 2)
+            }
             b'/' if next == Some(b'/') => at = text[at..].find('\n').map_or(end, |to| at + to),
             quote @ (b'"' | b'\'') => {
                 at += 1;
@@ -212,13 +236,17 @@ mod tests {
     fn loops_check_before_each_test() {
         let text = "int main(void) {\n  int x = 0; char c;\n  while (x < 9 /* ) */) x++;\n  for (int i = 0; ; i++)\n\
                     \x20 { if (i > 3) break; do { x++; } while (x); }\n}";
-        let found =
-            checked(text, &[(true, 3, Some(3), "x <= 9"), (true, 4, None, "i >= 0"), (false, 5, Some(28), "1")]);
+        let found = checked(
+            text,
+            &[(true, 3, Some(3), "x <= 9"), (true, 4, None, "i >= 0"), (false, 5, Some(28), "1")],
+        );
         let expected = "int main(void) {\n  int x = 0; char c;\n  while ( 1 ) { if (!(x <= 9)) \
                         __cpa_invariant_violated(); if (!(x < 9 /* ) */)) break;  x++; }\n  for (int i = 0; 1 ; i++) \
                         { if (!(i >= 0)) __cpa_invariant_violated(); \n  { if (i > 3) break; do { if (!(1)) \
                         __cpa_invariant_violated(); x++; } while (x); } }\n}\nvoid __cpa_invariant_violated() { }\n";
         assert_eq!(found.as_deref(), Ok(expected));
-        assert!(checked(text, &[(true, 2, None, "1")]).unwrap_err().contains("t.c:2: there is no loop"));
+        assert!(
+            checked(text, &[(true, 2, None, "1")]).unwrap_err().contains("t.c:2: there is no loop")
+        );
     }
 }

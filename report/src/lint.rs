@@ -58,7 +58,8 @@ struct Reader {
 
 /// Reads a witness; fails with all that is wrong with it.
 pub fn read(text: &str) -> Result<Witness, Vec<String>> {
-    let value: Value = yaml_serde::from_str(text).map_err(|error| vec![format!("it is no YAML: {error}")])?;
+    let value: Value =
+        yaml_serde::from_str(text).map_err(|error| vec![format!("it is no YAML: {error}")])?;
     let mut reader = Reader { problems: Vec::new(), version: String::new() };
     let mut witness = Witness::default();
     match value.as_sequence() {
@@ -99,7 +100,8 @@ impl Reader {
     }
 
     fn entry(&mut self, place: &str, entry: &Value, witness: &mut Witness) {
-        let kind = self.one_of(place, entry, "entry_type", &["invariant_set", "violation_sequence"]);
+        let kind =
+            self.one_of(place, entry, "entry_type", &["invariant_set", "violation_sequence"]);
         match entry.get("metadata") {
             Some(metadata) => self.metadata(&format!("{place}, metadata"), metadata, witness),
             None => self.wrong(place, "there is no 'metadata'"),
@@ -111,7 +113,9 @@ impl Reader {
             let place = format!("{place}, content {at}");
             match kind.as_str() {
                 "invariant_set" => self.invariant(&place, item, witness),
-                "violation_sequence" => self.segment(&place, item, at + 1 == content.len(), witness),
+                "violation_sequence" => {
+                    self.segment(&place, item, at + 1 == content.len(), witness)
+                }
                 _ => {}
             }
         }
@@ -131,7 +135,8 @@ impl Reader {
             self.wrong(place, "'uuid' is no identifier in the form of RFC 4122");
         }
         let time = self.text(place, metadata, "creation_time");
-        let zoned = time.ends_with('Z') || time.get(19..).is_some_and(|rest| rest.contains(['+', '-']));
+        let zoned =
+            time.ends_with('Z') || time.get(19..).is_some_and(|rest| rest.contains(['+', '-']));
         if time.len() < 20 || time.as_bytes()[10] != b'T' || !zoned {
             self.wrong(place, "'creation_time' is no ISO 8601 time with zone");
         }
@@ -142,7 +147,9 @@ impl Reader {
             }
             None => self.wrong(place, "there is no 'producer'"),
         }
-        let Some(task) = metadata.get("task") else { return self.wrong(place, "there is no 'task'") };
+        let Some(task) = metadata.get("task") else {
+            return self.wrong(place, "there is no 'task'");
+        };
         let place = format!("{place}, task");
         self.text(&place, task, "specification");
         self.one_of(&place, task, "data_model", &["ILP32", "LP64"]);
@@ -156,12 +163,18 @@ impl Reader {
             self.wrong(&place, "'input_files' is no list of names");
         }
         for file in files {
-            let hash = task.get("input_file_hashes").and_then(|hashes| hashes.get(file)).and_then(Value::as_str);
+            let hash = task
+                .get("input_file_hashes")
+                .and_then(|hashes| hashes.get(file))
+                .and_then(Value::as_str);
             match hash {
                 Some(hash) if hash.len() == 64 && hash.chars().all(|c| c.is_ascii_hexdigit()) => {
                     witness.hashes.push((file.to_string(), hash.to_lowercase()));
                 }
-                _ => self.wrong(&place, &format!("there is no SHA-256 of '{file}' in 'input_file_hashes'")),
+                _ => self.wrong(
+                    &place,
+                    &format!("there is no SHA-256 of '{file}' in 'input_file_hashes'"),
+                ),
             }
         }
     }
@@ -173,7 +186,9 @@ impl Reader {
         };
         let place = format!("{place}, location");
         let file = self.text(&place, location, "file_name");
-        let number = |key: &str| location.get(key).and_then(Value::as_u64).and_then(|n| u32::try_from(n).ok());
+        let number = |key: &str| {
+            location.get(key).and_then(Value::as_u64).and_then(|n| u32::try_from(n).ok())
+        };
         let line = number("line").filter(|line| *line > 0);
         if line.is_none() {
             self.wrong(&place, "'line' is no positive number");
@@ -185,7 +200,9 @@ impl Reader {
     }
 
     fn invariant(&mut self, place: &str, item: &Value, witness: &mut Witness) {
-        let Some(invariant) = item.get("invariant") else { return self.wrong(place, "there is no 'invariant'") };
+        let Some(invariant) = item.get("invariant") else {
+            return self.wrong(place, "there is no 'invariant'");
+        };
         let kinds = [
             "loop_invariant",
             "location_invariant",
@@ -196,7 +213,12 @@ impl Reader {
         let known = if self.version == "2.0" { &kinds[..2] } else { &kinds[..] };
         let kind = self.one_of(place, invariant, "type", known);
         let at = self.at(place, invariant);
-        self.one_of(place, invariant, "format", &["c_expression", "ext_c_expression", "acsl_expression"]);
+        self.one_of(
+            place,
+            invariant,
+            "format",
+            &["c_expression", "ext_c_expression", "acsl_expression"],
+        );
         if matches!(kind.as_str(), "loop_invariant" | "location_invariant") {
             let value = self.text(place, invariant, "value");
             witness.invariants.push(Claim { of_loop: kind == "loop_invariant", at, value });
@@ -221,7 +243,10 @@ impl Reader {
             let kind = self.one_of(&place, waypoint, "type", &kinds);
             let action = self.one_of(&place, waypoint, "action", &["follow", "avoid", "cycle"]);
             if (action == "avoid") == final_one {
-                self.wrong(&place, "all waypoints of a segment but the last one are to be avoided, and no others");
+                self.wrong(
+                    &place,
+                    "all waypoints of a segment but the last one are to be avoided, and no others",
+                );
             }
             if (kind == "target") != (last && final_one) {
                 self.wrong(&place, "the last waypoint, and no other one, is the target");
@@ -234,7 +259,9 @@ impl Reader {
                 Value::Number(number) => Some(number.to_string()),
                 _ => None,
             });
-            if matches!(kind.as_str(), "assumption" | "branching" | "function_return") && value.is_none() {
+            if matches!(kind.as_str(), "assumption" | "branching" | "function_return")
+                && value.is_none()
+            {
                 self.wrong(&place, "there is no 'constraint' with a 'value'");
             }
             witness.waypoints.push(Waypoint { kind, action, at: location, value });

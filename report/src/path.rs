@@ -127,8 +127,10 @@ pub fn lines(steps: &[PathStep], all: bool) -> Vec<String> {
             left_out = 0;
         }
         let place = step.place.as_ref().map(|place| format!("{place}: ")).unwrap_or_default();
-        let values: Vec<String> = step.values.iter().map(|(name, value)| format!("{name} = {value}")).collect();
-        let values = if values.is_empty() { String::new() } else { format!("   ({})", values.join(", ")) };
+        let values: Vec<String> =
+            step.values.iter().map(|(name, value)| format!("{name} = {value}")).collect();
+        let values =
+            if values.is_empty() { String::new() } else { format!("   ({})", values.join(", ")) };
         lines.push(format!("{place}{}{values}", step.text));
     }
     lines
@@ -142,7 +144,9 @@ fn place(program: &Program, span: cfa::Span) -> Option<Location> {
 /// Marks what the last branch depends on, backwards.
 fn mark(steps: &mut [PathStep], flow: &[(Vec<Slot>, Vec<Slot>, usize)]) {
     let Some(last) = steps.iter().rposition(|step| step.kind == Kind::Branch) else {
-        steps.iter_mut().for_each(|step| step.matters |= matches!(step.kind, Kind::Input | Kind::Call));
+        steps
+            .iter_mut()
+            .for_each(|step| step.matters |= matches!(step.kind, Kind::Input | Kind::Call));
         return;
     };
     let mut needed: BTreeSet<Slot> = flow[last].1.iter().copied().collect();
@@ -184,7 +188,10 @@ struct Walk<'a> {
 
 impl<'a> Walk<'a> {
     fn new(program: &'a Program, run: &'a Counterexample) -> Self {
-        let inputs = inputs(program, run).iter().filter_map(|input| Some((input.step?, input.value))).collect();
+        let inputs = inputs(program, run)
+            .iter()
+            .filter_map(|input| Some((input.step?, input.value)))
+            .collect();
         let bytes = run.memory.clone();
         let next = program.heap_start();
         Self {
@@ -221,7 +228,8 @@ impl<'a> Walk<'a> {
     }
 
     fn read(&self, exprs: &[ExprId]) -> Vec<(String, String)> {
-        let vars: BTreeSet<VarId> = exprs.iter().flat_map(|&expr| self.program.exprs.vars(expr)).collect();
+        let vars: BTreeSet<VarId> =
+            exprs.iter().flat_map(|&expr| self.program.exprs.vars(expr)).collect();
         vars.into_iter().filter_map(|var| self.shown(var, *self.vars.get(&var)?)).collect()
     }
 
@@ -247,7 +255,8 @@ impl<'a> Walk<'a> {
         match (step, &edge.op) {
             (Step::Edge(_), Op::Assume { cond, truth }) => {
                 shown.kind = Kind::Branch;
-                shown.text = format!("[{}]", self.plain(&program.display_cond(*cond, *truth), function));
+                shown.text =
+                    format!("[{}]", self.plain(&program.display_cond(*cond, *truth), function));
                 shown.values = self.read(&[*cond]);
                 used = self.uses(&[*cond]);
             }
@@ -257,10 +266,15 @@ impl<'a> Walk<'a> {
                 self.write(*var, result, &mut shown, &mut defined);
                 shown.text = self.plain(&shown.text, function);
                 if program.func(program.node(edge.src).func).ret == Some(*var) {
-                    shown.text = format!("return {}", self.plain(&program.display_expr(*value), function));
+                    shown.text =
+                        format!("return {}", self.plain(&program.display_expr(*value), function));
                     shown.values = read;
                 }
-                if shown.values.iter().all(|(name, value)| shown.text == format!("{name} = {value}")) {
+                if shown
+                    .values
+                    .iter()
+                    .all(|(name, value)| shown.text == format!("{name} = {value}"))
+                {
                     shown.values.clear();
                 }
             }
@@ -270,7 +284,10 @@ impl<'a> Walk<'a> {
                 let seen = self.inputs.get(&index).copied().unwrap_or(value);
                 if let HavocOrigin::Nondet { function } = origin {
                     shown.kind = Kind::Input;
-                    let value = program.var(*var).float.map_or(seen.to_string(), |ty| floats::decimal(ty, seen));
+                    let value = program
+                        .var(*var)
+                        .float
+                        .map_or(seen.to_string(), |ty| floats::decimal(ty, seen));
                     self.mean(*var, format!("{function}()"));
                     shown.text = match cfa::Choice::of(function) {
                         Some(choice) => choice.describe(seen),
@@ -326,8 +343,13 @@ impl<'a> Walk<'a> {
                 used = self.uses(args);
                 let values: Vec<i128> = args.iter().map(|&arg| self.eval(arg)).collect();
                 let own = |var: &VarId| program.var(*var).scope == Scope::Local(*callee);
-                self.saved
-                    .push(self.vars.iter().filter(|(var, _)| own(var)).map(|(&var, &value)| (var, value)).collect());
+                self.saved.push(
+                    self.vars
+                        .iter()
+                        .filter(|(var, _)| own(var))
+                        .map(|(&var, &value)| (var, value))
+                        .collect(),
+                );
                 self.depth += 1;
                 let callee = program.func(*callee);
                 shown.kind = Kind::Call;

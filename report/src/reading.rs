@@ -86,7 +86,9 @@ pub(crate) fn functions(program: &Program, text: &mut String) {
     }
     let called = called(program);
     // Headers may give the functions other names by labels that only the compiler sees.
-    let scanning = |plain: &&str| called.iter().any(|name| plain_name(name) == *plain && !has_body(program, name));
+    let scanning = |plain: &&str| {
+        called.iter().any(|name| plain_name(name) == *plain && !has_body(program, name))
+    };
     let scanning: Vec<&str> = ["scanf", "fscanf"].into_iter().filter(scanning).collect();
     let inputs = giving_inputs(program);
     // Without inputs no format was understood.
@@ -109,7 +111,9 @@ pub(crate) fn functions(program: &Program, text: &mut String) {
     }
     text.push_str(SCAN.1);
     let names = VERSIONS.into_iter().chain([""]);
-    for (plain, prefix) in scanning.iter().flat_map(|plain| names.clone().map(move |prefix| (plain, prefix))) {
+    for (plain, prefix) in
+        scanning.iter().flat_map(|plain| names.clone().map(move |prefix| (plain, prefix)))
+    {
         let stream = if *plain == "fscanf" { "void *stream, " } else { "" };
         let _ = writeln!(
             text,

@@ -85,7 +85,10 @@ impl Summary {
         let mut lines = self.dump.clone();
         lines.extend(self.statistics.iter().map(|(label, value)| format!("{label}: {value}")));
         if !quiet {
-            lines.extend(self.data_model.map(|model| format!("Data model: {model}; signed overflow wraps around")));
+            lines.extend(
+                self.data_model
+                    .map(|model| format!("Data model: {model}; signed overflow wraps around")),
+            );
             lines.extend(self.notes.iter().map(|note| format!("Note: {note}")));
             lines.extend(self.assumptions.iter().map(|text| format!("Assumed: {text}")));
             lines.extend(self.found_by.iter().map(|stage| format!("Found by: {stage}")));
@@ -95,7 +98,9 @@ impl Summary {
                 violation.lines(verbose, &mut lines);
             }
             lines.extend(violation.confirmation.iter().map(|confirmed| match confirmed {
-                Ok(how) => format!("Confirmed: executed with these inputs, the program reaches the error ({how})"),
+                Ok(how) => format!(
+                    "Confirmed: executed with these inputs, the program reaches the error ({how})"
+                ),
                 Err(why) => format!("Not confirmed by execution: {why}"),
             }));
         }
@@ -113,10 +118,16 @@ impl Summary {
             VerdictLine::False { .. } => "false",
             VerdictLine::Unknown => "unknown",
         };
-        let statistics: Vec<Value> =
-            self.statistics.iter().map(|(label, value)| json!({"label": label, "value": value})).collect();
-        let invariants: Vec<Value> =
-            self.invariants.iter().map(|(at, text)| json!({"location": place(at), "value": text})).collect();
+        let statistics: Vec<Value> = self
+            .statistics
+            .iter()
+            .map(|(label, value)| json!({"label": label, "value": value}))
+            .collect();
+        let invariants: Vec<Value> = self
+            .invariants
+            .iter()
+            .map(|(at, text)| json!({"location": place(at), "value": text}))
+            .collect();
         json!({
             "tool": "cpa-verify",
             "version": self.version,
@@ -140,9 +151,11 @@ impl Summary {
         let (kind, level, text) = match &self.verdict {
             VerdictLine::True => ("pass", "none", "No execution reaches the error.".to_string()),
             VerdictLine::False { .. } => ("fail", "error", "The error can be reached.".to_string()),
-            VerdictLine::Unknown => {
-                ("open", "none", format!("No answer: {}.", self.reason.as_deref().unwrap_or("incomplete analysis")))
-            }
+            VerdictLine::Unknown => (
+                "open",
+                "none",
+                format!("No answer: {}.", self.reason.as_deref().unwrap_or("incomplete analysis")),
+            ),
         };
         let mut result = json!({
             "ruleId": self.property,
@@ -190,8 +203,13 @@ fn place(at: &Location) -> Value {
 
 /// A step as a SARIF location.
 fn location(step: &PathStep) -> Value {
-    let values: Vec<String> = step.values.iter().map(|(name, value)| format!("{name} = {value}")).collect();
-    let text = if values.is_empty() { step.text.clone() } else { format!("{} ({})", step.text, values.join(", ")) };
+    let values: Vec<String> =
+        step.values.iter().map(|(name, value)| format!("{name} = {value}")).collect();
+    let text = if values.is_empty() {
+        step.text.clone()
+    } else {
+        format!("{} ({})", step.text, values.join(", "))
+    };
     let mut result = json!({"message": {"text": text}});
     if let Some(at) = &step.place {
         result["physicalLocation"] = json!({
@@ -245,7 +263,12 @@ impl Violation {
                 })
             })
             .collect();
-        let error = self.steps.iter().rev().find(|step| step.kind == Kind::Error).and_then(|step| step.place.as_ref());
+        let error = self
+            .steps
+            .iter()
+            .rev()
+            .find(|step| step.kind == Kind::Error)
+            .and_then(|step| step.place.as_ref());
         let confirmation = self.confirmation.as_ref().map(|confirmed| match confirmed {
             Ok(how) => json!({"confirmed": true, "how": how}),
             Err(why) => json!({"confirmed": false, "why": why}),

@@ -23,7 +23,9 @@ impl fmt::Display for VerdictLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(PREFIX)?;
         match self {
-            VerdictLine::True => f.write_str("TRUE. No property violation found by chosen configuration."),
+            VerdictLine::True => {
+                f.write_str("TRUE. No property violation found by chosen configuration.")
+            }
             VerdictLine::False { property: Some(property) } => {
                 write!(f, "FALSE. Property violation ({property}) found by chosen configuration.")
             }
@@ -44,10 +46,9 @@ impl VerdictLine {
             "TRUE" => Some(VerdictLine::True),
             "UNKNOWN" => Some(VerdictLine::Unknown),
             "FALSE" => {
-                let property = rest
-                    .split_once('(')
-                    .and_then(|(_, tail)| tail.split_once(')'))
-                    .map(|(inside, _)| inside.split(':').next().unwrap_or(inside).trim().to_string());
+                let property = rest.split_once('(').and_then(|(_, tail)| tail.split_once(')')).map(
+                    |(inside, _)| inside.split(':').next().unwrap_or(inside).trim().to_string(),
+                );
                 Some(VerdictLine::False { property })
             }
             _ => None,

@@ -64,7 +64,8 @@ pub fn correctness(program: &Program, invariants: &Invariants, metadata: &Metada
         let kind = if known.at_loop { "loop_invariant" } else { "location_invariant" };
         let _ = writeln!(content, "  - invariant:\n      type: {kind}");
         let _ = writeln!(content, "      location: {}", location(program, known.place, known.node));
-        let _ = writeln!(content, "      value: {}\n      format: c_expression", quoted(&known.text));
+        let _ =
+            writeln!(content, "      value: {}\n      format: c_expression", quoted(&known.text));
     }
     entry("invariant_set", program, metadata, &content)
 }
@@ -86,14 +87,18 @@ pub struct LoopInvariant {
 pub fn loop_invariants(program: &Program, invariants: &Invariants) -> Vec<LoopInvariant> {
     let mut found = Vec::new();
     let heads: Vec<NodeId> = invariants.locations().collect();
-    for statement in program.loop_statements.iter().filter(|statement| heads.contains(&statement.head)) {
+    for statement in
+        program.loop_statements.iter().filter(|statement| heads.contains(&statement.head))
+    {
         let at_loop = statement.kind == LoopKind::Before;
         if !at_loop && !statement.block {
             continue;
         }
         // In front of the body exactly the names are visible that are at the head.
         let names = program.names_at(statement.body.file, statement.body.start);
-        if let Some(text) = invariant(program, &invariants.exprs, invariants.at(statement.head), &names) {
+        if let Some(text) =
+            invariant(program, &invariants.exprs, invariants.at(statement.head), &names)
+        {
             let place = if at_loop { statement.span } else { statement.body };
             found.push(LoopInvariant { node: statement.head, place, at_loop, text });
         }
@@ -147,15 +152,23 @@ pub fn violation(
             (true, _) => quoted("\\result == 0"),
             (false, _) => quoted(&format!("\\result == {value}")),
         };
-        let _ = writeln!(content, "          constraint: {{value: {value}, format: acsl_expression}}");
+        let _ =
+            writeln!(content, "          constraint: {{value: {value}, format: acsl_expression}}");
     }
-    let _ = writeln!(content, "  - segment:\n      - waypoint:\n          type: target\n          action: follow");
+    let _ = writeln!(
+        content,
+        "  - segment:\n      - waypoint:\n          type: target\n          action: follow"
+    );
     let _ = writeln!(content, "          location: {}", location(program, end, node));
     Some(entry("violation_sequence", program, metadata, &content))
 }
 
 /// Where a run violates the property.
-pub fn target(program: &Program, property: &Property, counterexample: &Counterexample) -> Option<(NodeId, Span)> {
+pub fn target(
+    program: &Program,
+    property: &Property,
+    counterexample: &Counterexample,
+) -> Option<(NodeId, Span)> {
     let node = counterexample.end(program);
     let violates = |name: &str| property.calls.iter().any(|call| call == name);
     let call = program.calls.iter().find(|(name, at, _)| *at == node && violates(name));
@@ -178,8 +191,10 @@ fn location(program: &Program, span: Span, node: NodeId) -> String {
 
 fn entry(kind: &str, program: &Program, metadata: &Metadata, content: &str) -> String {
     let Metadata { version, producer, configuration, created, files, specification } = metadata;
-    let mut text = format!("- entry_type: {kind}\n  metadata:\n    format_version: \"{}\"\n", version.name());
-    let _ = writeln!(text, "    uuid: \"{}\"", uuid(&format!("{kind} {created} {files:?} {content}")));
+    let mut text =
+        format!("- entry_type: {kind}\n  metadata:\n    format_version: \"{}\"\n", version.name());
+    let _ =
+        writeln!(text, "    uuid: \"{}\"", uuid(&format!("{kind} {created} {files:?} {content}")));
     let _ = writeln!(text, "    creation_time: \"{created}\"");
     let _ = writeln!(
         text,

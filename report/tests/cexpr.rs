@@ -19,7 +19,8 @@ struct Random(u64);
 
 impl Random {
     fn below(&mut self, limit: u64) -> u64 {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.0 =
+            self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) % limit
     }
 
@@ -34,7 +35,13 @@ impl Random {
         ty.wrap(base + near)
     }
 
-    fn expr(&mut self, exprs: &mut Exprs, vars: &[(VarId, IntTy)], ty: IntTy, depth: u32) -> ExprId {
+    fn expr(
+        &mut self,
+        exprs: &mut Exprs,
+        vars: &[(VarId, IntTy)],
+        ty: IntTy,
+        depth: u32,
+    ) -> ExprId {
         if depth == 0 || self.below(6) == 0 {
             if self.below(3) == 0 {
                 let value = self.value(ty);
@@ -55,20 +62,27 @@ impl Random {
                 exprs.unary(if self.below(2) == 0 { UnOp::Neg } else { UnOp::BitNot }, arg)
             }
             2 => {
-                let (left, right) =
-                    (self.expr(exprs, vars, other, depth - 1), self.expr(exprs, vars, other, depth - 1));
+                let (left, right) = (
+                    self.expr(exprs, vars, other, depth - 1),
+                    self.expr(exprs, vars, other, depth - 1),
+                );
                 let op = [CmpOp::Eq, CmpOp::Ne, CmpOp::Lt, CmpOp::Le][self.below(4) as usize];
                 let truth = exprs.cmp(op, left, right);
                 exprs.cast(truth, ty)
             }
             3 => {
-                let (left, right) = (self.expr(exprs, vars, other, depth - 1), self.expr(exprs, vars, ty, depth - 1));
-                let truth = if self.below(2) == 0 { exprs.and(left, right) } else { exprs.or(left, right) };
+                let (left, right) = (
+                    self.expr(exprs, vars, other, depth - 1),
+                    self.expr(exprs, vars, ty, depth - 1),
+                );
+                let truth =
+                    if self.below(2) == 0 { exprs.and(left, right) } else { exprs.or(left, right) };
                 exprs.cast(truth, ty)
             }
             4 => {
                 let cond = self.expr(exprs, vars, other, depth - 1);
-                let (yes, no) = (self.expr(exprs, vars, ty, depth - 1), self.expr(exprs, vars, ty, depth - 1));
+                let (yes, no) =
+                    (self.expr(exprs, vars, ty, depth - 1), self.expr(exprs, vars, ty, depth - 1));
                 exprs.ite(cond, yes, no)
             }
             5 => {
@@ -79,11 +93,23 @@ impl Random {
             6 => {
                 let left = self.expr(exprs, vars, ty, depth - 1);
                 let divisor = exprs.constant(ty, i128::from(self.below(100)) + 1);
-                exprs.binary(if self.below(2) == 0 { BinOp::Div } else { BinOp::Rem }, left, divisor)
+                exprs.binary(
+                    if self.below(2) == 0 { BinOp::Div } else { BinOp::Rem },
+                    left,
+                    divisor,
+                )
             }
             other => {
-                let (left, right) = (self.expr(exprs, vars, ty, depth - 1), self.expr(exprs, vars, ty, depth - 1));
-                let ops = [BinOp::Add, BinOp::Sub, BinOp::Mul, BinOp::BitAnd, BinOp::BitOr, BinOp::BitXor];
+                let (left, right) =
+                    (self.expr(exprs, vars, ty, depth - 1), self.expr(exprs, vars, ty, depth - 1));
+                let ops = [
+                    BinOp::Add,
+                    BinOp::Sub,
+                    BinOp::Mul,
+                    BinOp::BitAnd,
+                    BinOp::BitOr,
+                    BinOp::BitXor,
+                ];
                 exprs.binary(
                     ops[(other - 7) as usize % 6 + usize::from(other == 11 && self.below(2) == 0)],
                     left,
@@ -99,8 +125,11 @@ fn expressions_mean_in_c_what_they_mean_in_the_automaton() {
     let base = load(format!("{HEAD}int main(void) {{ while (e) e--; }}"));
     let statement = base.loop_statements[0];
     let names = base.names_at(0, statement.body.start);
-    let vars: Vec<(VarId, IntTy)> =
-        names.iter().filter(|(_, name)| !name.pointer).map(|(&var, _)| (var, base.var(var).ty)).collect();
+    let vars: Vec<(VarId, IntTy)> = names
+        .iter()
+        .filter(|(_, name)| !name.pointer)
+        .map(|(&var, _)| (var, base.var(var).ty))
+        .collect();
     assert_eq!(vars.len(), 8);
     let mut random = Random(7);
     for round in 0..1500 {
@@ -109,7 +138,9 @@ fn expressions_mean_in_c_what_they_mean_in_the_automaton() {
         let expr = random.expr(&mut known.exprs, &vars, ty, 4);
         let truth = known.exprs.truth(expr);
         known.add_case(statement.head, vec![truth]);
-        let Some(text) = cfa::cexpr::invariant(&base, &known.exprs, known.at(statement.head), &names) else {
+        let Some(text) =
+            cfa::cexpr::invariant(&base, &known.exprs, known.at(statement.head), &names)
+        else {
             assert_ne!(known.exprs.as_const(truth), Some(0));
             continue;
         };
@@ -121,7 +152,8 @@ fn expressions_mean_in_c_what_they_mean_in_the_automaton() {
         });
         let value = value.unwrap_or_else(|| panic!("no value: {text}"));
         for _ in 0..5 {
-            let values: BTreeMap<VarId, i128> = vars.iter().map(|&(var, ty)| (var, random.value(ty))).collect();
+            let values: BTreeMap<VarId, i128> =
+                vars.iter().map(|&(var, ty)| (var, random.value(ty))).collect();
             let expected = cfa::eval(&known.exprs, truth, &mut |var| values[&var]).unwrap();
             let found = cfa::eval(&read.exprs, value, &mut |var| values[&var]);
             assert_eq!(found, Ok(expected), "round {round}: {text} for {values:?}");
@@ -131,10 +163,12 @@ fn expressions_mean_in_c_what_they_mean_in_the_automaton() {
 
 #[test]
 fn what_has_no_name_is_left_out() {
-    let program = load("int g; int main(void) { int x = 1; { int g = 2; while (x < g) x++; } }".into());
+    let program =
+        load("int g; int main(void) { int x = 1; { int g = 2; while (x < g) x++; } }".into());
     let statement = program.loop_statements[0];
     let names = program.names_at(0, statement.body.start);
-    let var = |name: &str| VarId::new(program.vars.iter().position(|var| &*var.name == name).unwrap());
+    let var =
+        |name: &str| VarId::new(program.vars.iter().position(|var| &*var.name == name).unwrap());
     let mut known = Invariants::new();
     let exprs = &mut known.exprs;
     let mut positive = |name: &str| {

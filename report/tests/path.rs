@@ -43,8 +43,13 @@ fn what_matters_is_shown_with_values() {
 
 #[test]
 fn loops_are_shown_at_their_ends() {
-    let lines = run("void reach_error(void);\nint main(void) {\nint s = 0;\nfor (int i = 0; i < 1000; i++) s += i;\n\
-                     if (s == 499500) reach_error();\n}");
-    assert!(lines.len() < 20 && lines.iter().any(|line| line.ends_with("repeated steps)")), "{lines:#?}");
+    let lines = run(
+        "void reach_error(void);\nint main(void) {\nint s = 0;\nfor (int i = 0; i < 1000; i++) s += i;\n\
+                     if (s == 499500) reach_error();\n}",
+    );
+    assert!(
+        lines.len() < 20 && lines.iter().any(|line| line.ends_with("repeated steps)")),
+        "{lines:#?}"
+    );
     assert!(lines.contains(&"t.c:4:32: s = s + i   (s = 499500)".to_string()), "{lines:#?}");
 }

@@ -45,18 +45,27 @@ struct Measured {
 
 /// Runs the benchmarks of the named crates, of all if there are none, and writes the page.
 pub(crate) fn write(root: &Path, arguments: &[&str]) -> Result<String, String> {
-    let (options, crates): (Vec<&str>, Vec<&str>) = arguments.iter().partition(|argument| argument.starts_with('-'));
+    let (options, crates): (Vec<&str>, Vec<&str>) =
+        arguments.iter().partition(|argument| argument.starts_with('-'));
     if let Some(unknown) = options.iter().find(|option| **option != QUICK) {
         return Err(format!("'{unknown}' is no option of bench-report; there is {QUICK}"));
     }
     let suites = suites(root)?;
-    if let Some(unknown) = crates.iter().find(|name| !suites.iter().any(|suite| suite.of == **name)) {
+    if let Some(unknown) = crates.iter().find(|name| !suites.iter().any(|suite| suite.of == **name))
+    {
         let mut names: Vec<&str> = suites.iter().map(|suite| suite.of.as_str()).collect();
         names.dedup();
-        return Err(format!("no crate '{unknown}' has benchmarks; these have: {}", names.join(", ")));
+        return Err(format!(
+            "no crate '{unknown}' has benchmarks; these have: {}",
+            names.join(", ")
+        ));
     }
-    let target = env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from).join(FOLDER);
-    for suite in suites.iter().filter(|suite| crates.is_empty() || crates.contains(&suite.of.as_str())) {
+    let target = env::var_os("CARGO_TARGET_DIR")
+        .map_or_else(|| root.join("target"), PathBuf::from)
+        .join(FOLDER);
+    for suite in
+        suites.iter().filter(|suite| crates.is_empty() || crates.contains(&suite.of.as_str()))
+    {
         run(root, &target, suite, &options)?;
     }
     let mut sections = Vec::new();
@@ -74,15 +83,26 @@ pub(crate) fn write(root: &Path, arguments: &[&str]) -> Result<String, String> {
 /// All files of benchmarks, by crate and name.
 fn suites(root: &Path) -> Result<Vec<Suite>, String> {
     let list = |folder: &Path| -> Result<Vec<PathBuf>, String> {
-        let entries = fs::read_dir(folder).map_err(|e| format!("cannot read {}: {e}", folder.display()))?;
+        let entries =
+            fs::read_dir(folder).map_err(|e| format!("cannot read {}: {e}", folder.display()))?;
         Ok(entries.flatten().map(|entry| entry.path()).collect())
     };
     let mut suites = Vec::new();
     for of in list(root)?.into_iter().filter(|path| path.join("benches").is_dir()) {
-        for file in list(&of.join("benches"))?.into_iter().filter(|path| path.extension().is_some_and(|e| e == "rs")) {
-            let text = fs::read_to_string(&file).map_err(|e| format!("cannot read {}: {e}", file.display()))?;
-            let name = |part: Option<&std::ffi::OsStr>| part.unwrap_or_default().to_string_lossy().into_owned();
-            suites.push(Suite { of: name(of.file_name()), name: name(file.file_stem()), about: about(&text) });
+        for file in list(&of.join("benches"))?
+            .into_iter()
+            .filter(|path| path.extension().is_some_and(|e| e == "rs"))
+        {
+            let text = fs::read_to_string(&file)
+                .map_err(|e| format!("cannot read {}: {e}", file.display()))?;
+            let name = |part: Option<&std::ffi::OsStr>| {
+                part.unwrap_or_default().to_string_lossy().into_owned()
+            };
+            suites.push(Suite {
+                of: name(of.file_name()),
+                name: name(file.file_stem()),
+                about: about(&text),
+            });
         }
     }
     suites.sort();
@@ -106,7 +126,8 @@ fn folder(target: &Path, suite: &Suite) -> PathBuf {
 fn run(root: &Path, target: &Path, suite: &Suite, options: &[&str]) -> Result<(), String> {
     let folder = folder(target, suite);
     if folder.exists() {
-        fs::remove_dir_all(&folder).map_err(|e| format!("cannot remove {}: {e}", folder.display()))?;
+        fs::remove_dir_all(&folder)
+            .map_err(|e| format!("cannot remove {}: {e}", folder.display()))?;
     }
     let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let status = Command::new(cargo)
@@ -117,7 +138,11 @@ fn run(root: &Path, target: &Path, suite: &Suite, options: &[&str]) -> Result<()
         .env("CRITERION_HOME", &folder)
         .status()
         .map_err(|e| format!("cannot run cargo bench: {e}"))?;
-    if status.success() { Ok(()) } else { Err(format!("the benchmarks {} of {} failed", suite.name, suite.of)) }
+    if status.success() {
+        Ok(())
+    } else {
+        Err(format!("the benchmarks {} of {} failed", suite.name, suite.of))
+    }
 }
 
 /// What is below the folder: criterion leaves `new/estimates.json` and `new/benchmark.json` for each benchmark.
@@ -127,7 +152,8 @@ fn collect(folder: &Path, measured: &mut Vec<Measured>) -> Result<(), String> {
         if path.file_name().is_some_and(|name| name == "new") {
             let read = |name: &str| -> Result<Value, String> {
                 let file = path.join(name);
-                let text = fs::read_to_string(&file).map_err(|e| format!("cannot read {}: {e}", file.display()))?;
+                let text = fs::read_to_string(&file)
+                    .map_err(|e| format!("cannot read {}: {e}", file.display()))?;
                 serde_json::from_str(&text).map_err(|e| format!("{}: {e}", file.display()))
             };
             measured.extend(one(&read("benchmark.json")?, &read("estimates.json")?));
@@ -165,17 +191,24 @@ fn page(sections: Vec<(Suite, Vec<Measured>)>) -> String {
             text += "Not measured.\n";
             continue;
         }
-        rows.sort_by(|a, b| (&a.group, &a.name).cmp(&(&b.group, &b.name)).then_with(|| by_size(&a.size, &b.size)));
+        rows.sort_by(|a, b| {
+            (&a.group, &a.name).cmp(&(&b.group, &b.name)).then_with(|| by_size(&a.size, &b.size))
+        });
         let several = rows.iter().any(|row| row.group != rows[0].group);
         let rates = rows.iter().any(|row| row.bytes.is_some());
         let [head, line] = if rates { [" throughput |", "--:|"] } else { ["", ""] };
-        text += &format!("| benchmark | size | median | from | to |{head}\n|---|--:|--:|--:|--:|{line}\n");
+        text += &format!(
+            "| benchmark | size | median | from | to |{head}\n|---|--:|--:|--:|--:|{line}\n"
+        );
         for row in &rows {
-            let name = if several { format!("{}: {}", row.group, row.name) } else { row.name.clone() };
+            let name =
+                if several { format!("{}: {}", row.group, row.name) } else { row.name.clone() };
             let [median, low, high] = [row.median, row.low, row.high].map(time);
             text += &format!("| {name} | {} | {median} | {low} | {high} |", row.size);
             if rates {
-                text += &row.bytes.map_or(" |".into(), |bytes| format!(" {:.1} MB/s |", bytes * 1e3 / row.median));
+                text += &row.bytes.map_or(" |".into(), |bytes| {
+                    format!(" {:.1} MB/s |", bytes * 1e3 / row.median)
+                });
             }
             text.push('\n');
         }
@@ -217,13 +250,17 @@ mod tests {
 
     fn measured(name: &str, size: &str, median: f64) -> Measured {
         let estimates = json!({ "median": { "point_estimate": median, "confidence_interval": { "lower_bound": median - 1.0, "upper_bound": median + 1.0 } } });
-        one(&json!({ "group_id": "terms", "function_id": name, "value_str": size }), &estimates).unwrap()
+        one(&json!({ "group_id": "terms", "function_id": name, "value_str": size }), &estimates)
+            .unwrap()
     }
 
     #[test]
     fn the_page_has_a_section_for_each_file() {
-        let suite =
-            |of: &str| Suite { of: of.into(), name: "terms".into(), about: about("// x\n//! How fast\n//! it is.\n") };
+        let suite = |of: &str| Suite {
+            of: of.into(),
+            name: "terms".into(),
+            about: about("// x\n//! How fast\n//! it is.\n"),
+        };
         let rows = vec![
             Measured { bytes: Some(2000.0), ..measured("build", "100", 25_400.0) },
             measured("build", "20", 1e6),
@@ -242,7 +279,10 @@ mod tests {
     #[test]
     fn times_have_three_digits() {
         let times = [0.25, 9.994, 9.996, 99.96, 999.4, 999.6, 1.5e6, 2e9, 7.2e12];
-        let expected = ["0.25 ns", "9.99 ns", "10.0 ns", "100 ns", "999 ns", "1.00 µs", "1.50 ms", "2.00 s", "7200 s"];
+        let expected = [
+            "0.25 ns", "9.99 ns", "10.0 ns", "100 ns", "999 ns", "1.00 µs", "1.50 ms", "2.00 s",
+            "7200 s",
+        ];
         assert_eq!(times.map(time), expected);
     }
 
@@ -250,7 +290,11 @@ mod tests {
     fn only_what_exists_is_measured() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
         assert!(write(root, &["--quack"]).unwrap_err().contains("no option"));
-        assert!(write(root, &["xyz"]).unwrap_err().contains("no crate 'xyz' has benchmarks; these have: "));
+        assert!(
+            write(root, &["xyz"])
+                .unwrap_err()
+                .contains("no crate 'xyz' has benchmarks; these have: ")
+        );
         assert!(suites(root).unwrap().iter().all(|suite| !suite.about.is_empty()));
     }
 }

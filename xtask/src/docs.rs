@@ -17,7 +17,8 @@ pub(crate) fn write(root: &Path) -> Result<String, String> {
 
 pub(crate) fn check(root: &Path) -> Result<String, String> {
     let page = page(root)?;
-    let present = fs::read_to_string(root.join(PAGE)).map_err(|e| format!("cannot read {PAGE}: {e}"))?;
+    let present =
+        fs::read_to_string(root.join(PAGE)).map_err(|e| format!("cannot read {PAGE}: {e}"))?;
     if present == page {
         Ok(format!("docs: {PAGE} is up to date"))
     } else {
@@ -28,7 +29,17 @@ pub(crate) fn check(root: &Path) -> Result<String, String> {
 fn page(root: &Path) -> Result<String, String> {
     let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let output = Command::new(cargo)
-        .args(["run", "--quiet", "--locked", "--package", "cli", "--bin", "cpa-verify", "--", "--print-options"])
+        .args([
+            "run",
+            "--quiet",
+            "--locked",
+            "--package",
+            "cli",
+            "--bin",
+            "cpa-verify",
+            "--",
+            "--print-options",
+        ])
         .current_dir(root)
         .output()
         .map_err(|e| format!("cannot run cargo: {e}"))?;

@@ -25,11 +25,14 @@ pub(crate) enum Says {
 pub(crate) fn compare(root: &Path, set: &Path) -> Result<String, String> {
     let runner = built(root, &["--package", "cfa", "--example", "run"], "examples/run", true)?;
     let folder = set.parent().unwrap_or(Path::new("."));
-    let list = fs::read_to_string(set).map_err(|e| format!("cannot read {}: {e}", set.display()))?;
+    let list =
+        fs::read_to_string(set).map_err(|e| format!("cannot read {}: {e}", set.display()))?;
     let scratch = env::temp_dir().join(format!("xtask-execute-{}", std::process::id()));
     fs::create_dir_all(&scratch).map_err(|e| format!("cannot make {}: {e}", scratch.display()))?;
     let (mut agreed, mut undecided, mut not_compiled, mut different) = (0, 0, 0, Vec::new());
-    for line in list.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
+    for line in
+        list.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'))
+    {
         let Some((input, is_64)) = task(&folder.join(line)) else {
             return Err(format!("{line} is no task"));
         };
@@ -40,7 +43,9 @@ pub(crate) fn compare(root: &Path, set: &Path) -> Result<String, String> {
         match compiled(&scratch, &input, is_64, &["-fno-builtin"]) {
             None => not_compiled += 1,
             Some(gcc) if gcc == machine => agreed += 1,
-            Some(gcc) => different.push(format!("{line}: the machine says {machine:?}, gcc says {gcc:?}")),
+            Some(gcc) => {
+                different.push(format!("{line}: the machine says {machine:?}, gcc says {gcc:?}"))
+            }
         }
     }
     // The folder is in the system's place for temporary files; if it stays there, nothing is lost.
@@ -49,14 +54,27 @@ pub(crate) fn compare(root: &Path, set: &Path) -> Result<String, String> {
         "execute: {agreed} agree, {} differ, {undecided} without a verdict of the machine, {not_compiled} not compiled",
         different.len()
     );
-    if different.is_empty() { Ok(summary) } else { Err(format!("{}\n{summary}", different.join("\n"))) }
+    if different.is_empty() {
+        Ok(summary)
+    } else {
+        Err(format!("{}\n{summary}", different.join("\n")))
+    }
 }
 
 /// Builds a program of the workspace; its path, which is `path` in the folder for results.
-pub(crate) fn built(root: &Path, what: &[&str], path: &str, optimised: bool) -> Result<PathBuf, String> {
+pub(crate) fn built(
+    root: &Path,
+    what: &[&str],
+    path: &str,
+    optimised: bool,
+) -> Result<PathBuf, String> {
     let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(cargo);
-    command.args(["build", "--quiet"]).args(what).args(optimised.then_some("--release")).current_dir(root);
+    command
+        .args(["build", "--quiet"])
+        .args(what)
+        .args(optimised.then_some("--release"))
+        .current_dir(root);
     if !command.status().is_ok_and(|status| status.success()) {
         return Err(format!("{path} cannot be built"));
     }
@@ -72,7 +90,10 @@ fn task(definition: &Path) -> Option<(PathBuf, bool)> {
         Some(value.trim_matches(['\'', '"']).to_string())
     };
     let input = text.lines().find_map(|line| value(line, "input_files:"))?;
-    let is_64 = text.lines().find_map(|line| value(line, "data_model:")).is_some_and(|model| model == "LP64");
+    let is_64 = text
+        .lines()
+        .find_map(|line| value(line, "data_model:"))
+        .is_some_and(|model| model == "LP64");
     Some((definition.parent()?.join(input), is_64))
 }
 
@@ -95,11 +116,24 @@ pub(crate) fn compiled(scratch: &Path, input: &Path, is_64: bool, flags: &[&str]
     let common = ["-O1", "-w", "-fwrapv", "-fno-strict-aliasing", "-std=gnu11"];
     let of_model: &[&str] = match is_64 {
         true => &["-DHOSTED"],
-        false => &["-m32", "-msse2", "-mfpmath=sse", "-fno-pic", "-fno-stack-protector", "-nostdlib", "-static"],
+        false => &[
+            "-m32",
+            "-msse2",
+            "-mfpmath=sse",
+            "-fno-pic",
+            "-fno-stack-protector",
+            "-nostdlib",
+            "-static",
+        ],
     };
     let gcc = |arguments: &[&str]| {
         let mut gcc = Command::new("gcc");
-        gcc.args(common).args(flags).args(of_model).args(arguments).current_dir(scratch).stderr(Stdio::null());
+        gcc.args(common)
+            .args(flags)
+            .args(of_model)
+            .args(arguments)
+            .current_dir(scratch)
+            .stderr(Stdio::null());
         gcc.status().is_ok_and(|status| status.success())
     };
     let library = if is_64 { "library-64.o" } else { "library-32.o" };
@@ -128,7 +162,9 @@ fn instrumented(text: &str) -> String {
         result.push_str(before);
         rest = found;
         // A definition is a list of parameters with a body behind it.
-        let Some(close) = found.trim_start().strip_prefix('(').and_then(|_| found.find(')')) else { continue };
+        let Some(close) = found.trim_start().strip_prefix('(').and_then(|_| found.find(')')) else {
+            continue;
+        };
         let behind = &found[close + 1..];
         if behind.trim_start().starts_with('{') {
             let brace = close + 1 + (behind.len() - behind.trim_start().len()) + 1;

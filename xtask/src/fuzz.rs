@@ -37,7 +37,12 @@ struct Outcome {
 }
 
 /// Compares `count` programs, the first of which is made from the number `first`.
-pub(crate) fn compare(root: &Path, count: u64, first: u64, presets: &[&str]) -> Result<String, String> {
+pub(crate) fn compare(
+    root: &Path,
+    count: u64,
+    first: u64,
+    presets: &[&str],
+) -> Result<String, String> {
     let scratch = env::temp_dir().join(format!("xtask-fuzz-{}", std::process::id()));
     fs::create_dir_all(&scratch).map_err(|e| format!("cannot make {}: {e}", scratch.display()))?;
     let machine = built(root, &["--package", "cfa", "--example", "run"], "examples/run", false)?;
@@ -59,16 +64,23 @@ pub(crate) fn compare(root: &Path, count: u64, first: u64, presets: &[&str]) -> 
         different.len()
     );
     if tools.presets.iter().any(|preset| preset != DECIDING) {
-        summary += &format!("; other presets: {} answers, {} without an answer", answers[0], answers[1]);
+        summary +=
+            &format!("; other presets: {} answers, {} without an answer", answers[0], answers[1]);
     }
-    if different.is_empty() { Ok(summary) } else { Err(format!("{}\n{summary}", different.join("\n"))) }
+    if different.is_empty() {
+        Ok(summary)
+    } else {
+        Err(format!("{}\n{summary}", different.join("\n")))
+    }
 }
 
 impl Tools {
     fn check(&self, seed: u64, outcome: &mut Outcome) -> Result<(), String> {
         let program = program(seed);
         let file = self.scratch.join("generated.c");
-        let write = |text: &str| fs::write(&file, text).map_err(|e| format!("cannot write {}: {e}", file.display()));
+        let write = |text: &str| {
+            fs::write(&file, text).map_err(|e| format!("cannot write {}: {e}", file.display()))
+        };
         write(&program.ending(""))?;
         let mut command = Command::new(&self.machine);
         command.args(program.is_64.then_some("--64")).arg(&file).arg("1").stdout(Stdio::piped());
@@ -95,7 +107,9 @@ impl Tools {
                         outcome.not_compiled += 1;
                         return keep(seed, &program.ending(&right));
                     }
-                    Some(Says::Error) => problem = Some("gcc has another checksum than the machine".into()),
+                    Some(Says::Error) => {
+                        problem = Some("gcc has another checksum than the machine".into())
+                    }
                     Some(Says::NoError) => {}
                 }
                 for (statement, expected) in [(right, 0), (wrong, 10)] {
@@ -108,7 +122,9 @@ impl Tools {
                     for preset in self.presets.iter().filter(|preset| *preset != DECIDING) {
                         match self.verify(preset, program.is_64, &file) {
                             Some(code @ (0 | 10)) if code != expected => {
-                                problem = Some(format!("'{preset}' has exit code {code} and not {expected}"));
+                                problem = Some(format!(
+                                    "'{preset}' has exit code {code} and not {expected}"
+                                ));
                             }
                             Some(0 | 10) => outcome.answers[0] += 1,
                             _ => outcome.answers[1] += 1,
@@ -132,7 +148,16 @@ impl Tools {
         let mut command = Command::new(&self.verifier);
         let model = if is_64 { "--64" } else { "--32" };
         command
-            .args(["--preset", preset, "--exit-code-verdict", "--timelimit", "30s", "--cores", "1", model])
+            .args([
+                "--preset",
+                preset,
+                "--exit-code-verdict",
+                "--timelimit",
+                "30s",
+                "--cores",
+                "1",
+                model,
+            ])
             .arg("--no-malloc-may-fail")
             .arg(file);
         finish(command.stdout(Stdio::null()), LIMIT)?.0

@@ -77,9 +77,14 @@ pub(crate) fn check(workspace: &Workspace) -> Vec<Finding> {
         for dependency in &member.dependencies {
             let known = dependency.name.as_str();
             if members.contains(known) && known != member.name && !allowed.contains(&known) {
-                findings.push(Finding::new(&place, format!("{} must not depend on {known}", member.name)));
+                findings.push(Finding::new(
+                    &place,
+                    format!("{} must not depend on {known}", member.name),
+                ));
             }
-            if let Some((_, owner)) = OWNED.iter().find(|(name, owner)| *name == known && *owner != member.name) {
+            if let Some((_, owner)) =
+                OWNED.iter().find(|(name, owner)| *name == known && *owner != member.name)
+            {
                 findings.push(Finding::new(&place, format!("only {owner} may depend on {known}")));
             }
         }
@@ -124,14 +129,19 @@ mod tests {
                 assert!(!allowed.iter().any(|other| other.starts_with("algo-")), "{name}");
             }
             if ["algo-cegar", "algo-bam"].contains(name) {
-                assert!(!allowed.iter().any(|other| other.starts_with("cpa-") && *other != "cpa-core"), "{name}");
+                assert!(
+                    !allowed.iter().any(|other| other.starts_with("cpa-") && *other != "cpa-core"),
+                    "{name}"
+                );
             }
         }
     }
 
     #[test]
     fn findings() {
-        assert!(messages(&[("cfa", &["thiserror"]), ("cpa-core", &["cfa", "cpa-core"])]).is_empty());
+        assert!(
+            messages(&[("cfa", &["thiserror"]), ("cpa-core", &["cfa", "cpa-core"])]).is_empty()
+        );
         assert_eq!(
             messages(&[
                 ("cfa", &[]),

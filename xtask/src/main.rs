@@ -98,8 +98,8 @@ fn fuzz(count: &str, first: &str, presets: &[&str]) -> Result<String, String> {
 
 /// The folder of the workspace: this crate lies in it.
 fn root() -> PathBuf {
-    let own =
-        env::var_os("CARGO_MANIFEST_DIR").map_or_else(|| PathBuf::from(env!("CARGO_MANIFEST_DIR")), PathBuf::from);
+    let own = env::var_os("CARGO_MANIFEST_DIR")
+        .map_or_else(|| PathBuf::from(env!("CARGO_MANIFEST_DIR")), PathBuf::from);
     own.parent().map_or(own.clone(), Path::to_path_buf)
 }
 
@@ -110,7 +110,11 @@ fn tidy(root: &Path) -> Result<String, String> {
     findings.extend(manifests::check(root, &workspace)?);
     findings.extend(sources::check(&files));
     if findings.is_empty() {
-        return Ok(format!("tidy: {} crates and {} files keep the rules", workspace.crates.len(), files.len()));
+        return Ok(format!(
+            "tidy: {} crates and {} files keep the rules",
+            workspace.crates.len(),
+            files.len()
+        ));
     }
     let lines: Vec<String> = findings.iter().map(Finding::to_string).collect();
     Err(format!(

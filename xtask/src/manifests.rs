@@ -53,10 +53,16 @@ pub(crate) fn load(root: &Path) -> Result<Workspace, String> {
     if !output.status.success() {
         return Err(format!("cargo metadata failed:\n{}", String::from_utf8_lossy(&output.stderr)));
     }
-    let metadata: Value = serde_json::from_slice(&output.stdout).map_err(|e| format!("cargo metadata: {e}"))?;
-    let mut crates: Vec<Crate> = array(&metadata["packages"]).map(|package| read_crate(root, package)).collect();
+    let metadata: Value =
+        serde_json::from_slice(&output.stdout).map_err(|e| format!("cargo metadata: {e}"))?;
+    let mut crates: Vec<Crate> =
+        array(&metadata["packages"]).map(|package| read_crate(root, package)).collect();
     crates.sort_by(|a, b| a.name.cmp(&b.name));
-    if crates.is_empty() { Err("cargo metadata names no crates".into()) } else { Ok(Workspace { crates }) }
+    if crates.is_empty() {
+        Err("cargo metadata names no crates".into())
+    } else {
+        Ok(Workspace { crates })
+    }
 }
 
 fn array(value: &Value) -> impl Iterator<Item = &Value> {
@@ -71,7 +77,8 @@ fn read_crate(root: &Path, package: &Value) -> Crate {
     let relative = |path: &Path| path.strip_prefix(root).unwrap_or(path).display().to_string();
     let manifest = text(&package["manifest_path"]);
     let folder = Path::new(&manifest).parent().unwrap_or(root);
-    let is_build_script = |target: &&Value| array(&target["kind"]).any(|kind| kind == "custom-build");
+    let is_build_script =
+        |target: &&Value| array(&target["kind"]).any(|kind| kind == "custom-build");
     // Cargo leaves `..` in the path.
     let build_script = array(&package["targets"]).find(is_build_script).map(|target| {
         let path = text(&target["src_path"]);
@@ -89,31 +96,42 @@ pub(crate) fn check(root: &Path, workspace: &Workspace) -> Result<Vec<Finding>, 
     let mut findings = z3_users(workspace);
     for member in &workspace.crates {
         let place = format!("{}/Cargo.toml", member.folder);
-        let manifest = fs::read_to_string(root.join(&place)).map_err(|e| format!("cannot read {place}: {e}"))?;
+        let manifest = fs::read_to_string(root.join(&place))
+            .map_err(|e| format!("cannot read {place}: {e}"))?;
         if !manifest.contains("[lints]\nworkspace = true") {
-            findings.push(Finding::new(place, "the lints of the workspace are not in force: [lints] workspace = true"));
+            findings.push(Finding::new(
+                place,
+                "the lints of the workspace are not in force: [lints] workspace = true",
+            ));
         }
     }
-    let architecture =
-        fs::read_to_string(root.join(ARCHITECTURE)).map_err(|e| format!("cannot read {ARCHITECTURE}: {e}"))?;
+    let architecture = fs::read_to_string(root.join(ARCHITECTURE))
+        .map_err(|e| format!("cannot read {ARCHITECTURE}: {e}"))?;
     findings.extend(reasons(workspace, &architecture));
     Ok(findings)
 }
 
 /// Crates that are linked with Z3, directly or not, need its place in their programs and tests.
 fn z3_users(workspace: &Workspace) -> Vec<Finding> {
-    let by_name: BTreeMap<&str, &Crate> = workspace.crates.iter().map(|c| (c.name.as_str(), c)).collect();
+    let by_name: BTreeMap<&str, &Crate> =
+        workspace.crates.iter().map(|c| (c.name.as_str(), c)).collect();
     let uses_smt = |start: &Crate| {
         let (mut seen, mut todo) = (BTreeSet::new(), vec![start]);
         while let Some(member) = todo.pop() {
             if seen.insert(&member.name) {
-                todo.extend(member.dependencies.iter().filter_map(|d| by_name.get(d.name.as_str()).copied()));
+                todo.extend(
+                    member
+                        .dependencies
+                        .iter()
+                        .filter_map(|d| by_name.get(d.name.as_str()).copied()),
+                );
             }
         }
         seen.iter().any(|name| *name == "smt-z3")
     };
     let without = |c: &&Crate| uses_smt(c) && c.build_script.as_deref() != Some(Z3_BUILD_SCRIPT);
-    let message = format!("its programs or tests do not find libz3 without build = \"../{Z3_BUILD_SCRIPT}\"");
+    let message =
+        format!("its programs or tests do not find libz3 without build = \"../{Z3_BUILD_SCRIPT}\"");
     workspace
         .crates
         .iter()
@@ -132,7 +150,11 @@ fn reasons(workspace: &Workspace, architecture: &str) -> Vec<Finding> {
         } else if inside && let Some(row) = line.strip_prefix("| `") {
             // A row may explain several that belong together: | `a`, `b` | why |
             let names = row.split('|').next().unwrap_or_default();
-            explained.extend(names.split(',').map(|name| (name.trim().trim_matches('`').to_string(), number + 1)));
+            explained.extend(
+                names
+                    .split(',')
+                    .map(|name| (name.trim().trim_matches('`').to_string(), number + 1)),
+            );
         }
     }
     let mut findings = Vec::new();
@@ -141,13 +163,19 @@ fn reasons(workspace: &Workspace, architecture: &str) -> Vec<Finding> {
         for dependency in member.dependencies.iter().filter(|dependency| !dependency.local) {
             used.insert(dependency.name.clone());
             if !explained.contains_key(&dependency.name) {
-                let message = format!("{} has no reason under 'Dependencies' in {ARCHITECTURE}", dependency.name);
+                let message = format!(
+                    "{} has no reason under 'Dependencies' in {ARCHITECTURE}",
+                    dependency.name
+                );
                 findings.push(Finding::new(format!("{}/Cargo.toml", member.folder), message));
             }
         }
     }
     for (name, line) in explained.iter().filter(|(name, _)| !used.contains(*name)) {
-        findings.push(Finding::new(format!("{ARCHITECTURE}:{line}"), format!("no crate depends on {name} any more")));
+        findings.push(Finding::new(
+            format!("{ARCHITECTURE}:{line}"),
+            format!("no crate depends on {name} any more"),
+        ));
     }
     findings
 }
@@ -157,8 +185,9 @@ mod tests {
     use super::*;
 
     fn member(name: &str, dependencies: &[(&str, bool)], build_script: Option<&str>) -> Crate {
-        let dependencies =
-            dependencies.iter().map(|(name, local)| Dependency { name: name.to_string(), local: *local });
+        let dependencies = dependencies
+            .iter()
+            .map(|(name, local)| Dependency { name: name.to_string(), local: *local });
         Crate {
             name: name.into(),
             folder: name.into(),
@@ -181,7 +210,9 @@ mod tests {
         ];
         assert_eq!(
             messages(z3_users(&Workspace { crates })),
-            ["cli/Cargo.toml: its programs or tests do not find libz3 without build = \"../scripts/z3-rpath.rs\""]
+            [
+                "cli/Cargo.toml: its programs or tests do not find libz3 without build = \"../scripts/z3-rpath.rs\""
+            ]
         );
     }
 

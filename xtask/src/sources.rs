@@ -53,13 +53,16 @@ pub(crate) fn load(root: &Path) -> Result<Vec<Source>, String> {
     let mut files = Vec::new();
     let mut todo = vec![root.to_path_buf()];
     while let Some(folder) = todo.pop() {
-        let entries = fs::read_dir(&folder).map_err(|e| format!("cannot read {}: {e}", folder.display()))?;
+        let entries =
+            fs::read_dir(&folder).map_err(|e| format!("cannot read {}: {e}", folder.display()))?;
         for entry in entries {
             let path = entry.map_err(|e| format!("cannot read {}: {e}", folder.display()))?.path();
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             if path.is_dir() {
                 // What git ignores, and git itself.
-                let foreign = name.starts_with('.') || name == "target" || (folder == root && name == "third_party");
+                let foreign = name.starts_with('.')
+                    || name == "target"
+                    || (folder == root && name == "third_party");
                 if !foreign {
                     todo.push(path);
                 }
@@ -73,12 +76,16 @@ pub(crate) fn load(root: &Path) -> Result<Vec<Source>, String> {
 }
 
 fn read(root: &Path, path: PathBuf) -> Result<Source, String> {
-    let text = fs::read_to_string(&path).map_err(|e| format!("cannot read {}: {e}", path.display()))?;
+    let text =
+        fs::read_to_string(&path).map_err(|e| format!("cannot read {}: {e}", path.display()))?;
     Ok(Source { path: path.strip_prefix(root).unwrap_or(&path).display().to_string(), text })
 }
 
 pub(crate) fn check(files: &[Source]) -> Vec<Finding> {
-    files.iter().flat_map(|file| header(file).into_iter().chain(length(file)).chain(world(file))).collect()
+    files
+        .iter()
+        .flat_map(|file| header(file).into_iter().chain(length(file)).chain(world(file)))
+        .collect()
 }
 
 fn header(file: &Source) -> Option<Finding> {
@@ -87,15 +94,19 @@ fn header(file: &Source) -> Option<Finding> {
         return Some(Finding::new(&file.path, format!("the first line is not `{LICENCE}`")));
     }
     if !lines.next().unwrap_or_default().starts_with("//! ") {
-        return Some(Finding::new(&file.path, "no `//!` comment in the second line says what the file is for"));
+        return Some(Finding::new(
+            &file.path,
+            "no `//!` comment in the second line says what the file is for",
+        ));
     }
     None
 }
 
 fn length(file: &Source) -> Option<Finding> {
     let lines = file.text.lines().count();
-    (lines > LONGEST)
-        .then(|| Finding::new(&file.path, format!("{lines} lines, more than {LONGEST}: split it by concern")))
+    (lines > LONGEST).then(|| {
+        Finding::new(&file.path, format!("{lines} lines, more than {LONGEST}: split it by concern"))
+    })
 }
 
 fn world(file: &Source) -> Vec<Finding> {
@@ -114,7 +125,8 @@ fn world(file: &Source) -> Vec<Finding> {
         let code = line.split("//").next().unwrap_or_default();
         for word in WORLD.iter().filter(|word| contains_word(code, word)) {
             if !EXCEPTIONS.contains(&(file.path.as_str(), word)) {
-                let message = format!("`{word}` belongs into report, cli or bench-harness, not into {owner}");
+                let message =
+                    format!("`{word}` belongs into report, cli or bench-harness, not into {owner}");
                 findings.push(Finding::new(format!("{}:{}", file.path, number + 1), message));
             }
         }
@@ -127,7 +139,8 @@ fn contains_word(code: &str, word: &str) -> bool {
     let part_of_name = |c: char| c.is_alphanumeric() || c == '_';
     code.match_indices(word).any(|(start, _)| {
         let before = code[..start].chars().next_back().is_some_and(part_of_name);
-        let after = word.ends_with(part_of_name) && code[start + word.len()..].starts_with(part_of_name);
+        let after =
+            word.ends_with(part_of_name) && code[start + word.len()..].starts_with(part_of_name);
         !before && !after
     })
 }
@@ -137,7 +150,10 @@ mod tests {
     use super::*;
 
     fn messages(path: &str, text: &str) -> Vec<String> {
-        check(&[Source { path: path.into(), text: text.into() }]).iter().map(Finding::to_string).collect()
+        check(&[Source { path: path.into(), text: text.into() }])
+            .iter()
+            .map(Finding::to_string)
+            .collect()
     }
 
     #[test]
@@ -168,7 +184,9 @@ mod tests {
             ["smt/src/a.rs:3: `Instant` belongs into report, cli or bench-harness, not into smt"]
         );
         assert_eq!(messages("smt/src/a.rs", &file("println!(\"x\");")).len(), 1);
-        for harmless in ["// println!(x)", "let instantiate = Instantiate;", "#[cfg(test)]\nprintln!()"] {
+        for harmless in
+            ["// println!(x)", "let instantiate = Instantiate;", "#[cfg(test)]\nprintln!()"]
+        {
             assert!(messages("smt/src/a.rs", &file(harmless)).is_empty(), "{harmless}");
         }
         assert!(messages("smt/src/solver/timed.rs", &file("Instant::now()")).is_empty());

@@ -47,10 +47,21 @@ pub struct Emitter<'a> {
 
 impl<'a> Emitter<'a> {
     /// A loop is left alone unless its strategy applies under [`crate::Purpose::Emission`].
-    pub fn new(program: &'a Program, loops: &'a Loops, file: usize, strategy: impl Fn(usize) -> Strategy) -> Self {
-        let sites = program.loop_sites.sites.iter().enumerate().filter(|(_, site)| site.span.file as usize == file);
-        let mut plan: Vec<_> =
-            sites.filter_map(|(at, site)| Some((site.span, loops.template(at, strategy(at))?))).collect();
+    pub fn new(
+        program: &'a Program,
+        loops: &'a Loops,
+        file: usize,
+        strategy: impl Fn(usize) -> Strategy,
+    ) -> Self {
+        let sites = program
+            .loop_sites
+            .sites
+            .iter()
+            .enumerate()
+            .filter(|(_, site)| site.span.file as usize == file);
+        let mut plan: Vec<_> = sites
+            .filter_map(|(at, site)| Some((site.span, loops.template(at, strategy(at))?)))
+            .collect();
         plan.sort_by_key(|(span, _)| span.start);
         let source = &program.sources[file];
         Self { program, name: &source.name, file: File::new(&source.text), plan }
@@ -62,11 +73,14 @@ impl<'a> Emitter<'a> {
     ///
     /// If its syntax tree is not that of the original with one statement in place of each loop.
     pub fn preprocessed(&self) -> Result<String, EmitError> {
-        let locate = |(span, _): &(Span, _)| clauses_at(&self.file, *span).expect("checked as a precondition");
+        let locate = |(span, _): &(Span, _)| {
+            clauses_at(&self.file, *span).expect("checked as a precondition")
+        };
         let clauses: Vec<Clauses> = self.plan.iter().map(locate).collect();
         let splicer = self.splice(self.file.text, &clauses, false);
         let loops: Vec<Range<usize>> = self.plan.iter().map(|(span, _)| bytes(*span)).collect();
-        let tree = cfa::syntax_around(&splicer.out, &splicer.replacements).ok_or(EmitError::NotAStatement)?;
+        let tree = cfa::syntax_around(&splicer.out, &splicer.replacements)
+            .ok_or(EmitError::NotAStatement)?;
         if Some(tree) != cfa::syntax_around(self.file.text, &loops) {
             return Err(EmitError::ContextChanged);
         }
@@ -78,25 +92,33 @@ impl<'a> Emitter<'a> {
     /// There are none if a loop comes from a macro or a header, or contains directives.
     pub fn candidates(&self, original: &str) -> Vec<String> {
         let file = File::new(original);
-        let clauses: Option<Vec<Clauses>> = self.plan.iter().map(|(span, _)| self.locate(&file, *span)).collect();
+        let clauses: Option<Vec<Clauses>> =
+            self.plan.iter().map(|(span, _)| self.locate(&file, *span)).collect();
         let Some(clauses) = clauses else { return Vec::new() };
-        [false, true].map(|pin_lines| self.prelude() + &self.splice(original, &clauses, pin_lines).out).into()
+        [false, true]
+            .map(|pin_lines| self.prelude() + &self.splice(original, &clauses, pin_lines).out)
+            .into()
     }
 
     /// Finds a loop before preprocessing, by its line and the number of equal keywords before it.
     fn locate(&self, original: &File<'_>, span: Span) -> Option<Clauses> {
-        let location = Some(self.program.location(span)).filter(|location| location.file == self.name)?;
+        let location =
+            Some(self.program.location(span)).filter(|location| location.file == self.name)?;
         let start = span.start as usize;
         let keyword = self.file.tokens[self.file.index_at(start)].text;
-        let before = self.file.within(&(self.file.text[..start].rfind('\n').map_or(0, |end| end + 1)..start));
+        let before = self
+            .file
+            .within(&(self.file.text[..start].rfind('\n').map_or(0, |end| end + 1)..start));
         let ordinal = before.iter().filter(|token| token.text == keyword).count();
         let mut lines = original.text.split_inclusive('\n').map(str::len);
         let line_start: usize = lines.by_ref().take((location.line as usize).checked_sub(1)?).sum();
         let line = original.within(&(line_start..line_start + lines.next()?));
         let found = line.iter().filter(|token| token.text == keyword).nth(ordinal)?;
         let clauses = original.clauses(original.index_at(found.start))?;
-        let plain =
-            original.within(&clauses.whole).iter().all(|token| token.directive().is_none() || token.is_loop_hint());
+        let plain = original
+            .within(&clauses.whole)
+            .iter()
+            .all(|token| token.directive().is_none() || token.is_loop_hint());
         plain.then_some(clauses)
     }
 
@@ -111,14 +133,21 @@ impl<'a> Emitter<'a> {
             "_Static_assert(sizeof(int) == 4 && sizeof(long) == {long} && sizeof(void *) == {long} && (char)-1 < 0,\n               \
              \"the loops were abstracted for {model} with signed char\");\n"
         );
-        let prototypes: BTreeSet<&String> = self.plan.iter().flat_map(|(_, template)| &template.prototypes).collect();
+        let prototypes: BTreeSet<&String> =
+            self.plan.iter().flat_map(|(_, template)| &template.prototypes).collect();
         prelude.extend(prototypes.into_iter().map(String::as_str));
         prelude
     }
 
     fn splice<'s>(&'s self, text: &'s str, clauses: &'s [Clauses], pin_lines: bool) -> Splicer<'s> {
-        let mut splicer =
-            Splicer { emitter: self, text, clauses, pin_lines, out: String::new(), replacements: Vec::new() };
+        let mut splicer = Splicer {
+            emitter: self,
+            text,
+            clauses,
+            pin_lines,
+            out: String::new(),
+            replacements: Vec::new(),
+        };
         splicer.copy(0..text.len());
         splicer
     }
@@ -186,7 +215,8 @@ fn bytes(span: Span) -> Range<usize> {
 
 /// The clauses of a loop statement, if the tokenizer and the parser agree on its extent.
 fn clauses_at(file: &File<'_>, span: Span) -> Option<Clauses> {
-    file.clauses(file.index_at(span.start as usize)).filter(|clauses| clauses.whole.end == span.end as usize)
+    file.clauses(file.index_at(span.start as usize))
+        .filter(|clauses| clauses.whole.end == span.end as usize)
 }
 
 /// A unified diff of the file `name`, to be applied with `patch -p1`.

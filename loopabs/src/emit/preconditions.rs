@@ -13,7 +13,9 @@ pub(crate) fn check_preconditions(site: &Site<'_>) -> Result<(), String> {
     if let Some(name) = &facts.asynchronous
         && (site.effects.globals || site.effects.memory)
     {
-        return Err(format!("'{name}' may start a thread or install a handler that shares data with the loop"));
+        return Err(format!(
+            "'{name}' may start a thread or install a handler that shares data with the loop"
+        ));
     }
     if let Some(assumption) = facts.assumption(span, &site.effects.callees) {
         return Err(format!("a summary would assume that {assumption}"));
@@ -23,13 +25,24 @@ pub(crate) fn check_preconditions(site: &Site<'_>) -> Result<(), String> {
     }
     let clauses = clauses_at(file, span).ok_or("the text of the loop cannot be delimited")?;
     // A type definition would be duplicated, and its enumerators could capture names.
-    if [&clauses.cond, &clauses.step].into_iter().flat_map(|clause| file.within(clause)).any(|token| token.text == "{")
+    if [&clauses.cond, &clauses.step]
+        .into_iter()
+        .flat_map(|clause| file.within(clause))
+        .any(|token| token.text == "{")
     {
         return Err("the loop header contains braces".to_owned());
     }
-    let preceding = file.within(&(0..clauses.whole.start)).iter().rev().take_while(|token| token.directive().is_some());
-    for token in preceding.chain(file.within(&clauses.whole)).filter(|token| !token.is_loop_hint()) {
-        if !matches!(token.directive().as_deref(), None | Some(["pragma", "GCC" | "clang", "diagnostic", ..])) {
+    let preceding = file
+        .within(&(0..clauses.whole.start))
+        .iter()
+        .rev()
+        .take_while(|token| token.directive().is_some());
+    for token in preceding.chain(file.within(&clauses.whole)).filter(|token| !token.is_loop_hint())
+    {
+        if !matches!(
+            token.directive().as_deref(),
+            None | Some(["pragma", "GCC" | "clang", "diagnostic", ..])
+        ) {
             return Err(format!("the effect of '{}' may change", token.text.trim_end()));
         }
     }

@@ -31,9 +31,11 @@ pub(crate) struct Template {
 impl Template {
     /// Fails if the program gives another meaning to a function that the code needs.
     pub(crate) fn new(site: &Site<'_>, summary: &Summary) -> Result<Self, String> {
-        let clauses = clauses_at(site.file(), site.statement.span).expect("checked as a precondition");
+        let clauses =
+            clauses_at(site.file(), site.statement.span).expect("checked as a precondition");
         let has_step = !clauses.step.is_empty();
-        let mut printer = Printer { site, summary, has_step, depth: 1, template: Template::default() };
+        let mut printer =
+            Printer { site, summary, has_step, depth: 1, template: Template::default() };
         // The braces keep an `else` after the loop from binding to an `if` of the summary.
         printer.text("{");
         if !clauses.init.is_empty() {
@@ -118,7 +120,12 @@ impl Printer<'_> {
                 self.line("do ").hole(Piece::Body).text(" while (").hole(Piece::Cond).text(");");
             }
             Stmt::Loop if self.has_step => {
-                self.line("for (; ").hole(Piece::Cond).text("; ").hole(Piece::Step).text(") ").hole(Piece::Body);
+                self.line("for (; ")
+                    .hole(Piece::Cond)
+                    .text("; ")
+                    .hole(Piece::Step)
+                    .text(") ")
+                    .hole(Piece::Body);
             }
             Stmt::Loop => {
                 self.line("while (").hole(Piece::Cond).text(") ").hole(Piece::Body);
@@ -135,38 +142,50 @@ impl Printer<'_> {
     }
 
     fn expr(&self, id: ExprId) -> Result<String, String> {
-        let text = cfa::cexpr::expression(self.site.program, &self.summary.exprs, id, &self.summary.names);
+        let text =
+            cfa::cexpr::expression(self.site.program, &self.summary.exprs, id, &self.summary.names);
         text.ok_or_else(|| "an expression of the summary is too large".to_owned())
     }
 
     /// An expression that may have any value of a type.
     fn nondet(&mut self, ty: ScalarType) -> Result<String, String> {
         let c_type = match ty {
-            ScalarType::Bool => return Ok(format!("{} != 0", self.nondet(ScalarType::Int(IntTy::INT))?)),
+            ScalarType::Bool => {
+                return Ok(format!("{} != 0", self.nondet(ScalarType::Int(IntTy::INT))?));
+            }
             ScalarType::Int(IntTy { bits: 8, signed: true }) => "char",
             ScalarType::Int(ty) => ty.c_name(),
             ScalarType::Float => "float",
             ScalarType::Double => "double",
             ScalarType::Pointer => unreachable!("`Site::modified` refuses pointers"),
         };
-        let name = format!("__VERIFIER_nondet_{}", c_type.replace("unsigned ", "u").replace(' ', ""));
+        let name =
+            format!("__VERIFIER_nondet_{}", c_type.replace("unsigned ", "u").replace(' ', ""));
         self.require(&name, c_type, Some(ty))?;
         Ok(format!("{name}()"))
     }
 
     /// Makes sure that `name` denotes an external function without parameters at the loop.
-    fn require(&mut self, name: &str, c_type: &str, returns: Option<ScalarType>) -> Result<(), String> {
+    fn require(
+        &mut self,
+        name: &str,
+        c_type: &str,
+        returns: Option<ScalarType>,
+    ) -> Result<(), String> {
         let (program, span) = (self.site.program, self.site.statement.span);
         if self.site.shadows(name)
-            || program
-                .funcs
-                .iter()
-                .any(|func| &*func.name == name && func.body.is_some() && program.is_users(func.span))
+            || program.funcs.iter().any(|func| {
+                &*func.name == name && func.body.is_some() && program.is_users(func.span)
+            })
             || program.loop_sites.variables.iter().any(|global| global.variable.name == name)
         {
             return Err(format!("the program defines '{name}' itself"));
         }
-        let known = program.loop_sites.functions.iter().find(|func| func.file == span.file && func.name == name);
+        let known = program
+            .loop_sites
+            .functions
+            .iter()
+            .find(|func| func.file == span.file && func.name == name);
         if known.is_some_and(|func| !func.plain || func.returns != Some(returns)) {
             return Err(format!("the program declares '{name}' with another type"));
         }

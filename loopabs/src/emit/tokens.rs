@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 const PUNCTUATORS: [&str; 22] = [
-    "<<=", ">>=", "...", "->", "++", "--", "<<", ">>", "<=", ">=", "==", "!=", "&&", "||", "+=", "-=", "*=", "/=",
-    "%=", "&=", "|=", "^=",
+    "<<=", ">>=", "...", "->", "++", "--", "<<", ">>", "<=", ">=", "==", "!=", "&&", "||", "+=",
+    "-=", "*=", "/=", "%=", "&=", "|=", "^=",
 ];
 
 /// A token, or a whole preprocessing directive.
@@ -23,7 +23,13 @@ pub(super) struct Token<'t> {
 impl<'t> Token<'t> {
     /// The words of a directive after the `#`.
     pub(super) fn directive(self) -> Option<Vec<&'t str>> {
-        Some(self.text.strip_prefix('#')?.split(|c| !is_word(c)).filter(|word| !word.is_empty()).collect())
+        Some(
+            self.text
+                .strip_prefix('#')?
+                .split(|c| !is_word(c))
+                .filter(|word| !word.is_empty())
+                .collect(),
+        )
     }
 
     /// Whether it is a pragma that must precede a loop and affects only its optimisation.
@@ -140,9 +146,16 @@ impl<'t> File<'t> {
             step = self.find(init.end + 1, ";")? + 1..cond.end;
             cond = init.end + 1..step.start - 1;
         }
-        let hints = self.tokens[..keyword].iter().rev().take_while(|token| token.is_loop_hint()).count();
+        let hints =
+            self.tokens[..keyword].iter().rev().take_while(|token| token.is_loop_hint()).count();
         let whole = bytes(keyword - hints..end)?;
-        Some(Clauses { whole, init: bytes(init)?, cond: bytes(cond)?, step: bytes(step)?, body: bytes(body)? })
+        Some(Clauses {
+            whole,
+            init: bytes(init)?,
+            cond: bytes(cond)?,
+            step: bytes(step)?,
+            body: bytes(body)?,
+        })
     }
 }
 
@@ -162,12 +175,17 @@ fn tokenize(text: &str) -> Vec<Token<'_>> {
         let rest = &text[start..];
         let (length, significant) = match first {
             '/' if rest.starts_with("//") => (unescaped(rest, b'\n'), false),
-            '/' if rest.starts_with("/*") => (rest[2..].find("*/").map_or(rest.len(), |end| end + 4), false),
+            '/' if rest.starts_with("/*") => {
+                (rest[2..].find("*/").map_or(rest.len(), |end| end + 4), false)
+            }
             '#' => (unescaped(rest, b'\n'), true),
             '"' | '\'' => (rest.len().min(unescaped(rest, first as u8) + 1), true),
             _ if is_word(first) => (rest.find(|c| !is_word(c)).unwrap_or(rest.len()), true),
             _ if first.is_whitespace() || first == '\\' => (1, false),
-            _ => (PUNCTUATORS.iter().find(|one| rest.starts_with(**one)).map_or(1, |one| one.len()), true),
+            _ => (
+                PUNCTUATORS.iter().find(|one| rest.starts_with(**one)).map_or(1, |one| one.len()),
+                true,
+            ),
         };
         let token = Token { text: &rest[..length], start };
         if significant && !token.is_line_marker() {

@@ -34,7 +34,8 @@ pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {
     let mut block = Vec::new();
     let (count, no_wrap) = trip_count(&builder, &updates, &mut block)?;
     let count = builder.bind(&mut block, "count", count.cast(COUNT));
-    let vars: Vec<VarId> = site.effects.vars.iter().copied().filter(|var| site.outlives_iteration(*var)).collect();
+    let vars: Vec<VarId> =
+        site.effects.vars.iter().copied().filter(|var| site.outlives_iteration(*var)).collect();
     let assignments = accelerate(&builder, &updates, &vars, count)?;
     match no_wrap {
         Some(no_wrap) => block.push(Stmt::If(no_wrap.guard(), assignments, vec![Stmt::Loop])),
@@ -57,7 +58,11 @@ fn require_plain_body(site: &Site<'_>) -> Result<(), String> {
         "the loop reads inputs, uses memory or calls functions"
     } else if site.has_inner_loop() {
         "the loop contains another one"
-    } else if site.edges().flat_map(|edge| edge.op.operands()).any(|expr| !program.exprs.is_total(expr)) {
+    } else if site
+        .edges()
+        .flat_map(|edge| edge.op.operands())
+        .any(|expr| !program.exprs.is_total(expr))
+    {
         "an operation in the loop may be undefined"
     } else {
         return Ok(());
@@ -68,7 +73,8 @@ fn require_plain_body(site: &Site<'_>) -> Result<(), String> {
 /// The single branch that decides the loop condition: location, expression, and the truth value
 /// with which the loop continues.
 fn deciding_branch(site: &Site<'_>) -> Option<(NodeId, ExprId, bool)> {
-    let is_branch = |edge: &&Edge| site.condition.contains(&edge.src) && matches!(edge.op, Op::Assume { .. });
+    let is_branch =
+        |edge: &&Edge| site.condition.contains(&edge.src) && matches!(edge.op, Op::Assume { .. });
     let [one, other] = site.edges().filter(is_branch).collect::<Vec<_>>()[..] else { return None };
     let continues = |edge: &Edge| {
         let mut node = edge.dst;
@@ -88,14 +94,16 @@ fn trip_count<'b>(
     block: &mut Vec<Stmt>,
 ) -> Result<(Term<'b>, Option<Term<'b>>), String> {
     let program = builder.site.program;
-    let (node, cond, truth) = deciding_branch(builder.site).ok_or("the loop condition is not a single comparison")?;
+    let (node, cond, truth) =
+        deciding_branch(builder.site).ok_or("the loop condition is not a single comparison")?;
     let (relation, left, right, ty) = comparison(program, cond, truth)?;
     let side = |expr: ExprId| {
         let form = updates.value_at(program, node, expr).filter(|form| form.bits >= ty.bits);
         form.ok_or("the loop condition is not linear")
     };
     let (left, right) = (side(left)?, right.map_or(Ok(LinearForm::constant(0, ty.bits)), side)?);
-    let (left_step, right_step) = (updates.step(program, &left, ty)?, updates.step(program, &right, ty)?);
+    let (left_step, right_step) =
+        (updates.step(program, &left, ty)?, updates.step(program, &right, ty)?);
     let distance = builder.residue(&right.minus(&left), ty)?;
     let gap = builder.bind(block, "distance", distance);
     let step = left_step - right_step;
@@ -137,17 +145,23 @@ fn comparison(
         ExprKind::Cmp(CmpOp::Ne, a, b) if truth => (Relation::Ne, a, Some(b), ty(a)),
         ExprKind::Cmp(CmpOp::Eq, a, b) if !truth => (Relation::Ne, a, Some(b), ty(a)),
         // `0 < x` is `x != 0` for unsigned numbers.
-        ExprKind::Cmp(CmpOp::Lt, a, b) if truth && !ty(a).signed && program.exprs.as_const(a) == Some(0) => {
+        ExprKind::Cmp(CmpOp::Lt, a, b)
+            if truth && !ty(a).signed && program.exprs.as_const(a) == Some(0) =>
+        {
             (Relation::Ne, b, None, ty(b))
         }
-        ExprKind::Cmp(CmpOp::Le, a, b) if !truth && !ty(a).signed && program.exprs.as_const(b) == Some(0) => {
+        ExprKind::Cmp(CmpOp::Le, a, b)
+            if !truth && !ty(a).signed && program.exprs.as_const(b) == Some(0) =>
+        {
             (Relation::Ne, a, None, ty(a))
         }
         ExprKind::Cmp(CmpOp::Lt, a, b) if truth => (Relation::Lt, a, Some(b), ty(a)),
         ExprKind::Cmp(CmpOp::Le, a, b) if truth => (Relation::Le, a, Some(b), ty(a)),
         ExprKind::Cmp(CmpOp::Lt, a, b) => (Relation::Le, b, Some(a), ty(a)),
         ExprKind::Cmp(CmpOp::Le, a, b) => (Relation::Lt, b, Some(a), ty(a)),
-        ExprKind::Var(_) | ExprKind::Binary(..) | ExprKind::Cast(_) if truth => (Relation::Ne, cond, None, ty(cond)),
+        ExprKind::Var(_) | ExprKind::Binary(..) | ExprKind::Cast(_) if truth => {
+            (Relation::Ne, cond, None, ty(cond))
+        }
         _ => return Err("the loop condition does not compare a counter".to_owned()),
     })
 }

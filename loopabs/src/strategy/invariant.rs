@@ -19,12 +19,17 @@ pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {
     let disjuncts: Option<Vec<Term<'_>>> = (site.invariants.at(site.graph.head).iter())
         .map(|conjuncts| conjuncts.iter().filter_map(|id| weaken(&builder, *id)).reduce(Term::and))
         .collect();
-    let invariant = disjuncts.into_iter().flatten().reduce(Term::or).ok_or("no invariant of the loop is known")?;
+    let invariant = disjuncts
+        .into_iter()
+        .flatten()
+        .reduce(Term::or)
+        .ok_or("no invariant of the loop is known")?;
     if let Some(what) = &site.facts.missing_code {
         return Err(format!("the invariant may be broken by {what}"));
     }
     if site.facts.purpose == Purpose::Emission
-        && let Some(assumption) = site.facts.assumption(site.statement.span, &site.facts.reachable([site.program.main]))
+        && let Some(assumption) =
+            site.facts.assumption(site.statement.span, &site.facts.reachable([site.program.main]))
     {
         return Err(format!("the invariant assumes that {assumption}"));
     }
@@ -32,7 +37,10 @@ pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {
     let mut block = havoc_modified(site)?;
     block.push(assume.clone());
     block.extend(last_iteration(site));
-    if site.statement.kind != SiteKind::DoWhile && !site.breaks() && site.require_pure_condition().is_ok() {
+    if site.statement.kind != SiteKind::DoWhile
+        && !site.breaks()
+        && site.require_pure_condition().is_ok()
+    {
         block.push(assume);
     }
     Ok(builder.finish(Fidelity::Over, if_entered(site, block)))
@@ -43,9 +51,13 @@ fn weaken<'b>(builder: &'b Builder<'_>, id: ExprId) -> Option<Term<'b>> {
     let exprs = &builder.site.invariants.exprs;
     let exact = || builder.import(exprs, id).filter(|_| !mentions_address(builder.site, id));
     match exprs.get(id).kind {
-        ExprKind::And(a, b) => [a, b].into_iter().filter_map(|id| weaken(builder, id)).reduce(Term::and),
+        ExprKind::And(a, b) => {
+            [a, b].into_iter().filter_map(|id| weaken(builder, id)).reduce(Term::and)
+        }
         ExprKind::Or(a, b) => Some(weaken(builder, a)?.or(weaken(builder, b)?)),
-        ExprKind::Ite(_, a, b) => exact().or_else(|| Some(weaken(builder, a)?.or(weaken(builder, b)?))),
+        ExprKind::Ite(_, a, b) => {
+            exact().or_else(|| Some(weaken(builder, a)?.or(weaken(builder, b)?)))
+        }
         _ => exact(),
     }
 }

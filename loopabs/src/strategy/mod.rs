@@ -74,7 +74,9 @@ impl Strategy {
 
     /// The strategy of a letter or name.
     pub fn parse(text: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|strategy| text == strategy.name() || text == strategy.letter().to_string())
+        Self::ALL
+            .into_iter()
+            .find(|strategy| text == strategy.name() || text == strategy.letter().to_string())
     }
 
     /// What it puts in place of a loop, or why it does not apply.
@@ -113,7 +115,9 @@ fn havoc_modified(site: &Site<'_>) -> Result<Vec<Stmt>, String> {
 /// The last iteration, from the loop head.
 fn last_iteration(site: &Site<'_>) -> Vec<Stmt> {
     match site.statement.kind {
-        SiteKind::While | SiteKind::For => vec![Stmt::Assume(Guard::LoopCondition, true), Stmt::LastIteration],
+        SiteKind::While | SiteKind::For => {
+            vec![Stmt::Assume(Guard::LoopCondition, true), Stmt::LastIteration]
+        }
         SiteKind::DoWhile => vec![Stmt::LastIteration],
     }
 }

@@ -22,11 +22,16 @@ pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {
         let Storage::Var(var) = *storage else { return None };
         let ty = site.program.var(var).ty;
         let increment = builder.linear(&updates.increment(site.program, var)?, ty).ok()?;
-        let value = builder.var(var).ok()?.cast(arithmetic(ty)) + count.cast(arithmetic(ty)) * increment;
+        let value =
+            builder.var(var).ok()?.cast(arithmetic(ty)) + count.cast(arithmetic(ty)) * increment;
         Some(Stmt::Assign(var, value.id))
     };
     // Increments read only loop-invariant variables, which keep their values here.
-    block.extend(modified.into_iter().map(|target| accelerate(&target.storage).unwrap_or(Stmt::Havoc(target))));
+    block.extend(
+        modified
+            .into_iter()
+            .map(|target| accelerate(&target.storage).unwrap_or(Stmt::Havoc(target))),
+    );
     if !block.iter().any(|stmt| matches!(stmt, Stmt::Assign(..))) {
         return Err("the loop has no induction variable".to_owned());
     }

@@ -53,7 +53,8 @@ fn phase(builder: &Builder<'_>, path: &Path) -> Result<Vec<Stmt>, String> {
     if written.is_empty() {
         return Err("an iteration changes nothing".to_owned());
     }
-    let mut bounds = Bounds { builder, updates: Updates::of_path(path.end.clone()), block: Vec::new() };
+    let mut bounds =
+        Bounds { builder, updates: Updates::of_path(path.end.clone()), block: Vec::new() };
     let mut count = None;
     for (cond, truth) in &path.guards {
         let bound = bounds.of(cond, *truth)?;
@@ -109,12 +110,16 @@ impl<'b> Bounds<'b, '_> {
                 let (a, b) = (self.of(a, truth)?, self.of(b, truth)?);
                 Ok(self.minimum(a, b))
             }
-            (Cond::And(a, b), false) | (Cond::Or(a, b), true) => match (self.of(a, truth), self.of(b, truth)) {
-                (Ok(None), _) | (_, Ok(None)) => Ok(None),
-                (Ok(Some(a)), Ok(Some(b))) => Ok(self.bind(b.compare(CmpOp::Lt, a).select(a, b))),
-                (Ok(one), Err(_)) | (Err(_), Ok(one)) => Ok(one),
-                (Err(reason), Err(_)) => Err(reason),
-            },
+            (Cond::And(a, b), false) | (Cond::Or(a, b), true) => {
+                match (self.of(a, truth), self.of(b, truth)) {
+                    (Ok(None), _) | (_, Ok(None)) => Ok(None),
+                    (Ok(Some(a)), Ok(Some(b))) => {
+                        Ok(self.bind(b.compare(CmpOp::Lt, a).select(a, b)))
+                    }
+                    (Ok(one), Err(_)) | (Err(_), Ok(one)) => Ok(one),
+                    (Err(reason), Err(_)) => Err(reason),
+                }
+            }
             (Cond::Cmp(op, a, b, ty), _) => match (op, truth) {
                 (CmpOp::Ne, true) | (CmpOp::Eq, false) => self.different(a, b, *ty),
                 (CmpOp::Ne, false) | (CmpOp::Eq, true) => self.equal(a, b, *ty),
@@ -133,7 +138,12 @@ impl<'b> Bounds<'b, '_> {
         Ok(self.bind(self.distance(b, a, ty)?.select(self.count(0), count)))
     }
 
-    fn different(&mut self, a: &LinearForm, b: &LinearForm, ty: IntTy) -> Result<Bound<'b>, String> {
+    fn different(
+        &mut self,
+        a: &LinearForm,
+        b: &LinearForm,
+        ty: IntTy,
+    ) -> Result<Bound<'b>, String> {
         if let Some(gap) = a.minus(b).as_constant() {
             return constant(gap != 0);
         }
@@ -142,11 +152,18 @@ impl<'b> Bounds<'b, '_> {
         if step == 0 {
             return Ok(self.bind(distance.select(forever, self.count(0))));
         }
-        let (count, diverges) = solve_congruence(step, self.builder.bind(&mut self.block, "distance", distance), ty);
+        let (count, diverges) =
+            solve_congruence(step, self.builder.bind(&mut self.block, "distance", distance), ty);
         Ok(self.bind(diverges.map_or(count, |diverges| diverges.select(forever, count))))
     }
 
-    fn less(&mut self, a: &LinearForm, b: &LinearForm, ty: IntTy, strict: bool) -> Result<Bound<'b>, String> {
+    fn less(
+        &mut self,
+        a: &LinearForm,
+        b: &LinearForm,
+        ty: IntTy,
+        strict: bool,
+    ) -> Result<Bound<'b>, String> {
         if let (Some(a), Some(b)) = (a.as_constant(), b.as_constant()) {
             return constant(ty.wrap(a) + i128::from(strict) <= ty.wrap(b));
         }
@@ -154,7 +171,9 @@ impl<'b> Bounds<'b, '_> {
         let count = match (self.step(a, ty)?, self.step(b, ty)?) {
             (0, 0) => self.count(COUNT.max()),
             // The sides converge: until they meet.
-            (step @ 1.., 0) | (0, step @ ..0) => (self.distance(a, b, ty)? - i128::from(strict)) / step.abs() + 1,
+            (step @ 1.., 0) | (0, step @ ..0) => {
+                (self.distance(a, b, ty)? - i128::from(strict)) / step.abs() + 1
+            }
             // The sides diverge: until one wraps around.
             (step, 0) => self.distance(&limit(ty.min()), a, ty)? / step.abs() + 1,
             (0, step) => self.distance(b, &limit(ty.max()), ty)? / step + 1,

@@ -12,8 +12,10 @@ use rand_pcg::Pcg64;
 pub(super) const PROBE: &str = "<probe>";
 
 /// The state of a program.
-pub(super) const STATE: [&str; 15] =
-    ["i", "j", "m", "x", "y", "c", "w", "b", "s.u", "s.f.lo", "a[0].u", "a[1].u", "a[1].v", "g", "seen"];
+pub(super) const STATE: [&str; 15] = [
+    "i", "j", "m", "x", "y", "c", "w", "b", "s.u", "s.f.lo", "a[0].u", "a[1].u", "a[1].v", "g",
+    "seen",
+];
 
 /// A second translation unit, which `cpa-loopabs` does not see.
 pub(super) const OTHER_UNIT: &str = "extern unsigned seen;\nvoid note(void) { seen++; }\n";
@@ -132,22 +134,29 @@ const CONTROL: [&str; 12] = [
     "{\n#ifndef UNDEFINED\n$S\n#endif\n}",
 ];
 
-const CONDITIONS: [&str; 7] = ["$i == $K", "$i < $K", "$i >= $K", "x > $K", "x != $K", "(y & 1)", "c > 251"];
+const CONDITIONS: [&str; 7] =
+    ["$i == $K", "$i < $K", "$i >= $K", "x > $K", "x != $K", "(y & 1)", "c > 251"];
 
 /// The program of a seed, with [`PROBE`] marks. It is deterministic unless its outer loops are
 /// `unbounded`; inputs then decide when they end.
 pub(super) fn program(seed: u64, unbounded: bool) -> String {
     let mut rng = Pcg64::seed_from_u64(seed);
     let in_callee = rng.random_bool(0.2);
-    let (globals, locals): (Vec<&str>, Vec<&str>) = VARIABLES.iter().partition(|_| in_callee || rng.random_bool(0.2));
+    let (globals, locals): (Vec<&str>, Vec<&str>) =
+        VARIABLES.iter().partition(|_| in_callee || rng.random_bool(0.2));
     let (globals, locals) = (globals.join("\n"), locals.join("\n"));
     let mut generator = Generator { rng, in_callee, unbounded, productions: 0 };
     let code = generator.expand(&POSITIONS, 0);
     let (callee, code) = match in_callee {
-        true => (format!("static void run(void) {{\n{code}\nx += 16;\nout: ;\n}}\n"), "run();".to_owned()),
+        true => (
+            format!("static void run(void) {{\n{code}\nx += 16;\nout: ;\n}}\n"),
+            "run();".to_owned(),
+        ),
         false => (String::new(), format!("{code}\nx += 16;\nout: ;")),
     };
-    format!("{PRELUDE}{globals}\n{callee}int main(void) {{\n{locals}\n{code}\n{PROBE}\nreturn 0;\n}}\n")
+    format!(
+        "{PRELUDE}{globals}\n{callee}int main(void) {{\n{locals}\n{code}\n{PROBE}\nreturn 0;\n}}\n"
+    )
 }
 
 struct Generator {
@@ -162,7 +171,8 @@ impl Generator {
     fn expand(&mut self, productions: &[&str], depth: u32) -> String {
         self.productions += 1;
         let unique = self.productions;
-        let mut parts = productions.choose(&mut self.rng).expect("there are productions").split('$');
+        let mut parts =
+            productions.choose(&mut self.rng).expect("there are productions").split('$');
         let mut text = parts.next().unwrap_or("").to_owned();
         for part in parts {
             let (symbol, rest) = part.split_at(1);
@@ -170,7 +180,9 @@ impl Generator {
                 "L" if self.unbounded && depth == 0 => self.expand(&UNBOUNDED_LOOPS, 1),
                 "L" => format!("\n{}\n", self.expand(&LOOPS, depth + 1)),
                 "B" => self.expand(&["$T", "{ $T $T }", "{ $T $T $T }"], depth),
-                "T" if depth == 1 && self.rng.random_bool(0.1) => self.expand(&POSITIONS[..18], depth),
+                "T" if depth == 1 && self.rng.random_bool(0.1) => {
+                    self.expand(&POSITIONS[..18], depth)
+                }
                 "T" if self.rng.random_bool(0.25) => self.expand(&CONTROL, depth),
                 "T" | "S" if self.rng.random_bool(0.3) => self.expand(&NONLINEAR, depth),
                 "T" | "S" => self.expand(&LINEAR, depth),

@@ -35,7 +35,8 @@ const INPUTS: &str = "int __VERIFIER_nondet_int(void) { static int calls; return
 /// Runs `cargo xtask fuzz-loops`.
 pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, String> {
     let number = |text: &str| text.parse::<u64>().map_err(|_| format!("'{text}' is not a number"));
-    let path = |text: &str| fs::canonicalize(text).map_err(|error| format!("cannot find {text}: {error}"));
+    let path =
+        |text: &str| fs::canonicalize(text).map_err(|error| format!("cannot find {text}: {error}"));
     let (mut first, mut per_program, mut binaries, mut cbmc) = (0, 1, None, None);
     for option in options.chunks(2) {
         match option {
@@ -48,8 +49,10 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
     }
     let count = number(count)?;
     let binaries = binaries.map_or_else(|| built(root, &["--package", "cli"], "", true), Ok)?;
-    let scratch = tempfile::tempdir().map_err(|error| format!("cannot make a temporary directory: {error}"))?;
-    let mut fuzzer = Fuzzer { binaries, per_program, scratch: scratch.path().to_owned(), ..Fuzzer::default() };
+    let scratch = tempfile::tempdir()
+        .map_err(|error| format!("cannot make a temporary directory: {error}"))?;
+    let mut fuzzer =
+        Fuzzer { binaries, per_program, scratch: scratch.path().to_owned(), ..Fuzzer::default() };
     fuzzer.write("other.c", OTHER_UNIT)?;
     let mut sampled = 0;
     for seed in first..first + count {
@@ -58,11 +61,14 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
     }
     let mut lines = fuzzer.failures.clone();
     for (row, counts) in &fuzzer.counts {
-        let counts: Vec<String> = counts.iter().map(|(what, count)| format!("{count} {what}")).collect();
+        let counts: Vec<String> =
+            counts.iter().map(|(what, count)| format!("{count} {what}")).collect();
         lines.push(format!("{row:24}{}", counts.join(", ")));
     }
-    lines
-        .push(format!("fuzz-loops: {count} unsafe programs, {sampled} abstracted, {} failures", fuzzer.failures.len()));
+    lines.push(format!(
+        "fuzz-loops: {count} unsafe programs, {sampled} abstracted, {} failures",
+        fuzzer.failures.len()
+    ));
     if fuzzer.failures.is_empty() && sampled > 0 {
         return Ok(lines.join("\n"));
     }
@@ -89,7 +95,8 @@ impl Fuzzer {
         let (twin, check) = self.generate(with_invariants)?;
         self.write("program.c", &twin.replace(SAFE_CHECK, &check))?;
         self.write("twin.c", &twin)?;
-        let (_, report) = self.execute(self.binaries.join("cpa-loopabs"), &["--64", "program.c"])?;
+        let (_, report) =
+            self.execute(self.binaries.join("cpa-loopabs"), &["--64", "program.c"])?;
         if !report.contains(" strategies: ") {
             self.fail("report", &report)?;
         }
@@ -111,9 +118,16 @@ impl Fuzzer {
             self.verify(&format!("emitted {strategy}"), &["--preset", "bmc", "emitted.c"])?;
             if let Some(cbmc) = cbmc {
                 // Without unwinding assertions only the call of `reach_error` can fail.
-                self.write("error.c", "void reach_error(void) { __CPROVER_assert(0, \"reached\"); }\n")?;
-                let arguments = ["--no-standard-checks", "--no-unwinding-assertions", "--unwind", "8"];
-                let result = self.execute(cbmc, &[&arguments[..], &["emitted.c", "other.c", "error.c"]].concat())?;
+                self.write(
+                    "error.c",
+                    "void reach_error(void) { __CPROVER_assert(0, \"reached\"); }\n",
+                )?;
+                let arguments =
+                    ["--no-standard-checks", "--no-unwinding-assertions", "--unwind", "8"];
+                let result = self.execute(
+                    cbmc,
+                    &[&arguments[..], &["emitted.c", "other.c", "error.c"]].concat(),
+                )?;
                 self.record(&format!("CBMC on emitted {strategy}"), result)?;
             }
         }
@@ -137,29 +151,46 @@ impl Fuzzer {
         let template = generator::program(self.seed, unbounded);
         let instantiate = |probe: &dyn Fn(usize) -> String| -> String {
             let parts = template.split(PROBE).enumerate();
-            parts.map(|(at, part)| if at == 0 { part.to_owned() } else { probe(at) + part }).collect()
+            parts
+                .map(|(at, part)| if at == 0 { part.to_owned() } else { probe(at) + part })
+                .collect()
         };
-        let prints = STATE.map(|name| format!("__builtin_printf(\" %lld\", (long long){name});")).concat();
-        let oracle = instantiate(&|at| format!("__builtin_printf(\"{at}\"); {prints} __builtin_exit(0);"));
+        let prints =
+            STATE.map(|name| format!("__builtin_printf(\" %lld\", (long long){name});")).concat();
+        let oracle =
+            instantiate(&|at| format!("__builtin_printf(\"{at}\"); {prints} __builtin_exit(0);"));
         self.write("oracle.c", &(oracle + OTHER_UNIT + INPUTS))?;
         let (code, messages) = self.execute("gcc", &["-w", "-pipe", "-o", "oracle", "oracle.c"])?;
         if code != Some(0) {
             return Err(format!("program {} does not compile:\n{messages}", self.seed));
         }
         let (_, output) = self.execute(self.scratch.join("oracle"), &[])?;
-        let (reached, values) =
-            output.split_once(' ').ok_or_else(|| format!("program {} reaches no probe", self.seed))?;
-        let state: Vec<String> =
-            STATE.iter().zip(values.split(' ')).map(|(name, value)| format!("{name} == {value}")).collect();
-        let twin = instantiate(&|at| if at.to_string() == reached { SAFE_CHECK } else { "" }.to_owned());
+        let (reached, values) = output
+            .split_once(' ')
+            .ok_or_else(|| format!("program {} reaches no probe", self.seed))?;
+        let state: Vec<String> = STATE
+            .iter()
+            .zip(values.split(' '))
+            .map(|(name, value)| format!("{name} == {value}"))
+            .collect();
+        let twin =
+            instantiate(&|at| if at.to_string() == reached { SAFE_CHECK } else { "" }.to_owned());
         Ok((twin, format!("if ({}) reach_error();", state.join(" && "))))
     }
 
     /// The program with a strategy at all loops where it applies; `None` if there is no such loop.
     fn emit(&mut self, strategy: &str) -> Result<Option<String>, String> {
         let input = if strategy == "i" { "twin.c" } else { "program.c" };
-        let arguments =
-            [input, "--64", "--timelimit", "500ms", "--strategies", strategy, "--emit-program", "emitted.c"];
+        let arguments = [
+            input,
+            "--64",
+            "--timelimit",
+            "500ms",
+            "--strategies",
+            strategy,
+            "--emit-program",
+            "emitted.c",
+        ];
         let (code, output) = self.execute(self.binaries.join("cpa-loopabs"), &arguments)?;
         let row = format!("emitted {strategy}");
         // Validation is a safety net: on these programs the emitter itself must be right.
@@ -169,14 +200,17 @@ impl Fuzzer {
         }
         let abstracted = output.matches(&format!(" {strategy} at {input}")).count();
         *self.counts.entry(row).or_default().entry("loops abstracted").or_default() += abstracted;
-        let text = fs::read_to_string(self.scratch.join("emitted.c")).map_err(|error| format!("emitted.c: {error}"))?;
+        let text = fs::read_to_string(self.scratch.join("emitted.c"))
+            .map_err(|error| format!("emitted.c: {error}"))?;
         Ok((abstracted > 0).then_some(text))
     }
 
     fn verify(&mut self, row: &str, arguments: &[&str]) -> Result<(), String> {
         // A release build typically decides these programs in a tenth of the time limit.
-        let common = ["other.c", "--64", "--exit-code-verdict", "--cores", "1", "--timelimit", "300ms"];
-        let result = self.execute(self.binaries.join("cpa-verify"), &[arguments, &common].concat())?;
+        let common =
+            ["other.c", "--64", "--exit-code-verdict", "--cores", "1", "--timelimit", "300ms"];
+        let result =
+            self.execute(self.binaries.join("cpa-verify"), &[arguments, &common].concat())?;
         self.record(row, result)
     }
 
@@ -200,19 +234,29 @@ impl Fuzzer {
     }
 
     /// Runs a command in the scratch directory; returns its exit code and all of its output.
-    fn execute(&self, program: impl AsRef<OsStr>, arguments: &[&str]) -> Result<(Option<i32>, String), String> {
+    fn execute(
+        &self,
+        program: impl AsRef<OsStr>,
+        arguments: &[&str],
+    ) -> Result<(Option<i32>, String), String> {
         let output = Command::new(&program).args(arguments).current_dir(&self.scratch).output();
-        let output = output.map_err(|error| format!("cannot run {}: {error}", program.as_ref().display()))?;
-        Ok((output.status.code(), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()))
+        let output = output
+            .map_err(|error| format!("cannot run {}: {error}", program.as_ref().display()))?;
+        Ok((
+            output.status.code(),
+            String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned(),
+        ))
     }
 
     fn write(&self, name: &str, text: &str) -> Result<(), String> {
-        fs::write(self.scratch.join(name), text).map_err(|error| format!("cannot write {name}: {error}"))
+        fs::write(self.scratch.join(name), text)
+            .map_err(|error| format!("cannot write {name}: {error}"))
     }
 }
 
 /// Whether a report of `cpa-loopabs` lists a strategy as applicable to some loop.
 fn is_listed(report: &str, strategy: &str) -> bool {
-    let lists = report.lines().filter_map(|line| line.split_once(" strategies: ")?.1.split(';').next());
+    let lists =
+        report.lines().filter_map(|line| line.split_once(" strategies: ")?.1.split(';').next());
     lists.flat_map(|list| list.split(' ')).any(|listed| listed == strategy)
 }

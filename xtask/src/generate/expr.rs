@@ -55,10 +55,18 @@ impl Generator {
             18 => format!("(int)whole({})", self.float(names, depth - 1)),
             19 => {
                 let comparison = self.one(&["<", "<=", ">", ">=", "==", "!="]);
-                format!("({} {comparison} {})", self.float(names, depth - 1), self.float(names, depth - 1))
+                format!(
+                    "({} {comparison} {})",
+                    self.float(names, depth - 1),
+                    self.float(names, depth - 1)
+                )
             }
             20 => format!("({a} ?: {b})"),
-            21 => format!("({{ {} t_ = {a}; t_ {}= {b}; t_; }})", self.ty(), self.one(&["+", "*", "-", "^"])),
+            21 => format!(
+                "({{ {} t_ = {a}; t_ {}= {b}; t_; }})",
+                self.ty(),
+                self.one(&["+", "*", "-", "^"])
+            ),
             22 => format!("((struct P){{ .y = {a}, .x = {b} }}).{}", self.one(&["x", "y", "z"])),
             23 => self.of_memory(names, &a, &b),
             24 => format!("(sizeof({}) {} {a})", self.ty(), self.one(&["+", "-", "*", "<"])),
@@ -68,11 +76,20 @@ impl Generator {
 
     /// An integer that depends on pointers, strings and objects.
     fn of_memory(&mut self, names: &Names, a: &str, b: &str) -> String {
-        let array = self
-            .one(&names.things.iter().filter(|(_, t)| matches!(t, Thing::Array)).map(|(n, _)| *n).collect::<Vec<_>>());
+        let array = self.one(
+            &names
+                .things
+                .iter()
+                .filter(|(_, t)| matches!(t, Thing::Array))
+                .map(|(n, _)| *n)
+                .collect::<Vec<_>>(),
+        );
         match self.below(10) {
             0 => format!("(&{array}[({a}) & 7] - &{array}[({b}) & 7])"),
-            1 => format!("(&{array}[({a}) & 7] {} &{array}[({b}) & 7])", self.one(&["<", ">=", "==", "!="])),
+            1 => format!(
+                "(&{array}[({a}) & 7] {} &{array}[({b}) & 7])",
+                self.one(&["<", ">=", "==", "!="])
+            ),
             2 => format!("(int)strlen(words[({a}) & 3])"),
             3 => format!("(strcmp(words[({a}) & 3], words[({b}) & 3]) > 0)"),
             4 => format!("words[({a}) & 3][0]"),
@@ -88,7 +105,9 @@ impl Generator {
     pub(super) fn float(&mut self, names: &Names, depth: u32) -> String {
         if depth == 0 {
             return match self.below(6) {
-                0 | 1 => self.one(&["1.5", "0.1f", "(-3e5)", "7.0", "0x1p-3", "1e10f", "0.0"]).to_string(),
+                0 | 1 => self
+                    .one(&["1.5", "0.1f", "(-3e5)", "7.0", "0x1p-3", "1e10f", "0.0"])
+                    .to_string(),
                 2 => "d0".into(),
                 3 => "f0".into(),
                 4 => "gp.d".into(),

@@ -22,7 +22,8 @@ const TYPES: [&str; 12] = [
     "_Bool",
     "unsigned long long",
 ];
-const FIELDS: [&str; 7] = ["int", "unsigned", "long", "unsigned char", "short", "long long", "signed char"];
+const FIELDS: [&str; 7] =
+    ["int", "unsigned", "long", "unsigned char", "short", "long long", "signed char"];
 const CONSTANTS: [&str; 18] = [
     "2147483647",
     "(-2147483647-1)",
@@ -173,10 +174,17 @@ impl Generator {
 
     fn declarations(&mut self) {
         let fields: Vec<&str> = (0..5).map(|_| self.one(&FIELDS)).collect();
-        let widths = [1 + self.below(20), 2 + self.below(19), 1 + self.below(32), 1 + self.below(8), 1 + self.below(7)];
+        let widths = [
+            1 + self.below(20),
+            2 + self.below(19),
+            1 + self.below(32),
+            1 + self.below(8),
+            1 + self.below(7),
+        ];
         let (array, matrix) = (self.ty(), self.ty());
         let constant = self.constant();
-        let globals: Vec<String> = (0..4).map(|i| format!("{} g{i} = {};\n", self.ty(), self.constant())).collect();
+        let globals: Vec<String> =
+            (0..4).map(|i| format!("{} g{i} = {};\n", self.ty(), self.constant())).collect();
         write!(
             self.text,
             "typedef {array} E;\ntypedef {matrix} F;\nstruct S {{ {} a; {} b; {} c[4]; unsigned f1 : {}; int f2 : {}; \
@@ -193,7 +201,13 @@ impl Generator {
 
     /// A structure and a union that are one variable each, with initialisers for parts of them.
     fn small(&mut self) {
-        let (x, width) = self.one(&[("int", 19), ("unsigned", 25), ("short", 9), ("unsigned char", 7), ("_Bool", 1)]);
+        let (x, width) = self.one(&[
+            ("int", 19),
+            ("unsigned", 25),
+            ("short", 9),
+            ("unsigned char", 7),
+            ("_Bool", 1),
+        ]);
         let (y, first) = (2 + self.below(6), self.one(&["signed char", "unsigned char", "short"]));
         let whole = self.constant();
         let (a, b) = (self.constant(), self.constant());
@@ -239,7 +253,8 @@ impl Generator {
             names.plain.retain(|name| name != "v" && name != "w");
             names.things.retain(|(name, _)| matches!(*name, "A" | "M" | "gs" | "gu"));
             let (result, effect) = (self.expr(&names, 2), self.simple(&names));
-            self.text += &format!("static long h{number}(long p0, int p1) {{ {effect}return {result}; }}\n");
+            self.text +=
+                &format!("static long h{number}(long p0, int p1) {{ {effect}return {result}; }}\n");
         }
         let mut names = self.names(&["p.x".into(), "p.y".into(), "p.z".into(), "d".into()]);
         names.plain.retain(|name| name != "v" && name != "w");
@@ -257,7 +272,8 @@ impl Generator {
         let mut names = self.names(&["x".into()]);
         names.things.retain(|(name, _)| matches!(*name, "A" | "M" | "gs" | "gu"));
         let (ty, local, w) = (self.ty(), self.ty(), self.ty());
-        let (leaf, inner, next) = (self.expr(&names, 1), self.expr(&names, 2), self.expr(&names, 1));
+        let (leaf, inner, next) =
+            (self.expr(&names, 1), self.expr(&names, 2), self.expr(&names, 1));
         let (effect, operator) = (self.simple(&names), self.one(&["+", "-", "^", "*"]));
         self.text += &format!(
             "static int odd(unsigned);\nstatic int even(unsigned n) {{ return n == 0 ? 1 : odd(n - 1); }}\n\
@@ -269,7 +285,8 @@ impl Generator {
 
     fn function(&mut self, number: usize) {
         let params: Vec<String> = (0..self.below(4)).map(|i| format!("p{i}")).collect();
-        let typed: Vec<String> = params.iter().map(|name| format!("{} {name}", self.ty())).collect();
+        let typed: Vec<String> =
+            params.iter().map(|name| format!("{} {name}", self.ty())).collect();
         let mut names = self.names(&params);
         names.plain.extend(["s", "lb.x", "lb.y", "lv.c"].map(String::from));
         let body: String = (0..2 + self.below(4)).map(|_| self.statement(&mut names, 2)).collect();

@@ -40,16 +40,24 @@ impl Generator {
             }
             4..6 => {
                 let (i, times) = (self.fresh("i"), 1 + self.below(6));
-                format!("for (int {i} = 0; {i} < {times}; {i}++) {{\n{}}}\n", self.body(names, depth))
+                format!(
+                    "for (int {i} = 0; {i} < {times}; {i}++) {{\n{}}}\n",
+                    self.body(names, depth)
+                )
             }
             6 => {
                 let (c, times) = (self.fresh("c"), 1 + self.below(6));
                 let (body, cond) = (self.body(names, depth), self.expr(names, 1));
-                format!("{{ int {c} = {times}; do {{ if ({cond}) continue; {body} }} while ({c}-- > 0); }}\n")
+                format!(
+                    "{{ int {c} = {times}; do {{ if ({cond}) continue; {body} }} while ({c}-- > 0); }}\n"
+                )
             }
             7 => {
                 let (c, times) = (self.fresh("c"), 1 + self.below(6));
-                format!("{{ unsigned char {c} = {times}; while ({c}--) {{\n{}}} }}\n", self.body(names, depth))
+                format!(
+                    "{{ unsigned char {c} = {times}; while ({c}--) {{\n{}}} }}\n",
+                    self.body(names, depth)
+                )
             }
             8 | 9 => self.switch(names, depth),
             10 => format!("{} = {};\n", self.one(&names.structs), self.one(&names.structs)),
@@ -94,7 +102,8 @@ impl Generator {
                 1 => format!("case {case}: case -{case} - 1"),
                 _ => format!("case {case}"),
             };
-            let inside = if self.below(3) == 0 { self.block(names, depth) } else { self.simple(names) };
+            let inside =
+                if self.below(3) == 0 { self.block(names, depth) } else { self.simple(names) };
             text += &format!("{label}: {inside} {}\n", self.one(&["break;", ""]));
         }
         text + "}\n"
@@ -107,7 +116,9 @@ impl Generator {
         match self.below(4) {
             0 => {
                 let c = self.fresh("c");
-                format!("{{ int {c} = {times};\n{label}: {body}\nif ({c}-- > 0 && ({cond})) goto {label}; }}\n")
+                format!(
+                    "{{ int {c} = {times};\n{label}: {body}\nif ({c}-- > 0 && ({cond})) goto {label}; }}\n"
+                )
             }
             1 => format!("if ({cond}) goto {label};\n{body}\n{label}:;\n"),
             2 => {
@@ -127,8 +138,12 @@ impl Generator {
         let (a, b, c) = (self.expr(names, 1), self.expr(names, 2), self.expr(names, 1));
         match self.below(7) {
             0 => format!("q = &A[({a}) & 3]; v = *q++; w += q[-1] + (q - A); --q; *q = {b};\n"),
-            1 => format!("{{ E *p_ = L + (({a}) & 7), **pp_ = &p_; **pp_ += {b}; *pp_ = &A[({c}) & 7]; mix(*p_); }}\n"),
-            2 => format!("{{ F (*r_)[4] = M + (({a}) & 3); r_[0][({c}) & 3] = {b}; mix((*r_)[1]); }}\n"),
+            1 => format!(
+                "{{ E *p_ = L + (({a}) & 7), **pp_ = &p_; **pp_ += {b}; *pp_ = &A[({c}) & 7]; mix(*p_); }}\n"
+            ),
+            2 => format!(
+                "{{ F (*r_)[4] = M + (({a}) & 3); r_[0][({c}) & 3] = {b}; mix((*r_)[1]); }}\n"
+            ),
             3 => format!(
                 "{{ int n_ = 1 + (({a}) & 7); E x_[n_]; for (int i = 0; i < n_; i++) x_[i] = ({b}) + i; \
                  mix(sizeof x_ / sizeof x_[0]); mix(x_[n_ - 1]); }}\n"
@@ -147,12 +162,18 @@ impl Generator {
         let (a, b) = (self.expr(names, 1), self.expr(names, 2));
         match self.below(6) {
             0 | 1 => {
-                format!("{{ List *n_ = malloc(sizeof *n_); n_->value = {b}; n_->next = head; head = n_; }}\n")
+                format!(
+                    "{{ List *n_ = malloc(sizeof *n_); n_->value = {b}; n_->next = head; head = n_; }}\n"
+                )
             }
             2 => "if (head) { List *n_ = head; head = head->next; free(n_); }\n".into(),
-            3 => format!("{{ int n_ = 5; for (List *i = head; i && n_-- > 0; i = i->next) i->value ^= {b}; }}\n"),
+            3 => format!(
+                "{{ int n_ = 5; for (List *i = head; i && n_-- > 0; i = i->next) i->value ^= {b}; }}\n"
+            ),
             4 => format!("strcpy(buffer, words[({a}) & 3]); buffer[({b}) & 7] = {a};\n"),
-            _ => format!("{{ const char *s_ = words[({a}) & 3]; while (*s_) mix(*s_++); mix(strlen(buffer)); }}\n"),
+            _ => format!(
+                "{{ const char *s_ = words[({a}) & 3]; while (*s_) mix(*s_++); mix(strlen(buffer)); }}\n"
+            ),
         }
     }
 
@@ -188,7 +209,11 @@ impl Generator {
                 _ => format!("{{ int t_ = {}; mix(t_); }}\n", self.stepped(&place)),
             },
             1 | 2 => format!("mix({});\n", self.expr(names, 3)),
-            3 => format!("{place} {}= ({}) & 7 | 1;\n", self.one(&["<<", ">>", "/", "%"]), self.expr(names, 2)),
+            3 => format!(
+                "{place} {}= ({}) & 7 | 1;\n",
+                self.one(&["<<", ">>", "/", "%"]),
+                self.expr(names, 2)
+            ),
             4 => format!(
                 "{{ int t_ = ({place} {}= {}); mix(t_); }}\n",
                 self.one(&["", "+", "-", "|"]),

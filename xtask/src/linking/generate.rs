@@ -17,10 +17,26 @@ struct Shape {
 }
 
 const OBJECTS: [Shape; 4] = [
-    Shape { declaration: "int @", body: " = $N;", uses: &["observe(@++);", "int *p = &@; observe(*p += 3);"] },
-    Shape { declaration: "short @[3]", body: " = {1, $N};", uses: &["observe(@[1]++); observe(@[2]--);"] },
-    Shape { declaration: "struct pair @", body: " = {2, $N};", uses: &["struct pair p = @; observe(p.b++); @ = p;"] },
-    Shape { declaration: "int *@", body: " = &cell;", uses: &["observe(@ ? ++*@ : -2);", "@ = &cell;"] },
+    Shape {
+        declaration: "int @",
+        body: " = $N;",
+        uses: &["observe(@++);", "int *p = &@; observe(*p += 3);"],
+    },
+    Shape {
+        declaration: "short @[3]",
+        body: " = {1, $N};",
+        uses: &["observe(@[1]++); observe(@[2]--);"],
+    },
+    Shape {
+        declaration: "struct pair @",
+        body: " = {2, $N};",
+        uses: &["struct pair p = @; observe(p.b++); @ = p;"],
+    },
+    Shape {
+        declaration: "int *@",
+        body: " = &cell;",
+        uses: &["observe(@ ? ++*@ : -2);", "@ = &cell;"],
+    },
 ];
 
 const FUNCTIONS: [Shape; 3] = [
@@ -29,7 +45,11 @@ const FUNCTIONS: [Shape; 3] = [
         body: " { return x + $N; }",
         uses: &["observe(@(-1));", "int (*p)(int) = @; observe(p(2));"],
     },
-    Shape { declaration: "int @(void)", body: " { static int n = $N; return n++; }", uses: &["observe(@());"] },
+    Shape {
+        declaration: "int @(void)",
+        body: " { static int n = $N; return n++; }",
+        uses: &["observe(@());"],
+    },
     Shape {
         declaration: "struct pair @(struct pair x)",
         body: " { x.b += $N; return x; }",
@@ -55,9 +75,20 @@ const STRONG: Forms = [
     ],
 ];
 const OVERRIDABLE: Forms = [
-    &["$W $D$B", "extern $E $W; $D$B", "$D$B extern $E $W;", "#pragma weak @\n$D$B", "$D$B\n#pragma weak @"],
+    &[
+        "$W $D$B",
+        "extern $E $W; $D$B",
+        "$D$B extern $E $W;",
+        "#pragma weak @\n$D$B",
+        "$D$B\n#pragma weak @",
+    ],
     &["$D $W;", "$D __attribute__((common));"],
-    &["inline $D$B", "inline $D; inline $D$B", "$G extern inline $D$B", "$D; $G extern inline $D$B"],
+    &[
+        "inline $D$B",
+        "inline $D; inline $D$B",
+        "$G extern inline $D$B",
+        "$D; $G extern inline $D$B",
+    ],
 ];
 const INTERNAL: Forms = [
     &["static $D$B", "static $D$B extern $E;", "static $D; extern $D$B"],
@@ -98,8 +129,10 @@ pub(super) fn program(seed: u64) -> Vec<String> {
         generator.symbol(&format!("s{symbol}"));
     }
     generator.special(main);
-    let calls: String = (0..count).map(|unit| format!("void use{unit}(void); use{unit}(); ")).collect();
-    generator.units[main].declarations += &format!("int main(void) {{ {calls}{calls}finish(); }}\n");
+    let calls: String =
+        (0..count).map(|unit| format!("void use{unit}(void); use{unit}(); ")).collect();
+    generator.units[main].declarations +=
+        &format!("int main(void) {{ {calls}{calls}finish(); }}\n");
     let text = |(at, Unit { declarations, uses })| {
         format!(
             "void observe(int), finish(void);\nstruct pair {{ char a; long b; }};\nstatic int cell = {at} * 100;\n\

@@ -26,11 +26,13 @@ enum Outcome {
 
 /// Compares `count` programs, generated from consecutive seeds that start at `first`.
 pub(crate) fn compare(verifier: &Path, count: u64, first: u64) -> Result<String, String> {
-    let verifier = verifier.canonicalize().map_err(|error| format!("{}: {error}", verifier.display()))?;
+    let verifier =
+        verifier.canonicalize().map_err(|error| format!("{}: {error}", verifier.display()))?;
     let (mut linked, mut rejected, mut incomplete, mut mismatches) = (0, 0, 0, 0);
     let mut seed = first;
     while linked + rejected + mismatches < count {
-        let folder = tempfile::tempdir().map_err(|error| format!("cannot create a directory: {error}"))?;
+        let folder =
+            tempfile::tempdir().map_err(|error| format!("cannot create a directory: {error}"))?;
         match check(&verifier, &generate::program(seed), folder.path())? {
             Outcome::Linked => linked += 1,
             Outcome::Rejected => rejected += 1,
@@ -50,7 +52,9 @@ pub(crate) fn compare(verifier: &Path, count: u64, first: u64) -> Result<String,
 }
 
 fn check(verifier: &Path, units: &[String], folder: &Path) -> Result<Outcome, String> {
-    let write = |name: &str, text: &str| fs::write(folder.join(name), text).map_err(|error| format!("{name}: {error}"));
+    let write = |name: &str, text: &str| {
+        fs::write(folder.join(name), text).map_err(|error| format!("{name}: {error}"))
+    };
     let files: Vec<String> = (0..units.len()).map(|unit| format!("unit{unit}.c")).collect();
     files.iter().zip(units).try_for_each(|(name, text)| write(name, text))?;
     let run = |program: &Path, options: &[&str], observer: &str| -> Result<Output, String> {
@@ -59,21 +63,37 @@ fn check(verifier: &Path, units: &[String], folder: &Path) -> Result<Outcome, St
         command.current_dir(folder).env("LC_ALL", "C").args(options).args(&files).arg("observer.c");
         command.output().map_err(|error| format!("cannot run {}: {error}", program.display()))
     };
-    let verify = |observer: &str| run(verifier, &["--64", "--cores", "1", "--timelimit", "60s"], observer);
+    let verify =
+        |observer: &str| run(verifier, &["--64", "--cores", "1", "--timelimit", "60s"], observer);
 
-    let gcc = run(Path::new("gcc"), &["-std=gnu17", "-w", "-fno-builtin", "-fno-common"], NATIVE_OBSERVER)?;
+    let gcc = run(
+        Path::new("gcc"),
+        &["-std=gnu17", "-w", "-fno-builtin", "-fno-common"],
+        NATIVE_OBSERVER,
+    )?;
     if !gcc.status.success() {
         let messages = text(&gcc);
-        if !["multiple definition", "redefinition of", "static declaration of"].iter().any(|m| messages.contains(m)) {
-            return if messages.contains("undefined reference") { Ok(Outcome::Incomplete) } else { Err(messages) };
+        if !["multiple definition", "redefinition of", "static declaration of"]
+            .iter()
+            .any(|m| messages.contains(m))
+        {
+            return if messages.contains("undefined reference") {
+                Ok(Outcome::Incomplete)
+            } else {
+                Err(messages)
+            };
         }
         let answer = text(&verify(NATIVE_OBSERVER)?);
-        return Ok(match answer.contains("a second definition of") || answer.contains("the linkage of") {
-            true => Outcome::Rejected,
-            false => Outcome::Mismatch(format!("expected a conflict\n{messages}{answer}")),
-        });
+        return Ok(
+            match answer.contains("a second definition of") || answer.contains("the linkage of") {
+                true => Outcome::Rejected,
+                false => Outcome::Mismatch(format!("expected a conflict\n{messages}{answer}")),
+            },
+        );
     }
-    let native = Command::new(folder.join("a.out")).output().map_err(|error| format!("cannot run a.out: {error}"))?;
+    let native = Command::new(folder.join("a.out"))
+        .output()
+        .map_err(|error| format!("cannot run a.out: {error}"))?;
     if !native.status.success() {
         return Ok(Outcome::Mismatch(format!("the native run ended with {}", native.status)));
     }
