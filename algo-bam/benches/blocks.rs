@@ -31,7 +31,7 @@ impl Refiner for AlwaysFeasible {
 
 fn program(text: String) -> Arc<Program> {
     let source = Source { name: "bench.c".into(), text };
-    Arc::new(cfa::load(&[source], &Options::default()).expect("it is a program"))
+    Arc::new(cfa_c::load(&[source], &Options::default()).expect("it is a program"))
 }
 
 /// Each function calls the next one twice.

@@ -4,7 +4,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_cegar::replay;
+use cfa_interp::replay;
 use cfa::{Blocks, Program};
 use cpa_core::{
     Composite, Cx, Engine, Outcome, Progress, Reducers, Refinement, Refiner, Remerge,

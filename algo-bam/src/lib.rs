@@ -8,7 +8,7 @@
 //!
 //! let text = "void f(void) {} int main(void) { f(); f(); }".into();
 //! let source = cfa::Source { name: "a.c".into(), text };
-//! let program = Arc::new(cfa::load(&[source], &Default::default())?);
+//! let program = Arc::new(cfa_c::load(&[source], &Default::default())?);
 //! let targets = program.targets(&cfa::Property::default_errors());
 //! let mut composite = Composite::new(program.clone());
 //! let location = composite.add(LocationCpa::new(program.clone(), targets));

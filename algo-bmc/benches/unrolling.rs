@@ -29,7 +29,7 @@ const SORT: &str =
 fn load(text: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
     let source = Source { name: "bench.c".into(), text: text.into() };
     let program =
-        Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("it is a program"));
+        Arc::new(cfa_c::load(&[source], &cfa::Options::default()).expect("it is a program"));
     let targets = program.targets(&Property::default_errors());
     (program, targets)
 }

@@ -13,7 +13,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_cegar::replay;
+use cfa_interp::replay;
 use cfa::Program;
 use cfa::ids::NodeId;
 use cpa_core::{

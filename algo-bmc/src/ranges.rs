@@ -271,7 +271,7 @@ mod tests {
         let head = "void abort(void); void reach_error(void); int __VERIFIER_nondet_int(void);
             unsigned char __VERIFIER_nondet_uchar(void); void assume(int c) { if (!c) abort(); } ";
         let source = Source { name: "t.c".into(), text: format!("{head}{text}") };
-        let program = Arc::new(cfa::load(&[source], &Options::default()).unwrap());
+        let program = Arc::new(cfa_c::load(&[source], &Options::default()).unwrap());
         let targets = program.targets(&Property::default_errors());
         let manager = Manager::new(&program, Encoding::Bitvector, Library::default()).unwrap();
         let manager = Rc::new(RefCell::new(manager));

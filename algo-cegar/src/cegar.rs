@@ -3,13 +3,13 @@
 
 use std::time::Duration;
 
+use cfa_interp::replay;
 use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
     Arg, ArgId, Composite, Cx, Engine, Exploration, ForcedCovering, Outcome, Progress, Refinement,
     Refiner, StallDetector, Statistics, Status, Stop, Verdict, run,
 };
 
-use crate::replay::replay;
 
 /// Event counters and timers.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

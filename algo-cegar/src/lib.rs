@@ -7,7 +7,7 @@
 //!
 //! let text = "void f(void) {} int main(void) { f(); f(); }".into();
 //! let source = cfa::Source { name: "a.c".into(), text };
-//! let program = Arc::new(cfa::load(&[source], &Default::default())?);
+//! let program = Arc::new(cfa_c::load(&[source], &Default::default())?);
 //! let targets = program.targets(&cfa::Property::default_errors());
 //! let mut composite = Composite::new(program.clone());
 //! let location = composite.add(LocationCpa::new(program.clone(), targets));
@@ -23,8 +23,6 @@
 
 mod cegar;
 mod chain;
-pub mod replay;
 
 pub use crate::cegar::{Cegar, Counters};
 pub use crate::chain::Chain;
-pub use crate::replay::{Disbelief, replay};

@@ -63,7 +63,7 @@ fn main() {
             );
             let source = Source { name: "bench.c".into(), text };
             let program =
-                Arc::new(cfa::load(&[source], &Options::default()).expect("it is a program"));
+                Arc::new(cfa_c::load(&[source], &Options::default()).expect("it is a program"));
             let targets = program.targets(&Property::default_errors());
             group.bench_function(BenchmarkId::new(name, size), |bench| {
                 bench.iter(|| {

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use algo_kind::inputs::RandomInputs;
 use cfa::Program;
 use cfa::ids::{FuncId, NodeId};
-use cfa::machine::{Code, Machine, Setup, Storage};
+use cfa_interp::{Code, Interpreter, Setup, Storage};
 use cpa_core::{Cx, Stop};
 
 use crate::signature::{Atom, Signature};
@@ -53,7 +53,7 @@ pub(crate) fn activations(
     let setup = Setup { pauses: &pauses, ..Setup::new(targets, Storage::Inputs) };
     // A program with too many variables for the machine has no samples.
     let Ok(code) = Code::new(program, &setup) else { return Ok(found) };
-    let mut machine = Machine::new(Rc::new(code), MAX_BYTES);
+    let mut machine = Interpreter::new(Rc::new(code), MAX_BYTES);
     let mut inputs = RandomInputs::new(program);
     for number in 0..RUNS {
         if number % CHECK == 0 {
@@ -61,7 +61,7 @@ pub(crate) fn activations(
         }
         machine.reset();
         inputs.next_run(false);
-        let look = |machine: &Machine, atoms: &[Atom]| -> Vec<i128> {
+        let look = |machine: &Interpreter, atoms: &[Atom]| -> Vec<i128> {
             atoms.iter().map(|atom| machine.variable(program, atom.var).unwrap_or(0)).collect()
         };
         let mut open: Vec<(FuncId, Vec<i128>)> = Vec::new();

@@ -22,7 +22,7 @@ fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
     );
     let source = Source { name: "bench.c".into(), text };
     let program =
-        Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("it is a program"));
+        Arc::new(cfa_c::load(&[source], &cfa::Options::default()).expect("it is a program"));
     let targets = program.targets(&Property::default_errors());
     (program, targets)
 }

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::machine::{End, Machine, NoInputs, Random, Storage};
+use cfa_interp::{End, Interpreter, NoInputs, Random, Storage};
 use cfa::{EdgeId, NodeId, Program};
 use cpa_core::{Cx, Engine, Outcome, Statistics, Stop, Verdict};
 
@@ -72,7 +72,7 @@ pub struct FuzzerCounters {
 
 /// The state of a fuzzing campaign.
 struct Campaign {
-    machine: Machine,
+    machine: Interpreter,
     constants: Rc<Dictionary>,
     random: Random,
     lengths: RestartSchedule,
@@ -98,7 +98,7 @@ pub struct Fuzzer {
     problem: Problem,
     options: FuzzerOptions,
     /// The run without inputs, until fuzzing starts.
-    deterministic: Option<(Machine, ProgressSampler)>,
+    deterministic: Option<(Interpreter, ProgressSampler)>,
     campaign: Option<Campaign>,
     counters: FuzzerCounters,
     verdict: Option<Verdict>,
@@ -171,7 +171,7 @@ impl Fuzzer {
         let (machine, sampler) = match &mut self.deterministic {
             Some(run) => run,
             none => none.insert((
-                self.problem.interpreter(Storage::Untouchable, false)?,
+                self.problem.interpreter(Storage::Poison, false)?,
                 Default::default(),
             )),
         };

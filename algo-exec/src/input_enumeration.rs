@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::ir::{HavocOrigin, Op};
-use cfa::machine::{Asked, End, Inputs, Machine, Storage};
+use cfa_interp::{InputRequest, End, Inputs, Interpreter, Storage};
 use cfa::{EdgeId, IntTy, NodeId, Program};
 use cpa_core::{Cx, Engine, Outcome, Statistics, Stop, Verdict};
 
@@ -21,7 +21,7 @@ pub type InputBounds = BTreeMap<EdgeId, (i128, i128)>;
 /// Executes a program with every combination of inputs. Resumable.
 pub struct InputEnumeration {
     problem: Problem,
-    machine: Option<Machine>,
+    machine: Option<Interpreter>,
     enumerator: Enumerator,
     runs: u64,
     verdict: Option<Verdict>,
@@ -57,7 +57,7 @@ impl InputEnumeration {
     fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
         let machine = match &mut self.machine {
             Some(machine) => machine,
-            none => none.insert(self.problem.interpreter(Storage::Untouchable, false)?),
+            none => none.insert(self.problem.interpreter(Storage::Poison, false)?),
         };
         loop {
             let mut sampler = ProgressSampler::default();
@@ -113,7 +113,7 @@ struct Recorder<'a> {
 }
 
 impl Inputs for Recorder<'_> {
-    fn value(&mut self, asked: Asked, _ty: IntTy) -> Option<i128> {
+    fn value(&mut self, asked: InputRequest, _ty: IntTy) -> Option<i128> {
         let value = match &self.program.edge(asked.edge).op {
             Op::Havoc { origin: HavocOrigin::Nondet { .. }, .. } => self.choices.next()?.value,
             _ => 0,
@@ -122,7 +122,7 @@ impl Inputs for Recorder<'_> {
         Some(value)
     }
 
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         Some(0)
     }
 }
@@ -170,7 +170,7 @@ impl Enumerator {
 }
 
 impl Inputs for Enumerator {
-    fn value(&mut self, asked: Asked, _ty: IntTy) -> Option<i128> {
+    fn value(&mut self, asked: InputRequest, _ty: IntTy) -> Option<i128> {
         if self.at == self.choices.len() {
             let &(low, high) = self.bounds.get(&asked.edge)?;
             self.choices.push(Choice { edge: asked.edge, value: low, high });
@@ -182,7 +182,7 @@ impl Inputs for Enumerator {
         Some(choice.value)
     }
 
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         None
     }
 }
@@ -196,7 +196,7 @@ mod tests {
         let head = "void abort(void); void reach_error(void); int __VERIFIER_nondet_int(void);
             _Bool __VERIFIER_nondet_bool(void); ";
         let source = Source { name: "t.c".into(), text: format!("{head}{text}") };
-        let program = Arc::new(cfa::load(&[source], &Options::default()).unwrap());
+        let program = Arc::new(cfa_c::load(&[source], &Options::default()).unwrap());
         let targets = program.targets(&Property::default_errors());
         let inputs = program.edge_ids().filter(|&edge| match &program.edge(edge).op {
             Op::Havoc { origin: HavocOrigin::Nondet { function }, .. } => function.ends_with("int"),

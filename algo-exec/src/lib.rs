@@ -9,7 +9,7 @@
 //! let text = "int input(void); void reach_error(void);
 //!     int main(void) { if (input() == 123456) reach_error(); }";
 //! let source = cfa::Source { name: "example.c".into(), text: text.into() };
-//! let program = cfa::load(&[source], &Default::default()).unwrap();
+//! let program = cfa_c::load(&[source], &Default::default()).unwrap();
 //! let targets = program.targets(&cfa::Property::default_errors());
 //! let mut fuzzer = Fuzzer::new(program.into(), targets, FuzzerOptions::default());
 //! assert!(matches!(fuzzer.run(&mut Cx::unlimited()).verdict(), Verdict::False(_)));

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use cfa::machine::{Asked, Code, End, Inputs, Machine, Setup, Storage};
+use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Setup, Storage};
 use cfa::{EdgeId, IntTy, NodeId, Program};
 use cpa_core::{Counterexample, Cx, Rest, Step, Stop};
 
@@ -36,7 +36,7 @@ pub fn counterexample(
     let targets = BTreeSet::from([target]);
     let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
     let Ok(code) = Code::new(program, &setup) else { return Ok(None) };
-    let mut machine = Machine::new(Rc::new(code), max_bytes);
+    let mut machine = Interpreter::new(Rc::new(code), max_bytes);
     machine.limit_steps(MAX_STEPS);
     let mut playback =
         Playback { values: values.iter(), memory, inputs: Vec::new(), rest: Vec::new() };
@@ -74,7 +74,7 @@ struct Playback<'a> {
 }
 
 impl Inputs for Playback<'_> {
-    fn value(&mut self, asked: Asked, _ty: IntTy) -> Option<i128> {
+    fn value(&mut self, asked: InputRequest, _ty: IntTy) -> Option<i128> {
         let value = match self.values.next() {
             Some((edge, value)) if *edge == asked.edge => *value,
             // The execution has left the recorded path.
@@ -89,7 +89,7 @@ impl Inputs for Playback<'_> {
         Some(value)
     }
 
-    fn byte(&mut self, _asked: Asked, addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, addr: u64) -> Option<u8> {
         Some(self.memory.get(&addr).copied().unwrap_or(0))
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Periodically samples the interpreter's active loops and reports long-running ones.
 
-use cfa::machine::Machine;
+use cfa_interp::Interpreter;
 use cfa::{NodeId, Program};
 use cpa_core::{Cx, Progress};
 
@@ -33,7 +33,7 @@ impl ProgressSampler {
     }
 
     /// Ends a slice and takes a sample if one is due. `runs` counts earlier runs.
-    pub(crate) fn sample(&mut self, cx: &mut Cx, program: &Program, machine: &Machine, runs: u64) {
+    pub(crate) fn sample(&mut self, cx: &mut Cx, program: &Program, machine: &Interpreter, runs: u64) {
         if !self.slices.is_multiple_of(SLICES) || !cx.has_listener() {
             return;
         }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_cegar::replay;
-use cfa::machine::{Code, End, Machine, Setup, Storage};
+use cfa_interp::replay;
+use cfa_interp::{Code, End, Interpreter, Setup, Storage};
 use cfa::{EdgeId, NodeId, Op, Program};
 use cpa_core::{Assurance, Cx, Outcome, Reason, Stop, Verdict};
 
@@ -25,10 +25,10 @@ pub(crate) struct Problem {
 
 impl Problem {
     /// An interpreter at the program's entry. Gives up if the program cannot be compiled.
-    pub(crate) fn interpreter(&self, storage: Storage, coverage: bool) -> Result<Machine, Stop> {
+    pub(crate) fn interpreter(&self, storage: Storage, coverage: bool) -> Result<Interpreter, Stop> {
         let setup = Setup { coverage, ..Setup::new(&self.targets, storage) };
         let code = Code::new(&self.program, &setup).map_err(|e| Stop::GaveUp(e.to_string()))?;
-        Ok(Machine::new(Rc::new(code), self.max_bytes))
+        Ok(Interpreter::new(Rc::new(code), self.max_bytes))
     }
 
     /// FALSE if replay confirms that the inputs lead to `target`, otherwise unknown.

@@ -61,7 +61,7 @@ fn main() {
             );
             let source = Source { name: "bench.c".into(), text };
             let program =
-                Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("it is a program"));
+                Arc::new(cfa_c::load(&[source], &cfa::Options::default()).expect("it is a program"));
             let targets = program.targets(&Property::default_errors());
             let base = Base { counting: Counting::Visits, ..Base::default() };
             group.bench_function(BenchmarkId::new(name, size), |bench| {

@@ -3,7 +3,7 @@
 
 use cfa::Program;
 use cfa::ir::{ExprKind, IntTy};
-use cfa::machine::{Asked, Inputs};
+use cfa_interp::{InputRequest, Inputs};
 
 /// Runs in which the inputs grow by factors of two, before it begins anew.
 const SPREADS: u32 = 12;
@@ -76,7 +76,7 @@ impl RandomInputs {
     }
 
     /// Below what most inputs of a place are in this run.
-    fn spread(&self, asked: Asked) -> u64 {
+    fn spread(&self, asked: InputRequest) -> u64 {
         if self.run % APART != 2 {
             return self.spread;
         }
@@ -84,13 +84,13 @@ impl RandomInputs {
     }
 
     /// What depends on the run and the edge together.
-    fn of_place(&self, asked: Asked) -> Random {
+    fn of_place(&self, asked: InputRequest) -> Random {
         Random(u64::from(self.run) << 32 | (asked.edge.index() as u64 + 1))
     }
 
     /// Whether an input is zero, where that is decided first: for truth values, and for all others in some runs. How often
     /// it is depends on the run and the edge, so that branches on inputs are taken rarely in one run and mostly in another.
-    fn is_zero(&mut self, asked: Asked, ty: IntTy) -> Option<bool> {
+    fn is_zero(&mut self, asked: InputRequest, ty: IntTy) -> Option<bool> {
         let truth = ty.max() == 1;
         if !(truth || self.varied && self.run % BIASED == 1) {
             return None;
@@ -103,7 +103,7 @@ impl RandomInputs {
 }
 
 impl Inputs for RandomInputs {
-    fn value(&mut self, asked: Asked, ty: IntTy) -> Option<i128> {
+    fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128> {
         if let Some((last, step)) = &mut self.sorted {
             let value = *last;
             *last += *step;
@@ -125,12 +125,12 @@ impl Inputs for RandomInputs {
         Some(ty.wrap(value))
     }
 
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         Some(self.random.next() as u8)
     }
 
     /// One of so many is the last one; most others are among the constants of the program.
-    fn character(&mut self, _asked: Asked) -> Option<u8> {
+    fn character(&mut self, _asked: InputRequest) -> Option<u8> {
         if self.random.below(LENGTH) == 0 {
             return Some(0);
         }
@@ -185,16 +185,16 @@ impl<'a> Rewinding<'a> {
 }
 
 impl Inputs for Rewinding<'_> {
-    fn character(&mut self, asked: Asked) -> Option<u8> {
+    fn character(&mut self, asked: InputRequest) -> Option<u8> {
         self.next(|inputs| inputs.character(asked).map(i128::from))
             .and_then(|character| u8::try_from(character).ok())
     }
 
-    fn value(&mut self, asked: Asked, ty: IntTy) -> Option<i128> {
+    fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128> {
         self.next(|inputs| inputs.value(asked, ty))
     }
 
-    fn byte(&mut self, asked: Asked, addr: u64) -> Option<u8> {
+    fn byte(&mut self, asked: InputRequest, addr: u64) -> Option<u8> {
         let byte = self.next(|inputs| inputs.byte(asked, addr).map(i128::from))?;
         u8::try_from(byte).ok()
     }
@@ -226,11 +226,11 @@ mod tests {
     fn a_run_that_is_made_again_begins_as_before() {
         let source =
             cfa::Source { name: "t.c".into(), text: "int main(void) { return 0; }".into() };
-        let program = cfa::load(&[source], &cfa::Options::default()).expect("it is a program");
+        let program = cfa_c::load(&[source], &cfa::Options::default()).expect("it is a program");
         let mut inputs = RandomInputs::new(&program);
         inputs.spread = 1 << 40;
         let mut run = Rewinding::new(&mut inputs);
-        let asked = Asked { edge: EdgeId::new(0), step: 0 };
+        let asked = InputRequest { edge: EdgeId::new(0), step: 0 };
         let next = |run: &mut Rewinding<'_>| run.value(asked, IntTy { bits: 64, signed: true });
         let first: Vec<_> = (0..9).map(|_| next(&mut run)).collect();
         assert_eq!(run.asked(), 9);

@@ -14,7 +14,7 @@ use algo_kind::cutpoints::Cutpoints;
 use algo_kind::invariants::{Generator, Invariants};
 use algo_kind::step::Step;
 use cfa::ids::VarId;
-use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
+use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Random, Setup, Storage};
 use cfa::{IntTy, Program, Property};
 use common::{load, manager, proves};
 use cpa_core::Cx;
@@ -58,14 +58,14 @@ fn a_geometric_sum() {
 struct Numbers<'r>(&'r mut Random);
 
 impl Inputs for Numbers<'_> {
-    fn value(&mut self, _asked: Asked, ty: IntTy) -> Option<i128> {
+    fn value(&mut self, _asked: InputRequest, ty: IntTy) -> Option<i128> {
         let shift = self.0.below(128).min(62);
         let value = i128::from(self.0.next().cast_signed() >> shift);
         let edge = if self.0.below(2) == 0 { ty.min() } else { ty.max() };
         Some(if self.0.below(12) == 0 { edge } else { ty.wrap(value) })
     }
 
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         Some(0)
     }
 }
@@ -142,7 +142,7 @@ fn runs(program: &Program, random: &mut Random) -> (Visits, bool) {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { pauses: &program.loops.heads, ..Setup::new(&targets, Storage::Inputs) };
     let mut machine =
-        Machine::new(Rc::new(Code::new(program, &setup).expect("few variables")), 1 << 20);
+        Interpreter::new(Rc::new(Code::new(program, &setup).expect("few variables")), 1 << 20);
     let (mut visits, mut violated) = (Visits::new(), false);
     for _ in 0..RUNS {
         machine.reset();

@@ -6,7 +6,7 @@ pub const FAILURE: &str = "__assert_fail";
 
 /// Failure handlers whose names are so specific that a call is a failure even if the program defines
 /// them, as embedded programs do.
-pub(crate) const REPLACEABLE_HANDLERS: [&str; 9] = [
+pub const REPLACEABLE_HANDLERS: [&str; 9] = [
     FAILURE,                // glibc, musl
     "__assert_perror_fail", // glibc
     "__assert_func",        // newlib, picolibc
@@ -65,7 +65,7 @@ impl AssertionFunction {
     }
 
     /// Classifies a call by the name of the function and the number of its arguments.
-    pub(crate) fn called(name: &str, arguments: usize) -> Option<Self> {
+    pub fn called(name: &str, arguments: usize) -> Option<Self> {
         let least = if HANDLERS.contains(&name) { 3 } else { usize::from(CONDITIONAL.contains(&name)) };
         Self::named(name).filter(|_| arguments >= least)
     }

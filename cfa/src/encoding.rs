@@ -49,7 +49,7 @@ pub fn text_offset(text: &str, offset: usize) -> usize {
 }
 
 /// The byte that an escape character represents.
-pub(crate) fn escaped_byte(c: char) -> Option<u8> {
+pub fn escaped_byte(c: char) -> Option<u8> {
     u8::try_from(u32::from(c).checked_sub(ESCAPES)?).ok().filter(|byte| !byte.is_ascii())
 }
 

@@ -133,7 +133,7 @@ impl Exprs {
     }
 
     /// The operator of an expression on other operands of the same types.
-    pub(crate) fn with_operands(&mut self, id: ExprId, operands: &[ExprId]) -> ExprId {
+    pub fn with_operands(&mut self, id: ExprId, operands: &[ExprId]) -> ExprId {
         self.rebuild(self.get(id).clone(), operands)
     }
 
@@ -510,11 +510,31 @@ impl Exprs {
 }
 
 /// Whether every value of `inner` is a value of `outer`.
-pub(crate) fn contains(outer: IntTy, inner: IntTy) -> bool {
+pub fn contains(outer: IntTy, inner: IntTy) -> bool {
     outer.min() <= inner.min() && inner.max() <= outer.max()
 }
 
 /// The value of an expression without variables; none if it has variables or is undefined.
 pub fn closed_value(exprs: &Exprs, id: ExprId) -> Option<Result<i128, Undefined>> {
     exprs.vars(id).is_empty().then(|| crate::eval::eval(exprs, id, &mut |_| 0))
+}
+
+/// Strips what only converts between truth values; the flag says whether the result has the same truth.
+pub fn canonical(exprs: &Exprs, cond: ExprId) -> (ExprId, bool) {
+    let (mut cond, mut truth) = (cond, true);
+    loop {
+        match exprs.get(cond).kind {
+            ExprKind::Not(arg) => {
+                cond = arg;
+                truth = !truth;
+            }
+            ExprKind::Cmp(op @ (CmpOp::Eq | CmpOp::Ne), arg, zero) if exprs.as_const(zero) == Some(0) => {
+                cond = arg;
+                truth = truth == (op == CmpOp::Ne);
+            }
+            // A conversion that keeps every value, or that of a truth value, does not change which one is zero.
+            ExprKind::Cast(arg) if contains(exprs.ty(cond), exprs.ty(arg)) || exprs.is_truth(arg) => cond = arg,
+            _ => return (cond, truth),
+        }
+    }
 }

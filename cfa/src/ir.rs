@@ -149,13 +149,13 @@ pub struct Region {
 /// The byte offsets in `start..end` plus any multiple of `stride`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Offsets {
-    pub(crate) start: i64,
-    pub(crate) end: i64,
-    pub(crate) stride: u64,
+    pub start: i64,
+    pub end: i64,
+    pub stride: u64,
 }
 
 impl Offsets {
-    pub(crate) const ALL: Offsets = Offsets { start: 0, end: 1, stride: 1 };
+    pub const ALL: Offsets = Offsets { start: 0, end: 1, stride: 1 };
 
     /// Whether the set contains an offset.
     pub fn contains(self, offset: u64) -> bool {
@@ -295,7 +295,7 @@ impl Op {
     }
 
     /// The operands to be replaced by others of the same types.
-    pub(crate) fn operands_mut(&mut self) -> Vec<&mut ExprId> {
+    pub fn operands_mut(&mut self) -> Vec<&mut ExprId> {
         match self {
             Op::Skip | Op::Havoc { .. } | Op::Unsupported { .. } => Vec::new(),
             Op::Assume { cond: expr, .. }
@@ -410,3 +410,13 @@ pub struct Function {
     /// Where it is defined or declared.
     pub span: Span,
 }
+
+/// What the verifier says of operands whose order matters; they stand on the edges behind.
+pub const ORDER_MATTERS: &str =
+    "operands that change what others use, in an order of evaluation that C leaves open";
+
+/// The suffix of the message for an unsupported call of the C library.
+pub const NO_MODEL: &str = " of the C library, which is not modelled";
+
+/// The end of what is said of a call of a function that nobody knows.
+pub const NO_BODY: &str = ", which has no body";

@@ -10,7 +10,7 @@ use crate::location::{LineTable, Location};
 use crate::loops::Loops;
 use crate::names::{Declaration, LoopStatement};
 use crate::sites::LoopSites;
-use crate::types::MachineModel;
+use crate::machine_model::MachineModel;
 
 /// A source file.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -89,7 +89,7 @@ pub struct Program {
     /// How many source files the user gave.
     pub user_sources: usize,
     /// Where the lines of the sources start.
-    pub(crate) lines: Vec<LineTable>,
+    pub lines: Vec<LineTable>,
     /// All variables.
     pub vars: Vec<Var>,
     /// The objects with fixed addresses, in ascending order of their addresses. New objects lie above all of them.
@@ -114,7 +114,7 @@ pub struct Program {
     /// happens next, its arguments being evaluated.
     pub calls: Vec<(Arc<str>, NodeId, Span)>,
     /// The called functions and the labels in the source of each function, reachable or not.
-    pub(crate) mentions: Vec<(Arc<str>, FuncId)>,
+    pub mentions: Vec<(Arc<str>, FuncId)>,
     /// All reachable labels.
     pub labels: Vec<(Arc<str>, NodeId)>,
     /// The loop statements as they stand in the text; only if [`Options::loop_sites`] asks for them.

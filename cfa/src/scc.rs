@@ -57,7 +57,7 @@ pub fn components(count: usize, successor: impl Fn(usize, usize) -> Option<usize
 }
 
 /// Whether each of the nodes lies on a cycle.
-pub(crate) fn on_cycles(successors: &[Vec<usize>]) -> Vec<bool> {
+pub fn on_cycles(successors: &[Vec<usize>]) -> Vec<bool> {
     let component = components(successors.len(), |node, at| successors[node].get(at).copied());
     let mut found = vec![false; successors.len()];
     for (node, list) in successors.iter().enumerate() {

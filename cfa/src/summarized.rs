@@ -18,14 +18,14 @@ use rustc_hash::FxHashMap;
 
 use crate::ids::NodeId;
 use crate::ir::Op;
-use crate::machine::Move;
+use crate::step::Step;
 use crate::program::Program;
 
 /// The operation of a summarised edge.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum LargeBlock {
     /// What happens on one edge of the original automaton.
-    Single(Move),
+    Single(Step),
     /// One after the other.
     Sequence(Arc<LargeBlock>, Arc<LargeBlock>),
     /// One or the other.
@@ -133,10 +133,10 @@ impl LargeBlock {
     }
 }
 
-fn display(program: &Program, taken: Move) -> String {
+fn display(program: &Program, taken: Step) -> String {
     match taken {
-        Move::Edge(edge) | Move::Enter(edge) => program.display_op(&program.edge(edge).op),
-        Move::Leave(edge) => match &program.edge(edge).op {
+        Step::Edge(edge) | Step::Enter(edge) => program.display_op(&program.edge(edge).op),
+        Step::Leave(edge) => match &program.edge(edge).op {
             Op::Call { callee, .. } => format!("return from {}", program.func(*callee).name),
             other => program.display_op(other),
         },
@@ -155,16 +155,16 @@ struct Rules {
 impl Rules {
     /// The reachable edges of a program, after rule 0.
     fn of(program: &Program, targets: &BTreeSet<NodeId>) -> Self {
-        let mut from: Vec<Vec<(NodeId, Move)>> = vec![Vec::new(); program.nodes.len()];
+        let mut from: Vec<Vec<(NodeId, Step)>> = vec![Vec::new(); program.nodes.len()];
         for id in program.edge_ids() {
             let edge = program.edge(id);
             match edge.op {
                 Op::Call { callee, .. } => {
                     let body = program.func(callee).body.expect("called functions have bodies");
-                    from[edge.src.index()].push((body.entry, Move::Enter(id)));
-                    from[body.exit.index()].push((edge.dst, Move::Leave(id)));
+                    from[edge.src.index()].push((body.entry, Step::Enter(id)));
+                    from[body.exit.index()].push((edge.dst, Step::Leave(id)));
                 }
-                _ => from[edge.src.index()].push((edge.dst, Move::Edge(id))),
+                _ => from[edge.src.index()].push((edge.dst, Step::Edge(id))),
             }
         }
         let mut rules = Self { leaving: BTreeMap::new(), sources: BTreeMap::new(), fixed: targets.clone() };
@@ -176,7 +176,7 @@ impl Rules {
                 continue;
             }
             for &(to, taken) in &from[node.index()] {
-                if !matches!(taken, Move::Edge(_)) {
+                if !matches!(taken, Step::Edge(_)) {
                     rules.fixed.insert(to);
                 }
                 rules.connect(node, to, Arc::new(LargeBlock::Single(taken)));

@@ -9,8 +9,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
-use algo_cegar::replay;
-use cfa::machine::{Asked, Code, End, Inputs, Machine, Setup, Storage};
+use cfa_interp::replay;
+use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Setup, Storage};
 use cfa::{EdgeId, HavocOrigin, IntTy, NodeId, Op, Program};
 use cpa_core::{Counterexample, Cx, Stop};
 
@@ -77,7 +77,7 @@ impl CarryOver<'_> {
         let memory = vector.memory.clone();
         let setup = Setup::new(targets, Storage::Inputs);
         let Ok(code) = Code::new(to, &setup) else { return Ok(None) };
-        let mut machine = Machine::new(Rc::new(code), MAX_BYTES);
+        let mut machine = Interpreter::new(Rc::new(code), MAX_BYTES);
         let mut end = None;
         for _ in 0..if exact { EXPECTED } else { GUESS } {
             cx.check()?;
@@ -123,14 +123,14 @@ struct TestVector<S, F> {
 }
 
 impl<S: Ord, F: Fn(EdgeId) -> Option<S>> Inputs for TestVector<S, F> {
-    fn value(&mut self, asked: Asked, ty: IntTy) -> Option<i128> {
+    fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128> {
         let queue = (self.asked_of)(asked.edge).and_then(|source| self.values.get_mut(&source));
         let value = ty.wrap(queue.and_then(VecDeque::pop_front).unwrap_or(0));
         self.asked.push((asked.edge, value));
         Some(value)
     }
 
-    fn byte(&mut self, _asked: Asked, addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, addr: u64) -> Option<u8> {
         Some(self.memory.get(&addr).copied().unwrap_or(0))
     }
 }

@@ -176,7 +176,7 @@ pub(crate) fn input(args: &Args, config: &Config) -> Result<Input, String> {
     for path in &args.programs {
         let mut text = read(path)?;
         let wanted = match args.preprocess {
-            Preprocess::Auto => cfa::needs_preprocessor(&text),
+            Preprocess::Auto => cfa_c::needs_preprocessor(&text),
             Preprocess::Always => true,
             Preprocess::Never => false,
         };

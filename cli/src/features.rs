@@ -223,7 +223,7 @@ mod tests {
 
     fn program(text: &str) -> Program {
         let source = Source { name: "t.c".into(), text: text.into() };
-        cfa::load(&[source], &Options::default()).unwrap()
+        cfa_c::load(&[source], &Options::default()).unwrap()
     }
 
     fn names(text: &str) -> Vec<&'static str> {

@@ -187,7 +187,7 @@ impl<'a> Job<'a> {
             line_markers: input.line_markers,
             loop_sites: true,
         };
-        let program = cfa::load(&sources, &options).map_err(|error| format!("Parsing failed: {error}"))?;
+        let program = cfa_c::load(&sources, &options).map_err(|error| format!("Parsing failed: {error}"))?;
         let targets = program.targets(&property);
         let mut loops = Loops::new(&program, &targets, Purpose::Emission);
         if names_invariants(args) {

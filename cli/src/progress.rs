@@ -113,7 +113,7 @@ mod tests {
         let loops = "while (n())\n;\n".repeat(5);
         let source =
             Source { name: "some/where/p.c".into(), text: format!("int n(void);\nint main(void) {{\n{loops}}}") };
-        let program = cfa::load(&[source], &Options::default()).unwrap();
+        let program = cfa_c::load(&[source], &Options::default()).unwrap();
         let heads: Vec<NodeId> = program.loops.heads.iter().copied().collect();
         let mut reported = Reported::default();
         reported.update(&Progress::Unrolled { bound: 9 });

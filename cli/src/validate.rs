@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
-use cfa::machine::{Asked, Code, End, Inputs, Machine, NanSign, Setup, Storage};
+use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, NanSign, Setup, Storage};
 use cfa::{IntTy, Op, Program, Property, Source, Span};
 use cpa_core::{CancelToken, Verdict};
 use report::instrument::{VIOLATED, same_file, with_checks};
@@ -168,7 +168,7 @@ impl Task<'_> {
         let Ok(code) = Code::new(self.program, &setup) else {
             return Validity::Unknown("the program is too large to be executed".to_string());
         };
-        let mut machine = Machine::new(Rc::new(code), MEMORY);
+        let mut machine = Interpreter::new(Rc::new(code), MEMORY);
         let mut tape = Tape { program: self.program, values, next: 0, missing };
         let mut fuel = FUEL;
         let end = loop {
@@ -211,7 +211,7 @@ struct Tape<'a> {
 }
 
 impl Inputs for Tape<'_> {
-    fn value(&mut self, asked: Asked, _ty: IntTy) -> Option<i128> {
+    fn value(&mut self, asked: InputRequest, _ty: IntTy) -> Option<i128> {
         let edge = self.program.edge(asked.edge);
         let Op::Havoc { var, .. } = edge.op else { return None };
         let place = self.program.location(Span { start: edge.span.end.saturating_sub(1), ..edge.span });
@@ -235,7 +235,7 @@ impl Inputs for Tape<'_> {
         constant(text.strip_prefix("==")?.trim(), self.program.var(var).float)
     }
 
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         Some(0)
     }
 }

@@ -89,7 +89,7 @@ pub(crate) fn load(input: &Input) -> Result<Program, RunError> {
         line_markers: input.line_markers,
         loop_sites: false,
     };
-    cfa::load(&sources, &options).map_err(|error| RunError::Input(format!("Parsing failed: {error}")))
+    cfa_c::load(&sources, &options).map_err(|error| RunError::Input(format!("Parsing failed: {error}")))
 }
 
 /// The property with its short name; without a property file the default one.

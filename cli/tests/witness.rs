@@ -51,7 +51,7 @@ fn compiled_with_checks(program: &Path, witness: &str) -> Result<usize, String> 
         return Ok(0);
     };
     let source = cfa::Source { name: program.display().to_string(), text };
-    let loaded = cfa::load(&[source], &cfa::Options::default()).map_err(|error| error.to_string())?;
+    let loaded = cfa_c::load(&[source], &cfa::Options::default()).map_err(|error| error.to_string())?;
     let claims = report::lint::read(witness).map_err(|problems| problems.join("\n"))?.invariants;
     let checked = with_checks(&loaded, &claims)?;
     match complaint(&format!("void {VIOLATED}(void); {}", checked[0].text), model) {
@@ -221,7 +221,7 @@ fn invariants_of_tasks_are_in_scope() {
         let definition = set.parent().unwrap().join(task);
         let [c, i] = ["c", "i"].map(|ending| definition.with_extension(ending));
         let program = if c.is_file() { c } else { i };
-        if !program.is_file() || cfa::needs_preprocessor(&std::fs::read_to_string(&program).unwrap_or_default()) {
+        if !program.is_file() || cfa_c::needs_preprocessor(&std::fs::read_to_string(&program).unwrap_or_default()) {
             continue;
         }
         let witness = std::env::temp_dir().join(format!("cpa-verify-{}-task.yml", std::process::id()));

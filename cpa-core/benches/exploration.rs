@@ -17,7 +17,7 @@ use criterion::{BenchmarkId, Criterion};
 
 fn program(text: String) -> Arc<Program> {
     let source = Source { name: "bench.c".into(), text };
-    Arc::new(cfa::load(&[source], &Options::default()).expect("it is a program"))
+    Arc::new(cfa_c::load(&[source], &Options::default()).expect("it is a program"))
 }
 
 /// Functions with branches, each called twice.

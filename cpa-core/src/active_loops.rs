@@ -51,7 +51,7 @@ mod tests {
     /// Follows the branches selected by the digits and prints the active loops.
     fn after(text: &str, branches: &str) -> String {
         let source = Source { name: "t.c".into(), text: text.into() };
-        let program = cfa::load(&[source], &Options::default()).unwrap();
+        let program = cfa_c::load(&[source], &Options::default()).unwrap();
         let (mut node, mut path, mut calls) = (program.entry, vec![program.entry], Vec::new());
         let mut branches = branches.bytes().map(|byte| usize::from(byte - b'0'));
         loop {

@@ -13,7 +13,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::composite::{Composite, Precision, State};
 use crate::cpa::{Fingerprint, PartitionKey, Rank, Target};
 use crate::cx::Stop;
-use crate::step::Step;
+use cfa::Step;
 
 cfa::entity!(/** A node of the abstract reachability graph. */ ArgId, "a");
 

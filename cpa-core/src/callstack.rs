@@ -17,7 +17,7 @@ use rustc_hash::FxHasher;
 use crate::cpa::{Cpa, PartitionKey, Rank, Target};
 use crate::cx::{Cx, Stop};
 use crate::reducer::{Reducer, Site, Unfolding};
-use crate::step::Step;
+use cfa::Step;
 use cfa::Program;
 
 struct Frame {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use cfa::ids::{EdgeId, NodeId};
 
 use crate::cx::{Cx, Stop};
-use crate::step::Step;
+use cfa::Step;
 
 /// Where a new state arises.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -15,7 +15,7 @@ use crate::cpa::{Merge, PartitionKey};
 use crate::cx::{Cx, Progress, Stop};
 use crate::exploration::Exploration;
 use crate::refine::ForcedCovering;
-use crate::step::Step;
+use cfa::Step;
 
 /// The number of iterations between progress reports.
 const REPORT_INTERVAL: u64 = 1024;

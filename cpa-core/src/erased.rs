@@ -11,7 +11,7 @@ use std::rc::Rc;
 
 use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Target};
 use crate::cx::{Cx, Stop};
-use crate::step::Step;
+use cfa::Step;
 
 /// A state of some component.
 pub trait AnyState: Any + Debug + Display {}

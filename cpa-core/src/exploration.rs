@@ -16,7 +16,7 @@ use crate::cx::{Cx, Stop};
 use crate::erased::{ComponentPrecision, ComponentState};
 use crate::reached::Reached;
 use crate::refine::{Cut, Strengthening};
-use crate::step::Step;
+use cfa::Step;
 use crate::waitlist::Waitlist;
 
 /// The treatment of a node's descendants after a merge enlarges its state. They are always kept if

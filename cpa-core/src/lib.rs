@@ -8,7 +8,7 @@
 //!
 //! let text = "void f(void) {} int main(void) { f(); f(); }".into();
 //! let source = cfa::Source { name: "a.c".into(), text };
-//! let program = Arc::new(cfa::load(&[source], &Default::default())?);
+//! let program = Arc::new(cfa_c::load(&[source], &Default::default())?);
 //! let targets = program.targets(&cfa::Property::default_errors());
 //! let mut composite = Composite::new(program.clone());
 //! let location = composite.add(LocationCpa::new(program.clone(), targets));
@@ -49,7 +49,6 @@ mod reached;
 pub mod reducer;
 pub mod refine;
 pub mod statistics;
-pub mod step;
 pub mod verdict;
 pub mod waitlist;
 
@@ -73,6 +72,6 @@ pub use crate::refine::{
     Strengthening,
 };
 pub use crate::statistics::{Metric, Statistics};
-pub use crate::step::Step;
+pub use cfa::Step;
 pub use crate::verdict::{Assurance, Outcome, Reason, Verdict};
 pub use crate::waitlist::{Bfs, Dfs, ReversePostOrder, Unrolled, Waitlist};

@@ -14,7 +14,7 @@ use rustc_hash::FxHashMap;
 use crate::cpa::{Cpa, PartitionKey, Rank, Target};
 use crate::cx::{Cx, Stop};
 use crate::reducer::{Reducer, Site};
-use crate::step::Step;
+use cfa::Step;
 use cfa::Program;
 
 /// A program location.

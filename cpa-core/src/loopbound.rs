@@ -22,7 +22,7 @@ use rustc_hash::FxHasher;
 
 use crate::cpa::{Cpa, PartitionKey, Rank};
 use crate::cx::{Cx, Stop};
-use crate::step::Step;
+use cfa::Step;
 
 /// What is counted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

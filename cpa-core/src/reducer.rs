@@ -17,7 +17,7 @@ use crate::cpa::Cpa;
 use crate::cx::{Cx, Stop};
 use crate::erased::{DynPrecision, DynState, ErasedCpa, Handle, Typed, downcast};
 use crate::location::LocationCpa;
-use crate::step::Step;
+use cfa::Step;
 
 /// Where a block is used.
 #[derive(Clone, Copy, Debug)]

@@ -15,7 +15,7 @@ fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
         "extern int input(void); extern double real(void); void reach_error(void);\n{body}"
     );
     let source = Source { name: "bench.c".into(), text };
-    let program = Arc::new(cfa::load(&[source], &cfa::Options::default()).unwrap());
+    let program = Arc::new(cfa_c::load(&[source], &cfa::Options::default()).unwrap());
     let targets = program.targets(&Property::default_errors());
     (program, targets)
 }

@@ -359,7 +359,7 @@ impl AffineForm {
 mod tests {
     use super::*;
     use cfa::ir::{FloatFn, FloatOp};
-    use cfa::machine::Random;
+    use cfa_interp::Random;
     use numeric::floats;
 
     /// A random value between two bounds, biased towards the bounds.

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::iter::repeat_n;
 use std::sync::Arc;
 
-use algo_cegar::replay;
+use cfa_interp::replay;
 use algo_exec::counterexample;
 use cfa::{NodeId, Program, VarId};
 use cpa_core::{Cx, Engine, Outcome, Progress, Statistics, Stop, Verdict};

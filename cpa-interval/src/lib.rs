@@ -7,7 +7,7 @@
 //! let text = "void reach_error(void); int more(void); int main(void) {
 //!     double x = 0; while (more()) x = x / 2 + 1; if (x > 2) reach_error(); }";
 //! let source = cfa::Source { name: "filter.c".into(), text: text.into() };
-//! let program = cfa::load(&[source], &Default::default()).unwrap();
+//! let program = cfa_c::load(&[source], &Default::default()).unwrap();
 //! let targets = program.targets(&cfa::Property::default_errors());
 //! let mut prover = cpa_interval::IntervalProver::new(program.into(), targets);
 //! assert_eq!(*prover.run(&mut Cx::unlimited()).verdict(), Verdict::True);

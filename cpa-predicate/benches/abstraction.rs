@@ -17,7 +17,7 @@ fn manager(computation: Computation) -> Manager {
     let source =
         cfa::Source { name: "empty.c".into(), text: "int main(void) { return 0; }".into() };
     let program =
-        Arc::new(cfa::load(&[source], &cfa::Options::default()).expect("the program is correct"));
+        Arc::new(cfa_c::load(&[source], &cfa::Options::default()).expect("the program is correct"));
     let mut manager = Manager::new(&program, Encoding::Bitvector, Library::default())
         .expect("bit-vectors are exact");
     manager.configure(Settings { computation, cache: false, ..Settings::default() });

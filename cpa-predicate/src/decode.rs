@@ -408,7 +408,7 @@ mod tests {
             tests.join("\n").replace("x =", "r =")
         );
         let source = Source { name: "t.c".into(), text };
-        let program = Arc::new(cfa::load(&[source], &Options::default()).unwrap());
+        let program = Arc::new(cfa_c::load(&[source], &Options::default()).unwrap());
         for encoding in [Encoding::Bitvector, Encoding::Integer] {
             let mut terms = Terms::new();
             let mut encoder = Encoder::new(Arc::clone(&program), encoding);

@@ -261,7 +261,7 @@ mod tests {
         let source =
             cfa::Source { name: "empty.c".into(), text: "int main(void) { return 0; }".into() };
         let program = Arc::new(
-            cfa::load(&[source], &cfa::Options::default()).expect("the program is correct"),
+            cfa_c::load(&[source], &cfa::Options::default()).expect("the program is correct"),
         );
         let mut manager = Manager::new(&program, Encoding::Bitvector, Library::default())
             .expect("bit-vectors are exact");

@@ -11,7 +11,7 @@
 //! use cpa_shape::{ShapeCpa, ShapeOptions};
 //!
 //! let source = cfa::Source { name: "example.c".into(), text: "int main(void) {}".into() };
-//! let program = Arc::new(cfa::load(&[source], &Default::default()).unwrap());
+//! let program = Arc::new(cfa_c::load(&[source], &Default::default()).unwrap());
 //! let targets = program.targets(&cfa::Property::default_errors());
 //! let mut analysis = Composite::new(program.clone());
 //! analysis.add(LocationCpa::new(program.clone(), targets));

@@ -79,7 +79,7 @@ impl Analysis {
 
 fn load(text: String) -> (Arc<Program>, BTreeSet<NodeId>) {
     let source = Source { name: "bench.c".into(), text };
-    let program = Arc::new(cfa::load(&[source], &Options::default()).unwrap());
+    let program = Arc::new(cfa_c::load(&[source], &Options::default()).unwrap());
     let targets = program.targets(&Property::default_errors());
     (program, targets)
 }

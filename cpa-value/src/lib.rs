@@ -7,7 +7,7 @@
 //! use cpa_value::{MergeKind, Precision, ValueCpa, ValueTransfer};
 //!
 //! let source = cfa::Source { name: "a.c".into(), text: "int main(void) { return 0; }".into() };
-//! let program = Arc::new(cfa::load(&[source], &Default::default()).unwrap());
+//! let program = Arc::new(cfa_c::load(&[source], &Default::default()).unwrap());
 //! let transfer = Rc::new(ValueTransfer::new(program.clone()));
 //! let mut composite = cpa_core::Composite::new(program);
 //! composite.add(ValueCpa::new(transfer, MergeKind::Separate, Precision::Full));

@@ -373,7 +373,7 @@ mod tests {
         #[test]
         fn memory_is_a_memory_of_bytes(changes in prop::collection::vec(change(), 0..25), mask in any::<u64>()) {
             let source = Source { name: "t.c".into(), text: "int main(void) { return 0; }".into() };
-            let program = cfa::load(&[source], &Options::default()).unwrap();
+            let program = cfa_c::load(&[source], &Options::default()).unwrap();
             let mut lvalues = Lvalues::new(&program);
             let region = RegionId::new(0);
             let some: SlotSet = (0..400).filter(|n| mask >> (n % 64) & 1 == 1).map(Slot).collect();

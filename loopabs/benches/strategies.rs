@@ -39,7 +39,7 @@ fn main() {
     for count in [3, 30, 300] {
         let source = Source { name: "bench.c".into(), text: program(count) };
         let options = Options { loop_sites: true, ..Options::default() };
-        let program = cfa::load(&[source], &options).expect("it is a program");
+        let program = cfa_c::load(&[source], &options).expect("it is a program");
         let targets = program.targets(&Property::default_errors());
         let loops = Loops::new(&program, &targets, Purpose::Emission);
         group.bench_function(BenchmarkId::new("strategies", count), |bench| {

@@ -15,7 +15,7 @@
 //!
 //! let text = "int main(void) { unsigned x = 1000; while (x > 0) x -= 2; return x; }";
 //! let source = Source { name: "countdown.c".into(), text: text.into() };
-//! let program = cfa::load(&[source], &Options { loop_sites: true, ..Options::default() })?;
+//! let program = cfa_c::load(&[source], &Options { loop_sites: true, ..Options::default() })?;
 //! let targets = program.targets(&Property::default_errors());
 //! let loops = Loops::new(&program, &targets, Purpose::Emission);
 //!

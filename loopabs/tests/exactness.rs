@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use cfa::machine::{Asked, Code, End, Inputs, Machine, NoInputs, Setup, Storage};
+use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, NoInputs, Setup, Storage};
 use cfa::{IntTy, Options, Program, Property, Source};
 use loopabs::{Augmented, Emitter, Loops, Purpose, Strategy};
 
@@ -16,14 +16,14 @@ fn emit(program: &Program, loops: &Loops, strategy: impl Fn(usize) -> Strategy) 
 fn load(text: &str) -> Program {
     let source = Source { name: "t.c".into(), text: text.into() };
     let options = Options { loop_sites: true, ..Options::default() };
-    cfa::load(&[source], &options).unwrap_or_else(|error| panic!("{error}\n{text}"))
+    cfa_c::load(&[source], &options).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
 /// Runs a program for a while.
 fn execute(program: &Program, inputs: &mut impl Inputs) -> Option<End> {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);
-    let mut machine = Machine::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
+    let mut machine = Interpreter::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
     machine.run(inputs, 1 << 21)
 }
 
@@ -247,10 +247,10 @@ fn a_loop_that_never_ends_ends_the_execution() {
 struct Given(Vec<i128>);
 
 impl Inputs for Given {
-    fn value(&mut self, _asked: Asked, _ty: IntTy) -> Option<i128> {
+    fn value(&mut self, _asked: InputRequest, _ty: IntTy) -> Option<i128> {
         (!self.0.is_empty()).then(|| self.0.remove(0))
     }
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         None
     }
 }

@@ -20,7 +20,7 @@ fn emit(program: &Program, loops: &Loops, strategy: impl Fn(usize) -> Strategy) 
 
 fn load(text: &str) -> Program {
     let source = Source { name: "t.c".into(), text: text.into() };
-    cfa::load(&[source], &Options { loop_sites: true, ..Options::default() }).unwrap()
+    cfa_c::load(&[source], &Options { loop_sites: true, ..Options::default() }).unwrap()
 }
 
 fn loops(program: &Program) -> Loops {

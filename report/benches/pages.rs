@@ -6,7 +6,7 @@ use std::fmt::Write;
 use std::hint::black_box;
 use std::rc::Rc;
 
-use cfa::machine::{Code, Machine, NoInputs, Setup, Storage};
+use cfa_interp::{Code, Interpreter, NoInputs, Setup, Storage};
 use cfa::{Options, Program, Property, Source};
 use cpa_core::{Counterexample, Step};
 use criterion::{BenchmarkId, Criterion};
@@ -31,7 +31,7 @@ fn program(functions: usize, rounds: usize) -> Program {
         writeln!(text, "  s ^= f{at}({rounds});").expect("strings take everything");
     }
     text.push_str("  reach_error();\n  return s;\n}\n");
-    cfa::load(&[Source { name: "bench.c".into(), text }], &Options::default())
+    cfa_c::load(&[Source { name: "bench.c".into(), text }], &Options::default())
         .expect("it is a program")
 }
 
@@ -40,7 +40,7 @@ fn run(program: &Program) -> Counterexample {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
     let mut machine =
-        Machine::new(Rc::new(Code::new(program, &setup).expect("it is small")), 1 << 20);
+        Interpreter::new(Rc::new(Code::new(program, &setup).expect("it is small")), 1 << 20);
     machine.limit_steps(usize::MAX);
     machine.run(&mut NoInputs, u64::MAX).expect("it ends");
     let steps = machine.steps().iter().map(|taken| Step::from(*taken));

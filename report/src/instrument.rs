@@ -221,7 +221,7 @@ mod tests {
 
     fn checked(text: &str, claims: &[(bool, u32, Option<u32>, &str)]) -> Result<String, String> {
         let source = Source { name: "a/t.c".into(), text: text.into() };
-        let program = cfa::load(&[source], &cfa::Options::default()).unwrap();
+        let program = cfa_c::load(&[source], &cfa::Options::default()).unwrap();
         let claims: Vec<Claim> = claims
             .iter()
             .map(|&(of_loop, line, column, value)| {

@@ -80,7 +80,7 @@ const STORED: [(&str, &str, i32); 13] = [
 
 /// The functions that read.
 pub(crate) fn functions(program: &Program, text: &mut String) {
-    let own = cfa::reading_functions(program);
+    let own = cfa_c::reading_functions(program);
     if !own.is_empty() {
         let _ = write!(text, "{HEAD}\n{own}");
     }

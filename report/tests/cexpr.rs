@@ -11,7 +11,7 @@ const HEAD: &str = "signed char a; unsigned char b; short c; unsigned short d; i
                     unsigned long long h; int *p;\n";
 
 fn load(text: String) -> Program {
-    cfa::load(&[Source { name: "t.c".into(), text }], &Options::default()).unwrap()
+    cfa_c::load(&[Source { name: "t.c".into(), text }], &Options::default()).unwrap()
 }
 
 /// A small generator of pseudo-random numbers.

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The way to the error in words: values are those of the run, and what the error does not depend on is left out.
 
-use cfa::machine::{Code, Machine, NoInputs, Setup, Storage};
+use cfa_interp::{Code, Interpreter, NoInputs, Setup, Storage};
 use cfa::{Options, Property, Source};
 use cpa_core::{Counterexample, Step};
 
 fn run(text: &str) -> Vec<String> {
     let source = Source { name: "t.c".into(), text: text.into() };
-    let program = cfa::load(&[source], &Options::default()).unwrap();
+    let program = cfa_c::load(&[source], &Options::default()).unwrap();
     let property = Property::default_errors();
     let targets = program.targets(&property);
     let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
-    let mut machine = Machine::new(std::rc::Rc::new(Code::new(&program, &setup).unwrap()), 1 << 20);
+    let mut machine = Interpreter::new(std::rc::Rc::new(Code::new(&program, &setup).unwrap()), 1 << 20);
     machine.limit_steps(10_000);
     machine.run(&mut NoInputs, 10_000).unwrap();
     let steps = machine.steps().iter().map(|taken| Step::from(*taken));

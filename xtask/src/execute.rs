@@ -23,7 +23,7 @@ pub(crate) enum Says {
 }
 
 pub(crate) fn compare(root: &Path, set: &Path) -> Result<String, String> {
-    let runner = built(root, &["--package", "cfa", "--example", "run"], "examples/run", true)?;
+    let runner = built(root, &["--package", "cfa-interp", "--example", "run"], "examples/run", true)?;
     let folder = set.parent().unwrap_or(Path::new("."));
     let list =
         fs::read_to_string(set).map_err(|e| format!("cannot read {}: {e}", set.display()))?;

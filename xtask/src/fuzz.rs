@@ -45,7 +45,7 @@ pub(crate) fn compare(
 ) -> Result<String, String> {
     let scratch = env::temp_dir().join(format!("xtask-fuzz-{}", std::process::id()));
     fs::create_dir_all(&scratch).map_err(|e| format!("cannot make {}: {e}", scratch.display()))?;
-    let machine = built(root, &["--package", "cfa", "--example", "run"], "examples/run", false)?;
+    let machine = built(root, &["--package", "cfa-interp", "--example", "run"], "examples/run", false)?;
     let verifier = match presets.is_empty() {
         true => PathBuf::new(),
         false => built(root, &["--package", "cli", "--bin", "cpa-verify"], "cpa-verify", false)?,

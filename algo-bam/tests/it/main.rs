@@ -26,7 +26,7 @@ struct Setup {
 
 fn setup(text: &str, strategy: RefinementMode, max_cached: usize) -> Setup {
     let source = Source { name: "t.c".into(), text: text.into() };
-    let program = Arc::new(cfa::load(&[source], &Options::default()).unwrap());
+    let program = Arc::new(cfa_c::load(&[source], &Options::default()).unwrap());
     let blocks = Rc::new(Blocks::find(&program, Partitioning::default()));
     let machine = Rc::new(ValueTransfer::new(Arc::clone(&program)));
     let mut composite = Composite::new(Arc::clone(&program));

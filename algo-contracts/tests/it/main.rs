@@ -10,7 +10,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use algo_contracts::Contracts;
-use cfa::{Options, Property, Source, load};
+use cfa::{Options, Property, Source};
+use cfa_c::load;
 use cpa_core::{Budget, CancelToken, Cx, Stop, Verdict};
 use cpa_predicate::region::Library;
 use cpa_predicate::{Encoding, Manager};

@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use cfa::machine::Random;
+use cfa_interp::Random;
 
 use crate::proved_soon;
 

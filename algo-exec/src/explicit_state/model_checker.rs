@@ -6,7 +6,7 @@ use std::hash::BuildHasher;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use cfa::machine::End;
+use cfa_interp::End;
 use cfa::{EdgeId, NodeId, Program};
 use cpa_core::{Cx, Engine, Outcome, Progress, Reason, Statistics, Stop, Verdict};
 use indexmap::IndexMap;

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use cfa::ir::{ExprKind, FloatTy, Op};
-use cfa::machine::Random;
+use cfa_interp::Random;
 use cfa::{ExprId, Program};
 use rustc_hash::FxHashSet;
 

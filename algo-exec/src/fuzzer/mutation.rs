@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::ir::{FloatTy, HavocOrigin, Op};
-use cfa::machine::{Asked, Inputs, Random};
+use cfa_interp::{InputRequest, Inputs, Random};
 use cfa::{Choice, EdgeId, IntTy, MOST_ARGUMENTS, Program};
 use rustc_hash::FxHashMap;
 
@@ -260,7 +260,7 @@ impl InputGenerator {
 }
 
 impl Inputs for InputGenerator {
-    fn value(&mut self, asked: Asked, ty: IntTy) -> Option<i128> {
+    fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128> {
         let at = self.values.len();
         if at >= MAX_INPUTS {
             return None;
@@ -297,7 +297,7 @@ impl Inputs for InputGenerator {
         Some(value)
     }
 
-    fn byte(&mut self, _asked: Asked, addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, addr: u64) -> Option<u8> {
         if self.bytes.len() >= MAX_INPUTS {
             return None;
         }

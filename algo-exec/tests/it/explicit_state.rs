@@ -40,7 +40,7 @@ fn analysis(text: &str, options: ModelCheckerOptions) -> ModelChecker {
         char __VERIFIER_nondet_char(void); _Bool __VERIFIER_nondet_bool(void); unsigned __VERIFIER_nondet_uint(void);
         void assume(int c) { if (!c) abort(); } void check(int c) { if (!c) reach_error(); } ";
     let source = Source { name: "t.c".into(), text: format!("{head}{text}") };
-    let program = Arc::new(cfa::load(&[source], &Options::default()).unwrap());
+    let program = Arc::new(cfa_c::load(&[source], &Options::default()).unwrap());
     let targets = program.targets(&Property::default_errors());
     let options = ModelCheckerOptions { max_bytes: 1 << 24, ..options };
     ModelChecker::new(program, &targets, options)

@@ -14,7 +14,7 @@ fn program(text: &str) -> Arc<Program> {
     let prefix =
         "extern int nondet_int(void); extern void reach_error(void); extern void abort(void);\n";
     let source = Source { name: "test.c".to_owned(), text: format!("{prefix}{text}") };
-    Arc::new(cfa::load(&[source], &cfa::Options::default()).unwrap())
+    Arc::new(cfa_c::load(&[source], &cfa::Options::default()).unwrap())
 }
 
 fn verdict(text: &str) -> Verdict {

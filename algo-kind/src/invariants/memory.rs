@@ -510,7 +510,7 @@ mod tests {
 
     fn layout(text: &str) -> Layout {
         let source = Source { name: "t.c".into(), text: text.into() };
-        Layout::of(&cfa::load(&[source], &Options::default()).unwrap())
+        Layout::of(&cfa_c::load(&[source], &Options::default()).unwrap())
     }
 
     #[test]

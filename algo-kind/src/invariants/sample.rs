@@ -11,7 +11,7 @@ use cfa::Program;
 use cfa::ids::{NodeId, VarId};
 use cfa::ir::IntTy;
 use cfa::liveness::Current;
-use cfa::machine::{Code, Machine, Setup, Storage};
+use cfa_interp::{Code, Interpreter, Setup, Storage};
 use cpa_core::{Cx, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -114,7 +114,7 @@ pub(crate) fn samples(
     let setup = Setup { pauses: &program.loops.heads, ..Setup::new(targets, Storage::Inputs) };
     // A program with too many variables for the machine has no samples.
     let Ok(code) = Code::new(program, &setup) else { return Ok(samples) };
-    let mut machine = Machine::new(Rc::new(code), MAX_BYTES);
+    let mut machine = Interpreter::new(Rc::new(code), MAX_BYTES);
     let loops = &program.loops;
     // The heads of the loops in each loop.
     let within = |head: NodeId| -> Vec<NodeId> {
@@ -296,7 +296,7 @@ fn is_rare(visit: u32, run: u32) -> bool {
 }
 
 /// What can be seen now.
-fn look(program: &Program, machine: &Machine, layout: &Layout) -> Sample {
+fn look(program: &Program, machine: &Interpreter, layout: &Layout) -> Sample {
     let vars: FxHashMap<VarId, i128> = (0..program.vars.len())
         .map(VarId::new)
         .filter_map(|var| Some((var, machine.variable(program, var)?)))
@@ -311,7 +311,7 @@ fn look(program: &Program, machine: &Machine, layout: &Layout) -> Sample {
 
 /// Sums of the elements before indices that variables hold, and of all elements.
 fn prefix_sums(
-    machine: &Machine,
+    machine: &Interpreter,
     array: &Array,
     vars: &FxHashMap<VarId, i128>,
 ) -> Vec<(i128, i128)> {
@@ -327,7 +327,7 @@ fn prefix_sums(
 /// The first elements of an array, those next to where variables and computed indices point to, and some of a few large indices.
 fn elements(
     program: &Program,
-    machine: &Machine,
+    machine: &Interpreter,
     array: &Array,
     vars: &FxHashMap<VarId, i128>,
 ) -> Vec<(i128, i128)> {

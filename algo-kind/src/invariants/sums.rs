@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 use cfa::Program;
 use cfa::ir::Op;
-use cfa::machine::Machine;
+use cfa_interp::Interpreter;
 use cpa_predicate::Manager;
 use rustc_hash::FxHashMap;
 use smt::{BvBin, BvCmp, PathFormula, Sort, SymId, TermId, Terms};
@@ -50,7 +50,7 @@ pub(super) fn sum(terms: &mut Terms, at: usize, index: TermId) -> TermId {
 /// The sums of the elements of an array in a run before some indices, modulo 2^[`BITS`]; those of too many elements, or of
 /// elements without value, are missing.
 pub(super) fn sample(
-    machine: &Machine,
+    machine: &Interpreter,
     array: &Array,
     start: i128,
     indices: &[i128],

@@ -19,7 +19,7 @@ pub(crate) fn load(text: &str) -> Arc<Program> {
         void assume(int c) { if (!c) abort(); } void check(int c) { if (!c) reach_error(); } ";
     let source = Source { name: "t.c".into(), text: format!("{head}{text}") };
     Arc::new(
-        cfa::load(&[source], &cfa::Options::default())
+        cfa_c::load(&[source], &cfa::Options::default())
             .unwrap_or_else(|error| panic!("{error}: {text}")),
     )
 }

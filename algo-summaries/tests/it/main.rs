@@ -10,7 +10,8 @@ mod tables;
 use std::sync::Arc;
 
 use algo_summaries::Summaries;
-use cfa::{Options, Property, Source, load};
+use cfa::{Options, Property, Source};
+use cfa_c::load;
 use cpa_core::{Cx, Verdict};
 
 /// Whether summaries prove that `reach_error` is not called.

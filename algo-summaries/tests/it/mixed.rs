@@ -6,8 +6,9 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
-use cfa::{IntTy, Options, Property, Source, load};
+use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Random, Setup, Storage};
+use cfa::{IntTy, Options, Property, Source};
+use cfa_c::load;
 
 use crate::proved;
 
@@ -32,12 +33,12 @@ const RUNS: usize = 24;
 struct Tape(Vec<i128>, usize);
 
 impl Inputs for Tape {
-    fn value(&mut self, _: Asked, _: IntTy) -> Option<i128> {
+    fn value(&mut self, _: InputRequest, _: IntTy) -> Option<i128> {
         self.1 += 1;
         self.0.get(self.1 - 1).copied()
     }
 
-    fn byte(&mut self, _: Asked, _: u64) -> Option<u8> {
+    fn byte(&mut self, _: InputRequest, _: u64) -> Option<u8> {
         None
     }
 }
@@ -96,7 +97,7 @@ fn computation(dice: &mut Random) -> (String, [&'static str; 2], String) {
 }
 
 /// The least number that the result, which a last input is compared with, is not above.
-fn result(machine: &mut Machine, inputs: [i128; 2]) -> u64 {
+fn result(machine: &mut Interpreter, inputs: [i128; 2]) -> u64 {
     let (mut least, mut most) = (0, u64::MAX);
     while least < most {
         let guess = least + (most - least) / 2;
@@ -137,7 +138,7 @@ fn results_of_executions_are_not_excluded() {
             load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
         let targets = program.targets(&Property::default_errors());
         let setup = Setup::new(&targets, Storage::Inputs);
-        let mut machine = Machine::new(Rc::new(Code::new(&program, &setup).unwrap()), 1 << 20);
+        let mut machine = Interpreter::new(Rc::new(Code::new(&program, &setup).unwrap()), 1 << 20);
         let mut runs: BTreeMap<u64, Vec<[i128; 2]>> = BTreeMap::new();
         for inputs in (0..RUNS).map(|_| inputs()) {
             runs.entry(result(&mut machine, inputs)).or_default().push(inputs);

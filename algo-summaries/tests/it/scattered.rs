@@ -4,7 +4,7 @@
 
 use std::fmt::Write as _;
 
-use cfa::machine::Random;
+use cfa_interp::Random;
 
 use crate::proved;
 

@@ -1,38 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Tests of the front end on small C programs; every loaded program goes through the verifier first.
+//! Tests of the IR and the graph analyses.
 
-mod assembly;
-mod conversions;
-mod differential;
-mod errors;
+mod blocks;
 mod exprs;
-mod floats;
-mod functions;
-mod glibc;
 mod graph;
-mod labels;
-mod layouts;
-mod library;
-mod links;
-mod lowering;
-mod machine;
-mod memory;
-mod orders;
-mod pointers;
-mod repair;
-mod skipping;
+mod liveness;
+mod names;
+mod path_program;
+mod postdominators;
+mod relevance;
 mod slicing;
 mod summarized;
-mod unsequenced;
-mod variadic;
 
-use cfa::{LoadError, MachineModel, Options, Program, Source};
-use expect_test::Expect;
+use cfa::{MachineModel, Options, Program, Source};
+use cfa_c::LoadError;
 
 /// Loads a program from one file for the given machine.
 fn try_load(text: &str, machine: MachineModel) -> Result<Program, LoadError> {
     let sources = [Source { name: "t.c".into(), text: text.into() }];
-    let program = cfa::load(&sources, &Options { machine, ..Options::default() })?;
+    let program = cfa_c::load(&sources, &Options { machine, ..Options::default() })?;
     if let Err(problem) = cfa::verify::verify(&program) {
         panic!("{problem}\n{}", program.dump());
     }
@@ -43,25 +29,3 @@ fn load(text: &str) -> Program {
     try_load(text, MachineModel::Ilp32).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Compares the dump without locations.
-fn check(text: &str, expect: Expect) {
-    let dump = load(text).dump();
-    let lines: Vec<&str> = dump.lines().map(|line| line.split("   //").next().unwrap_or(line)).collect();
-    expect.assert_eq(&(lines.join("\n") + "\n"));
-}
-
-/// Compares the dump of the body of `main`, which is put around statements; `x`, `y`, `z` are `int` variables and
-/// functions are declared as usual.
-fn check_body(statements: &str, expect: Expect) {
-    let text = format!("{PRELUDE}int main(void) {{ {statements} }}");
-    let dump = load(&text).dump();
-    let lines: Vec<&str> = dump
-        .lines()
-        .skip_while(|line| !line.starts_with("main("))
-        .map(|line| line.split("   //").next().unwrap_or(line))
-        .collect();
-    expect.assert_eq(&(lines.join("\n").replace("main::", "") + "\n"));
-}
-
-const PRELUDE: &str = "extern int x, y, z; extern int nondet_int(void); extern void abort(void); \
-    typedef unsigned char T; typedef short S; int f(int a) { return a; } void g(void) { }\n";

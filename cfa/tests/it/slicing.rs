@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write;
 use std::rc::Rc;
 
-use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
+use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Random, Setup, Storage};
 use cfa::{EdgeId, IntTy, MachineModel, Program, Property, Slice};
 use expect_test::{Expect, expect};
 
@@ -296,7 +296,7 @@ struct Tape {
 }
 
 impl Inputs for Tape {
-    fn value(&mut self, asked: Asked, ty: IntTy) -> Option<i128> {
+    fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128> {
         let queue = self.kept.entry(asked.edge).or_default();
         match &mut self.random {
             Some(random) => {
@@ -308,7 +308,7 @@ impl Inputs for Tape {
         }
     }
 
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         None
     }
 }
@@ -316,7 +316,7 @@ impl Inputs for Tape {
 fn run(program: &Program, tape: &mut Tape) -> Option<End> {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);
-    let mut machine = Machine::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
+    let mut machine = Interpreter::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
     machine.run(tape, 2000)
 }
 

@@ -97,12 +97,12 @@ fn sequences_of_branches_do_not_grow_in_print() {
 #[test]
 fn what_is_left_are_abstraction_locations_and_where_blocks_meet() {
     let (mut seen, mut lost) = (0, 0);
-    for folder in ["../examples", "tests/programs"] {
+    for folder in ["../examples", "../cfa-interp/tests/programs"] {
         let folder = format!("{}/{folder}", env!("CARGO_MANIFEST_DIR"));
         for file in std::fs::read_dir(folder).expect("the folder is there") {
             let path = file.expect("a file").path();
             let text = std::fs::read_to_string(&path).unwrap_or_default();
-            if path.extension().is_none_or(|ending| ending != "c") || cfa::needs_preprocessor(&text) {
+            if path.extension().is_none_or(|ending| ending != "c") || cfa_c::needs_preprocessor(&text) {
                 continue;
             }
             let (program, summarized) = summarized(&text);

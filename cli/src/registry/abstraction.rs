@@ -103,7 +103,7 @@ impl LoopAbstraction {
         let (strategies, order) = configured(config)?;
         let property = property_of(&program, &targets);
         let options = cfa::Options { loop_sites: true, ..program.options.clone() };
-        let source = cfa::load(&program.sources[..program.user_sources], &options)
+        let source = cfa_c::load(&program.sources[..program.user_sources], &options)
             .map_err(|error| format!("internal error: the program cannot be read again: {error}"))?;
         let loops = Loops::new(&source, &source.targets(&property), purpose);
         let allowed = (0..source.loop_sites.sites.len())

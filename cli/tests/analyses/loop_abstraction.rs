@@ -233,7 +233,7 @@ fn emitted_programs_agree_on_tasks() {
         let machine = if value("data_model") == "LP64" { cfa::MachineModel::Lp64 } else { cfa::MachineModel::Ilp32 };
         let options = Options { machine, loop_sites: true, ..Options::default() };
         let source = Source { name: task.into(), text };
-        agree(&cfa::load(&[source], &options).unwrap(), &Invariants::new());
+        agree(&cfa_c::load(&[source], &options).unwrap(), &Invariants::new());
     }
 }
 
@@ -246,7 +246,7 @@ fn agree(program: &Program, known: &Invariants) {
         let of = |site: usize| if loops.summary(site, strategy).is_ok() { strategy } else { Strategy::Base };
         let emitted = emit(program, &loops, of);
         let source = Source { name: "emitted.c".into(), text: emitted.clone() };
-        let of_emitted = bounded(cfa::load(&[source], &program.options).unwrap());
+        let of_emitted = bounded(cfa_c::load(&[source], &program.options).unwrap());
         let of_automaton = bounded(Arc::unwrap_or_clone(Augmented::fixed(program, &loops, of).program));
         assert_eq!(of_emitted, of_automaton, "{strategy}\n{emitted}");
         assert!(of_emitted != "TRUE" || original != "FALSE", "{strategy} proves too much\n{emitted}");

@@ -47,7 +47,7 @@ void reach_error(void) { abort(); }
 /// Reads a program.
 fn load_with(text: &str, options: &Options) -> Program {
     let source = Source { name: "example.c".into(), text: text.into() };
-    cfa::load(&[source], options).unwrap_or_else(|error| panic!("{error}\n{text}"))
+    cfa_c::load(&[source], options).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
 /// A program with what is looked for in it.

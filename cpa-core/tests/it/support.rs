@@ -122,7 +122,7 @@ impl Builder {
         // Replaces the tables of a loaded program; all spans point to its first character.
         let source =
             Source { name: "toy.c".to_owned(), text: "int main(void) { return 0; }".to_owned() };
-        let mut program = cfa::load(&[source], &Options::default()).unwrap();
+        let mut program = cfa_c::load(&[source], &Options::default()).unwrap();
         (program.nodes, program.edges, program.funcs) = (self.nodes, self.edges, self.funcs);
         (program.entry, program.main) = (n(0), FuncId::new(0));
         Toys { program: Arc::new(program), ops: Rc::new(self.ops) }

@@ -9,7 +9,7 @@ use std::fmt::Write;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
+use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Random, Setup, Storage};
 use cfa::{IntTy, Options, Program, Property, Source};
 use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
@@ -24,7 +24,7 @@ fn load(text: &str) -> Arc<Program> {
         double __VERIFIER_nondet_double(void); double sin(double); void assume(int c) { if (!c) abort(); }
         void check(int c) { if (!c) reach_error(); } ";
     let source = Source { name: "t.c".into(), text: format!("{head}{text}") };
-    Arc::new(cfa::load(&[source], &Options::default()).unwrap())
+    Arc::new(cfa_c::load(&[source], &Options::default()).unwrap())
 }
 
 fn prover(program: &Arc<Program>, strategies: &[Strategy]) -> IntervalProver {
@@ -236,7 +236,7 @@ fn a_cancelled_run_resumes() {
 struct Choices(Random);
 
 impl Inputs for Choices {
-    fn value(&mut self, _asked: Asked, ty: IntTy) -> Option<i128> {
+    fn value(&mut self, _asked: InputRequest, ty: IntTy) -> Option<i128> {
         let simple = [
             0.0,
             -0.0,
@@ -258,7 +258,7 @@ impl Inputs for Choices {
             _ => small,
         }))
     }
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         Some(0)
     }
 }
@@ -348,7 +348,7 @@ fn reaches(program: &Program, inputs: &mut Choices) -> bool {
     let setup = Setup::new(&targets, Storage::Inputs);
     let code = Rc::new(Code::new(program, &setup).unwrap());
     (0..60).any(|_| {
-        let mut machine = Machine::new(Rc::clone(&code), 1 << 20);
+        let mut machine = Interpreter::new(Rc::clone(&code), 1 << 20);
         matches!(machine.run(inputs, 3000), Some(End::Target(_)))
     })
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Proofs that need affine relations across iterations.
 
-use cfa::machine::Random;
+use cfa_interp::Random;
 use cpa_core::{Cx, Engine};
 use cpa_interval::Strategy::Zonotopes;
 

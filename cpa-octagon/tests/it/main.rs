@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
+use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Random, Setup, Storage};
 use cfa::{ExprKind, IntTy, Options, Program, Property, Source, VarId};
 use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
@@ -22,13 +22,13 @@ fn program(text: &str) -> Arc<Program> {
         extern unsigned char __VERIFIER_nondet_uchar(void); extern unsigned __VERIFIER_nondet_uint(void);\n\
         extern float __VERIFIER_nondet_float(void); extern double __VERIFIER_nondet_double(void);\n";
     let source = Source { name: "test.c".to_owned(), text: format!("{head}{text}") };
-    Arc::new(cfa::load(&[source], &Options::default()).unwrap())
+    Arc::new(cfa_c::load(&[source], &Options::default()).unwrap())
 }
 
 struct Choices(Random);
 
 impl Inputs for Choices {
-    fn value(&mut self, _asked: Asked, ty: IntTy) -> Option<i128> {
+    fn value(&mut self, _asked: InputRequest, ty: IntTy) -> Option<i128> {
         let random = self.0.next();
         // Numbers as bits; they are good for unsigned integers too.
         let float = match random >> 40 & 15 {
@@ -54,7 +54,7 @@ impl Inputs for Choices {
             _ => i128::from(random >> 8 & 15) - 5,
         })
     }
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         Some(self.0.next() as u8)
     }
 }
@@ -94,7 +94,7 @@ fn concrete_runs_are_contained() {
         let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
         let code = Rc::new(Code::new(&program, &setup).unwrap());
         for round in 0..100 {
-            let mut machine = Machine::new(Rc::clone(&code), 1 << 20);
+            let mut machine = Interpreter::new(Rc::clone(&code), 1 << 20);
             let end = machine.run(&mut choices, 1000).expect("the loops are short");
             assert!(matches!(end, End::Returned | End::Halted(_)), "{end:?}");
             let mask = choices.0.next();

@@ -23,7 +23,7 @@ use cpa_octagon::{MergeKind, OctagonCpa, OctagonOptions, Thresholds, Transfer};
 fn figure(bound: Option<i128>) -> (Arc<Program>, VarId) {
     let text = "int flag, ticks, call; int main(void) { return flag + ticks + call; }";
     let source = Source { name: "figure.c".to_owned(), text: text.to_owned() };
-    let mut program = cfa::load(&[source], &Options::default()).unwrap();
+    let mut program = cfa_c::load(&[source], &Options::default()).unwrap();
     let var =
         |name: &str| VarId::new(program.vars.iter().position(|var| &*var.name == name).unwrap());
     let (flag, ticks, call) = (var("flag"), var("ticks"), var("call"));

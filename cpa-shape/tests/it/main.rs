@@ -29,7 +29,7 @@ const HEAD: &str = "extern void reach_error(void); extern int __VERIFIER_nondet_
 fn program(text: &str) -> Arc<Program> {
     let source = Source { name: "test.c".to_owned(), text: format!("{HEAD}{text}") };
     Arc::new(
-        cfa::load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}")),
+        cfa_c::load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}")),
     )
 }
 

@@ -4,7 +4,7 @@
 use std::fmt::Write;
 use std::rc::Rc;
 
-use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
+use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Random, Setup, Storage};
 use cfa::{IntTy, Property};
 use cpa_shape::ShapeOptions;
 
@@ -13,10 +13,10 @@ use super::{Explored, explore_with, program};
 struct Choices(Random);
 
 impl Inputs for Choices {
-    fn value(&mut self, _asked: Asked, _ty: IntTy) -> Option<i128> {
+    fn value(&mut self, _asked: InputRequest, _ty: IntTy) -> Option<i128> {
         Some(self.0.below(4) as i128 - 1)
     }
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         Some(0)
     }
 }
@@ -234,7 +234,7 @@ fn reaches(program: &cfa::Program, inputs: &mut Choices) -> bool {
     let setup = Setup::new(&targets, Storage::Inputs);
     let code = Rc::new(Code::new(program, &setup).unwrap());
     (0..60).any(|_| {
-        let mut machine = Machine::new(Rc::clone(&code), 1 << 20);
+        let mut machine = Interpreter::new(Rc::clone(&code), 1 << 20);
         matches!(machine.run(inputs, 3000), Some(End::Target(_)))
     })
 }

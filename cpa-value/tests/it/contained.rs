@@ -6,7 +6,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::IntTy;
-use cfa::machine::{Asked, Code, End, Inputs, Machine as Concrete, Move, Random, Setup, Storage};
+use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter as Concrete, Random, Setup, Storage};
+use cfa::Step;
 use cpa_core::Step;
 use cpa_value::{SlotSet, Tracked, ValueState, ValueTransfer};
 
@@ -54,7 +55,7 @@ const PROGRAMS: &[&str] = &[
 struct Choices(Random);
 
 impl Inputs for Choices {
-    fn value(&mut self, _asked: Asked, _ty: IntTy) -> Option<i128> {
+    fn value(&mut self, _asked: InputRequest, _ty: IntTy) -> Option<i128> {
         let random = self.0.next();
         Some(if random & 1 == 0 {
             i128::from(random >> 8 & 15) - 5
@@ -62,13 +63,13 @@ impl Inputs for Choices {
             i128::from(random >> 8)
         })
     }
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         Some(self.0.next() as u8)
     }
 }
 
 /// Follows a run and compares what is known at its end; answers how many variables were known.
-fn follow(transfer: &ValueTransfer, moves: &[Move], run: &Concrete, tracked: Tracked<'_>) -> usize {
+fn follow(transfer: &ValueTransfer, moves: &[Step], run: &Concrete, tracked: Tracked<'_>) -> usize {
     let program = transfer.program();
     let mut state = ValueState::default();
     for (index, &one) in moves.iter().enumerate() {
@@ -107,7 +108,7 @@ fn concrete_runs_are_contained() {
             let mut run = Concrete::new(Rc::clone(&code), 1 << 20);
             let end = run.run(&mut choices, 1000).expect("the loops are short");
             assert!(matches!(end, End::Returned | End::Halted(_)), "{end:?} in {text}");
-            let moves: Vec<Move> = run.steps().to_vec();
+            let moves: Vec<Step> = run.steps().to_vec();
             full += usize::from(follow(&transfer, &moves, &run, Tracked::All) > 0);
             let mask = choices.0.next() | 1;
             let some = (0..program.vars.len()).filter(|bit| mask >> (bit % 64) & 1 == 1);

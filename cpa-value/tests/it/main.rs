@@ -15,5 +15,5 @@ fn program(text: &str) -> Arc<Program> {
         extern unsigned __VERIFIER_nondet_uint(void); extern _Bool __VERIFIER_nondet_bool(void);\n";
     let source = Source { name: "test.c".to_owned(), text: format!("{head}{text}") };
     let options = Options { machine: MachineModel::Lp64, ..Options::default() };
-    Arc::new(cfa::load(&[source], &options).unwrap())
+    Arc::new(cfa_c::load(&[source], &options).unwrap())
 }

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Calls of bodyless assertion functions. Every failure passes a call site of [`FAILURE`].
+
+use cfa::assertions::{AssertionFunction, FAILURE};
+use cfa::ids::FuncId;
+
+use crate::ast::Range;
+use crate::types::Type;
+
+use super::{Lower, Val};
+
+impl Lower<'_> {
+    /// Lowers a call with evaluated arguments; `None` if `name` is not an assertion function.
+    pub(super) fn assertion(&mut self, name: &str, func: Option<FuncId>, values: &[Val], range: Range) -> Option<Val> {
+        let kind = AssertionFunction::called(name, values.len())?;
+        let signature = func.map(|func| self.signatures[func.index()].clone());
+        let after = self.fresh();
+        if name != FAILURE {
+            self.call_site(name, range);
+        }
+        if kind == AssertionFunction::Conditional {
+            let mut value = values[0].clone();
+            // The declared parameter may be narrower than the argument.
+            if let Some(ty) = signature.as_ref().and_then(|signature| signature.params.first()) {
+                value = self.convert(value, ty, range);
+            }
+            let (cond, failed) = (self.condition(value, range), self.fresh());
+            self.assume(cond, after, failed, range);
+            self.cur = failed;
+        }
+        self.call_site(FAILURE, range);
+        // The assertions of verifiers do not abort, which matters under a property that ignores them.
+        if kind == AssertionFunction::Conditional && name != "assert" {
+            self.flow_to(after, range);
+        }
+        self.cur = after;
+        let ret = signature.map_or(Type::INT, |signature| signature.ret);
+        Some(if ret.storage(self.machine).is_some() { self.constant(0, ret) } else { Val::Void })
+    }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Assumptions that are reported only if the code that relies on them is reachable in the CFA.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use cfa::ids::NodeId;
+use cfa::ir::{Op, Span};
+
+use crate::ast::Range;
+
+use super::Lower;
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Assumption {
+    Volatile,
+    EnumeratorIsInt,
+    UndefinedWeak(String),
+    ExternalDefinition(String),
+    /// One of [`crate::library::names::assumption`].
+    Library(&'static str),
+    NoModel(String),
+    GlibcResult(String),
+}
+
+impl fmt::Display for Assumption {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Volatile => f.write_str("volatile objects are changed only by the program"),
+            Self::EnumeratorIsInt => f.write_str(
+                "an enumeration constant that fits into int has type int even if others of its enumeration do not, \
+                 as in gcc 12 and unlike C23 and gcc 14",
+            ),
+            Self::Library(text) => f.write_str(text),
+            Self::NoModel(name) => write!(
+                f,
+                "'{name}' of the C library, which is not modelled, returns, changes only variables of the library, \
+                 and calls nothing of the program"
+            ),
+            Self::GlibcResult(name) => {
+                write!(f, "'{name}' returns the values that it has with GCC and glibc; C allows others")
+            }
+            Self::UndefinedWeak(name) => {
+                write!(f, "no library defines the weak symbol '{name}', so its address is null")
+            }
+            Self::ExternalDefinition(name) => {
+                write!(f, "calls of '{name}' use its external definition, not the inline definition, which may differ")
+            }
+        }
+    }
+}
+
+/// A construct that relies on an assumption.
+pub(super) struct Reliance {
+    assumption: Assumption,
+    /// Where it is evaluated; none for file scope and static initialisers.
+    node: Option<NodeId>,
+    span: Span,
+}
+
+impl Lower<'_> {
+    /// Records that the construct being lowered relies on an assumption.
+    pub(super) fn rely_on(&mut self, assumption: Assumption, range: Range) {
+        let node = (!self.at_file_scope() && !self.before_start).then_some(self.unevaluated_at.unwrap_or(self.cur));
+        self.sites.assumption(self.span(range), &assumption);
+        self.reliances.push(Reliance { assumption, node, span: self.span(range) });
+    }
+
+    /// The assumptions of the code that is reachable from `start`, each with its first use.
+    pub(super) fn reachable_assumptions(&self, start: NodeId) -> BTreeMap<Assumption, Span> {
+        let mut found = BTreeMap::new();
+        if self.reliances.is_empty() {
+            return found;
+        }
+        let leaving = self.graph.leaving();
+        let entry = |func: cfa::FuncId| self.funcs[func.index()].body.map(|body| body.entry);
+        let mut reached = vec![false; self.graph.len()];
+        let mut worklist = vec![start];
+        while let Some(node) = worklist.pop() {
+            if std::mem::replace(&mut reached[node.index()], true) {
+                continue;
+            }
+            for edge in leaving.of(node.index()).iter().map(|edge| &self.graph.edges[*edge as usize]) {
+                worklist.push(edge.dst);
+                if let Op::Call { callee, .. } = edge.op {
+                    worklist.extend(entry(callee));
+                }
+            }
+        }
+        // A side-effect-free operand is lowered at a node that is never connected.
+        let is_reachable = |node: NodeId| match leaving.of(node.index()) {
+            [] => entry(self.graph.func(node)).is_some_and(|entry| reached[entry.index()]),
+            _ => reached[node.index()],
+        };
+        for reliance in self.reliances.iter().filter(|reliance| reliance.node.is_none_or(is_reachable)) {
+            found.entry(reliance.assumption.clone()).or_insert(reliance.span);
+        }
+        found
+    }
+}

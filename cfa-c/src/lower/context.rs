@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The function that is being lowered: its labels, loops, switches, and the objects that are alive.
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use cfa::ids::{ExprId, FuncId, NodeId, VarId};
+use rustc_hash::FxHashMap;
+
+use crate::ast::{LabelName, Range};
+use crate::types::Type;
+
+use super::object::Birth;
+
+pub(super) struct Label {
+    pub(super) node: NodeId,
+    /// The variables alive at the label, once it is defined.
+    pub(super) defined: Option<Alive>,
+}
+
+/// The local variables that are alive: position in [`Cx::declarations`], 0 for none.
+pub(super) type Alive = u32;
+
+#[derive(Default)]
+pub(super) struct Switch {
+    /// The constants, or the ends of ranges.
+    pub(super) cases: Vec<(ExprId, Option<ExprId>, NodeId, Range, Alive)>,
+    pub(super) default: Option<(NodeId, Alive)>,
+    pub(super) ty: Option<Type>,
+    pub(super) unsupported: bool,
+}
+
+/// The function that is being lowered.
+pub(super) struct Cx<'a> {
+    pub(super) func: FuncId,
+    /// Where its definition starts in the file.
+    pub(super) start: u32,
+    pub(super) name: Arc<str>,
+    pub(super) ret: Type,
+    pub(super) ret_var: Option<VarId>,
+    /// The hidden parameter for variable arguments, if they can be read.
+    pub(super) arguments: Option<VarId>,
+    pub(super) exit: NodeId,
+    pub(super) labels: FxHashMap<LabelName<'a>, Label>,
+    pub(super) breaks: Vec<NodeId>,
+    pub(super) continues: Vec<NodeId>,
+    pub(super) switches: Vec<Switch>,
+    pub(super) temporaries: u32,
+    /// A tree of declarations: the one before in the same or an outer block, the depth, and how the object is born.
+    pub(super) declarations: Vec<(Alive, u32, Rc<Birth>)>,
+    pub(super) alive: Alive,
+    /// Jumps to labels: from where, whereto, with which variables alive.
+    pub(super) gotos: Vec<(NodeId, LabelName<'a>, Alive, Range)>,
+    /// The labels whose addresses are taken, with the addresses.
+    pub(super) label_addresses: Vec<(LabelName<'a>, ExprId)>,
+    /// Jumps to values: from where, to what, with which variables alive.
+    pub(super) computed_gotos: Vec<(NodeId, ExprId, Alive, Range)>,
+}
+
+impl Cx<'_> {
+    pub(super) fn new(func: FuncId, name: Arc<str>, ret: Type, ret_var: Option<VarId>, exit: NodeId) -> Self {
+        Cx {
+            func,
+            start: 0,
+            name,
+            ret,
+            ret_var,
+            arguments: None,
+            exit,
+            labels: FxHashMap::default(),
+            breaks: Vec::new(),
+            continues: Vec::new(),
+            switches: Vec::new(),
+            temporaries: 0,
+            declarations: vec![(0, 0, Birth::Nothing.into())],
+            alive: 0,
+            gotos: Vec::new(),
+            label_addresses: Vec::new(),
+            computed_gotos: Vec::new(),
+        }
+    }
+
+    /// One more object is alive.
+    pub(super) fn declared(&mut self, birth: Birth) -> Alive {
+        let depth = self.declarations[self.alive as usize].1 + 1;
+        self.declarations.push((self.alive, depth, birth.into()));
+        u32::try_from(self.declarations.len() - 1).expect("fewer declarations than bytes")
+    }
+
+    /// The objects that come to life by a jump without their declaration being reached.
+    pub(super) fn bypassed(&self, mut from: Alive, mut to: Alive) -> Vec<Rc<Birth>> {
+        let mut found = Vec::new();
+        while from != to {
+            let ((from_up, from_depth, _), (to_up, to_depth, birth)) =
+                (&self.declarations[from as usize], &self.declarations[to as usize]);
+            if from_depth > to_depth {
+                from = *from_up;
+            } else {
+                found.push(birth.clone());
+                to = *to_up;
+            }
+        }
+        found
+    }
+}
+
+/// Decisions that depend on analyses of the finished graph, and so require another pass.
+#[derive(Clone, Default)]
+pub(super) struct Feedback {
+    /// The types of the enumerations that are used before their definitions and are not `unsigned`.
+    pub(super) forward_enums: FxHashMap<*const u8, Type>,
+    /// The operands, by file and expression, that are read into temporaries where they are evaluated,
+    /// because the order of evaluation matters.
+    pub(super) early: rustc_hash::FxHashSet<(usize, u32)>,
+    /// Whether all objects with external linkage lie in memory, because the program dereferences a
+    /// pointer from the environment, which may point to any of them.
+    pub(super) externals_in_memory: bool,
+}
+
+impl Feedback {
+    /// Takes over the requests of a pass; returns whether another pass is needed.
+    pub(super) fn adopt(&mut self, wanted: Feedback) -> bool {
+        if self.forward_enums.is_empty() && !wanted.forward_enums.is_empty() {
+            self.forward_enums = wanted.forward_enums;
+            return true;
+        }
+        if wanted.externals_in_memory && !self.externals_in_memory {
+            self.externals_in_memory = true;
+        } else if self.early.is_empty() && !wanted.early.is_empty() {
+            self.early = wanted.early;
+        } else {
+            return false;
+        }
+        true
+    }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+//! `errno` and the global variables of the C library.
+//!
+//! They are modelled only in programs that mention them. `errno` is a variable unless its address
+//! escapes, so that a counterexample may pass a call that clobbers it as long as it is not read.
+
+use cfa::ids::FuncId;
+use cfa::ir::{HavocOrigin, Op};
+
+use crate::ast::{Ast, Expr, ExprRef, Range, Unary};
+use crate::layout::leaves;
+use crate::library::names::{GLOBALS, Initial};
+use crate::types::Type;
+
+use super::place::{Lvalue, PARTS, Place, Slot};
+use super::{Binding, Init, Lower, Rank, Val, VarScope};
+
+/// The function to which glibc's macro `errno` expands.
+pub(super) const ERRNO_LOCATION: &str = "__errno_location";
+
+/// The size of glibc's `FILE` in bytes; an upper bound for both data models.
+pub(super) const STREAM_SIZE: u64 = 216;
+
+/// Whether an expression is `*__errno_location()`.
+fn is_errno(ast: &Ast<'_>, expr: &Expr<'_>) -> bool {
+    let Expr::Unary(Unary::Deref, call) = expr else { return false };
+    let Expr::Call(callee, args) = ast.expr(*call) else { return false };
+    args.is_empty() && matches!(ast.expr(*callee), Expr::Ident(ERRNO_LOCATION))
+}
+
+fn errno_escapes(ast: &Ast<'_>) -> bool {
+    let exprs = || ast.exprs.iter().map(|(expr, _)| expr);
+    let mentions = exprs().filter(|expr| matches!(expr, Expr::Ident(ERRNO_LOCATION))).count();
+    mentions > exprs().filter(|expr| is_errno(ast, expr)).count()
+        || exprs().any(|expr| matches!(expr, Expr::Unary(Unary::AddrOf, inner) if is_errno(ast, ast.expr(*inner))))
+}
+
+fn lvalue_of(binding: &Binding) -> Option<Lvalue> {
+    match binding {
+        Binding::Var(var, ty) => Some(Lvalue::new(Place::Vars([Slot { offset: 0, var: *var }].into(), 0), ty.clone())),
+        Binding::Place(place, ty) => Some(Lvalue::new(place.clone(), ty.clone())),
+        _ => None,
+    }
+}
+
+impl Lower<'_> {
+    /// Defines `errno` if the program uses it.
+    pub(super) fn define_errno(&mut self) {
+        let Some(func) = self.library_function("__errno_any") else { return };
+        let escapes = self.asts.iter().any(errno_escapes);
+        let binding = self.static_binding("(errno)", "errno", Type::INT, escapes, Some(0));
+        let Some(errno) = lvalue_of(&binding) else { return };
+        let ops = self.captured(|lower| lower.static_zero(&errno.place, &errno.ty, (0, 0)));
+        self.inits.push(Init { ops, rank: Rank::Explicit, span: self.funcs[func.index()].span });
+        self.libc.errno = Some(errno.place);
+    }
+
+    /// `errno`, if the expression denotes it.
+    pub(super) fn as_errno(&self, at: ExprRef) -> Option<Lvalue> {
+        let place = self.libc.errno.as_ref().filter(|_| is_errno(self.ast(), self.ast().expr(at)))?;
+        Some(Lvalue::new(place.clone(), Type::INT))
+    }
+
+    /// Gives `errno` an unmodelled value.
+    pub(super) fn clobber_errno(&mut self, range: Range) {
+        self.call_if_linked("__errno_any", Vec::new(), range);
+    }
+
+    pub(super) fn set_errno(&mut self, value: Val, range: Range) {
+        self.call_if_linked("__errno_set", vec![value], range);
+    }
+
+    /// Whether a function does nothing but give `errno` an unmodelled value.
+    pub(super) fn clobbers_errno(&self, callee: FuncId) -> bool {
+        &*self.funcs[callee.index()].name == "__errno_any" && self.library_function("__errno_any") == Some(callee)
+    }
+
+    /// A global variable that the program uses without defining it, and the index of its initialiser.
+    fn imported_global(&mut self, name: &str) -> Option<(Lvalue, usize)> {
+        let lvalue = lvalue_of(self.externals.get(name).filter(|_| self.survey.is_valued(name))?)?;
+        let key = self.init_key(&lvalue.place)?;
+        let at = *self.init_of.get(&key)?;
+        (self.inits[at].rank == Rank::Declared).then_some((lvalue, at))
+    }
+
+    /// Writes a value, or else an unmodelled one, to a global variable of the library or to `errno`.
+    pub(super) fn write_global(&mut self, name: &str, value: Option<Val>, range: Range) {
+        let lvalue = match name {
+            "errno" => self.libc.errno.clone().map(|place| Lvalue::new(place, Type::INT)),
+            _ => self.imported_global(name).map(|(lvalue, _)| lvalue),
+        };
+        let Some(lvalue) = lvalue else { return };
+        if let Some(value) = value.filter(|_| lvalue.ty.storage(self.machine).is_some()) {
+            let value = self.convert_int(value, &lvalue.ty, range);
+            self.put(&lvalue.place, value, range);
+            return;
+        }
+        let origin = HavocOrigin::Unmodelled { what: format!("value that the C library gives '{name}'").into() };
+        if let Place::Vars(slots, _) = &lvalue.place {
+            slots.iter().for_each(|slot| self.emit(Op::Havoc { var: slot.var, origin: origin.clone() }, range));
+            return;
+        }
+        let Some(parts) = leaves(&lvalue.ty, &self.records, self.machine, PARTS) else {
+            return self.unsupported(format!("'{name}' of the C library with this type"), range);
+        };
+        for part in parts {
+            let var = self.temporary(part.ty);
+            self.emit(Op::Havoc { var, origin: origin.clone() }, range);
+            let (place, value) = (self.behind(&lvalue.place, part.offset), self.exprs.var(var, part.ty));
+            self.put(&place, value, range);
+        }
+    }
+
+    /// Replaces the arbitrary initial values of the library's variables by the real ones.
+    pub(super) fn initialise_library_globals(&mut self) {
+        for (name, initial) in GLOBALS {
+            let Some((lvalue, at)) = self.imported_global(name) else { continue };
+            let value = match initial {
+                Initial::Value(value) => Some(self.constant(value, Type::INT)),
+                Initial::Stream => self
+                    .object(format!("(*{name})").into(), (STREAM_SIZE, 8), VarScope::Global, false)
+                    .map(|addr| Val::Int(addr, Type::Pointer(Type::Void.into()))),
+                Initial::Unmodelled => None,
+            };
+            self.inits[at].ops = self.captured(|lower| match initial {
+                Initial::Value(0) => lower.static_zero(&lvalue.place, &lvalue.ty, (0, 0)),
+                _ => lower.write_global(name, value, (0, 0)),
+            });
+        }
+    }
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+//! `malloc`, `free` and their relatives, C11 7.22.3.
+//!
+//! In programs that call `realloc` each object on the heap has its size in front of it, as real allocators keep it: that is how
+//! many bytes `realloc` copies.
+
+use cfa::ids::{ExprId, RegionId};
+use cfa::ir::{AllocKind, BinOp, CmpOp, Op};
+use cfa::{Choice, plain_name};
+use cfa::Allocation;
+
+use crate::ast::{Ast, Expr, ExprRef, Range};
+use crate::layout::size_align;
+use crate::types::Type;
+
+use super::call::Call;
+use super::place::Place;
+use super::{Lower, Val};
+
+/// How many bytes there are in front of an object with its size, which is at the beginning of them: so many that the object is
+/// aligned for everything.
+const HEADER: i128 = 16;
+
+const ENOMEM: i128 = 12;
+
+/// The modelled functions and the number of their arguments.
+pub(super) const FUNCTIONS: [(&str, usize); 7] =
+    [("malloc", 1), ("calloc", 2), ("realloc", 2), ("aligned_alloc", 2), ("memalign", 2), ("alloca", 1), ("free", 1)];
+
+/// Whether a program may call `realloc`.
+pub(super) fn reallocates(asts: &[Ast<'_>]) -> bool {
+    let mut exprs = asts.iter().flat_map(|ast| &ast.exprs);
+    exprs.any(|(expr, _)| matches!(expr, Expr::Ident("realloc" | "__builtin_realloc")))
+}
+
+impl<'a> Lower<'a> {
+    /// Lowers a call of one of [`FUNCTIONS`]; `None` for other functions.
+    pub(super) fn allocation(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        let Call { func, args, range, .. } = *call;
+        let name = plain_name(call.name);
+        if !FUNCTIONS.contains(&(name, args.len())) {
+            return None;
+        }
+        let size_type = Type::Int(self.machine.size_type());
+        let pointer = Type::Pointer(Type::Void.into());
+        let first = if matches!(name, "realloc" | "free") { &pointer } else { &size_type };
+        let params = [first.clone(), size_type];
+        let values = self.values(call, &params);
+        self.call_site(call.name, range);
+        let exprs: Vec<ExprId> =
+            values.into_iter().zip(&params).map(|(value, ty)| self.convert_int(value, ty, range)).collect();
+        let (first, size) = (exprs[0], exprs[exprs.len() - 1]);
+        let addr = match name {
+            "free" => {
+                self.release(first, range);
+                return Some(Val::Void);
+            }
+            "alloca" => self.fresh_object(size, AllocKind::Stack, false, range),
+            "calloc" => self.fallible(Some(first), size, range, |lower| {
+                let size = lower.exprs.binary(BinOp::Mul, first, size);
+                let size = lower.bounded(size, range);
+                lower.fresh_object(size, AllocKind::Heap, true, range)
+            }),
+            "realloc" => {
+                let of = self.element_type(args[0]);
+                // glibc frees an object that is resized to 0 bytes.
+                let is_empty = self.exprs.not(size);
+                let frees = self.exprs.and(is_empty, first);
+                let resize = |lower: &mut Self| lower.reallocation(first, size, &of, range);
+                let free = |lower: &mut Self| lower.release(first, range);
+                self.null_if(frees, range, free, |lower| lower.fallible(None, size, range, resize))
+            }
+            _ => self.fallible(None, size, range, |lower| lower.fresh_object(size, AllocKind::Heap, false, range)),
+        };
+        let ty = func.map(|func| self.signatures[func.index()].ret.clone());
+        Some(Val::Int(addr, ty.filter(|ty| matches!(ty, Type::Pointer(_))).unwrap_or(pointer)))
+    }
+
+    /// The result of `allocate`, or null if a request for `count` times `size` bytes fails.
+    fn fallible(
+        &mut self,
+        count: Option<ExprId>,
+        size: ExprId,
+        range: Range,
+        allocate: impl FnOnce(&mut Self) -> ExprId,
+    ) -> ExprId {
+        // Even a successful allocation may have made a system call that failed.
+        self.clobber_errno(range);
+        let fails = match self.libc.allocation {
+            Allocation::NeverFails => return allocate(self),
+            Allocation::FailsIfTooLarge => self.is_too_large(count, size),
+            Allocation::MayFail => {
+                let exhausted = self.choose(Choice::AllocationFailure, range);
+                let (exhausted, too_large) = (self.condition(exhausted, range), self.is_too_large(count, size));
+                self.exprs.or(exhausted, too_large)
+            }
+        };
+        let code = self.constant(ENOMEM, Type::INT);
+        self.null_if(fails, range, |lower| lower.set_errno(code, range), allocate)
+    }
+
+    /// Whether the mathematical product of `count` and `size` exceeds `PTRDIFF_MAX`.
+    fn is_too_large(&mut self, count: Option<ExprId>, size: ExprId) -> ExprId {
+        let ty = self.machine.size_type();
+        let [one, most] = [1, ty.max() >> 1].map(|value| self.exprs.constant(ty, value));
+        let count = count.unwrap_or(one);
+        // A division by a constant is folded.
+        let (factor, divisor) = if self.exprs.as_const(count).is_some() { (size, count) } else { (count, size) };
+        let non_zero = self.exprs.truth(divisor);
+        let divisor = self.exprs.ite(non_zero, divisor, one);
+        let limit = self.exprs.binary(BinOp::Div, most, divisor);
+        let exceeds = self.exprs.cmp(CmpOp::Lt, limit, factor);
+        self.exprs.and(non_zero, exceeds)
+    }
+
+    /// Lowers `cond ? (effect, NULL) : otherwise`.
+    fn null_if(
+        &mut self,
+        cond: ExprId,
+        range: Range,
+        effect: impl FnOnce(&mut Self),
+        otherwise: impl FnOnce(&mut Self) -> ExprId,
+    ) -> ExprId {
+        if self.exprs.as_const(cond) == Some(0) {
+            return otherwise(self);
+        }
+        let (yes, no) = (self.fresh(), self.fresh());
+        self.assume(cond, yes, no, range);
+        self.cur = yes;
+        effect(self);
+        let null = (std::mem::replace(&mut self.cur, no), self.exprs.constant(self.machine.size_type(), 0));
+        let addr = otherwise(self);
+        self.join(null, (self.cur, addr), &Type::Pointer(Type::Void.into()), range)
+    }
+
+    /// A pointer to a new object.
+    fn fresh_object(&mut self, size: ExprId, kind: AllocKind, zeroed: bool, range: Range) -> ExprId {
+        let ty = self.machine.size_type();
+        let var = self.temporary(ty);
+        let whole = self.exprs.var(var, ty);
+        let addr = if self.sizes_kept && kind == AllocKind::Heap {
+            // There is no room for an object that is so large that this does not hold.
+            let most = self.exprs.constant(ty, ty.max() - HEADER);
+            let fits = self.exprs.cmp(CmpOp::Le, size, most);
+            self.only_if(fits, range);
+            let with_header = self.displaced(size, HEADER);
+            self.alloc(var, with_header, kind, range);
+            self.put(&Place::Memory(whole), size, range);
+            self.displaced(whole, HEADER)
+        } else {
+            self.alloc(var, size, kind, range);
+            whole
+        };
+        if zeroed {
+            self.emit(Op::Zero { addr, size, region: RegionId::new(0) }, range);
+        }
+        addr
+    }
+
+    /// Ends the life of an object, if there is one.
+    fn release(&mut self, addr: ExprId, range: Range) {
+        if !self.sizes_kept {
+            self.emit(Op::Free { addr }, range);
+            return;
+        }
+        let (free, after) = (self.fresh(), self.fresh());
+        self.assume(addr, free, after, range);
+        self.cur = free;
+        let addr = self.displaced(addr, -HEADER);
+        self.emit(Op::Free { addr }, range);
+        self.flow_to(after, range);
+    }
+
+    /// What a pointer that is passed as one to anything points to.
+    fn element_type(&mut self, arg: ExprRef) -> Type {
+        let mut inner = arg;
+        while let Expr::Cast(_, casted) = self.ast().expr(inner) {
+            inner = *casted;
+        }
+        match self.type_of(inner).decayed() {
+            Type::Pointer(of) => (*of).clone(),
+            _ => Type::Void,
+        }
+    }
+
+    /// A new object with the bytes of the old one, as many as both have, which are elements of a type.
+    fn reallocation(&mut self, old: ExprId, size: ExprId, of: &Type, range: Range) -> ExprId {
+        let ty = self.machine.size_type();
+        let new = self.fresh_object(size, AllocKind::Heap, false, range);
+        let (copy, after) = (self.fresh(), self.fresh());
+        self.assume(old, copy, after, range);
+        self.cur = copy;
+        let header = self.displaced(old, -HEADER);
+        let before = self.load(&Place::Memory(header), ty, None, range);
+        let fewer = self.exprs.cmp(CmpOp::Lt, before, size);
+        let kept = self.exprs.ite(fewer, before, size);
+        let kept = self.saved(kept, range);
+        self.copy_elements(new, old, kept, of, range);
+        self.emit(Op::Free { addr: header }, range);
+        self.flow_to(after, range);
+        new
+    }
+
+    /// Copies elements of a type, whose number of bytes is given.
+    fn copy_elements(&mut self, to: ExprId, from: ExprId, bytes: ExprId, of: &Type, range: Range) {
+        let step = size_align(of, &self.records, self.machine).map_or(1, |(size, _)| size);
+        if step <= 1 {
+            self.copy_loop(to, from, bytes, 1, range);
+            return;
+        }
+        let divisor = self.exprs.constant(self.machine.size_type(), i128::from(step));
+        let rest = self.exprs.binary(BinOp::Rem, bytes, divisor);
+        let (part, whole) = (self.fresh(), self.fresh());
+        self.assume(rest, part, whole, range);
+        self.cur = part;
+        self.unsupported("'realloc' of an object whose size is no multiple of that of its elements", range);
+        self.cur = whole;
+        self.in_steps(bytes, step, range, |lower, at| {
+            let [to, from] = [to, from].map(|base| Place::Memory(lower.exprs.binary(BinOp::Add, base, at)));
+            lower.copy(&to, &from, of, range);
+        });
+    }
+}

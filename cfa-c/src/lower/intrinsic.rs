@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The intrinsic functions that models in C can call.
+//!
+//! | Intrinsic | Meaning |
+//! |---|---|
+//! | `__unmodelled_T()` | any value of type `T`; no counterexample may depend on it |
+//! | `__choose_*()` | a [`Choice`] of the environment |
+//! | `__set_errno(v)`, `__clobber_errno()` | writes `errno`, if the program uses it |
+//! | `__set_global("x", v)`, `__clobber_global("x")` | the same for a variable of the library |
+//! | `__new_stream()` | a pointer to a new `FILE` |
+//! | `__unsupported("what")` | an unsupported edge |
+
+use cfa::ir::{AllocKind, HavocOrigin, Op};
+use cfa::Choice;
+
+use crate::ast::Range;
+use crate::library;
+use crate::types::Type;
+
+use super::call::{Call, nondet_type};
+use super::format::literal_format;
+use super::globals::STREAM_SIZE;
+use super::{Lower, Val};
+
+impl<'a> Lower<'a> {
+    /// Lowers a call of an intrinsic; `None` for other functions and outside the library.
+    pub(super) fn intrinsic(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        let Call { name, args, range, .. } = *call;
+        if self.file < self.library {
+            return None;
+        }
+        if let Some(choice) = Choice::of(name) {
+            return Some(self.choose(choice, range));
+        }
+        if let Some(suffix) = name.strip_prefix("__unmodelled_") {
+            let caller = self.cx.name.clone();
+            return Some(match library::called_name(&caller) {
+                "qsort" | "bsearch" => self.choice_of_sorting(range),
+                function => self.unmodelled(function, &nondet_type(suffix, self.machine)?, range),
+            });
+        }
+        let text = args.first().and_then(|arg| String::from_utf8(literal_format(self.ast(), *arg)?).ok());
+        match name {
+            "__clobber_errno" => self.clobber_errno(range),
+            "__set_errno" => {
+                let value = self.value(args[0]);
+                self.set_errno(value, range);
+            }
+            "__set_global" | "__clobber_global" => {
+                let value = args.get(1).map(|value| self.value(*value));
+                self.write_global(&text?, value, range);
+            }
+            "__unsupported" => self.unsupported(text?, range),
+            "__new_stream" => {
+                let pointer = Type::Pointer(Type::Void.into());
+                let var = self.typed_temporary(&pointer);
+                let size = self.exprs.constant(self.machine.size_type(), STREAM_SIZE.into());
+                self.alloc(var, size, AllocKind::Heap, range);
+                return Some(self.read(var, &pointer));
+            }
+            _ => return None,
+        }
+        Some(Val::Void)
+    }
+
+    /// Lets the environment make a choice.
+    pub(super) fn choose(&mut self, choice: Choice, range: Range) -> Val {
+        let ty = match choice {
+            Choice::AllocationFailure | Choice::OpenFailure | Choice::OutputFailure => Type::Bool,
+            Choice::PartialOutput => Type::Int(self.machine.size_type()),
+            Choice::TimeZone | Choice::Implementation => Type::INT,
+        };
+        self.havoc(HavocOrigin::Nondet { function: choice.function().into() }, &ty, range)
+    }
+
+    /// The result of a function that is over-approximated by any value of a scalar type.
+    pub(super) fn unmodelled(&mut self, name: &str, ty: &Type, range: Range) -> Val {
+        self.havoc(HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() }, ty, range)
+    }
+
+    /// Any value of a scalar type.
+    pub(super) fn havoc(&mut self, origin: HavocOrigin, ty: &Type, range: Range) -> Val {
+        let var = self.typed_temporary(ty);
+        self.emit(Op::Havoc { var, origin }, range);
+        if *ty == Type::Bool { self.truth_of(var, Type::Bool) } else { self.read(var, ty) }
+    }
+}

@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Declarations with linkage. All declarations of a symbol share its storage or function, which
+//! each translation unit sees with the type that it declares (C17 6.2.7).
+
+use cfa::ids::FuncId;
+use cfa::ir::{Function, Linkage, Op, Scope as VarScope};
+use rustc_hash::FxHashMap;
+
+use crate::ast::{ExprRef, Item, Range, Storage};
+use crate::layout::{Member, size_align};
+use crate::symbols::SymbolKey;
+use crate::types::{FunctionType, Type};
+
+use super::place::{Place, Slot};
+use super::{Binding, Init, Lower, Rank, Signature};
+
+/// Size and alignment in bytes of external objects: the maximum over their definitions.
+pub(super) type Extents<'a> = FxHashMap<&'a str, (u64, u64)>;
+
+impl<'a> Lower<'a> {
+    fn symbol_key(&self, name: &'a str, storage: Storage) -> SymbolKey<'a> {
+        // Library models do not take part in symbol resolution.
+        let internal = SymbolKey { name, unit: Some(self.file) };
+        if self.file >= self.library && (storage == Storage::Static || self.internals.contains_key(&internal)) {
+            return internal;
+        }
+        self.symbols.key(self.file, name)
+    }
+
+    fn symbol_binding(&self, key: SymbolKey<'a>) -> Option<&Binding> {
+        if key.unit.is_some() { self.internals.get(&key) } else { self.externals.get(key.name) }
+    }
+
+    fn bind_symbol(&mut self, key: SymbolKey<'a>, binding: Binding) {
+        let is_function = matches!(binding, Binding::Func(_));
+        if key.unit.is_some() {
+            self.internals.insert(key, binding);
+        // An unused declaration of the wrong kind must not displace the definition.
+        } else if self
+            .symbols
+            .get(key)
+            .is_none_or(|symbol| symbol.definition.is_none() || symbol.is_function == is_function)
+        {
+            self.externals.insert(key.name, binding);
+        }
+    }
+
+    /// Declares a function in the current scope; later declarations complete earlier ones.
+    pub(super) fn declare_function(
+        &mut self,
+        name: &'a str,
+        ty: &FunctionType,
+        storage: Storage,
+        range: Range,
+    ) -> FuncId {
+        let key = self.symbol_key(name, storage);
+        let linkage = if key.unit.is_some() { Linkage::Internal } else { Linkage::External };
+        let known = match self.symbol_binding(key) {
+            Some(Binding::Func(func)) => Some(*func),
+            _ => None,
+        };
+        let identifier =
+            self.symbols.get(key).and_then(|symbol| symbol.definition).map_or(name, |found| found.identifier);
+        let func = known.unwrap_or_else(|| {
+            let span = self.span(range);
+            self.funcs.push(Function {
+                name: identifier.into(),
+                linkage,
+                params: Vec::new(),
+                ret: None,
+                body: None,
+                span,
+            });
+            self.signatures.push(Signature {
+                ret: ty.ret.clone(),
+                params: ty.params.clone(),
+                vars: Vec::new(),
+                ret_parts: None,
+                variadic: ty.variadic,
+                arguments: None,
+                unspecified: ty.unspecified,
+                empty_list: false,
+                declared: true,
+            });
+            FuncId::new(self.funcs.len() - 1)
+        });
+        let signature = &mut self.signatures[func.index()];
+        if self.funcs[func.index()].body.is_none() && (signature.unspecified || !signature.declared) {
+            signature.ret = ty.ret.clone();
+            signature.params = ty.params.clone();
+            signature.unspecified = ty.unspecified;
+            signature.variadic = ty.variadic;
+            signature.declared = true;
+        }
+        self.bind_symbol(key, Binding::Func(func));
+        self.view_result(func, ty.ret.clone());
+        self.result_types[self.file].push((func, ty.ret.clone()));
+        if matches!(self.lookup(name), Some(Binding::Func(_)) | None) {
+            self.scopes[0].names.insert(name, Binding::Func(func));
+        } else {
+            self.bind(name, Binding::Func(func), Some(range.1));
+        }
+        func
+    }
+
+    /// Gives functions the result types that the current unit declares, before its bodies are lowered.
+    pub(super) fn view_results(&mut self) {
+        for (func, ty) in std::mem::take(&mut self.result_types[self.file]) {
+            self.view_result(func, ty);
+        }
+    }
+
+    fn view_result(&mut self, func: FuncId, ty: Type) {
+        if self.interchangeable(&self.signatures[func.index()].ret, &ty) {
+            self.signatures[func.index()].ret = ty;
+        }
+    }
+
+    /// Whether two types have the same representation, as compatible types of different units do.
+    pub(super) fn interchangeable(&self, left: &Type, right: &Type) -> bool {
+        match (left, right) {
+            (Type::Pointer(_), Type::Pointer(_)) => true,
+            (Type::Array(left, n), Type::Array(right, m)) => n == m && self.interchangeable(left, right),
+            (Type::Record(left), Type::Record(right)) if left != right => {
+                let (left, right) = (&self.records[*left], &self.records[*right]);
+                let (Some(ours), Some(theirs)) = (&left.members, &right.members) else { return false };
+                let same =
+                    |a: &Member, b: &Member| (a.bit, a.width) == (b.bit, b.width) && self.interchangeable(&a.ty, &b.ty);
+                left.layout.is_some()
+                    && (left.union, left.layout, ours.len()) == (right.union, right.layout, theirs.len())
+                    && ours.iter().all(|a| theirs.iter().any(|b| same(a, b)))
+            }
+            _ => left == right,
+        }
+    }
+
+    /// Declares an object with linkage in the current scope.
+    pub(super) fn global(&mut self, name: &'a str, ty: Type, storage: Storage, init: Option<ExprRef>, range: Range) {
+        let key = self.symbol_key(name, storage);
+        let ty = self.composite_type(name, ty, storage, init);
+        if let Some(place) = self.unallocated(name) {
+            return self.bind(name, Binding::Place(place, ty), Some(range.1));
+        }
+        let more = self.flexible_room(&ty, init);
+        let defines = init.is_some() || storage != Storage::Extern;
+        let extent = size_align(&ty, &self.records, self.machine).zip(more);
+        let extent = extent.map(|((size, align), more)| (size.saturating_add(more), align));
+        if let Some((size, align)) = extent.filter(|_| defines && key.unit.is_none()) {
+            let largest = self.extents.entry(key.name).or_default();
+            *largest = (largest.0.max(size), largest.1.max(align));
+        }
+        let definition = self.symbols.get(key).and_then(|symbol| symbol.definition);
+        let prevails = defines && definition.is_none_or(|found| found.span.file as usize == self.file);
+        let binding = match self.symbol_binding(key).cloned() {
+            Some(shared @ (Binding::Var(..) | Binding::Place(..))) => {
+                let fits = !prevails || self.has_room(&shared, extent);
+                self.view(shared, &ty).filter(|_| fits).unwrap_or_else(|| {
+                    let why = format!("'{name}', whose declarations differ in type or size");
+                    if prevails {
+                        // Other declarations would see the object without its initial value.
+                        let ops = vec![Op::Unsupported { construct: why.as_str().into() }];
+                        self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
+                    }
+                    Binding::Place(Place::Nowhere(why.into()), ty)
+                })
+            }
+            _ if init.is_some() && matches!(ty, Type::Array(_, None)) => {
+                let binding =
+                    Binding::Place(Place::Nowhere("array whose initialiser does not tell its length".into()), ty);
+                self.bind_symbol(key, binding.clone());
+                binding
+            }
+            _ => {
+                let binding = self.allocate(key, ty, more);
+                self.bind_symbol(key, binding.clone());
+                binding
+            }
+        };
+        self.bind(name, binding.clone(), Some(range.1));
+        self.static_init(&binding, !prevails, init.filter(|_| prevails), range);
+    }
+
+    /// Allocates a symbol at its first declaration, whose type may be incomplete or overridden.
+    fn allocate(&mut self, key: SymbolKey<'a>, ty: Type, more: Option<u64>) -> Binding {
+        let own = size_align(&ty, &self.records, self.machine);
+        if let Some(&extent) = self.extents.get(key.name).filter(|extent| key.unit.is_none() && own != Some(**extent)) {
+            let name = self.unique_name(key.name);
+            let addr = self.object(name, extent, VarScope::Global, false);
+            return Binding::Place(addr.map_or(Place::Nowhere("more memory than there is".into()), Place::Memory), ty);
+        }
+        let escapes = self.feedback.externals_in_memory && key.unit.is_none();
+        let taken = escapes || self.survey.is_symbol_taken(key);
+        self.static_binding(key.name, key.name, ty, taken, more)
+    }
+
+    /// Whether allocated storage can hold a definition of the given size and alignment.
+    fn has_room(&self, shared: &Binding, extent: Option<(u64, u64)>) -> bool {
+        let Binding::Place(Place::Memory(addr), _) = shared else { return true };
+        let object = self.exprs.as_const(*addr).and_then(|addr| self.object_at(addr));
+        object.zip(extent).is_some_and(|((start, end), (size, _))| i128::from(size) <= end - start)
+    }
+
+    /// The storage of a symbol as an lvalue of the given type; none if it cannot be accessed so.
+    fn view(&self, shared: Binding, ty: &Type) -> Option<Binding> {
+        let place = match (shared, ty) {
+            (Binding::Var(var, own), _) if self.interchangeable(&own, ty) => {
+                return Some(Binding::Var(var, ty.clone()));
+            }
+            (Binding::Var(var, Type::Int(own)), Type::Int(ty)) if own.bits == ty.bits => {
+                Place::Vars([Slot { offset: 0, var }].into(), 0)
+            }
+            (Binding::Place(Place::Vars(..), own), _) if !self.interchangeable(&own, ty) => return None,
+            (Binding::Place(place, _), _) => place,
+            _ => return None,
+        };
+        Some(Binding::Place(place, ty.clone()))
+    }
+
+    /// The type of an object, completed by its initialiser and the unit's other declarations.
+    fn composite_type(&mut self, name: &str, ty: Type, storage: Storage, init: Option<ExprRef>) -> Type {
+        let ty = match self.scopes[0].names.get(name) {
+            Some(Binding::Var(_, earlier) | Binding::Place(_, earlier)) => composite(ty, earlier),
+            _ => ty,
+        };
+        let mut ty = self.completed_by(ty, init);
+        if !self.at_file_scope() {
+            return ty;
+        }
+        if init.is_none() && matches!(ty, Type::Array(_, None)) {
+            ty = self.completed_later(name, ty, storage);
+        }
+        if let Type::Record(index) = ty.innermost_element()
+            && self.records[*index].members.is_none()
+        {
+            self.complete_record(*index);
+        }
+        ty
+    }
+
+    /// Completes an array type by a later declaration. A tentative definition that stays incomplete
+    /// has one element (C17 6.9.2p5).
+    fn completed_later(&mut self, name: &str, ty: Type, storage: Storage) -> Type {
+        let Type::Array(element, _) = ty else { return ty };
+        let mut tentative = storage != Storage::Extern;
+        for item in &self.ast().items {
+            let Item::Decl(decl) = item else { continue };
+            for (declarator, init, _) in &decl.items {
+                if declarator.name().is_none_or(|(other, _)| other != name) {
+                    continue;
+                }
+                let base = self.spec_type(&decl.spec);
+                let found = self.declarator_type(base, declarator);
+                match self.completed_by(found, *init) {
+                    Type::Array(_, None) if init.is_none() => tentative |= decl.storage != Storage::Extern,
+                    Type::Array(_, length) => return Type::Array(element, length),
+                    _ => return Type::Array(element, None),
+                }
+            }
+        }
+        Type::Array(element, tentative.then_some(1))
+    }
+}
+
+/// The composite of two compatible types (C17 6.2.7p3).
+fn composite(ty: Type, earlier: &Type) -> Type {
+    match (ty, earlier) {
+        (Type::Array(element, length), Type::Array(other, known)) => {
+            Type::Array(composite((*element).clone(), other).into(), length.or(*known))
+        }
+        (Type::Pointer(target), Type::Pointer(other)) => Type::Pointer(composite((*target).clone(), other).into()),
+        (Type::Function(function), Type::Function(_)) if function.unspecified => earlier.clone(),
+        (ty, _) => ty,
+    }
+}

@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Calls of the C library: dispatch to the models, results that C specifies only in part, `div`,
+//! the tables of `<ctype.h>`, and exit handlers.
+
+use cfa::ids::{ExprId, FuncId, NodeId};
+use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op};
+use cfa::Choice;
+use cfa::{Allocation, Options};
+use rustc_hash::FxHashMap;
+
+use crate::ast::{Ast, Binary, Expr, ExprRef, Range, Unary};
+use crate::library::{self, Usage, names};
+use crate::types::{FunctionType, Type};
+
+use super::assumptions::Assumption;
+use super::call::{Call, ENDING};
+use super::format::format_of;
+use super::globals::ERRNO_LOCATION;
+use super::place::{Lvalue, Place};
+use super::{Binding, Init, Lower, Rank, Val, VarScope, heap, math, print, scan};
+
+const DIVISIONS: [&str; 4] = ["div", "ldiv", "lldiv", "imaxdiv"];
+
+/// Functions of whose result C specifies only the sign.
+const COMPARISONS: [&str; 7] = ["memcmp", "bcmp", "strcmp", "strncmp", "strcasecmp", "strncasecmp", "strcoll"];
+
+/// The classes of `<ctype.h>`, whose predicates return an unspecified non-zero value for true.
+const CLASSES: [&str; 12] =
+    ["alnum", "alpha", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space", "upper", "xdigit"];
+
+/// The state of the lowering that concerns the C library.
+pub(super) struct Libc {
+    pub(super) allocation: Allocation,
+    /// The result of [`library::usages`] for each file.
+    pub(super) usages: Vec<Vec<Usage>>,
+    /// Where `errno` is, if the program uses it.
+    pub(super) errno: Option<Place>,
+    /// Whether the program uses a `scanf` format that constrains the next character of a stream.
+    pub(super) characters_restricted: bool,
+    /// The variables of [`Lower::implementation_choice`].
+    choices: FxHashMap<String, ExprId>,
+}
+
+impl Libc {
+    pub(super) fn new(asts: &[Ast<'_>], options: &Options) -> Self {
+        Libc {
+            allocation: options.allocation,
+            usages: asts.iter().map(library::usages).collect(),
+            errno: None,
+            characters_restricted: scan::restricts_characters(asts),
+            choices: FxHashMap::default(),
+        }
+    }
+}
+
+/// The functions of the C library that are modelled by the lowering.
+pub(crate) fn lowered_models() -> impl Iterator<Item = String> {
+    let names = (DIVISIONS.into_iter().chain(print::PRINTING).chain([ERRNO_LOCATION]))
+        .chain(heap::FUNCTIONS.into_iter().chain(scan::SCANNING).map(|(name, _)| name))
+        .chain(ENDING.into_iter().filter(|name| names::is_function(name)));
+    names.map(str::to_owned).chain(math::functions())
+}
+
+impl<'a> Lower<'a> {
+    /// Lowers a call of a function that is modelled in C.
+    pub(super) fn call_model(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Val {
+        let name = self.funcs[func.index()].name.clone();
+        let call = &Call { name: &name, ..*call };
+        let params = self.signatures[func.index()].params.clone();
+        if call.args.len() < params.len() || (call.usage == Usage::Discarded && names::is_side_effect_free(&name)) {
+            return self.call_external(call);
+        }
+        if let Some(value) = self.sorting(func, call).or_else(|| self.printing(call)) {
+            return value;
+        }
+        let values = self.values(call, &params);
+        // The position of the format differs between systems; it is the last named parameter.
+        if format_of(&name).is_some() && self.may_count(params.len() - 1, call.args, &values) {
+            return self.refused(format!("call of '{name}' with a format that may store numbers"), call.range);
+        }
+        names::assumption(&name).into_iter().for_each(|text| self.rely_on(Assumption::Library(text), call.range));
+        match self.call_values(func, values, call.range) {
+            Val::Int(result, ty) if self.file < self.library => Val::Int(self.unspecified_result(call, result), ty),
+            value => value,
+        }
+    }
+
+    /// Lowers a call of a function that is modelled by the lowering; `None` for other functions.
+    pub(super) fn lowered_model(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        if let (ERRNO_LOCATION, Some(Place::Memory(addr))) = (call.name, self.libc.errno.clone()) {
+            self.call_site(call.name, call.range);
+            return Some(Val::Int(addr, Type::Pointer(Type::INT.into())));
+        }
+        let models = [Self::intrinsic, Self::allocation, Self::division, Self::math, Self::scanning, Self::printing];
+        models.into_iter().find_map(|model| model(self, call))
+    }
+
+    /// The effects of a library function without a model that is given nothing to write to.
+    pub(super) fn unmodelled_effects(&mut self, name: &str, side_effect_free: bool, range: Range) {
+        names::assumption(name).into_iter().for_each(|text| self.rely_on(Assumption::Library(text), range));
+        self.clobber_errno(range);
+        if !side_effect_free {
+            self.call_if_linked("__globals_any", Vec::new(), range);
+            self.rely_on(Assumption::NoModel(name.into()), range);
+        }
+    }
+
+    /// Whether the library's function of this name can be the one that the program declares: the types are alike.
+    pub(super) fn can_define(&self, name: &str, ty: &FunctionType) -> bool {
+        let Some(Binding::Func(func)) = self.externals.get(name) else {
+            return !self.externals.contains_key(name);
+        };
+        if self.funcs[func.index()].body.is_some() {
+            return false;
+        }
+        let declared = &self.signatures[func.index()];
+        let alike = |(a, b): (&Type, &Type)| match (a.decayed(), b.decayed()) {
+            (Type::Pointer(_), Type::Pointer(_)) | (Type::Int(_) | Type::Bool, Type::Int(_) | Type::Bool) => true,
+            (a, b) => a == b,
+        };
+        let params = declared.unspecified
+            || (declared.params.len() == ty.params.len() && declared.params.iter().zip(&ty.params).all(alike));
+        params && (declared.ret == Type::Void || alike((&declared.ret, &ty.ret)))
+    }
+
+    /// The result of a call, given glibc's. If the program observes more of it than C specifies, that
+    /// is an assumption. GCC's builtins for `isdigit` and the comparisons return only the sign.
+    fn unspecified_result(&mut self, call: &Call<'_, 'a>, glibc: ExprId) -> ExprId {
+        let name = call.name;
+        let is_class = name.strip_prefix("is").is_some_and(|class| CLASSES.contains(&class));
+        let specified = match name {
+            _ if is_class => Usage::Truth,
+            _ if COMPARISONS.contains(&name) => Usage::Sign,
+            "puts" | "fputs" => Usage::Sign,
+            _ => Usage::Value,
+        };
+        if call.usage <= specified {
+            return glibc;
+        }
+        self.rely_on(Assumption::GlibcResult(name.into()), call.range);
+        if call.usage < Usage::Value || !(name == "isdigit" || COMPARISONS.contains(&name)) {
+            return glibc;
+        }
+        let [zero, minus_one] = [0, -1].map(|value| self.exprs.constant(IntTy::INT, value));
+        let (negative, non_zero) = (self.exprs.cmp(CmpOp::Lt, glibc, zero), self.exprs.truth(glibc));
+        let sign = self.exprs.ite(negative, minus_one, non_zero);
+        let is_builtin = self.implementation_choice(name, &Type::Bool, call.range);
+        let is_builtin = self.exprs.truth(is_builtin);
+        self.exprs.ite(is_builtin, sign, glibc)
+    }
+
+    /// A value of a scalar type that is chosen once per execution and `subject`.
+    pub(super) fn implementation_choice(&mut self, subject: &str, ty: &Type, range: Range) -> ExprId {
+        if let Some(known) = self.libc.choices.get(subject) {
+            return *known;
+        }
+        let var = self.typed_var(&format!("(variant of {subject})"), ty, VarScope::Global, false).expect("a scalar");
+        self.vars[var.index()].truth = *ty == Type::Bool;
+        let origin = HavocOrigin::Nondet { function: Choice::Implementation.function().into() };
+        self.inits.push(Init { ops: vec![Op::Havoc { var, origin }], rank: Rank::Explicit, span: self.span(range) });
+        let value = self.exprs.var(var, self.vars[var.index()].ty);
+        self.libc.choices.insert(subject.to_owned(), value);
+        value
+    }
+
+    /// Calls a helper of the library, which is linked only if the program can observe its effect.
+    pub(super) fn call_if_linked(&mut self, helper: &str, values: Vec<Val>, range: Range) {
+        if let Some(func) = self.library_function(helper).filter(|_| !self.at_file_scope()) {
+            self.call_values(func, values, range);
+        }
+    }
+
+    /// Lowers `then` on the branch where `cond` holds.
+    pub(super) fn when(&mut self, cond: ExprId, range: Range, then: impl FnOnce(&mut Self)) {
+        let (yes, after) = (self.fresh(), self.fresh());
+        self.assume(cond, yes, after, range);
+        self.cur = yes;
+        then(self);
+        self.flow_to(after, range);
+    }
+
+    /// The library's function of a name, if the program uses it.
+    pub(super) fn library_function(&self, name: &str) -> Option<FuncId> {
+        match self.externals.get(name) {
+            Some(Binding::Func(func)) => {
+                let function = &self.funcs[func.index()];
+                (function.body.is_some() && function.span.file as usize >= self.library).then_some(*func)
+            }
+            _ => None,
+        }
+    }
+
+    /// `div` and its relatives: a structure with quotient and remainder.
+    fn division(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        let Call { name, func, args, range, .. } = *call;
+        if !DIVISIONS.contains(&name) || args.len() != 2 {
+            return None;
+        }
+        let signature = self.signatures[func?.index()].clone();
+        let (ret @ Type::Record(_), [Type::Int(_), Type::Int(_)]) = (&signature.ret, signature.params.as_slice())
+        else {
+            return None;
+        };
+        let place = self.temporary_place(ret);
+        let whole = Lvalue::new(place.clone(), ret.clone());
+        let (quot, rem) = (self.member_of(&whole, "quot")?, self.member_of(&whole, "rem")?);
+        let values = self.values(call, &signature.params);
+        self.call_site(name, range);
+        let [left, right] = values.try_into().ok()?;
+        for (op, target) in [(Binary::Div, quot), (Binary::Rem, rem)] {
+            let value = self.arithmetic(op, left.clone(), right.clone(), range);
+            let value = self.convert_int(value, &target.ty, range);
+            self.write(&target, value, range);
+        }
+        Some(Val::Aggregate(place, ret.clone()))
+    }
+
+    /// The function that gives the elements of the table in `(*__ctype_b_loc())[c]`, to which macros of `<ctype.h>` expand.
+    fn character_table(&self, table: ExprRef) -> Option<FuncId> {
+        let Expr::Unary(Unary::Deref, call) = self.ast().expr(table) else { return None };
+        let Expr::Call(callee, args) = self.ast().expr(*call) else { return None };
+        let Expr::Ident(name) = self.ast().expr(*callee) else { return None };
+        let function = library::tables().find(|(table, _)| table == name)?.1;
+        let is_declared =
+            matches!(self.lookup(name), Some(Binding::Func(func)) if self.funcs[func.index()].body.is_none());
+        if args.is_empty() && is_declared { self.library_function(function) } else { None }
+    }
+
+    /// The element of a table of characters; none for other subscripts.
+    pub(super) fn character(&mut self, table: ExprRef, index: &'a ExprRef, range: Range) -> Option<Val> {
+        let func = self.character_table(table)?;
+        let params = self.signatures[func.index()].params.clone();
+        let values = self.arguments(std::slice::from_ref(index), &params, range);
+        Some(self.call_values(func, values, range))
+    }
+
+    /// Whether functions may be called at the end of the program.
+    pub(super) fn has_exit_handlers(&self) -> bool {
+        self.library_function("__run_exit_handlers").is_some()
+    }
+
+    /// Runs the handlers that a call of the non-returning function `name` runs.
+    pub(super) fn run_exit_handlers(&mut self, name: &str, range: Range) {
+        const RUNNERS: [&str; 2] = ["__run_exit_handlers", "__run_quick_exit_handlers"];
+        match cfa::plain_name(name) {
+            "exit" | "pthread_exit" | "thrd_exit" => self.call_if_linked(RUNNERS[0], Vec::new(), range),
+            "quick_exit" => self.call_if_linked(RUNNERS[1], Vec::new(), range),
+            _ if ENDING.contains(&name) => {}
+            // It may end the process by either function, or by neither.
+            _ => {
+                for runner in RUNNERS {
+                    let Some(func) = self.library_function(runner) else { continue };
+                    let what = format!("whether '{name}' runs the exit handlers").into();
+                    let runs = self.havoc(HavocOrigin::Unmodelled { what }, &Type::Bool, range);
+                    let runs = self.condition(runs, range);
+                    self.when(runs, range, |lower| drop(lower.call_values(func, Vec::new(), range)));
+                }
+            }
+        }
+    }
+
+    /// A return from `main` is a call of `exit`, C17 5.1.2.2.3.
+    pub(super) fn end_of_main(&mut self, exit: NodeId, range: Range) {
+        if self.cur == exit {
+            return;
+        }
+        if &*self.cx.name == "main" {
+            if self.survey.is_recursive("main", self.file) {
+                self.unsupported("a function at the end of a program whose 'main' is called", range);
+            }
+            self.run_exit_handlers("exit", range);
+        }
+        self.edge(self.cur, exit, Op::Skip, range);
+    }
+}

@@ -1,0 +1,559 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Which objects a value may point into, and where: a flow-insensitive analysis of the whole program.
+//!
+//! A value is abstracted by a class of objects (or none, for values that come from no address) and the congruence of its
+//! distance from the object's start. Classes are united when a value may point into both, as in Steensgaard, *Points-to
+//! Analysis in Almost Linear Time*; copies keep their direction. A class is divided into fields, which are ranges of
+//! distances modulo its stride: compare Miné, *Field-Sensitive Value Analysis of Embedded C Programs with Union Types and
+//! Pointer Arithmetics*. Everything only grows, or is united, until nothing changes.
+
+use num_integer::gcd;
+use numeric::Congruence;
+use cfa::ids::{ExprId, VarId};
+use cfa::ir::{AllocKind, BinOp, CmpOp, Edge, ExprKind, HavocOrigin, IntTy, Op, Scope, UnOp};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+
+use super::Input;
+
+/// How often the program is looked through before nothing is said about it; a few times are usual.
+const MAX_ROUNDS: usize = 1000;
+
+/// What a variable or field may hold. If some of its values come from addresses, nothing is said about the others:
+/// these are not used as addresses.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Value {
+    /// The class of the objects that it may point into.
+    class: Option<usize>,
+    /// The distance from the start of the object, or the value itself; none if there is no value at all.
+    pub(super) at: Option<Congruence>,
+    /// Whether it may be a number from outside.
+    input: bool,
+    /// Whether it may be a number other than 0 that comes from no address.
+    pub(super) number: bool,
+    /// Whether it may be an address that the program converted to an integer.
+    pub(super) exposed: bool,
+    /// Whether it may be a pointer that the environment supplied.
+    unknown: bool,
+}
+
+impl Value {
+    const NONE: Value = Value { class: None, at: None, input: false, number: false, exposed: false, unknown: false };
+
+    fn number(at: Congruence) -> Self {
+        Value { at: Some(bounded(at)), number: at != Congruence::constant(0), ..Value::NONE }
+    }
+
+    fn somewhere(self) -> Self {
+        Value { at: self.at.map(|_| Congruence::TOP), ..self }
+    }
+}
+
+/// A range of distances that is accessed.
+#[derive(Clone, Debug)]
+pub(super) struct Field {
+    pub(super) start: i64,
+    pub(super) end: i64,
+    /// Whether all accesses are of the whole range.
+    pub(super) uniform: bool,
+    pub(super) loaded: bool,
+    content: Value,
+}
+
+impl Field {
+    /// Whether it may hold an address.
+    pub(super) fn holds_address(&self) -> bool {
+        self.content.class.is_some()
+    }
+}
+
+/// A class of objects that pointers do not tell apart.
+#[derive(Clone, Default, Debug)]
+pub(super) struct Class {
+    /// The distances of all accesses are known modulo this; 0 if they are known exactly.
+    pub(super) stride: u64,
+    /// Ranges without common bytes.
+    pub(super) fields: Vec<Field>,
+    /// The alignment in bytes that all its objects have in every placement, at most 16.
+    pub(super) align: u64,
+    /// Whether the environment supplies the initial contents of one of its objects.
+    external: bool,
+}
+
+pub(super) struct PointsTo<'p> {
+    program: &'p Input<'p>,
+    parent: Vec<usize>,
+    classes: Vec<Class>,
+    values: Vec<Value>,
+    /// The variables that are read with pointer type.
+    pointer_vars: FxHashSet<VarId>,
+    /// The edges before the entry function; a havoc there is a value of the environment.
+    start: FxHashSet<usize>,
+    /// The class of the object that an edge makes.
+    made: FxHashMap<usize, usize>,
+    /// Values that flow into the field of a class at a distance.
+    deferred: Vec<(usize, i64, Value)>,
+    changed: bool,
+    /// Whether addresses that have no value by now never get one, so that nothing is known of them.
+    settled: bool,
+    /// Whether addresses may point anywhere: some number from outside is used as one.
+    pub(super) wild: bool,
+}
+
+impl<'p> PointsTo<'p> {
+    /// Analyses the operations of some edges. The class of an object with a fixed address has its number at first.
+    pub(super) fn new(program: &'p Input<'p>, edges: &[(usize, &Edge)]) -> Self {
+        let count = program.objects.len();
+        let variable = |id: &ExprId| match program.exprs.get(*id).kind {
+            ExprKind::Var(var) => Some(var),
+            _ => None,
+        };
+        let mut analysis = PointsTo {
+            program,
+            parent: (0..count).collect(),
+            classes: fixed_classes(program),
+            pointer_vars: program.typing.pointers.iter().filter_map(variable).collect(),
+            start: program.start.iter().copied().collect(),
+            values: vec![Value::NONE; program.vars.len()],
+            made: FxHashMap::default(),
+            deferred: Vec::new(),
+            changed: true,
+            settled: false,
+            wild: false,
+        };
+        for (at, edge) in edges {
+            if let Op::Alloc { kind, .. } = edge.op {
+                let align = match kind {
+                    AllocKind::Heap => u64::from(program.pointer_bits / 4),
+                    AllocKind::Arguments => u64::from(program.pointer_bits / 8),
+                    AllocKind::Stack | AllocKind::VariableLength => 1,
+                };
+                analysis.made.insert(*at, analysis.parent.len());
+                analysis.parent.push(analysis.parent.len());
+                analysis.classes.push(Class { align, ..Class::default() });
+            }
+        }
+        for _ in 0..MAX_ROUNDS {
+            if !std::mem::take(&mut analysis.changed) && std::mem::replace(&mut analysis.settled, true) {
+                return analysis;
+            }
+            for (at, edge) in edges {
+                analysis.edge(*at, &edge.op);
+            }
+        }
+        analysis.wild = true;
+        analysis
+    }
+
+    pub(super) fn find(&self, mut class: usize) -> usize {
+        while self.parent[class] != class {
+            class = self.parent[class];
+        }
+        class
+    }
+
+    pub(super) fn class(&self, class: usize) -> &Class {
+        &self.classes[self.find(class)]
+    }
+
+    /// The class of the object that an edge makes.
+    pub(super) fn made_by(&self, edge: usize) -> Option<usize> {
+        self.made.get(&edge).map(|class| self.find(*class))
+    }
+
+    /// Whether a class has dynamically allocated objects.
+    pub(super) fn is_allocated(&self, class: usize) -> bool {
+        self.made.values().any(|made| self.find(*made) == class)
+    }
+
+    /// The class and the start of the field of an access; none if the address comes from no object.
+    pub(super) fn access(&mut self, addr: ExprId, bytes: u32) -> Option<(usize, i64)> {
+        let value = self.value(addr);
+        self.wild |= value.unknown;
+        let Some(class) = value.class else {
+            // What flows into it may still be found to come from an address.
+            self.wild |= value.input && self.settled;
+            return None;
+        };
+        let at = value.at.or(self.settled.then_some(Congruence::TOP))?;
+        let start = self.divide(class, at, bytes);
+        self.settle();
+        Some((self.find(class), start))
+    }
+
+    /// The class that an address points into.
+    pub(super) fn pointed(&mut self, addr: ExprId) -> Option<usize> {
+        self.value(addr).class.map(|class| self.find(class))
+    }
+
+    /// Whether an address may come from the environment.
+    pub(super) fn is_unknown(&mut self, addr: ExprId) -> bool {
+        let value = self.value(addr);
+        value.unknown || (value.class.is_none() && value.input)
+    }
+
+    /// An arbitrary value that the environment supplies for a variable.
+    fn input(&self, var: VarId) -> Value {
+        Value { input: true, unknown: self.pointer_vars.contains(&var), ..Value::number(Congruence::TOP) }
+    }
+
+    fn edge(&mut self, at: usize, op: &Op) {
+        match op {
+            Op::Skip | Op::Unsupported { .. } | Op::Free { .. } | Op::Zero { .. } => {}
+            Op::Assume { cond, .. } => self.compare(*cond),
+            Op::Assign { var, value } => {
+                let value = self.value(*value);
+                self.assign(*var, value);
+            }
+            Op::Havoc { var, origin: HavocOrigin::Uninitialised } if !self.start.contains(&at) => {
+                self.assign(*var, Value { number: false, ..Value::number(Congruence::TOP) });
+            }
+            Op::Havoc { var, .. } => self.assign(*var, self.input(*var)),
+            Op::Call { callee, args, result } => {
+                let callee = &self.program.funcs[callee.index()];
+                for (param, arg) in callee.params.iter().zip(args) {
+                    let value = self.value(*arg);
+                    self.assign(*param, value);
+                }
+                if let (Some(result), Some(ret)) = (result, callee.ret) {
+                    self.assign(*result, self.values[ret.index()]);
+                }
+            }
+            Op::Load { var, addr, .. } => {
+                let bits = self.program.vars[var.index()].ty.bits;
+                let external = self.pointed(*addr).is_some_and(|class| self.classes[class].external);
+                if external || self.value(*addr).unknown {
+                    self.assign(*var, self.input(*var));
+                }
+                let Some((class, start)) = self.access(*addr, bits / 8) else {
+                    // Its address may still be found.
+                    return self.assign(*var, Value { number: false, ..Value::number(Congruence::TOP) });
+                };
+                let at = self.locate(class, start);
+                let field = &mut self.classes[class].fields[at];
+                self.changed |= !field.loaded;
+                field.loaded = true;
+                let value = field.content;
+                // Numbers in memory may come from storage that nobody wrote, and parts of addresses are no addresses.
+                let exact = value.class.is_some() && bits >= self.program.pointer_bits;
+                let value = Value { at: Some(Congruence::TOP), exposed: false, ..value };
+                let content = self.classes[class].fields[at].content;
+                self.assign(*var, if exact { content } else { value });
+            }
+            Op::Store { addr, value, .. } => {
+                let bytes = self.program.exprs.ty(*value).bits / 8;
+                let value = self.value(*value);
+                if let Some((class, start)) = self.access(*addr, bytes) {
+                    self.deferred.push((class, start, value));
+                    self.settle();
+                }
+            }
+            Op::Alloc { var, .. } => {
+                let class = Some(self.made[&at]);
+                self.assign(*var, Value { class, at: Some(Congruence::constant(0)), ..Value::NONE });
+            }
+        }
+    }
+
+    /// A number from outside that is compared with an address may be that address.
+    fn compare(&mut self, cond: ExprId) {
+        let ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right) = self.program.exprs.get(cond).kind else { return };
+        for (one, other) in [(left, right), (right, left)] {
+            let address = self.value(other);
+            if address.class.is_none() {
+                continue;
+            }
+            for var in self.program.exprs.vars(one) {
+                let value = self.values[var.index()];
+                if value.class.is_none() && value.input {
+                    self.assign(var, address.somewhere());
+                }
+            }
+        }
+    }
+
+    fn assign(&mut self, var: VarId, value: Value) {
+        // A number may have wrapped around on its way; a distance within an object has not.
+        let value = match value.class {
+            None => Value { at: value.at.map(wrapped), ..value },
+            Some(_) => value,
+        };
+        let old = self.values[var.index()];
+        let new = self.join(old, value);
+        if new != old {
+            self.values[var.index()] = new;
+            self.changed = true;
+        }
+        self.settle();
+    }
+
+    fn join(&mut self, a: Value, b: Value) -> Value {
+        let (at, input) = match (a.class, b.class) {
+            (Some(_), None) => (a.at, a.input),
+            (None, Some(_)) => (b.at, b.input),
+            _ => (a.at.into_iter().chain(b.at).reduce(|a, b| bounded(a.join(b))), a.input || b.input),
+        };
+        Value {
+            class: self.united(a.class, b.class),
+            at,
+            input,
+            number: a.number || b.number,
+            exposed: a.exposed || b.exposed,
+            unknown: a.unknown || b.unknown,
+        }
+    }
+
+    /// Unites two classes, if there are two.
+    fn united(&mut self, a: Option<usize>, b: Option<usize>) -> Option<usize> {
+        let (Some(a), Some(b)) = (a, b) else { return a.or(b).map(|class| self.find(class)) };
+        let (a, b) = (self.find(a), self.find(b));
+        if a != b {
+            self.changed = true;
+            self.parent[b] = a;
+            let from = std::mem::take(&mut self.classes[b]);
+            self.classes[a].align = self.classes[a].align.min(from.align);
+            self.classes[a].external |= from.external;
+            self.set_stride(a, gcd(self.classes[a].stride, from.stride));
+for field in from.fields {
+                self.insert(a, field);
+            }
+        }
+        Some(a)
+    }
+
+    /// Makes sure that a range of bytes lies within one field; gives the field's start.
+    fn divide(&mut self, class: usize, at: Congruence, bytes: u32) -> i64 {
+        let class = self.find(class);
+        let at = at.modulo(self.classes[class].stride.into());
+self.set_stride(class, u64::try_from(at.modulus()).expect("offsets are bounded"));
+let start = i64::try_from(at.residue()).expect("offsets are bounded");
+let end = start + i64::from(bytes);
+        self.insert(class, Field { start, end, uniform: true, loaded: false, content: Value::NONE })
+    }
+
+    fn set_stride(&mut self, class: usize, stride: u64) {
+        if self.classes[class].stride != stride {
+            self.changed = true;
+            self.classes[class].stride = stride;
+            for field in std::mem::take(&mut self.classes[class].fields) {
+                self.insert(class, field);
+            }
+        }
+    }
+
+    /// Adds a range of bytes, which is united with all fields that it meets; gives the start of the whole.
+    fn insert(&mut self, class: usize, mut field: Field) -> i64 {
+        let Class { stride, fields, .. } = &mut self.classes[class];
+        if *stride != 0 {
+            let stride = *stride as i64;
+            let length = field.end - field.start;
+            field.start = field.start.rem_euclid(stride);
+            field.end = field.start + length;
+            if field.end > stride {
+                (field.start, field.end, field.uniform) = (0, stride, false);
+            }
+        }
+        let mut contents = vec![field.content];
+        let mut met = None;
+        while let Some(at) = fields.iter().position(|other| other.start < field.end && field.start < other.end) {
+            let other = fields.swap_remove(at);
+            field.uniform &= other.uniform && (other.start, other.end) == (field.start, field.end);
+            field.start = field.start.min(other.start);
+            field.end = field.end.max(other.end);
+            field.loaded |= other.loaded;
+            contents.push(other.content);
+            met = Some(if met.is_none() { Some(other) } else { None });
+        }
+        // Nothing is new if the range lies in one field that is as it was.
+        let same = |other: &Field| {
+            (other.start, other.end, other.uniform, other.loaded)
+                == (field.start, field.end, field.uniform, field.loaded)
+        };
+        self.changed |= !met.flatten().as_ref().is_some_and(same);
+        field.content = contents.pop().expect("there is at least its own");
+        let start = field.start;
+        fields.push(field);
+        self.deferred.extend(contents.into_iter().map(|value| (class, start, value)));
+        start
+    }
+
+    /// The field of a class at a distance.
+    pub(super) fn locate(&self, class: usize, start: i64) -> usize {
+        let Class { stride, fields, .. } = &self.classes[class];
+        let start = if *stride == 0 { start } else { start.rem_euclid(*stride as i64) };
+        fields.iter().position(|field| field.start <= start && start < field.end).expect("fields are never taken away")
+    }
+
+    /// Lets the deferred values flow into their fields.
+    fn settle(&mut self) {
+        while let Some((class, start, value)) = self.deferred.pop() {
+            let class = self.find(class);
+            let old = self.classes[class].fields[self.locate(class, start)].content;
+            let new = self.join(old, value);
+            if new != old {
+                self.changed = true;
+                // The class may have become part of another one.
+                let class = self.find(class);
+                let at = self.locate(class, start);
+                let content = self.classes[class].fields[at].content;
+                if content == old {
+                    self.classes[class].fields[at].content = new;
+                } else {
+                    self.deferred.push((class, start, new));
+                }
+            }
+        }
+    }
+
+    /// The abstraction of the value of an expression. Recursion is fine: the lowering bounds the depth of expressions.
+    pub(super) fn value(&mut self, id: ExprId) -> Value {
+        let mut value = self.evaluate(id);
+        let typing = self.program.typing;
+        match value.class {
+            Some(_) => value.exposed |= typing.exposed.contains(&id),
+            None => value.unknown |= self.settled && value.input && typing.pointers.contains(&id),
+        }
+        value
+    }
+
+    fn evaluate(&mut self, id: ExprId) -> Value {
+        let expr = self.program.exprs.get(id);
+        let any = Value::number(Congruence::TOP);
+        match expr.kind {
+            ExprKind::Const(value) => self.constant(value, expr.ty),
+            ExprKind::Var(var) => self.values[var.index()],
+            ExprKind::Unary(op, arg) => {
+                let value = self.value(arg);
+                match (op, value.class) {
+                    (UnOp::Neg, None) => Value { at: value.at.map(|at| -at), ..value },
+                    _ => value.somewhere(),
+                }
+            }
+            ExprKind::Binary(op, left, right) => {
+                let (a, b) = (self.value(left), self.value(right));
+                self.binary(op, a, b, right)
+            }
+            ExprKind::Ite(_, yes, no) => {
+                let (a, b) = (self.value(yes), self.value(no));
+                self.join(a, b)
+            }
+            ExprKind::Cast(arg) => {
+                let value = self.value(arg);
+                let (from, to) = (self.program.exprs.ty(arg), expr.ty);
+                match value.class {
+                    // `placement` makes the truncation of an exposed address arbitrary.
+                    Some(_) if to.bits < self.program.pointer_bits => Value { exposed: false, ..value.somewhere() },
+                    Some(_) => value,
+                    None => Value { at: value.at.map(|at| converted(at, from, to)), ..value },
+                }
+            }
+            ExprKind::Cmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) | ExprKind::FloatCmp(..) => any,
+            ExprKind::Float(_, _, left, right) => {
+                let (a, b) = (self.value(left), self.value(right));
+                Value { class: self.united(a.class, b.class), input: a.input || b.input, ..any }
+            }
+            ExprKind::FloatFn(_, _, arg)
+            | ExprKind::FloatFromInt(_, arg)
+            | ExprKind::FloatToInt(_, arg)
+            | ExprKind::FloatToFloat(_, arg) => Value { at: any.at, ..self.value(arg) },
+        }
+    }
+
+    /// A constant in the range of an object is its address; between two objects it may belong to either.
+    fn constant(&mut self, value: i128, ty: IntTy) -> Value {
+        let number = Value::number(Congruence::constant(IntTy { bits: ty.bits, signed: true }.wrap(value)));
+        if ty.bits < self.program.pointer_bits {
+            return number;
+        }
+        let objects = self.program.objects;
+        let address = if value < 0 { value + (1i128 << ty.bits) } else { value };
+        let behind = objects.partition_point(|object| i128::from(object.addr) <= address);
+        let end = objects.last().map_or(0, |object| i128::from(object.addr + object.size) + 16);
+        let Some(at) = behind.checked_sub(1).filter(|_| address < end) else { return number };
+        let object = &objects[at];
+        let distance = address - i128::from(object.addr);
+        if distance <= i128::from(object.size) {
+            return Value { class: Some(self.find(at)), at: Some(bounded(Congruence::constant(distance))), ..Value::NONE };
+        }
+        let is_near = |bound: u64| (address - i128::from(bound)).abs() < 32;
+        if !is_near(object.addr + object.size) && !objects.get(behind).is_some_and(|next| is_near(next.addr)) {
+            return number;
+        }
+        let class = self.united(Some(at), Some(behind).filter(|next| *next < objects.len()));
+        Value { class, at: Some(Congruence::TOP), ..Value::NONE }
+    }
+
+    fn binary(&mut self, op: BinOp, a: Value, b: Value, right: ExprId) -> Value {
+        let constant = self.program.exprs.as_const(right);
+        let both = a.class.is_some() && b.class.is_some();
+        let class = self.united(a.class, b.class);
+        // What is computed from an address and a number comes from the address.
+        let number = match (a.class, b.class) {
+            (Some(_), None) => a.number,
+            (None, Some(_)) => b.number,
+            _ => a.number || b.number,
+        };
+        let (input, exposed, unknown) = (a.input || b.input, a.exposed || b.exposed, a.unknown || b.unknown);
+        let combined = |at: Congruence| Value { class, at: Some(bounded(at)), input, number, exposed, unknown };
+        let (Some(x), Some(y)) = (a.at, b.at) else { return Value { class, ..Value::NONE } };
+        match op {
+            BinOp::Add if !both => combined(x + y),
+            BinOp::Sub if !both && b.class.is_none() => combined(x + -y),
+            // The distance of two addresses in one class.
+            BinOp::Sub if both => Value::number(Congruence::TOP),
+            BinOp::Mul if class.is_none() => combined(x * y),
+            BinOp::Shl if class.is_none() && constant.is_some_and(|by| (0..32).contains(&by)) => {
+                combined(x * Congruence::constant(1 << constant.unwrap_or(0)))
+            }
+            // A mask aligns the offset only as far as the object itself is aligned.
+            BinOp::BitAnd if constant.is_some_and(|mask| mask != 0) => {
+                let align = class.map_or(16, |class| self.classes[class].align);
+                let zeros = constant.unwrap_or(1).trailing_zeros().min(align.trailing_zeros());
+                combined(Congruence::new(1 << zeros, 0))
+            }
+            _ => combined(Congruence::TOP),
+        }
+    }
+}
+
+/// One class for each object with a fixed address. A global object that is not initialised before
+/// the entry function is defined outside the program.
+fn fixed_classes(program: &Input<'_>) -> Vec<Class> {
+    let objects = program.objects;
+    let mut classes: Vec<Class> = (objects.iter().zip(program.aligns))
+        .map(|(object, align)| Class {
+            align: (*align).clamp(1, 16),
+            external: object.scope == Scope::Global && !object.constant,
+            ..Class::default()
+        })
+        .collect();
+    for at in program.start {
+        if let Op::Store { addr, .. } | Op::Zero { addr, .. } = program.edges[*at].op
+            && let Some(addr) = program.exprs.as_const(addr)
+            && let Some(object) = objects.partition_point(|object| i128::from(object.addr) <= addr).checked_sub(1)
+        {
+            classes[object].external = false;
+        }
+    }
+    classes
+}
+
+/// What is known of a number after a conversion between integer types.
+fn converted(at: Congruence, from: IntTy, to: IntTy) -> Congruence {
+    let keeps = to.bits == from.bits || (to.bits > from.bits && at.modulus() == 0 && (from.signed || at.residue() >= 0));
+    if keeps {
+        return at;
+    }
+    let bits = to.bits.min(from.bits);
+    bounded(at.modulo(1 << bits))
+}
+
+/// Weakens a congruence beyond 2^48 to a power of two, which holds despite 64-bit wrap-around.
+fn bounded(at: Congruence) -> Congruence {
+    if at.modulus().max(at.residue().abs()) <= 1 << 48 { at } else { at.modulo(1 << 16).modulo(at.residue()) }
+}
+
+/// Weakens a congruence that is not a singleton to one that holds despite 32-bit wrap-around.
+fn wrapped(at: Congruence) -> Congruence {
+    if at.modulus() == 0 { at } else { at.modulo(1 << 32) }
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Checks static assertions about the data model, such as the guard that `cpa-loopabs` emits.
+//!
+//! The pre-pass removes static assertions from the text. Those that mention only basic types and
+//! numbers need no context, and are evaluated here by constant folding. The others are ignored.
+
+use cfa::{Options, Source};
+
+use crate::ast::Range;
+use crate::error::{LoadError, syntax_error};
+
+const KEYWORDS: [&str; 10] =
+    ["sizeof", "void", "char", "short", "int", "long", "signed", "unsigned", "float", "double"];
+
+/// Fails if the static assertion at a range of a source is false in the chosen data model.
+pub(crate) fn check(source: &Source, (start, end): Range, options: &Options) -> Result<(), LoadError> {
+    let text = &source.text[start as usize..end as usize];
+    let Some((cond, _)) = text.split_once('(').and_then(|(_, arguments)| arguments.split_once(',')) else {
+        return Ok(());
+    };
+    let mut words = cond.split(|c: char| !c.is_alphanumeric() && c != '_');
+    if !words.all(|word| KEYWORDS.contains(&word) || word.chars().next().is_none_or(|c| c.is_ascii_digit())) {
+        return Ok(());
+    }
+    let probe = Source { name: String::new(), text: format!("int main(void) {{ if ({cond}) {{ holds: ; }} }}") };
+    let probe = crate::load(&[probe], &Options { machine: options.machine, ..Options::default() });
+    // Only reachable labels are kept.
+    if !probe.is_ok_and(|probe| probe.labels.is_empty()) {
+        return Ok(());
+    }
+    let construct = format!("the static assertion '{cond}' fails for {}", options.machine);
+    let advice = "choose the program's data model with --32 or --64".to_owned();
+    Err(syntax_error(source, options.line_markers, start, construct, advice))
+}

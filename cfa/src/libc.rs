@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Nondeterministic choices that the environment makes inside the C library.
+
+/// A kind of choice. It is an input of the program, whose [`crate::HavocOrigin::Nondet`] names
+/// [`Choice::function`]. The value 0 is the ordinary case.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Choice {
+    /// Whether an allocation fails.
+    AllocationFailure,
+    /// Whether `fopen` fails.
+    OpenFailure,
+    /// Whether an output function fails.
+    OutputFailure,
+    /// How much an output function writes before it fails.
+    PartialOutput,
+    /// A property of the time zone.
+    TimeZone,
+    /// Which non-zero value the implementation returns where C allows several.
+    Implementation,
+}
+
+impl Choice {
+    /// The intrinsic function by which a model makes the choice.
+    pub fn function(self) -> &'static str {
+        match self {
+            Self::AllocationFailure => "__choose_allocation_failure",
+            Self::OpenFailure => "__choose_open_failure",
+            Self::OutputFailure => "__choose_output_failure",
+            Self::PartialOutput => "__choose_partial_output",
+            Self::TimeZone => "__choose_time_zone",
+            Self::Implementation => "__choose_implementation",
+        }
+    }
+
+    /// The inverse of [`Choice::function`].
+    pub fn of(function: &str) -> Option<Self> {
+        let all = [
+            Self::AllocationFailure,
+            Self::OpenFailure,
+            Self::OutputFailure,
+            Self::PartialOutput,
+            Self::TimeZone,
+            Self::Implementation,
+        ];
+        all.into_iter().find(|choice| choice.function() == function)
+    }
+
+    /// Whether it decides if a call fails.
+    pub fn is_fault(self) -> bool {
+        matches!(self, Self::AllocationFailure | Self::OpenFailure | Self::OutputFailure)
+    }
+
+    /// What a chosen value means, as a clause for the user.
+    pub fn describe(self, value: i128) -> String {
+        let outcome = if value == 0 { "succeeds" } else { "fails" };
+        match self {
+            Self::AllocationFailure => format!("the allocation {outcome}"),
+            Self::OpenFailure => format!("opening the file {outcome}"),
+            Self::OutputFailure => format!("the output {outcome}"),
+            Self::PartialOutput => format!("at most {value} items are written"),
+            Self::TimeZone if value == 0 => "the time zone agrees with UTC".to_owned(),
+            Self::TimeZone => "the time zone may differ from UTC".to_owned(),
+            Self::Implementation => "the implementation chooses which non-zero value this call returns".to_owned(),
+        }
+    }
+}
+
+/// What headers put in front of the names of functions for some versions of C.
+pub const VERSIONS: [&str; 2] = ["__isoc99_", "__isoc23_"];
+
+/// What a function is called in the library: the compiler's `__builtin_memcpy` is `memcpy`, a header's `__isoc99_scanf` is
+/// `scanf`.
+pub fn plain_name(name: &str) -> &str {
+    let prefixes = VERSIONS.iter().chain(&["__builtin_"]);
+    prefixes.into_iter().find_map(|prefix| name.strip_prefix(prefix)).unwrap_or(name)
+}

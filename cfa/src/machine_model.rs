@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The reference placement: the addresses that objects have in the automaton.
+//!
+//! It resembles the address space of a Linux process. Addresses have no byte pattern that programs
+//! are likely to use as a number, and under LP64 they exceed 32 bits, have bit 31 set and differ in
+//! their upper halves. A program that truncates a pointer therefore fails here as it does when
+//! compiled. Proofs cover other placements through `memory::placement`.
+
+use crate::ir::IntTy;
+
+/// The sizes of the basic types.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum MachineModel {
+    /// 32-bit `int`, `long` and pointers, as on i386 Linux.
+    Ilp32,
+    /// 32-bit `int`, 64-bit `long` and pointers, as on x86-64 Linux.
+    Lp64,
+}
+
+impl std::fmt::Display for MachineModel {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            MachineModel::Ilp32 => "ILP32",
+            MachineModel::Lp64 => "LP64",
+        })
+    }
+}
+
+impl MachineModel {
+    /// The data model of the machine that the tools run on.
+    pub const fn host() -> Self {
+        if usize::BITS == 32 { MachineModel::Ilp32 } else { MachineModel::Lp64 }
+    }
+
+    /// Width of `long` and of pointers in bits.
+    pub fn long_bits(self) -> u32 {
+        match self {
+            MachineModel::Ilp32 => 32,
+            MachineModel::Lp64 => 64,
+        }
+    }
+
+    /// The type of `sizeof`.
+    pub fn size_type(self) -> IntTy {
+        IntTy { bits: self.long_bits(), signed: false }
+    }
+}
+
+/// No object lies within this many bytes of either end of the address space, where programs encode
+/// error numbers.
+pub const MARGIN: i128 = 4096;
+
+/// The alignment of all objects, and the least gap between two of them, in bytes.
+const GRANULE: u64 = 16;
+
+impl MachineModel {
+    /// The lowest address of an object.
+    pub fn first_address(self) -> u64 {
+        match self {
+            MachineModel::Ilp32 => 0x2135_7a10,
+            MachineModel::Lp64 => 0x2b47_a135_7a10,
+        }
+    }
+
+    /// Places an object of `size` bytes after the one that ends at `previous_end`.
+    ///
+    /// Returns its address, or `None` if the space for fixed objects is exhausted.
+    pub fn place(self, previous_end: Option<u64>, size: u64, align: u64) -> Option<u64> {
+        let (gap, limit) = match self {
+            MachineModel::Ilp32 => (GRANULE, 0xa000_0000),
+            MachineModel::Lp64 if previous_end < Some(0x5000 << 32) => (GRANULE + (1 << 32), 0x5500 << 32),
+            MachineModel::Lp64 => (GRANULE, 0x5500 << 32),
+        };
+        let start = previous_end.map_or(self.first_address(), |end| end + gap);
+        let addr = start.checked_next_multiple_of(align.max(GRANULE))?;
+        (addr.checked_add(size)? < limit).then_some(addr)
+    }
+
+    /// The address of the first dynamic allocation, given where the fixed objects end.
+    pub fn heap_start(self, fixed_end: Option<u64>) -> u64 {
+        match self {
+            MachineModel::Ilp32 => fixed_end.unwrap_or(self.first_address()).next_multiple_of(GRANULE) + 4096,
+            MachineModel::Lp64 => 0x55d3_c4e9_12a0,
+        }
+    }
+}
