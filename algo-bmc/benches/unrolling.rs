@@ -9,9 +9,10 @@ use std::sync::Arc;
 
 use algo_bmc::{Bmc, Increase, Options, Start, Unrolling};
 use cfa::{NodeId, Program, Property, Source};
+use cfa_smt::Encoding;
 use cpa_core::{Counting, Cx, Engine, Verdict};
+use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
-use cpa_predicate::{Encoding, Manager};
 use criterion::{BatchSize, BenchmarkId, Criterion};
 
 /// Branches of a lock that meet again.

@@ -265,7 +265,8 @@ impl Search<'_> {
 mod tests {
     use super::*;
     use cfa::{Options, Property, Source};
-    use cpa_predicate::{Encoding, region::Library};
+    use cfa_smt::Encoding;
+    use cpa_predicate::region::Library;
 
     fn ranges(text: &str) -> Vec<(i128, i128)> {
         let head = "void abort(void); void reach_error(void); int __VERIFIER_nondet_int(void);

@@ -9,9 +9,10 @@ use std::sync::Arc;
 
 use algo_contracts::Contracts;
 use cfa::{Options, Property, Source};
+use cfa_smt::Encoding;
 use cpa_core::{Cx, Verdict};
+use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
-use cpa_predicate::{Encoding, Manager};
 use criterion::{BenchmarkId, Criterion};
 
 /// Makes functions, and what is checked in `main`, in some size.

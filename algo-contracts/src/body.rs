@@ -14,9 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use cfa::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
 use cfa::ir::Op;
 use cfa::{Blocks, Program};
+use cfa_smt::Inexact;
 use cpa_core::{Cx, Step, Stop};
 use cpa_predicate::Manager;
-use cpa_predicate::encode::Inexact;
 use rustc_hash::FxHashMap;
 use smt::{PathFormula, Sort, Stmt, SymId, TermId, Terms};
 

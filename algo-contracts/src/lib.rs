@@ -30,8 +30,9 @@ use std::time::Duration;
 use cfa::Program;
 use cfa::ids::{FuncId, NodeId};
 use cfa::ir::{Edge, Op};
+use cfa_smt::Encoding;
 use cpa_core::{Assurance, Cx, Outcome, Reason, Stop, Verdict};
-use cpa_predicate::{Encoding, Manager};
+use cpa_predicate::Manager;
 
 use body::Problem;
 use candidates::{Facts, Guesser};

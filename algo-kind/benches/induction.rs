@@ -10,9 +10,10 @@ use std::sync::Arc;
 use algo_bmc::Options as Base;
 use algo_kind::{KInduction, Options, Strategy};
 use cfa::{Property, Source};
+use cfa_smt::Encoding;
 use cpa_core::{Counting, Cx, Verdict};
+use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
-use cpa_predicate::{Encoding, Manager};
 use criterion::{BenchmarkId, Criterion};
 
 /// Makes the body of `main` in some size.

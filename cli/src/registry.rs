@@ -25,8 +25,9 @@ use std::sync::Arc;
 
 use cfa::Program;
 use cfa::ids::NodeId;
+use cfa_smt::Encoding;
 use cpa_core::{Arg, Cx, Invariants, Outcome};
-use cpa_predicate::{Computation, Encoding, Manager, Representation, Settings};
+use cpa_predicate::{Computation, Manager, Representation, Settings};
 
 use crate::options::{Algorithm, BddChoice, ComputationChoice, Config, Domains, EncodingChoice, FormulaChoice};
 use cpa_predicate::region::Library;

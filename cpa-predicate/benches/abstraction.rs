@@ -5,9 +5,10 @@
 use std::hint::black_box;
 use std::sync::Arc;
 
+use cfa_smt::Encoding;
 use cpa_core::Cx;
 use cpa_predicate::region::Library;
-use cpa_predicate::{Computation, Encoding, Manager, Settings};
+use cpa_predicate::{Computation, Manager, Settings};
 use criterion::{BenchmarkId, Criterion};
 use smt::{BvBin, BvCmp, PathFormula, Sort, Stmt};
 

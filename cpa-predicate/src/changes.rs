@@ -23,7 +23,7 @@ use rustc_hash::FxHashSet;
 use smt::path::PathFormula;
 use smt::{BvBin, Sort, SymId, Term, TermId, Terms};
 
-use crate::encode::Encoder;
+use cfa_smt::Encoder;
 
 /// More places than this are not compared.
 const PLACES: usize = 64;

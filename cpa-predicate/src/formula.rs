@@ -253,9 +253,9 @@ mod tests {
     use smt::BvCmp;
 
     use super::*;
-    use crate::encode::Encoding;
     use crate::manager::Settings;
     use crate::region::Library;
+    use cfa_smt::Encoding;
 
     fn manager(representation: Representation) -> Manager {
         let source =

@@ -15,11 +15,11 @@ use smt_z3::{Z3Config, Z3Solver};
 
 use crate::abstraction::Model;
 use crate::branches::Branches;
-use crate::encode::{Encoder, Encoding, Inexact};
 use crate::formula::{Implications, Representation};
 use crate::precision::{Precision, Predicates};
 use crate::region::{self, Library, OutOfNodes, RegionId, RegionNode, Regions};
 use crate::stats::Statistics;
+use cfa_smt::{Encoder, Encoding, Inexact};
 
 /// How the abstraction of a block is computed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

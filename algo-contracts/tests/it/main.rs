@@ -11,9 +11,10 @@ use std::time::{Duration, Instant};
 
 use algo_contracts::Contracts;
 use cfa::{Options, Property, Source, load};
+use cfa_smt::Encoding;
 use cpa_core::{Budget, CancelToken, Cx, Stop, Verdict};
+use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
-use cpa_predicate::{Encoding, Manager};
 
 /// Some time.
 struct Until(Instant);

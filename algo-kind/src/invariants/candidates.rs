@@ -11,7 +11,8 @@ use cfa::Program;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{BinOp, CmpOp, ExprKind, IntTy, Op, Scope};
 use cfa::liveness::Current;
-use cpa_predicate::{Encoding, Manager};
+use cfa_smt::Encoding;
+use cpa_predicate::Manager;
 use smt::{BvBin, BvCmp, TermId, Value};
 
 use super::arrays::{Search, Weaker, cell_term, cells, number, widened};

@@ -31,8 +31,9 @@ use algo_bmc::Start;
 use cfa::Program;
 use cfa::ids::NodeId;
 use cfa::liveness::Current;
+use cfa_smt::Encoding;
 use cpa_core::{Cx, Stop};
-use cpa_predicate::{Encoding, Manager};
+use cpa_predicate::Manager;
 use smt::{TermId, Terms};
 
 use crate::cutpoints::Cutpoints;

@@ -7,7 +7,7 @@
 
 use cfa::ids::{EdgeId, ExprId, VarId};
 use cfa::ir::{ExprKind, Op};
-use cpa_predicate::Encoding;
+use cfa_smt::Encoding;
 use smt::{BvBin, Term, TermId};
 
 use super::candidates::{Guesser, holds, is_usable, variable};

@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 use cfa::ids::{NodeId, VarId};
 use cfa::ir::CmpOp;
 use cfa::{IntTy, Program};
+use cfa_smt::Encoding;
 use cpa_core::{Cx, Stop};
-use cpa_predicate::{Encoding, Manager};
+use cpa_predicate::Manager;
 use smt::{BvBin, TermId};
 
 use super::candidates::variable;

@@ -7,9 +7,10 @@ use std::sync::Arc;
 
 use algo_kind::{KInduction, Options, Strategy};
 use cfa::{Program, Property, Source};
+use cfa_smt::Encoding;
 use cpa_core::{Counting, Cx, Verdict};
+use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
-use cpa_predicate::{Encoding, Manager};
 
 /// A program with some functions in front that programs use.
 pub(crate) fn load(text: &str) -> Arc<Program> {

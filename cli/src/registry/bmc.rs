@@ -28,7 +28,7 @@ impl BmcAnalysis {
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, config: &Config) -> Result<Self, String> {
         let mut notes = Vec::new();
         let mut manager = manager(&program, config, &mut notes)?;
-        manager.encoder.tell_cells_apart(config.cells_apart.into());
+        manager.encoder.set_case_split_limit(config.cells_apart.into());
         let manager = Rc::new(RefCell::new(manager));
         let bmc = Bmc::new(&program, &targets, &manager, options(config)?);
         Ok(Self { bmc, manager, notes })

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The exact encoding of expressions as fixed-size bit-vectors.
 
-use cfa::ir::{BinOp, CmpOp, Expr, ExprKind, UnOp};
-use smt::{BvBin, BvCmp, BvUn, TermId, Terms};
+use cfa::ir::{BinOp, Expr, ExprKind, UnOp};
+use smt::{BvBin, BvUn, TermId, Terms};
 
 use super::{Encoder, Inexact};
 
@@ -39,19 +39,7 @@ impl Encoder {
                     terms.zext(data.ty.bits, arg)
                 }
             }
-            ExprKind::Const(_)
-            | ExprKind::Var(_)
-            | ExprKind::Cmp(..)
-            | ExprKind::Not(_)
-            | ExprKind::And(..)
-            | ExprKind::Or(..)
-            | ExprKind::Ite(..)
-            | ExprKind::Float(..)
-            | ExprKind::FloatFn(..)
-            | ExprKind::FloatCmp(..)
-            | ExprKind::FloatFromInt(..)
-            | ExprKind::FloatToInt(..)
-            | ExprKind::FloatToFloat(..) => unreachable!("translated by the caller"),
+            _ => unreachable!("encoded by `Encoder::value`"),
         })
     }
 }
@@ -71,23 +59,5 @@ fn operator(op: BinOp, signed: bool) -> BvBin {
         (BinOp::BitAnd, _) => BvBin::And,
         (BinOp::BitOr, _) => BvBin::Or,
         (BinOp::BitXor, _) => BvBin::Xor,
-    }
-}
-
-pub(super) fn compare(
-    terms: &mut Terms,
-    op: CmpOp,
-    signed: bool,
-    left: TermId,
-    right: TermId,
-) -> TermId {
-    match op {
-        CmpOp::Eq => terms.eq(left, right),
-        CmpOp::Ne => {
-            let equal = terms.eq(left, right);
-            terms.not(equal)
-        }
-        CmpOp::Lt => terms.bv_cmp(if signed { BvCmp::Slt } else { BvCmp::Ult }, left, right),
-        CmpOp::Le => terms.bv_cmp(if signed { BvCmp::Sle } else { BvCmp::Ule }, left, right),
     }
 }

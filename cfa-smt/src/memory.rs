@@ -107,10 +107,10 @@ impl Encoder {
                 let addr = self.value(terms, addr)?;
                 let bits = program.vars[var.index()].ty.bits;
                 let var = self.symbol(terms, var);
-                match self.chosen(terms, region, addr, bits) {
+                match self.case_split(terms, region, addr, bits) {
                     Some(slots) => {
                         let outside = terms.symbol(&format!("outside!{bits}"), Sort::Bv(bits));
-                        self.outside.insert(outside);
+                        self.out_of_bounds.insert(outside);
                         let mut value = terms.var(outside, 0);
                         let memory = self.cells(terms, region).symbol;
                         let memory = terms.var(memory, 0);
@@ -127,7 +127,7 @@ impl Encoder {
                 let addr = self.value(terms, addr)?;
                 let value = self.value(terms, value)?;
                 let cells = self.cells(terms, region);
-                let after = match self.chosen(terms, region, addr, terms.width(value)) {
+                let after = match self.case_split(terms, region, addr, terms.width(value)) {
                     Some(slots) => {
                         let mut memory = terms.var(cells.symbol, 0);
                         for (here, index) in slots {
@@ -157,7 +157,7 @@ impl Encoder {
 
     /// The few cells that an address may be that of, with the condition for each; none for many cells, which are not told
     /// apart. Accesses outside of all objects are left to the replay, so such a value is any, and nothing is written.
-    fn chosen(
+    fn case_split(
         &mut self,
         terms: &mut Terms,
         region: RegionId,
@@ -165,16 +165,16 @@ impl Encoder {
         bits: u32,
     ) -> Option<Vec<(TermId, TermId)>> {
         let cells = self.cells(terms, region);
-        if self.cells_apart == 0 || bits != cells.element() || terms.as_value(addr).is_some() {
+        if self.case_split_limit == 0 || bits != cells.element() || terms.as_value(addr).is_some() {
             return None;
         }
         let slots = self.slots(region)?;
         let pointer = cells.pointer;
-        let chosen = slots.into_iter().map(|slot| {
+        let cases = slots.into_iter().map(|slot| {
             let slot = terms.bv(pointer, slot.into());
             (terms.eq(addr, slot), cells.index(terms, slot))
         });
-        Some(chosen.collect())
+        Some(cases.collect())
     }
 
     /// The addresses of all cells of a region, if they are known and few.
@@ -186,7 +186,7 @@ impl Encoder {
             let object =
                 self.program.objects.binary_search_by_key(&addr, |object| object.addr).ok()?;
             let size = self.program.objects[object].size;
-            if size / bytes > self.cells_apart
+            if size / bytes > self.case_split_limit
                 || !size.is_multiple_of(bytes)
                 || !addr.is_multiple_of(bytes)
             {
@@ -194,7 +194,7 @@ impl Encoder {
             }
             slots.extend((0..size / bytes).map(|at| addr + at * bytes));
         }
-        (slots.len() as u64 <= self.cells_apart).then_some(slots)
+        (slots.len() as u64 <= self.case_split_limit).then_some(slots)
     }
 
     /// The value of `bits` bits at an address, which has the width of a pointer; only in the encoding with bit-vectors.

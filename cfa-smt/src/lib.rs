@@ -9,10 +9,10 @@
 //! them, and the replay of a counterexample refuses a path that executes one.
 
 mod bitvector;
+mod counterexample;
 mod float;
 mod integer;
 mod memory;
-mod trace;
 
 use std::sync::Arc;
 
@@ -20,9 +20,10 @@ use cfa::Program;
 use cfa::ids::{EdgeId, ExprId, VarId};
 use cfa::ir::{CmpOp, Expr, ExprKind, IntTy, Op, Scope};
 use cpa_core::Step;
+use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 use smt::path::Stmt;
-use smt::{Sort, SymId, TermId, Terms, Value};
+use smt::{BvCmp, Sort, SymId, TermId, Terms, Value};
 use smt_z3::{Z3Config, Z3Logic};
 use thiserror::Error;
 
@@ -52,15 +53,15 @@ pub struct Encoder {
     vars: FxHashMap<SymId, VarId>,
     values: FxHashMap<ExprId, TermId>,
     truths: FxHashMap<ExprId, TermId>,
-    ranges: FxHashMap<ExprId, (i128, i128)>,
+    intervals: FxHashMap<ExprId, Interval>,
     uses_memory: bool,
     has_floats: bool,
     /// Edges that set new objects to zero.
     fresh_zeros: FxHashSet<EdgeId>,
     /// Cells of parts of memory with at most so many are told apart at each access.
-    cells_apart: u64,
+    case_split_limit: u64,
     /// What is read outside of all objects.
-    outside: FxHashSet<SymId>,
+    out_of_bounds: FxHashSet<SymId>,
 }
 
 impl Encoder {
@@ -77,16 +78,16 @@ impl Encoder {
             vars: FxHashMap::default(),
             values: FxHashMap::default(),
             truths: FxHashMap::default(),
-            ranges: FxHashMap::default(),
-            cells_apart: 0,
-            outside: FxHashSet::default(),
+            intervals: FxHashMap::default(),
+            case_split_limit: 0,
+            out_of_bounds: FxHashSet::default(),
         }
     }
 
     /// From now on the cells of parts of memory with at most `cells` are told apart at each access, by cases of the address:
     /// no position in an array is a term then. That is good for formulas of long paths.
-    pub fn tell_cells_apart(&mut self, cells: u64) {
-        self.cells_apart = cells;
+    pub fn set_case_split_limit(&mut self, cells: u64) {
+        self.case_split_limit = cells;
     }
 
     /// The program.
@@ -191,8 +192,8 @@ impl Encoder {
     }
 
     /// Whether a symbol holds a part of the state of the program, and no value that is only made and used in one step.
-    pub(crate) fn is_state(&self, symbol: SymId) -> bool {
-        !self.outside.contains(&symbol)
+    pub fn is_state(&self, symbol: SymId) -> bool {
+        !self.out_of_bounds.contains(&symbol)
     }
 
     /// The machine integer of type `ty` that a solver's value stands for.
@@ -210,13 +211,7 @@ impl Encoder {
     /// The solver's value that stands for a machine integer of type `ty`.
     pub fn model_value(&self, value: i128, ty: IntTy) -> Value {
         match self.encoding {
-            Encoding::Bitvector => {
-                let residue = value.rem_euclid(1i128 << ty.bits);
-                Value::Bv {
-                    width: ty.bits,
-                    bits: u128::try_from(residue).expect("a residue is not negative"),
-                }
-            }
+            Encoding::Bitvector => Value::Bv { width: ty.bits, bits: bit_pattern(value, ty) },
             Encoding::Integer => Value::Int(value),
         }
     }
@@ -251,7 +246,7 @@ impl Encoder {
             ExprKind::Const(value) => self.constant(terms, value, data.ty),
             ExprKind::Unary(..) | ExprKind::Binary(..) | ExprKind::Cast(_) => match self.encoding {
                 Encoding::Bitvector => self.bitvector_value(terms, &data)?,
-                Encoding::Integer => self.integer_value(terms, expr, &data)?,
+                Encoding::Integer => self.integer_value(terms, expr)?,
             },
             ExprKind::Float(..)
             | ExprKind::FloatFn(..)
@@ -277,18 +272,15 @@ impl Encoder {
                 let ty = self.expr(left).ty;
                 let left = self.value(terms, left)?;
                 let right = self.value(terms, right)?;
-                match self.encoding {
-                    Encoding::Bitvector => bitvector::compare(terms, op, ty.signed, left, right),
-                    Encoding::Integer => integer::compare(terms, op, left, right),
-                }
+                self.compare(terms, op, ty, left, right)
             }
-            ExprKind::FloatCmp(op, ty, left, right) => {
+            ExprKind::FloatCmp(op, _, left, right) => {
                 if self.encoding == Encoding::Integer {
                     return Err(FLOAT);
                 }
                 let left = self.value(terms, left)?;
                 let right = self.value(terms, right)?;
-                float::compare(terms, op, ty, left, right)
+                float::compare(terms, op, left, right)
             }
             ExprKind::Not(arg) => {
                 let arg = self.truth(terms, arg)?;
@@ -311,15 +303,7 @@ impl Encoder {
                 terms.ite(cond, then, other)
             }
             ExprKind::Const(value) => terms.bool(value != 0),
-            ExprKind::Var(_)
-            | ExprKind::Unary(..)
-            | ExprKind::Binary(..)
-            | ExprKind::Cast(_)
-            | ExprKind::Float(..)
-            | ExprKind::FloatFn(..)
-            | ExprKind::FloatFromInt(..)
-            | ExprKind::FloatToInt(..)
-            | ExprKind::FloatToFloat(..) => {
+            _ => {
                 let value = self.value(terms, expr)?;
                 let zero = self.constant(terms, 0, data.ty);
                 let is_zero = terms.eq(value, zero);
@@ -367,8 +351,8 @@ impl Encoder {
             .filter(|&var| program.var(var).scope == Scope::Local(*callee))
             .map(|var| self.symbol(terms, var))
             .collect();
-        let kept: Vec<SymId> =
-            locals.iter().map(|&local| beside(terms, local, activation)).collect();
+        let saved: Vec<SymId> =
+            locals.iter().map(|&local| numbered_copy(terms, local, activation)).collect();
         let mut statements = Vec::new();
         // Arguments and results are values in one activation that are assigned in the other one.
         match step {
@@ -377,24 +361,24 @@ impl Encoder {
                 let params: Vec<SymId> =
                     data.params.iter().map(|&param| self.symbol(terms, param)).collect();
                 let passed: Vec<SymId> =
-                    params.iter().map(|&param| beside(terms, param, 0)).collect();
+                    params.iter().map(|&param| numbered_copy(terms, param, 0)).collect();
                 for (&passed, &arg) in passed.iter().zip(args) {
                     statements.push(Stmt::Assign(passed, self.value(terms, arg)?));
                 }
-                statements.extend(moves(terms, &locals, &kept));
+                statements.extend(moves(terms, &locals, &saved));
                 statements.extend(moves(terms, &passed, &params));
             }
             Step::Leave(_) => {
                 let returned = match (result, data.ret) {
                     (Some(result), Some(ret)) => {
                         let (ret, result) = (self.symbol(terms, ret), self.symbol(terms, *result));
-                        let passed = beside(terms, ret, 0);
+                        let passed = numbered_copy(terms, ret, 0);
                         statements.extend(moves(terms, &[ret], &[passed]));
                         moves(terms, &[passed], &[result])
                     }
                     _ => Vec::new(),
                 };
-                statements.extend(moves(terms, &kept, &locals));
+                statements.extend(moves(terms, &saved, &locals));
                 statements.extend(returned);
             }
         }
@@ -465,30 +449,37 @@ impl Encoder {
         left: TermId,
         right: TermId,
     ) -> TermId {
-        match self.encoding {
-            Encoding::Bitvector => bitvector::compare(terms, op, ty.signed, left, right),
-            Encoding::Integer => integer::compare(terms, op, left, right),
+        let (lt, le) = if ty.signed { (BvCmp::Slt, BvCmp::Sle) } else { (BvCmp::Ult, BvCmp::Ule) };
+        match (op, self.encoding) {
+            (CmpOp::Eq, _) => terms.eq(left, right),
+            (CmpOp::Ne, _) => {
+                let equal = terms.eq(left, right);
+                terms.not(equal)
+            }
+            (CmpOp::Lt, Encoding::Bitvector) => terms.bv_cmp(lt, left, right),
+            (CmpOp::Le, Encoding::Bitvector) => terms.bv_cmp(le, left, right),
+            (CmpOp::Lt, Encoding::Integer) => terms.int_lt(left, right),
+            (CmpOp::Le, Encoding::Integer) => terms.int_le(left, right),
         }
     }
 
     /// A value of type `ty`.
     pub fn constant(&self, terms: &mut Terms, value: i128, ty: IntTy) -> TermId {
         match self.encoding {
-            Encoding::Bitvector => {
-                let modulus = 1i128 << ty.bits;
-                let bits =
-                    u128::try_from(value.rem_euclid(modulus)).expect("a residue is not negative");
-                terms.bv(ty.bits, bits)
-            }
+            Encoding::Bitvector => terms.bv(ty.bits, bit_pattern(value, ty)),
             Encoding::Integer => terms.int(value),
         }
     }
 }
 
+fn bit_pattern(value: i128, ty: IntTy) -> u128 {
+    value.rem_euclid(1 << ty.bits).unsigned_abs()
+}
+
 const FLOAT: Inexact = Inexact { operator: "floating-point arithmetic" };
 
 /// The symbol of the same sort that belongs to `symbol` and a number.
-fn beside(terms: &mut Terms, symbol: SymId, number: u32) -> SymId {
+fn numbered_copy(terms: &mut Terms, symbol: SymId, number: u32) -> SymId {
     let name = format!("{}!{number}", terms.symbol_name(symbol));
     match terms.symbol_bounds(symbol) {
         Some((low, high)) => terms.bounded_symbol(&name, low, high),

@@ -2,7 +2,7 @@
 //! Floating-point expressions as operations on the bits of their values, exact but for results that are no number: these have
 //! one pattern of bits, as in the concrete evaluation.
 
-use cfa::ir::{CmpOp, Expr, ExprKind, FloatFn, FloatOp, FloatTy};
+use cfa::ir::{CmpOp, Expr, ExprKind, FloatFn, FloatOp};
 use smt::{FpBin, FpCmp, FpUn, Rounding, TermId, Terms};
 
 use super::{Encoder, Inexact};
@@ -52,19 +52,13 @@ impl Encoder {
                 let arg = self.value(terms, arg)?;
                 terms.fp_un(FpUn::ToFloat { bits: from.other().bits().bits }, arg)
             }
-            _ => unreachable!("translated by the caller"),
+            _ => unreachable!("encoded by `Encoder::value`"),
         })
     }
 }
 
 /// A comparison of the bits of two numbers.
-pub(super) fn compare(
-    terms: &mut Terms,
-    op: CmpOp,
-    _: FloatTy,
-    left: TermId,
-    right: TermId,
-) -> TermId {
+pub(super) fn compare(terms: &mut Terms, op: CmpOp, left: TermId, right: TermId) -> TermId {
     match op {
         CmpOp::Eq => terms.fp_cmp(FpCmp::Eq, left, right),
         CmpOp::Ne => {

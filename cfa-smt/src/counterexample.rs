@@ -44,7 +44,7 @@ impl Encoder {
                 arrays.insert(region, array);
             }
         }
-        let mut run = Run {
+        let mut run = PathState {
             program: &program,
             values: FxHashMap::default(),
             active: Vec::new(),
@@ -57,12 +57,9 @@ impl Encoder {
         for (index, &step) in result.steps.iter().enumerate() {
             let input = inputs.get(next).filter(|input| input.0 == index).map(|input| input.1);
             next += usize::from(input.is_some());
-            match run.step(step, input) {
-                Some(Effect::Input(value)) => result.inputs.push((index, value)),
-                Some(Effect::None) => {}
-                // Undefined: the replay says so.
-                None => break,
-            }
+            // Undefined behaviour ends the path here; replay reports it.
+            let Some(consumed) = run.step(step, input) else { break };
+            result.inputs.extend(consumed.map(|value| (index, value)));
         }
         result.inputs.extend_from_slice(&inputs[next..]);
         result.memory = run.read;
@@ -70,13 +67,7 @@ impl Encoder {
     }
 }
 
-/// What a step needs to be told.
-enum Effect {
-    None,
-    Input(i128),
-}
-
-struct Run<'a> {
+struct PathState<'a> {
     program: &'a Program,
     values: FxHashMap<VarId, i128>,
     /// The functions that were entered and not left, with the values of their variables in the activation below.
@@ -90,7 +81,7 @@ struct Run<'a> {
     read: BTreeMap<u64, u8>,
 }
 
-impl Run<'_> {
+impl PathState<'_> {
     fn eval(&self, expr: ExprId) -> Option<i128> {
         eval(&self.program.exprs, expr, &mut |var| self.values.get(&var).copied().unwrap_or(0)).ok()
     }
@@ -113,14 +104,15 @@ impl Run<'_> {
         byte
     }
 
-    fn step(&mut self, step: Step, input: Option<i128>) -> Option<Effect> {
+    /// Executes a step and returns the input it consumes, if any; `None` if it is undefined.
+    fn step(&mut self, step: Step, input: Option<i128>) -> Option<Option<i128>> {
         let edge = self.program.edge(step.edge());
         match (step, &edge.op) {
             (Step::Enter(_), Op::Call { callee, args, .. }) => {
                 let values: Option<Vec<i128>> = args.iter().map(|&arg| self.eval(arg)).collect();
                 let params = self.program.func(*callee).params.clone();
                 let local = |var: &VarId| self.program.var(*var).scope == Scope::Local(*callee);
-                let kept = match self.active.iter().any(|(func, _)| func == callee) {
+                let saved = match self.active.iter().any(|(func, _)| func == callee) {
                     true => self
                         .values
                         .iter()
@@ -129,13 +121,13 @@ impl Run<'_> {
                         .collect(),
                     false => Vec::new(),
                 };
-                self.active.push((*callee, kept));
+                self.active.push((*callee, saved));
                 self.values.extend(params.into_iter().zip(values?));
             }
             (Step::Leave(_), Op::Call { callee, result, .. }) => {
                 let ret = self.program.func(*callee).ret;
                 let value = ret.and_then(|ret| self.values.get(&ret).copied()).unwrap_or(0);
-                self.values.extend(self.active.pop().map(|(_, kept)| kept).unwrap_or_default());
+                self.values.extend(self.active.pop().map(|(_, saved)| saved).unwrap_or_default());
                 if let (Some(result), Some(_)) = (result, ret) {
                     self.values.insert(*result, value);
                 }
@@ -147,7 +139,7 @@ impl Run<'_> {
             (_, Op::Havoc { var, .. }) => {
                 let value = input?;
                 self.values.insert(*var, value);
-                return Some(Effect::Input(value));
+                return Some(Some(value));
             }
             (_, &Op::Load { var, addr, region }) => {
                 let addr = self.address(addr)?;
@@ -171,7 +163,7 @@ impl Run<'_> {
                 let here = self.heap;
                 self.heap = here.checked_add(size.max(1))?.checked_next_multiple_of(16)?;
                 self.values.insert(var, i128::from(here));
-                return Some(Effect::Input(i128::from(here)));
+                return Some(Some(i128::from(here)));
             }
             (_, &Op::Zero { addr, size, .. }) => {
                 let (addr, size) = (self.address(addr)?, self.eval(size)?);
@@ -188,6 +180,6 @@ impl Run<'_> {
                 | Op::Call { .. },
             ) => {}
         }
-        Some(Effect::None)
+        Some(None)
     }
 }
