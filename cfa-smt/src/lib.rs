@@ -10,6 +10,7 @@
 
 mod bitvector;
 mod counterexample;
+mod decode;
 mod float;
 mod integer;
 mod memory;
@@ -26,6 +27,8 @@ use smt::path::Stmt;
 use smt::{BvCmp, Sort, SymId, TermId, Terms, Value};
 use smt_z3::{Z3Config, Z3Logic};
 use thiserror::Error;
+
+pub use decode::Decoder;
 
 /// How machine integers become terms.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -14,7 +14,6 @@ mod branches;
 mod calls;
 mod changes;
 pub mod cpa;
-pub mod decode;
 pub mod formula;
 pub mod impact;
 mod laps;
@@ -28,7 +27,6 @@ pub mod stats;
 
 pub use block::{BlockOperator, BlockOptions};
 pub use cpa::{PredicateCpa, PredicateOptions, PredicateState};
-pub use decode::Decoder;
 pub use formula::{Formula, Representation};
 pub use impact::ImpactCovering;
 pub use manager::{Computation, Manager, Scripts, Settings};

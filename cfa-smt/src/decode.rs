@@ -9,7 +9,7 @@ use rustc_hash::FxHashMap;
 use smt::term::{BvBin, BvCmp, BvUn, FpBin, FpCmp, Term};
 use smt::{TermId, Terms};
 
-use cfa_smt::Encoder;
+use crate::Encoder;
 
 const LONG: IntTy = IntTy { bits: 64, signed: true };
 /// Formulas with more parts than this are not translated.
@@ -388,7 +388,7 @@ mod tests {
     use cfa::{Op, Options, Source};
 
     use super::*;
-    use cfa_smt::Encoding;
+    use crate::Encoding;
 
     /// Conditions as terms and back: the expressions have the same truth for many values.
     #[test]
