@@ -374,8 +374,8 @@ mod tests {
     fn affine_operations_are_sound() {
         let mut random = Random::new(1);
         let (mut kept, mut tight) = (0, 0);
-        for round in 0..4000u32 {
-            let ty = if round % 2 == 0 { FloatTy::F32 } else { FloatTy::F64 };
+        for case in 0..4000u32 {
+            let ty = if case % 2 == 0 { FloatTy::F32 } else { FloatTy::F64 };
             let mut symbols = Symbols::new();
             let mut known: Vec<(AffineForm, (f64, f64), f64)> = Vec::new();
             let mut values = BTreeMap::new();
@@ -422,7 +422,7 @@ mod tests {
                 let (low, high) = form.bounds(&symbols);
                 assert!(
                     low <= value && value <= high,
-                    "{round} {a:?} {a_range:?} {b:?} {b_range:?}: {form:?} {value}"
+                    "{case} {a:?} {a_range:?} {b:?} {b_range:?}: {form:?} {value}"
                 );
                 // The form also holds for the concrete symbol values, up to this check's own
                 // rounding.
@@ -433,7 +433,7 @@ mod tests {
                 let slack = 1e-13 * (size + value.abs());
                 assert!(
                     form.low - slack <= rest && rest <= form.high + slack,
-                    "{round} {form:?} {values:?} {value}"
+                    "{case} {form:?} {values:?} {value}"
                 );
                 kept += 1;
                 tight += u32::from(high - low < 10.0);

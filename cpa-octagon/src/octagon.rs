@@ -427,7 +427,7 @@ mod tests {
         let signed =
             || (0..DIMS, any::<bool>()).prop_map(|(dim, negative)| Signed { dim, negative });
         (signed(), signed(), -7i64..10)
-            .prop_filter("0 <= c says nothing", |(a, b, _)| a.dim != b.dim || a == b)
+            .prop_filter("0 <= c is trivial", |(a, b, _)| a.dim != b.dim || a == b)
     }
 
     fn holds((a, b, bound): &Constraint, point: &[i64]) -> bool {

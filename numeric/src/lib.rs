@@ -1,12 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Numeric foundations shared by the analyses.
+//!
+//! ```
+//! use numeric::Interval;
+//! use numeric::machine::{BinOp, IntTy};
+//!
+//! let (x, ten) = (Interval::new(250, 255), Interval::constant(10));
+//! assert_eq!(x + ten, Interval::new(260, 265));
+//! let byte = IntTy { bits: 8, signed: false };
+//! assert_eq!(x.binary(BinOp::Add, byte, ten), Ok(Interval::new(4, 9)));
+//! ```
+//!
+//! | Modules | Contents |
+//! |---|---|
+//! | [`machine`], [`floats`] | machine types and the concrete semantics of their operators |
+//! | `interval`, `float_interval`, `value_interval` | intervals of integers, floats, or either |
+//! | `congruence`, `interval_set` | [`Congruence`], and its product with unions of intervals |
+//! | `widening` | widening with thresholds |
+//! | [`ring`], [`affine`], [`polynomial`] | affine forms and polynomials over a coefficient ring |
+//! | [`gauss`] | Gaussian elimination and null spaces |
 
+pub mod affine;
 mod congruence;
 mod float_interval;
 pub mod floats;
+pub mod gauss;
 mod interval;
 mod interval_set;
 pub mod machine;
+pub mod polynomial;
+pub mod ring;
 mod value_interval;
 mod widening;
 
@@ -15,7 +38,3 @@ pub use float_interval::FloatInterval;
 pub use interval::Interval;
 pub use interval_set::IntervalSet;
 pub use value_interval::ValueInterval;
-pub mod affine;
-pub mod gauss;
-pub mod polynomial;
-pub mod ring;

@@ -89,7 +89,7 @@ impl Explored {
     fn reached(&self) -> usize {
         self.exploration.arg().len()
     }
-    /// States that were made: the initial one, successors, and those that merging made.
+    /// States that were created: the initial one, successors, and those that merging created.
     fn created(&self) -> u64 {
         let statistics = self.exploration.statistics();
         1 + statistics.successors + statistics.merges
@@ -126,7 +126,7 @@ fn explore(bound: Option<i128>, merge: MergeKind, thresholds: &[i64], limit: usi
     Explored { status, exploration, octagon, ticks }
 }
 
-/// The bounded loop, (b): 902, 11 and 11 states are reached, 902, 1802 and 30 are made.
+/// The bounded loop, (b): 902, 11 and 11 states are reached, 902, 1802 and 30 are created.
 #[test]
 fn bounded() {
     const TRAVERSALS: u64 = 100;
@@ -156,8 +156,8 @@ fn bounded() {
     assert_eq!(widening.ticks().into_iter().reduce(hull), Some((Some(0), Some(100))));
 }
 
-/// The loop without a bound, (a): only widening ends, with 11 states reached and 30 made, and ticks
-/// in [0, ∞].
+/// The loop without a bound, (a): only widening terminates, with 11 states reached and 30 created,
+/// and ticks in [0, ∞].
 #[test]
 fn unbounded() {
     for traversals in [20, 50] {
