@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast executions and what resembles them cover a program: a number of runs with chosen inputs, all combinations of
-//! inputs, ranges that are divided, combinations of values of a digital filter, and the states of a state machine. The size
-//! is the number of runs, of filters one behind the other, or of states.
+//! Throughput of fuzzing, input enumeration and explicit-state model checking, by number of runs or
+//! states.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::sync::Arc;
 
-use algo_exec::{Execution, Exhaustive, Options, Ranges, States, StatesOptions};
+use algo_exec::{
+    Fuzzer, FuzzerOptions, InputBounds, InputEnumeration, ModelChecker, ModelCheckerOptions,
+};
 use cfa::ir::Op;
 use cfa::{NodeId, Program, Property, Source};
-use cpa_core::{Cx, Verdict};
+use cpa_core::{Cx, Engine, Verdict};
 use criterion::{BenchmarkId, Criterion};
 
 const MEMORY: usize = 1 << 26;
@@ -26,11 +27,11 @@ fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
     (program, targets)
 }
 
-/// The error is behind a sequence of inputs that is too long to be guessed.
+/// The error requires an input sequence that is too long to guess.
 const LOCK: &str = "int main(void) { int right = 0; for (int i = 0; i < 40; i++) {
     int x = input(); if (x == 3 * i + 1000) right++; else if (x < 0) break; } if (right == 40) reach_error(); return 0; }";
 
-/// Two inputs with some values each.
+/// Two inputs with `values` values each.
 fn pairs(values: usize) -> String {
     format!(
         "int main(void) {{ int x = input(); int y = input(); if (x < 0 || x >= {values} || y < 0 || y >= {values}) return 0;
@@ -38,7 +39,7 @@ fn pairs(values: usize) -> String {
     )
 }
 
-/// A machine with many states in which inputs are compared with constants.
+/// A state machine that compares its inputs with constants.
 fn machine(states: usize) -> String {
     let mut text = String::from("int s = 0, a = 0;\nvoid step(int i) {\n");
     for at in 0..states {
@@ -60,12 +61,12 @@ fn main() {
     group.sample_size(10);
     let (program, targets) = load(LOCK);
     for max_runs in [1_000, 10_000] {
-        group.bench_function(BenchmarkId::new("chosen inputs", max_runs), |bench| {
+        group.bench_function(BenchmarkId::new("fuzzing", max_runs), |bench| {
             bench.iter(|| {
-                let options = Options { max_runs, ..Options::default() };
-                let mut execution = Execution::new(Arc::clone(&program), targets.clone(), options);
-                execution.run(&mut Cx::unlimited());
-                assert_eq!(execution.statistics().runs, max_runs);
+                let options = FuzzerOptions { max_runs, ..FuzzerOptions::default() };
+                let mut fuzzer = Fuzzer::new(Arc::clone(&program), targets.clone(), options);
+                fuzzer.run(&mut Cx::unlimited());
+                assert_eq!(fuzzer.counters().runs, max_runs);
             });
         });
     }
@@ -73,21 +74,26 @@ fn main() {
         let (program, targets) = load(&pairs(values));
         let inputs =
             program.edge_ids().filter(|&edge| matches!(program.edge(edge).op, Op::Havoc { .. }));
-        let ranges: Ranges = inputs.map(|edge| (edge, (0, values as i128 - 1))).collect();
+        let bounds: InputBounds = inputs.map(|edge| (edge, (0, values as i128 - 1))).collect();
         group.bench_function(BenchmarkId::new("all inputs", values * values), |bench| {
             bench.iter(|| {
-                let mut exhaustive =
-                    Exhaustive::new(Arc::clone(&program), targets.clone(), ranges.clone(), MEMORY);
+                let mut exhaustive = InputEnumeration::new(
+                    Arc::clone(&program),
+                    targets.clone(),
+                    bounds.clone(),
+                    MEMORY,
+                );
                 assert_eq!(*exhaustive.run(&mut Cx::unlimited()).verdict(), Verdict::True);
             });
         });
     }
     for states in [20, 200] {
         let (program, targets) = load(&machine(states));
-        let analysis = || States::new(Arc::clone(&program), &targets, StatesOptions::default());
+        let analysis =
+            || ModelChecker::new(Arc::clone(&program), &targets, ModelCheckerOptions::default());
         let mut first = analysis();
         assert_eq!(*first.run(&mut Cx::unlimited()).verdict(), Verdict::True);
-        group.bench_function(BenchmarkId::new("states", first.statistics().states), |bench| {
+        group.bench_function(BenchmarkId::new("states", first.counters().states), |bench| {
             bench.iter(|| analysis().run(&mut Cx::unlimited()));
         });
     }

@@ -14,7 +14,7 @@ use rustc_hash::FxHashSet;
 
 use crate::attributes::LayoutAttribute;
 use crate::links::{self, Link};
-use crate::text::Edits;
+use crate::text::{Edits, without_comments};
 
 pub(crate) use labels::LocalLabels;
 
@@ -32,6 +32,8 @@ pub(crate) struct Prepass {
     pub(crate) typeofs: Vec<(usize, usize, usize)>,
     /// What attributes and labels of declarations say about symbols, and where.
     pub(crate) links: Vec<(u32, Link)>,
+    /// Where the static assertions are.
+    pub(crate) static_asserts: Vec<(u32, u32)>,
     /// Labels that blocks have for themselves.
     pub(crate) labels: Vec<LocalLabels>,
 }
@@ -47,6 +49,7 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, Refusal> {
         layout_attributes: Vec::new(),
         packs: Vec::new(),
         pushed: Vec::new(),
+        static_asserts: Vec::new(),
         typeofs: Vec::new(),
         attributes: Vec::new(),
         labels: Vec::new(),
@@ -60,9 +63,9 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, Refusal> {
     };
     scanner.run()?;
     switches::put_braces(&scanner.base, &scanner.with_body, &mut scanner.edits);
-    let Scanner { base, edits, layout_attributes, packs, typeofs, attributes, labels, .. } = scanner;
-    let links = links::read(source, &base, &attributes);
-    Ok(Prepass { base, edits, layout_attributes, packs, typeofs, links, labels })
+    let Scanner { base, edits, layout_attributes, packs, typeofs, attributes, labels, static_asserts, .. } = scanner;
+    let links = links::read(source, &attributes);
+    Ok(Prepass { base, edits, layout_attributes, packs, typeofs, links, labels, static_asserts })
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -96,6 +99,7 @@ struct Scanner<'s> {
     packs: Vec<(u32, Option<u64>)>,
     /// The limits before each `push`.
     pushed: Vec<Option<u64>>,
+    static_asserts: Vec<(u32, u32)>,
     at: usize,
     typeofs: Vec<(usize, usize, usize)>,
     /// Attributes, labels of declarations and pragmas.
@@ -125,7 +129,7 @@ pub(crate) fn is_harmless(text: &str) -> bool {
 }
 
 /// Behind the string or character constant that begins at `start`; none if it does not end in its line.
-fn behind_literal(text: &[u8], start: usize) -> Option<usize> {
+pub(crate) fn behind_literal(text: &[u8], start: usize) -> Option<usize> {
     let quote = text[start];
     let mut at = start + 1;
     loop {
@@ -279,13 +283,13 @@ impl Scanner<'_> {
         let mut limit = now;
         for word in inside.split(',').map(str::trim) {
             limit = match (word, word.parse::<u64>()) {
-                ("", _) => None,
+                ("" | "0", _) => None,
                 ("push", _) => {
                     self.pushed.push(now);
                     limit
                 }
-                ("pop", _) => self.pushed.pop().unwrap_or(None),
-                (_, Ok(number)) => Some(number),
+                ("pop", _) => self.pushed.pop().unwrap_or(now),
+                (_, Ok(number @ (1 | 2 | 4 | 8 | 16))) => Some(number),
                 _ => return unreadable,
             };
         }
@@ -307,6 +311,10 @@ impl Scanner<'_> {
 
     fn number(&mut self) {
         let start = self.at;
+        // tree-sitter-c makes an adjacent sign part of the literal, and reads `-1[p]` as `(-1)[p]`.
+        if matches!(self.previous, Token::Other(b'+' | b'-', sign) if sign + 1 == start) {
+            self.edits.replace(Self::offset(start), Self::offset(start), " ");
+        }
         while is_word(self.peek(0))
             || self.peek(0) == b'.'
             || (matches!(self.peek(0), b'+' | b'-')
@@ -326,7 +334,7 @@ impl Scanner<'_> {
     }
 
     fn is_word(&self, token: Token, words: &[&[u8]]) -> bool {
-        matches!(token, Token::Word(start, end) if words.contains(&&self.src[start..end]))
+        matches!(token, Token::Word(start, end) if words.contains(&&self.src[start..end]) || words.contains(&self.base[start..end].trim_ascii_end()))
     }
 
     fn punctuation(&mut self, byte: u8) -> Result<(), Refusal> {
@@ -506,7 +514,7 @@ impl Scanner<'_> {
         match &src[start..end] {
             b"__attribute__" | b"__attribute" => {
                 if let Some(close) = self.group(end)? {
-                    if let Some(found) = LayoutAttribute::read(&String::from_utf8_lossy(&self.src[end..close])) {
+                    if let Some(found) = LayoutAttribute::read(&without_comments(&self.src[end..close])) {
                         self.layout_attributes.push((Self::offset(start), found));
                     }
                     self.blank(start, close);
@@ -515,20 +523,9 @@ impl Scanner<'_> {
                 }
                 return Ok(());
             }
-            b"_Alignas" | b"alignas" => {
-                if let Some(close) = self.group(end)? {
-                    let text = format!("((aligned{}))", String::from_utf8_lossy(&self.src[end..close]));
-                    // Types and what else is no number is left to the syntax tree, which refuses it.
-                    if let Some(found) = LayoutAttribute::read(&text).filter(|found| !found.other) {
-                        self.layout_attributes.push((Self::offset(start), found));
-                        self.blank(start, close);
-                        self.at = close;
-                        return Ok(());
-                    }
-                }
-            }
-            b"__extension__" | b"__const" | b"__const__" | b"__volatile" | b"__volatile__" | b"__restrict"
-            | b"__restrict__" | b"restrict" | b"_Thread_local" => {
+            b"__volatile" | b"__volatile__" => self.overwrite(start, end, b"volatile"),
+            b"__extension__" | b"__const" | b"__const__" | b"__restrict" | b"__restrict__" | b"restrict"
+            | b"_Thread_local" => {
                 self.blank(start, end);
                 return Ok(());
             }
@@ -560,7 +557,9 @@ impl Scanner<'_> {
             b"goto" => self.computed_goto(start, end),
             b"__label__" => return self.local_labels(start, end),
             b"typedef" => self.typedef_at = Some(self.open.len()),
-            b"typeof" | b"__typeof" | b"__typeof__" => {
+            // Without a declarator, the specifier `_Atomic(T)` means the same as the qualifier.
+            b"_Atomic" if self.unwrap_words(end)? => {}
+            b"typeof" | b"__typeof" | b"__typeof__" | b"_Atomic" => {
                 if let Some(close) = self.group(end)? {
                     self.typeofs.push((start, end, close));
                     self.overwrite(start, close, b"int");
@@ -573,6 +572,7 @@ impl Scanner<'_> {
                         close += 1;
                     }
                     if self.src.get(close) == Some(&b';') {
+                        self.static_asserts.push((Self::offset(start), Self::offset(close)));
                         self.blank(start, close + 1);
                         self.at = close + 1;
                         return Ok(());
@@ -588,7 +588,7 @@ impl Scanner<'_> {
                 }
                 return Ok(());
             }
-            b"asm" | b"__asm" | b"__asm__" => {}
+            b"asm" | b"__asm" | b"__asm__" | b"_Alignas" | b"alignas" => {}
             _ if (self.previous == Token::Start && self.is_function_without_type(end)?)
                 || self.lacks_type(start, end)? =>
             {
@@ -599,6 +599,18 @@ impl Scanner<'_> {
         }
         self.push(Token::Word(start, end));
         Ok(())
+    }
+
+    /// Removes the parentheses after `from` if they contain only words; returns whether it did.
+    fn unwrap_words(&mut self, from: usize) -> Result<bool, Refusal> {
+        let Some(close) = self.group(from)? else { return Ok(false) };
+        let open = close - self.src[from..close].trim_ascii_start().len();
+        let plain = self.src[open + 1..close - 1].iter().all(|byte| is_word(*byte) || byte.is_ascii_whitespace());
+        if plain {
+            self.blank(open, open + 1);
+            self.blank(close - 1, close);
+        }
+        Ok(plain)
     }
 
     /// Whether a name is declared by a storage class or qualifier without a type: `static x = 1;`.

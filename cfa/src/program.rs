@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::exprs::Exprs;
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, RegionId, VarId};
-use crate::ir::{Edge, Function, HavocOrigin, Node, Object, Op, Region, Scope, Span, Var};
+use crate::ir::{Edge, Function, HavocOrigin, Linkage, Node, Object, Op, Region, Scope, Span, Var};
 use crate::location::{LineTable, Location};
 use crate::loops::Loops;
 use crate::names::{Declaration, LoopStatement};
@@ -17,7 +17,7 @@ use crate::types::MachineModel;
 pub struct Source {
     /// Its name for messages.
     pub name: String,
-    /// Its text: preprocessed C.
+    /// Its text: preprocessed C, as [`crate::encoding::decode`] gives it.
     pub text: String,
 }
 
@@ -34,6 +34,18 @@ pub enum UndefinedFunctions {
     Skip,
 }
 
+/// When `malloc` and its relatives return a null pointer.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub enum Allocation {
+    /// Never, whatever the size: the rule of SV-COMP.
+    #[default]
+    NeverFails,
+    /// Exactly if more than `PTRDIFF_MAX` bytes are requested.
+    FailsIfTooLarge,
+    /// Always if more than `PTRDIFF_MAX` bytes are requested, and otherwise nondeterministically.
+    MayFail,
+}
+
 /// How a program is read.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Options {
@@ -43,9 +55,12 @@ pub struct Options {
     pub entry: String,
     /// What a call of a function without body means.
     pub undefined_functions: UndefinedFunctions,
+    /// When allocation fails.
+    pub allocation: Allocation,
     /// Whether line markers say where the text comes from, as in the output of a preprocessor.
     pub line_markers: bool,
-    /// Whether [`Program::loop_sites`] is filled.
+    /// Whether [`Program::loop_sites`] is filled. Skip edges are then not contracted, so that
+    /// every loop statement keeps locations of its own.
     pub loop_sites: bool,
 }
 
@@ -55,6 +70,7 @@ impl Default for Options {
             machine: MachineModel::Ilp32,
             entry: "main".to_owned(),
             undefined_functions: UndefinedFunctions::default(),
+            allocation: Allocation::default(),
             line_markers: false,
             loop_sites: false,
         }
@@ -124,6 +140,20 @@ impl Program {
         self.edges.iter().any(|edge| matches!(edge.op, Op::Havoc { origin: HavocOrigin::NanBits, .. }))
     }
 
+    /// What a verdict assumes about allocation, if the program allocates and some failures are excluded.
+    pub fn allocation_assumption(&self) -> Option<&'static str> {
+        let is_allocator = |name: &str| {
+            matches!(crate::plain_name(name), "malloc" | "calloc" | "realloc" | "aligned_alloc" | "memalign")
+                && self.find_func(name).is_none_or(|func| self.func(func).body.is_none())
+        };
+        let text = match self.options.allocation {
+            Allocation::NeverFails => "allocation never fails",
+            Allocation::FailsIfTooLarge => "allocation of at most PTRDIFF_MAX bytes never fails",
+            Allocation::MayFail => return None,
+        };
+        self.calls.iter().any(|(name, ..)| is_allocator(name)).then_some(text)
+    }
+
     /// A location.
     pub fn node(&self, id: NodeId) -> &Node {
         &self.nodes[id.index()]
@@ -188,9 +218,10 @@ impl Program {
         })
     }
 
-    /// The first function of the given name.
+    /// The external function of the given name, or else the first internal one.
     pub fn find_func(&self, name: &str) -> Option<FuncId> {
-        self.funcs.iter().position(|f| &*f.name == name).map(FuncId::new)
+        let find = |linkage| self.funcs.iter().position(|f| &*f.name == name && f.linkage == linkage);
+        find(Linkage::External).or_else(|| find(Linkage::Internal)).map(FuncId::new)
     }
 
     /// Where a span starts, as people read it.

@@ -15,6 +15,7 @@ typedef __PTRDIFF_TYPE__ ssize_t;
 void *malloc(size_t);
 void free(void *);
 void __VERIFIER_assume(int);
+#define __clobber_errno()
 ";
 
 /// Reads the format of `scanf` and stores inputs as long as others say that conversions succeed.
@@ -22,6 +23,8 @@ const SCAN: (&str, &str) = (
     "
 static int __cpa_scan(const char *at, __builtin_va_list list) {
   int done = 0, may_mismatch = 0;
+  while (*at == ' ' || (*at >= 9 && *at <= 13)) at++;
+  if (!*at) return 0;
   for (; *at; at++) {
     if (*at != '%' || *++at == '%') {
       if (*at != ' ' && (*at < 9 || *at > 13) && done == 0) may_mismatch = 1;
@@ -83,7 +86,9 @@ pub(crate) fn functions(program: &Program, text: &mut String) {
     }
     let called = called(program);
     // Headers may give the functions other names by labels that only the compiler sees.
-    let scanning = |plain: &&str| called.iter().any(|name| plain_name(name) == *plain && !has_body(program, name));
+    let scanning = |plain: &&str| {
+        called.iter().any(|name| plain_name(name) == *plain && !has_body(program, name))
+    };
     let scanning: Vec<&str> = ["scanf", "fscanf"].into_iter().filter(scanning).collect();
     let inputs = giving_inputs(program);
     // Without inputs no format was understood.
@@ -106,7 +111,9 @@ pub(crate) fn functions(program: &Program, text: &mut String) {
     }
     text.push_str(SCAN.1);
     let names = VERSIONS.into_iter().chain([""]);
-    for (plain, prefix) in scanning.iter().flat_map(|plain| names.clone().map(move |prefix| (plain, prefix))) {
+    for (plain, prefix) in
+        scanning.iter().flat_map(|plain| names.clone().map(move |prefix| (plain, prefix)))
+    {
         let stream = if *plain == "fscanf" { "void *stream, " } else { "" };
         let _ = writeln!(
             text,

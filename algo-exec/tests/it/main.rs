@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+//! End-to-end tests of the engines.
+
+mod explicit_state;
+mod fuzzer;
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use cpa_core::{Budget, CancelToken, Cx, Stop};
+
+/// The number of budget checks left.
+struct StepBudget(Cell<u32>);
+
+impl Budget for StepBudget {
+    fn check(&self) -> Result<(), Stop> {
+        let left = self.0.get().checked_sub(1).ok_or(Stop::Timeout)?;
+        self.0.set(left);
+        Ok(())
+    }
+
+    fn remaining(&self) -> Option<Duration> {
+        None
+    }
+}
+
+/// A context that times out after a number of budget checks.
+pub(crate) fn budget(checks: u32) -> Cx {
+    Cx::new(Box::new(StepBudget(Cell::new(checks))), CancelToken::new())
+}
