@@ -4,8 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::{CmpOp, ExprId, Exprs, NodeId, Program, VarId};
+use cfa_smt::Decoder;
 use cpa_core::{Arg, ArgId, Invariants};
-use cpa_predicate::{Decoder, Manager, PredicateState};
+use cpa_predicate::{Manager, PredicateState};
 
 /// Above so many valuations at a location variables are described one by one.
 const MAX_VALUATIONS: usize = 12;

@@ -10,8 +10,9 @@ use std::time::Duration;
 use algo_kind::{Bound, KInduction, Options, Proposer, Strategy};
 use cfa::Program;
 use cfa::ids::NodeId;
+use cfa_smt::Decoder;
 use cpa_core::{Arg, Counting, Cx, Exploration, Invariants, Outcome, Stop, cpa_algorithm};
-use cpa_predicate::{Decoder, Manager};
+use cpa_predicate::Manager;
 
 use super::bmc::{options, seconds, statistics};
 use super::cegar::waitlist;
