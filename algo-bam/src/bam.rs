@@ -4,8 +4,8 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa_interp::replay;
 use cfa::{Blocks, Program};
+use cfa_interp::replay;
 use cpa_core::{
     Composite, Cx, Engine, Outcome, Progress, Reducers, Refinement, Refiner, Remerge,
     StallDetector, Statistics, Stop, Verdict, Waitlist,

@@ -10,7 +10,6 @@ use cpa_core::{
     Refiner, StallDetector, Statistics, Status, Stop, Verdict, run,
 };
 
-
 /// Event counters and timers.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Counters {

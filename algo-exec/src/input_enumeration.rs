@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::ir::{HavocOrigin, Op};
-use cfa_interp::{InputRequest, End, Inputs, Interpreter, Storage};
 use cfa::{EdgeId, IntTy, NodeId, Program};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, Storage};
 use cpa_core::{Cx, Engine, Outcome, Statistics, Stop, Verdict};
 
 use crate::progress::{ProgressSampler, SLICE, report_runs};

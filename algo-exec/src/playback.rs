@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Setup, Storage};
 use cfa::{EdgeId, IntTy, NodeId, Program};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::{Counterexample, Cx, Rest, Step, Stop};
 
 /// The maximum number of steps listed in a counterexample.
@@ -52,7 +52,7 @@ pub fn counterexample(
     if end != End::Target(target) {
         return Ok(None);
     }
-    let mut steps: Vec<Step> = machine.steps().iter().map(|taken| Step::from(*taken)).collect();
+    let mut steps: Vec<Step> = machine.steps().to_vec();
     let Playback { memory, mut inputs, rest: later, .. } = playback;
     if machine.step_count() == steps.len() as u64 {
         return Ok(Some(Counterexample { steps, inputs, memory, rest: None }));

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
+use cfa::{EdgeId, NodeId, Op, Program};
 use cfa_interp::replay;
 use cfa_interp::{Code, End, Interpreter, Setup, Storage};
-use cfa::{EdgeId, NodeId, Op, Program};
 use cpa_core::{Assurance, Cx, Outcome, Reason, Stop, Verdict};
 
 use crate::playback::counterexample;
@@ -25,7 +25,11 @@ pub(crate) struct Problem {
 
 impl Problem {
     /// An interpreter at the program's entry. Gives up if the program cannot be compiled.
-    pub(crate) fn interpreter(&self, storage: Storage, coverage: bool) -> Result<Interpreter, Stop> {
+    pub(crate) fn interpreter(
+        &self,
+        storage: Storage,
+        coverage: bool,
+    ) -> Result<Interpreter, Stop> {
         let setup = Setup { coverage, ..Setup::new(&self.targets, storage) };
         let code = Code::new(&self.program, &setup).map_err(|e| Stop::GaveUp(e.to_string()))?;
         Ok(Interpreter::new(Rc::new(code), self.max_bytes))

@@ -10,9 +10,10 @@ use std::sync::Arc;
 use algo_bmc::Options as Base;
 use algo_kind::{KInduction, Options, Strategy};
 use cfa::{Property, Source};
+use cfa_smt::Encoding;
 use cpa_core::{Counting, Cx, Verdict};
+use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
-use cpa_predicate::{Encoding, Manager};
 use criterion::{BenchmarkId, Criterion};
 
 /// Makes the body of `main` in some size.
@@ -60,8 +61,9 @@ fn main() {
                 body(size)
             );
             let source = Source { name: "bench.c".into(), text };
-            let program =
-                Arc::new(cfa_c::load(&[source], &cfa::Options::default()).expect("it is a program"));
+            let program = Arc::new(
+                cfa_c::load(&[source], &cfa::Options::default()).expect("it is a program"),
+            );
             let targets = program.targets(&Property::default_errors());
             let base = Base { counting: Counting::Visits, ..Base::default() };
             group.bench_function(BenchmarkId::new(name, size), |bench| {

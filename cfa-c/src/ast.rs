@@ -171,7 +171,8 @@ pub(crate) struct Field<'a> {
 impl Field<'_> {
     /// Whether an attribute asks for an alignment of a member.
     pub(crate) fn is_aligned(&self) -> bool {
-        !self.alignas.is_empty() || self.attributes.iter().any(|attribute| attribute.aligned.is_some())
+        !self.alignas.is_empty()
+            || self.attributes.iter().any(|attribute| attribute.aligned.is_some())
     }
 }
 
@@ -190,9 +191,9 @@ impl<'a> Declarator<'a> {
         match self {
             Declarator::Name(name, range) => Some((name, *range)),
             Declarator::Abstract => None,
-            Declarator::Pointer(inner, _) | Declarator::Array(inner, _) | Declarator::Function(inner, ..) => {
-                inner.name()
-            }
+            Declarator::Pointer(inner, _)
+            | Declarator::Array(inner, _)
+            | Declarator::Function(inner, ..) => inner.name(),
         }
     }
 
@@ -201,9 +202,9 @@ impl<'a> Declarator<'a> {
         match self {
             Declarator::Name(..) | Declarator::Abstract => false,
             Declarator::Array(_, Some(_)) => true,
-            Declarator::Pointer(inner, _) | Declarator::Array(inner, None) | Declarator::Function(inner, ..) => {
-                inner.has_length()
-            }
+            Declarator::Pointer(inner, _)
+            | Declarator::Array(inner, None)
+            | Declarator::Function(inner, ..) => inner.has_length(),
         }
     }
 
@@ -212,9 +213,9 @@ impl<'a> Declarator<'a> {
         match self {
             Declarator::Name(..) | Declarator::Abstract => false,
             Declarator::Function(inner, ..) if matches!(**inner, Declarator::Name(..)) => true,
-            Declarator::Pointer(inner, _) | Declarator::Array(inner, _) | Declarator::Function(inner, ..) => {
-                inner.is_function()
-            }
+            Declarator::Pointer(inner, _)
+            | Declarator::Array(inner, _)
+            | Declarator::Function(inner, ..) => inner.is_function(),
         }
     }
 }
@@ -279,7 +280,13 @@ pub(crate) enum Stmt<'a> {
 #[derive(Clone, Debug)]
 pub(crate) enum Item<'a> {
     Decl(Decl<'a>),
-    Function { storage: Storage, spec: TypeSpec<'a>, declarator: Declarator<'a>, body: StmtRef, range: Range },
+    Function {
+        storage: Storage,
+        spec: TypeSpec<'a>,
+        declarator: Declarator<'a>,
+        body: StmtRef,
+        range: Range,
+    },
 }
 
 #[derive(Clone, Debug, Default)]

@@ -22,7 +22,8 @@ pub(crate) enum Mode {
 }
 
 /// Attributes that change types in ways that are not followed.
-const OTHERS: [&str; 5] = ["copy", "vector_size", "transparent_union", "scalar_storage_order", "warn_if_not_aligned"];
+const OTHERS: [&str; 5] =
+    ["copy", "vector_size", "transparent_union", "scalar_storage_order", "warn_if_not_aligned"];
 
 /// What `aligned` says without a number on i386 and x86-64.
 const GREATEST: u64 = 16;
@@ -31,7 +32,13 @@ impl LayoutAttribute {
     /// Reads what stands in the parentheses of `__attribute__`, with them; none if it says nothing about layout.
     pub(crate) fn read(text: &str) -> Option<LayoutAttribute> {
         let mut found = LayoutAttribute::default();
-        let inside = text.trim().strip_prefix('(')?.strip_suffix(')')?.trim().strip_prefix('(')?.strip_suffix(')')?;
+        let inside = text
+            .trim()
+            .strip_prefix('(')?
+            .strip_suffix(')')?
+            .trim()
+            .strip_prefix('(')?
+            .strip_suffix(')')?;
         for part in parts(inside) {
             let (name, args) = match part.split_once('(') {
                 Some((name, args)) => (name.trim(), args.trim_end().strip_suffix(')')),
@@ -39,13 +46,15 @@ impl LayoutAttribute {
             };
             match (name.trim_matches('_'), args) {
                 ("packed", _) => found.packed = true,
-                ("aligned", args) => match args.map_or(Some(GREATEST), constant).filter(|n| n.is_power_of_two()) {
-                    Some(align) => {
-                        found.other |= found.aligned.is_some_and(|known| known != align);
-                        found.aligned = Some(align);
+                ("aligned", args) => {
+                    match args.map_or(Some(GREATEST), constant).filter(|n| n.is_power_of_two()) {
+                        Some(align) => {
+                            found.other |= found.aligned.is_some_and(|known| known != align);
+                            found.aligned = Some(align);
+                        }
+                        None => found.other = true,
                     }
-                    None => found.other = true,
-                },
+                }
                 ("mode", args) => match args.map(|args| args.trim().trim_matches('_')) {
                     Some("QI" | "byte") => found.mode = Some(Mode::Bits(8)),
                     Some("HI") => found.mode = Some(Mode::Bits(16)),
@@ -125,7 +134,9 @@ fn sum(text: &[u8], at: &mut usize, level: u32) -> Option<u64> {
         *at += length;
         let right = sum(text, at, level + 1)?;
         value = match op {
-            b'<' if right < 31 && value < 1 << 31 => value.checked_shl(u32::try_from(right).ok()?)?,
+            b'<' if right < 31 && value < 1 << 31 => {
+                value.checked_shl(u32::try_from(right).ok()?)?
+            }
             b'<' => return None,
             b'+' => value.checked_add(right)?,
             b'-' => value.checked_sub(right)?,
@@ -149,11 +160,17 @@ fn operand(text: &[u8], at: &mut usize) -> Option<u64> {
             value
         });
     }
-    let end = *at + text[*at..].iter().take_while(|byte| byte.is_ascii_alphanumeric() || **byte == b'_').count();
+    let end = *at
+        + text[*at..]
+            .iter()
+            .take_while(|byte| byte.is_ascii_alphanumeric() || **byte == b'_')
+            .count();
     let number = std::str::from_utf8(&text[*at..end]).ok()?;
     *at = end;
     match crate::literals::number(number, cfa::MachineModel::Ilp32)? {
-        crate::literals::Number::Int(value, ty) if ty.bits == 32 && ty.signed => u64::try_from(value).ok(),
+        crate::literals::Number::Int(value, ty) if ty.bits == 32 && ty.signed => {
+            u64::try_from(value).ok()
+        }
         _ => None,
     }
 }
@@ -172,12 +189,23 @@ mod tests {
             Some(LayoutAttribute { packed: true, aligned: Some(4), ..none })
         );
         assert_eq!(read("((aligned))"), Some(LayoutAttribute { aligned: Some(16), ..none }));
-        assert_eq!(read("((__aligned__((1 << (6)))))"), Some(LayoutAttribute { aligned: Some(64), ..none }));
-        assert_eq!(read("((aligned(2 * 8 + 16)))"), Some(LayoutAttribute { aligned: Some(32), ..none }));
-        for text in ["((aligned(3)))", "((aligned(sizeof(long))))", "((mode(TI)))", "((vector_size(16)))"] {
+        assert_eq!(
+            read("((__aligned__((1 << (6)))))"),
+            Some(LayoutAttribute { aligned: Some(64), ..none })
+        );
+        assert_eq!(
+            read("((aligned(2 * 8 + 16)))"),
+            Some(LayoutAttribute { aligned: Some(32), ..none })
+        );
+        for text in
+            ["((aligned(3)))", "((aligned(sizeof(long))))", "((mode(TI)))", "((vector_size(16)))"]
+        {
             assert_eq!(read(text), Some(LayoutAttribute { other: true, ..none }), "{text}");
         }
-        assert_eq!(read("((__mode__(__DI__)))"), Some(LayoutAttribute { mode: Some(Mode::Bits(64)), ..none }));
+        assert_eq!(
+            read("((__mode__(__DI__)))"),
+            Some(LayoutAttribute { mode: Some(Mode::Bits(64)), ..none })
+        );
         assert_eq!(read("((section(\"packed, aligned(8)\"), unused))"), None);
         assert_eq!(read("((format(printf, 1, 2), nonnull(1)))"), None);
     }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Why a program cannot be loaded.
 
-use cfa::location::{LineTable, Location};
 use cfa::Source;
+use cfa::location::{LineTable, Location};
 use thiserror::Error;
-
 
 /// Why a program cannot be loaded.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]

@@ -47,7 +47,13 @@ impl Grammar {
     pub(crate) fn new() -> Self {
         let language: Language = tree_sitter_c::LANGUAGE.into();
         let kinds = (0..language.node_kind_count())
-            .map(|id| u16::try_from(id).ok().and_then(|id| language.node_kind_for_id(id)).unwrap_or("").into())
+            .map(|id| {
+                u16::try_from(id)
+                    .ok()
+                    .and_then(|id| language.node_kind_for_id(id))
+                    .unwrap_or("")
+                    .into()
+            })
             .collect();
         let id = |name: &'static str| {
             (

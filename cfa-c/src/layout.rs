@@ -2,8 +2,8 @@
 //! Sizes, alignments and the layout of structures and unions, by the rules of the System V ABI for i386 and x86-64
 //! (section 3.1 of both supplements), including bit-fields. Attributes that change a layout make it unknown.
 
-use cfa::ir::{FloatTy, IntTy};
 use cfa::MachineModel;
+use cfa::ir::{FloatTy, IntTy};
 
 use crate::qualifiers::Qualification;
 use crate::types::Type;
@@ -54,7 +54,12 @@ pub(crate) struct Alignment {
 }
 
 /// The alignments of a type as in gcc 11 and later; `atomic` refers to the elements of an array.
-pub(crate) fn alignment(ty: &Type, atomic: bool, records: &[Record], machine: MachineModel) -> Option<Alignment> {
+pub(crate) fn alignment(
+    ty: &Type,
+    atomic: bool,
+    records: &[Record],
+    machine: MachineModel,
+) -> Option<Alignment> {
     let element = ty.innermost_element();
     let (size, required) = size_align(element, records, machine)?;
     let preferred = match element {
@@ -71,9 +76,11 @@ pub(crate) fn alignment(ty: &Type, atomic: bool, records: &[Record], machine: Ma
 fn has_scalar_mode(ty: &Type, records: &[Record]) -> bool {
     match (size_align(ty, records, MachineModel::Ilp32), ty) {
         (Some((1 | 2 | 4 | 8, _)), Type::Array(element, _)) => has_scalar_mode(element, records),
-        (Some((1 | 2 | 4 | 8, _)), Type::Record(index)) => {
-            records[*index].members.iter().flatten().all(|member| has_scalar_mode(&member.ty, records))
-        }
+        (Some((1 | 2 | 4 | 8, _)), Type::Record(index)) => records[*index]
+            .members
+            .iter()
+            .flatten()
+            .all(|member| has_scalar_mode(&member.ty, records)),
         (extent, _) => matches!(extent, Some((0 | 1 | 2 | 4 | 8, _))),
     }
 }
@@ -108,8 +115,9 @@ pub(crate) fn lay_out(
         };
         let natural = alignment(&member.ty, member.qualification.top().atomic, records, machine)?;
         let member_align = natural.required;
-        user_aligned |=
-            member.aligned.is_some_and(|asked| asked >= natural.preferred || member.packed || pack.is_some());
+        user_aligned |= member
+            .aligned
+            .is_some_and(|asked| asked >= natural.preferred || member.packed || pack.is_some());
         if let Type::Record(index) = member.ty.innermost_element() {
             user_aligned |= records[*index].layout?.user_aligned;
         }
@@ -129,7 +137,8 @@ pub(crate) fn lay_out(
             Some(width) => {
                 let width = u64::from(width);
                 // A bit-field lies within one unit of its type.
-                let within = (end % member_align + width).next_multiple_of(member_align) <= size.max(member_align);
+                let within = (end % member_align + width).next_multiple_of(member_align)
+                    <= size.max(member_align);
                 if !within && pack.is_some() {
                     // A packed one would straddle two units.
                     return None;
@@ -158,11 +167,20 @@ pub(crate) fn lay_out(
         && size == 8
         && !user_aligned
         && members.iter().all(|member| has_scalar_mode(&member.ty, records));
-    Some(Layout { size, align: if limited { preferred.min(4) } else { preferred }, preferred, user_aligned })
+    Some(Layout {
+        size,
+        align: if limited { preferred.min(4) } else { preferred },
+        preferred,
+        user_aligned,
+    })
 }
 
 /// Size and alignment in bytes; none if not known or not constant.
-pub(crate) fn size_align(ty: &Type, records: &[Record], machine: MachineModel) -> Option<(u64, u64)> {
+pub(crate) fn size_align(
+    ty: &Type,
+    records: &[Record],
+    machine: MachineModel,
+) -> Option<(u64, u64)> {
     Some(match ty {
         // GNU C: the size of void and of functions is 1.
         Type::Void | Type::Function(_) | Type::Bool => (1, 1),
@@ -172,7 +190,9 @@ pub(crate) fn size_align(ty: &Type, records: &[Record], machine: MachineModel) -
             (size, if machine == MachineModel::Ilp32 { size.min(4) } else { size })
         }
         Type::Float(size, align) => (*size, *align),
-        Type::Pointer(_) => (u64::from(machine.long_bits() / 8), u64::from(machine.long_bits() / 8)),
+        Type::Pointer(_) => {
+            (u64::from(machine.long_bits() / 8), u64::from(machine.long_bits() / 8))
+        }
         Type::Array(element, length) => {
             let (size, align) = size_align(element, records, machine)?;
             (size.checked_mul((*length)?)?, align)
@@ -196,16 +216,24 @@ fn is_blob(record: &Record) -> bool {
 fn has_array(ty: &Type, records: &[Record]) -> bool {
     match ty {
         Type::Array(..) | Type::Vla(..) => true,
-        Type::Record(index) => {
-            records[*index].members.as_deref().unwrap_or(&[]).iter().any(|member| has_array(&member.ty, records))
-        }
+        Type::Record(index) => records[*index]
+            .members
+            .as_deref()
+            .unwrap_or(&[])
+            .iter()
+            .any(|member| has_array(&member.ty, records)),
         _ => false,
     }
 }
 
 /// The parts of a type from front to back, which are all its bytes but padding; none if there are more than `limit` or
 /// some part has no representation.
-pub(crate) fn leaves(ty: &Type, records: &[Record], machine: MachineModel, limit: usize) -> Option<Vec<Leaf>> {
+pub(crate) fn leaves(
+    ty: &Type,
+    records: &[Record],
+    machine: MachineModel,
+    limit: usize,
+) -> Option<Vec<Leaf>> {
     let mut found = Vec::new();
     add_leaves(ty, 0, "", records, machine, limit, &mut found)?;
     Some(found)
@@ -248,7 +276,15 @@ fn add_leaves(
                 return None;
             }
             for at in 0..*length {
-                add_leaves(element, offset + at * size, &format!("{path}[{at}]"), records, machine, limit, found)?;
+                add_leaves(
+                    element,
+                    offset + at * size,
+                    &format!("{path}[{at}]"),
+                    records,
+                    machine,
+                    limit,
+                    found,
+                )?;
             }
         }
         Type::Record(index) => {
@@ -261,9 +297,16 @@ fn add_leaves(
                     return None;
                 }
                 for at in (0..layout.size).step_by(usize::try_from(unit).ok()?) {
-                    let bits = u32::try_from(unit * 8).ok().filter(|bits| matches!(bits, 8 | 16 | 32 | 64))?;
+                    let bits = u32::try_from(unit * 8)
+                        .ok()
+                        .filter(|bits| matches!(bits, 8 | 16 | 32 | 64))?;
                     let path = if whole { path.to_owned() } else { format!("{path}@{at}") };
-                    found.push(Leaf { offset: offset + at, ty: IntTy { bits, signed: false }, float: None, path });
+                    found.push(Leaf {
+                        offset: offset + at,
+                        ty: IntTy { bits, signed: false },
+                        float: None,
+                        path,
+                    });
                 }
                 return (found.len() <= limit).then_some(());
             }
@@ -275,7 +318,15 @@ fn add_leaves(
                     Some(name) => format!("{path}.{name}"),
                     None => path.to_owned(),
                 };
-                add_leaves(&member.ty, offset + member.bit / 8, &path, records, machine, limit, found)?;
+                add_leaves(
+                    &member.ty,
+                    offset + member.bit / 8,
+                    &path,
+                    records,
+                    machine,
+                    limit,
+                    found,
+                )?;
             }
         }
         _ => return None,

@@ -35,8 +35,9 @@ pub use library::{modelled_functions, reading_functions};
 
 /// Whether a text has directives that only a preprocessor understands.
 pub fn needs_preprocessor(text: &str) -> bool {
-    let directive =
-        |line: &str| line.trim_start().strip_prefix('#').map(|rest| prepass::is_harmless(rest.trim_start()));
+    let directive = |line: &str| {
+        line.trim_start().strip_prefix('#').map(|rest| prepass::is_harmless(rest.trim_start()))
+    };
     text.lines().any(|line| directive(line) == Some(false)) || has_predefined_macro(text)
 }
 
@@ -61,7 +62,8 @@ fn has_predefined_macro(text: &str) -> bool {
 
 /// The syntax tree of a file in a prefix notation, one line for each declaration and function: `Mul(a, Cast(int, b))`.
 pub fn syntax(source: &Source) -> Result<Vec<String>, LoadError> {
-    let refuse = |(at, construct, advice)| error::syntax_error(source, false, at, construct, advice);
+    let refuse =
+        |(at, construct, advice)| error::syntax_error(source, false, at, construct, advice);
     Ok(notation::write(&read(&source.text, &grammar::Grammar::new()).map_err(refuse)?))
 }
 
@@ -70,7 +72,10 @@ pub fn syntax(source: &Source) -> Result<Vec<String>, LoadError> {
 pub fn syntax_around(text: &str, holes: &[std::ops::Range<usize>]) -> Option<Vec<String>> {
     let mut ast = read(text, &grammar::Grammar::new()).ok()?;
     for hole in holes {
-        let (stmt, _) = ast.stmts.iter_mut().find(|(_, (start, end))| *hole == (*start as usize..*end as usize))?;
+        let (stmt, _) = ast
+            .stmts
+            .iter_mut()
+            .find(|(_, (start, end))| *hole == (*start as usize..*end as usize))?;
         *stmt = ast::Stmt::Unsupported("<hole>");
     }
     Some(notation::write(&ast))
@@ -91,9 +96,13 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
         if source.text.len() >= 1 << 31 {
             return Err(LoadError::TooLong(source.name.clone()));
         }
-        let refuse = |(at, construct, advice)| error::syntax_error(source, options.line_markers, at, construct, advice);
+        let refuse = |(at, construct, advice)| {
+            error::syntax_error(source, options.line_markers, at, construct, advice)
+        };
         let ast = read(&source.text, &grammar).map_err(refuse)?;
-        ast.static_asserts.iter().try_for_each(|range| static_assertions::check(source, *range, options))?;
+        ast.static_asserts
+            .iter()
+            .try_for_each(|range| static_assertions::check(source, *range, options))?;
         parsed.push(ast);
     }
     let symbols = symbols::Symbols::resolve(sources, &parsed, options)?;

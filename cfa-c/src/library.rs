@@ -11,8 +11,8 @@ mod usage;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use cfa::{Program, Source};
 use cfa::plain_name;
+use cfa::{Program, Source};
 use rustc_hash::FxHashSet;
 
 use crate::ast::{Ast, Decl, Expr, Item, Stmt, Storage};
@@ -78,18 +78,21 @@ const PRINTING: [&str; 9] = [
     "__print_hexadecimal_8",
 ];
 
-
-
 /// The functions that give tables of characters, and those that give their elements.
 pub(crate) fn tables() -> impl Iterator<Item = (&'static str, &'static str)> {
-    NEEDS.iter().copied().filter(|(name, _)| name.starts_with("__ctype")).map(|(name, needed)| (name, needed[0]))
+    NEEDS
+        .iter()
+        .copied()
+        .filter(|(name, _)| name.starts_with("__ctype"))
+        .map(|(name, needed)| (name, needed[0]))
 }
 
 /// The definitions, one for each size of integers of those that are the same for all.
 static CHUNKS: LazyLock<Vec<String>> = LazyLock::new(|| {
     let chunks = TEXTS.iter().flat_map(|text| text.split("\n\n")).map(str::trim);
-    let of_size =
-        |chunk: &str, bytes: u32| chunk.replace("BYTES", &bytes.to_string()).replace("BITS", &(8 * bytes).to_string());
+    let of_size = |chunk: &str, bytes: u32| {
+        chunk.replace("BYTES", &bytes.to_string()).replace("BITS", &(8 * bytes).to_string())
+    };
     chunks
         .flat_map(|chunk| match chunk.contains("BYTES") {
             true => [1, 2, 4, 8].iter().map(|bytes| of_size(chunk, *bytes)).collect(),
@@ -119,7 +122,9 @@ fn defined_name(chunk: &str) -> Option<&str> {
 /// The names that a definition calls or defines.
 fn callees(text: &str) -> impl Iterator<Item = &str> {
     let code = text.lines().filter_map(|line| line.split("//").next());
-    code.flat_map(|line| line.match_indices('(').filter_map(|(at, _)| line[..at].rsplit(is_separator).next()))
+    code.flat_map(|line| {
+        line.match_indices('(').filter_map(|(at, _)| line[..at].rsplit(is_separator).next())
+    })
 }
 
 fn is_separator(c: char) -> bool {
@@ -129,20 +134,35 @@ fn is_separator(c: char) -> bool {
 /// The names of all functions that have a model, in C or in the lowering. Helpers are left out.
 pub fn modelled_functions() -> BTreeSet<String> {
     let in_c = definitions().into_keys().filter(|name| !plain_name(name).starts_with("__"));
-    in_c.chain(tables().map(|(table, _)| table)).map(str::to_owned).chain(lowered_models()).collect()
+    in_c.chain(tables().map(|(table, _)| table))
+        .map(str::to_owned)
+        .chain(lowered_models())
+        .collect()
 }
 
 /// The external functions whose models a file may need: those that it calls or takes the address of,
 /// except where a call has no effect and its result is discarded.
 fn referenced<'a>(ast: &Ast<'a>) -> Vec<&'a str> {
-    let global = ast.items.iter().filter_map(|item| if let Item::Decl(decl) = item { Some(decl) } else { None });
-    let local = ast.stmts.iter().filter_map(|(stmt, _)| if let Stmt::Decl(decl) = stmt { Some(&**decl) } else { None });
-    let declarators = global.chain(local).flat_map(|decl| &decl.items).map(|(declarator, ..)| declarator);
-    let declared = declarators.filter(|declarator| declarator.is_function()).filter_map(|function| function.name());
+    let global = ast
+        .items
+        .iter()
+        .filter_map(|item| if let Item::Decl(decl) = item { Some(decl) } else { None });
+    let local = ast
+        .stmts
+        .iter()
+        .filter_map(|(stmt, _)| if let Stmt::Decl(decl) = stmt { Some(&**decl) } else { None });
+    let declarators =
+        global.chain(local).flat_map(|decl| &decl.items).map(|(declarator, ..)| declarator);
+    let declared = declarators
+        .filter(|declarator| declarator.is_function())
+        .filter_map(|function| function.name());
     let functions: FxHashSet<&str> =
         declared.map(|(name, _)| name).chain(ast.calls_by_name().map(|(name, _)| name)).collect();
-    let is_global =
-        |name| names::GLOBALS.iter().any(|(known, initial)| *known == name && *initial != names::Initial::Stream);
+    let is_global = |name| {
+        names::GLOBALS
+            .iter()
+            .any(|(known, initial)| *known == name && *initial != names::Initial::Stream)
+    };
     let needed = ast.exprs.iter().zip(usages(ast)).filter_map(|((expr, _), usage)| match *expr {
         Expr::Ident(name) if usage == Usage::Discarded && names::is_side_effect_free(name) => None,
         Expr::Ident(name) if functions.contains(name) => Some(name),
@@ -174,8 +194,6 @@ pub(crate) fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
     }
 }
 
-
-
 /// What a program calls to get to a function of the library that stands for another one.
 pub(crate) fn called_name(name: &str) -> &str {
     match name {
@@ -190,7 +208,9 @@ pub(crate) fn called_name(name: &str) -> &str {
 pub(crate) fn source(asts: &[Ast<'_>], symbols: &Symbols<'_>) -> Option<Source> {
     let mut called: BTreeSet<&str> = BTreeSet::new();
     for (file, ast) in asts.iter().enumerate() {
-        for name in referenced(ast).into_iter().filter(|name| symbols.definition(file, name).is_none()) {
+        for name in
+            referenced(ast).into_iter().filter(|name| symbols.definition(file, name).is_none())
+        {
             called.insert(name);
             called.insert(plain_name(name));
         }
@@ -216,39 +236,52 @@ pub(crate) fn source(asts: &[Ast<'_>], symbols: &Symbols<'_>) -> Option<Source> 
     // Calls within glibc are bound to its own functions; only the allocator can be interposed.
     let text = declared_first(&chosen.values().copied().flatten().copied().collect::<Vec<_>>());
     let is_hidden = |name: &str| chosen.contains_key(name) && symbols.defines(name);
-    let renamed = text
-        .split_inclusive(is_separator)
-        .flat_map(|token| [if token.strip_suffix('(').is_some_and(is_hidden) { HIDDEN } else { "" }, token]);
+    let renamed = text.split_inclusive(is_separator).flat_map(|token| {
+        [if token.strip_suffix('(').is_some_and(is_hidden) { HIDDEN } else { "" }, token]
+    });
     Some(Source { name: FILE.to_owned(), text: renamed.collect() })
 }
 
 /// The declaration of what a text defines.
 fn declaration(text: &str) -> String {
-    let text = &text[text.lines().take_while(|line| line.starts_with("//")).map(|line| line.len() + 1).sum()..];
+    let text = &text
+        [text.lines().take_while(|line| line.starts_with("//")).map(|line| line.len() + 1).sum()..];
     format!("{};\n", text.split_once('{').map_or(text, |(head, _)| head).trim_end())
 }
 
 /// Definitions after their declarations, so that the order does not matter.
 fn declared_first(texts: &[&str]) -> String {
-    texts.iter().map(|text| declaration(text)).chain(texts.iter().map(|text| format!("\n{text}\n"))).collect()
+    texts
+        .iter()
+        .map(|text| declaration(text))
+        .chain(texts.iter().map(|text| format!("\n{text}\n")))
+        .collect()
 }
 
 /// The C text of the linked models that deliver inputs, directly or not, and of their helpers. In
 /// place of the system's functions they make an execution read the inputs of a counterexample.
 pub fn reading_functions(program: &Program) -> String {
-    let own = program.funcs.iter().filter(|func| func.body.is_some() && !program.is_users(func.span));
+    let own =
+        program.funcs.iter().filter(|func| func.body.is_some() && !program.is_users(func.span));
     let names: BTreeSet<&str> = own.map(|func| &*func.name).collect();
     let linked = program.sources.iter().filter(|source| source.name == FILE);
     let chunks = linked.flat_map(|source| source.text.split("\n\n").skip(1));
-    let used = chunks.filter_map(|text| Some((defined_name(text).filter(|name| names.contains(name))?, text.trim())));
+    let used = chunks.filter_map(|text| {
+        Some((defined_name(text).filter(|name| names.contains(name))?, text.trim()))
+    });
     // Over-approximations are not executable.
-    let used: BTreeMap<&str, &str> = used.filter(|(_, text)| !text.contains("__unmodelled")).collect();
-    let mut found: BTreeSet<&str> =
-        used.iter().filter(|(_, text)| text.contains("__VERIFIER_nondet")).map(|(name, _)| *name).collect();
+    let used: BTreeMap<&str, &str> =
+        used.filter(|(_, text)| !text.contains("__unmodelled")).collect();
+    let mut found: BTreeSet<&str> = used
+        .iter()
+        .filter(|(_, text)| text.contains("__VERIFIER_nondet"))
+        .map(|(name, _)| *name)
+        .collect();
     loop {
         let reads = |text: &str| callees(text).any(|word| found.contains(word));
         let is_needed = |name: &str| {
-            name.starts_with("__") && found.iter().any(|other| callees(used[other]).any(|word| word == name))
+            name.starts_with("__")
+                && found.iter().any(|other| callees(used[other]).any(|word| word == name))
         };
         let more: Vec<&str> = (used.iter())
             .filter(|(name, text)| !found.contains(**name) && (reads(text) || is_needed(name)))
@@ -261,7 +294,8 @@ pub fn reading_functions(program: &Program) -> String {
     }
     let texts: Vec<&str> = found.iter().map(|name| used[name]).collect();
     let others = used.iter().filter(|(name, _)| !found.contains(**name));
-    let others = others.filter(|(name, _)| texts.iter().any(|text| callees(text).any(|word| word == **name)));
+    let others = others
+        .filter(|(name, _)| texts.iter().any(|text| callees(text).any(|word| word == **name)));
     others.map(|(_, text)| declaration(text)).chain([declared_first(&texts)]).collect()
 }
 
@@ -273,9 +307,15 @@ mod tests {
     fn every_definition_is_found_by_its_name() {
         let known = definitions();
         let heads = CHUNKS.iter().flat_map(|text| text.lines());
-        let count = heads.filter(|line| line.ends_with('{') && !line.starts_with(' ') || line.ends_with("; }")).count();
+        let count = heads
+            .filter(|line| line.ends_with('{') && !line.starts_with(' ') || line.ends_with("; }"))
+            .count();
         assert_eq!(known.values().map(Vec::len).sum::<usize>(), count);
         assert!(known.contains_key("__qsort_1") && known.contains_key("__qsort_8"));
-        assert!(known.contains_key("memcpy") && known.contains_key("__number") && known.contains_key("fmod"));
+        assert!(
+            known.contains_key("memcpy")
+                && known.contains_key("__number")
+                && known.contains_key("fmod")
+        );
     }
 }

@@ -26,10 +26,12 @@ pub(crate) enum Link {
 }
 
 /// Attributes after which the program does something that its text does not say.
-const UNSEEN: [&str; 7] = ["constructor", "destructor", "cleanup", "ifunc", "weakref", "ms_struct", "symver"];
+const UNSEEN: [&str; 7] =
+    ["constructor", "destructor", "cleanup", "ifunc", "weakref", "ms_struct", "symver"];
 
 /// Sections whose content is called at the start or end of a program.
-const SECTIONS: [&str; 7] = [".init_array", ".preinit_array", ".fini_array", ".ctors", ".dtors", ".init", ".fini"];
+const SECTIONS: [&str; 7] =
+    [".init_array", ".preinit_array", ".fini_array", ".ctors", ".dtors", ".init", ".fini"];
 
 /// Pragmas that change the symbols behind names, or the layout of structures.
 const PRAGMAS: [&str; 4] = ["weak", "redefine_extname", "scalar_storage_order", "ms_struct"];
@@ -40,20 +42,31 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Link)> {
     for &(start, end) in found {
         let text = without_comments(&source.as_bytes()[start..end]);
         let (words, pieces) = parts(&text, end);
-        let string: String = pieces.iter().map(|&(from, to)| &source[from as usize..to as usize]).collect();
+        let string: String =
+            pieces.iter().map(|&(from, to)| &source[from as usize..to as usize]).collect();
         let last = pieces.last().copied().unwrap_or_default();
-        let mut add = |link| links.push((u32::try_from(start).expect("checked by the caller"), link));
+        let mut add =
+            |link| links.push((u32::try_from(start).expect("checked by the caller"), link));
         match words[..] {
             ["pragma", "weak", name] => add(Link::PragmaWeak(name.to_owned())),
-            ["pragma", word, ..] if PRAGMAS.contains(&word) => add(Link::Unseen(format!("#pragma {word}"))),
-            ["pragma", "GCC", "optimize"] if string.contains("short-enums") || string.contains("pack-struct") => {
+            ["pragma", word, ..] if PRAGMAS.contains(&word) => {
+                add(Link::Unseen(format!("#pragma {word}")))
+            }
+            ["pragma", "GCC", "optimize"]
+                if string.contains("short-enums") || string.contains("pack-struct") =>
+            {
                 add(Link::Unseen(format!("the compiler option '{string}'")));
             }
             ["pragma", ..] => {}
             ["_Noreturn"] => add(Link::Noreturn),
             ["asm" | "__asm" | "__asm__", ..] if pieces.len() == 1 => add(Link::Label(last)),
-            ["asm" | "__asm" | "__asm__", ..] => add(Link::Unseen("an assembler label in several pieces".into())),
-            _ => words.iter().filter_map(|word| attribute(word.trim_matches('_'), &string, last)).for_each(add),
+            ["asm" | "__asm" | "__asm__", ..] => {
+                add(Link::Unseen("an assembler label in several pieces".into()))
+            }
+            _ => words
+                .iter()
+                .filter_map(|word| attribute(word.trim_matches('_'), &string, last))
+                .for_each(add),
         }
     }
     links
@@ -117,22 +130,40 @@ mod tests {
 
     #[test]
     fn annotations_are_parsed() {
-        assert_eq!(links("int f() __attribute__((weak, __alias__(\"h\")));"), [Link::Weak, Link::Alias((40, 41))]);
-        assert_eq!(links("int f(void) __asm__(\"\" \"g\") __attribute__((pure));"), [Link::Label((24, 25))]);
+        assert_eq!(
+            links("int f() __attribute__((weak, __alias__(\"h\")));"),
+            [Link::Weak, Link::Alias((40, 41))]
+        );
+        assert_eq!(
+            links("int f(void) __asm__(\"\" \"g\") __attribute__((pure));"),
+            [Link::Label((24, 25))]
+        );
         assert_eq!(links("#pragma weak _f // optional\n"), [Link::PragmaWeak("_f".into())]);
         assert_eq!(links("int x __attribute__((aligned(weak) /* weak */));"), []);
         assert_eq!(
             links("__attribute__((constructor(101))) void f(void) {}"),
             [Link::Unseen("the attribute 'constructor'".into())]
         );
-        assert_eq!(links("#pragma weak f = g\n#pragma omp weak\n"), [Link::Unseen("#pragma weak".into())]);
+        assert_eq!(
+            links("#pragma weak f = g\n#pragma omp weak\n"),
+            [Link::Unseen("#pragma weak".into())]
+        );
         assert_eq!(
             links("void (*p)(void) __attribute__((used, section(\".ctors.10\"))) = f;"),
             [Link::Unseen("the section '.ctors.10'".into())]
         );
-        assert_eq!(links("int f(void) __attribute__((__section__(\".init.text\"))) { return 0; }"), []);
-        assert_eq!(links("void f(void) __attribute__((section(\"weak\"), format(printf, 1, 2)));"), []);
-        assert_eq!(links("extern void f(int) __attribute__((__noreturn__, cold));"), [Link::Noreturn]);
+        assert_eq!(
+            links("int f(void) __attribute__((__section__(\".init.text\"))) { return 0; }"),
+            []
+        );
+        assert_eq!(
+            links("void f(void) __attribute__((section(\"weak\"), format(printf, 1, 2)));"),
+            []
+        );
+        assert_eq!(
+            links("extern void f(int) __attribute__((__noreturn__, cold));"),
+            [Link::Noreturn]
+        );
         assert_eq!(links("extern _Noreturn void f(int), g(void);"), [Link::Noreturn]);
     }
 }

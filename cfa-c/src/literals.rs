@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Values and types of number and character constants, C11 6.4.4.
 
-use cfa::ir::{FloatTy, IntTy};
 use cfa::MachineModel;
+use cfa::ir::{FloatTy, IntTy};
 
 use crate::types::{Type, int};
 
@@ -126,7 +126,8 @@ fn hex_float(text: &str, format: FloatTy) -> Option<i128> {
         Ok(shift) if shift > 127 => 0,
         Ok(0) => mantissa,
         Ok(shift) => {
-            let (kept, rest, half) = (mantissa >> shift, mantissa & ((1 << shift) - 1), 1u128 << (shift - 1));
+            let (kept, rest, half) =
+                (mantissa >> shift, mantissa & ((1 << shift) - 1), 1u128 << (shift - 1));
             kept + u128::from(rest > half || (rest == half && kept & 1 == 1))
         }
     };
@@ -184,7 +185,8 @@ fn escape(text: &[u8]) -> Option<(i128, usize)> {
         c @ (b'\\' | b'\'' | b'"' | b'?') => simple(i128::from(*c)),
         b'x' => {
             let digits = text[1..].iter().take_while(|c| c.is_ascii_hexdigit()).count();
-            let value = i128::from_str_radix(std::str::from_utf8(&text[1..=digits]).ok()?, 16).ok()?;
+            let value =
+                i128::from_str_radix(std::str::from_utf8(&text[1..=digits]).ok()?, 16).ok()?;
             Some((value, digits + 1))
         }
         b'0'..=b'7' => {
@@ -306,7 +308,9 @@ mod tests {
 
     fn shown(text: &str, machine: MachineModel) -> String {
         match number(text, machine) {
-            Some(Number::Int(value, ty)) => format!("{value}:{}{}", if ty.signed { 'i' } else { 'u' }, ty.bits),
+            Some(Number::Int(value, ty)) => {
+                format!("{value}:{}{}", if ty.signed { 'i' } else { 'u' }, ty.bits)
+            }
             Some(Number::Float(_, Type::Float(size, _))) => format!("float{size}"),
             other => format!("{other:?}"),
         }
@@ -378,7 +382,10 @@ mod tests {
             ("0x1p-150f", 0),
             ("0x1.000001p-150f", 1),
             ("0x1p-1074", 1),
-            ("0x1.0000010000000000000000000000000000000001p0f", i128::from(1.000_000_1f32.to_bits())),
+            (
+                "0x1.0000010000000000000000000000000000000001p0f",
+                i128::from(1.000_000_1f32.to_bits()),
+            ),
             ("0x1.0000010000000000000000000000000000000000p0f", i128::from(1f32.to_bits())),
             ("0x0.0p0", 0),
         ];
@@ -429,7 +436,10 @@ mod tests {
         assert_eq!(shown("\"a\\\nb\\x\\\n41\""), Some((vec![97, 98, 65], 8)));
         assert_eq!(shown("u8\"\\u00e4\""), Some((vec![-61, -92], 8)));
         assert_eq!(shown("L\"caf\\xe9\" \"!\""), Some((vec![99, 97, 102, 0xe9, 33], 32)));
-        assert_eq!(shown("u\"\\U0001F600\" u\"\u{20ac}\""), Some((vec![0xd83d, 0xde00, 0x20ac], 16)));
+        assert_eq!(
+            shown("u\"\\U0001F600\" u\"\u{20ac}\""),
+            Some((vec![0xd83d, 0xde00, 0x20ac], 16))
+        );
         assert_eq!(shown("U\"\\U0001F600\""), Some((vec![0x1f600], 32)));
         assert_eq!(shown("u\"a\" L\"b\""), None);
         assert_eq!(shown("\"\\q\""), None);

@@ -2,7 +2,8 @@
 //! Syntax trees in a prefix notation, to look at them and to compare them with those of other parsers.
 
 use crate::ast::{
-    Ast, Decl, Declarator, Designator, Expr, ExprRef, Item, Param, Stmt, StmtRef, Storage, TypeName, TypeSpec,
+    Ast, Decl, Declarator, Designator, Expr, ExprRef, Item, Param, Stmt, StmtRef, Storage,
+    TypeName, TypeSpec,
 };
 
 /// One line for each declaration and function outside of functions.
@@ -59,7 +60,8 @@ impl Writer<'_> {
                         let base = self.spec(&field.spec);
                         let declarators = field.declarators.iter().map(|(declarator, width)| {
                             let (name, ty) = self.declared(base.clone(), declarator);
-                            let width = width.map_or(String::new(), |width| format!(" : {}", self.expr(width)));
+                            let width = width
+                                .map_or(String::new(), |width| format!(" : {}", self.expr(width)));
                             format!(" {name}: {ty}{width};")
                         });
                         format!("{base}{} ", declarators.collect::<String>())
@@ -69,10 +71,9 @@ impl Writer<'_> {
                 format!("{} {}{fields}", if *union { "union" } else { "struct" }, tag.unwrap_or(""))
             }
             TypeSpec::Enum { tag, items, .. } => {
-                let items = items
-                    .iter()
-                    .flatten()
-                    .map(|(name, value)| format!("{name}={} ", value.map_or(String::new(), |value| self.expr(value))));
+                let items = items.iter().flatten().map(|(name, value)| {
+                    format!("{name}={} ", value.map_or(String::new(), |value| self.expr(value)))
+                });
                 format!("enum {}{{{}}}", tag.unwrap_or(""), items.collect::<String>())
             }
             TypeSpec::Attributed(spec, _) | TypeSpec::Qualified(spec, _) => self.spec(spec),
@@ -109,7 +110,10 @@ impl Writer<'_> {
     }
 
     fn stmts(&self, stmts: &[StmtRef]) -> String {
-        format!("{{ {} }}", stmts.iter().flat_map(|stmt| self.stmt(*stmt)).collect::<Vec<_>>().join(" "))
+        format!(
+            "{{ {} }}",
+            stmts.iter().flat_map(|stmt| self.stmt(*stmt)).collect::<Vec<_>>().join(" ")
+        )
     }
 
     fn one(&self, stmt: StmtRef) -> String {
@@ -128,7 +132,8 @@ impl Writer<'_> {
             Stmt::Decl(decl) => self.decl(decl),
             Stmt::Block(stmts) => self.stmts(stmts),
             Stmt::If(arms, otherwise) => {
-                let mut text = otherwise.map_or(String::new(), |otherwise| format!(" else {}", self.one(otherwise)));
+                let mut text = otherwise
+                    .map_or(String::new(), |otherwise| format!(" else {}", self.one(otherwise)));
                 for (at, (cond, then)) in arms.iter().enumerate().rev() {
                     text = format!("if {} {}{text}", self.expr(*cond), self.one(*then));
                     if at > 0 {
@@ -138,17 +143,30 @@ impl Writer<'_> {
                 text
             }
             Stmt::While(cond, body) => format!("while {} {}", self.expr(*cond), self.one(*body)),
-            Stmt::DoWhile(body, cond) => format!("do {} while {}", self.one(*body), self.expr(*cond)),
+            Stmt::DoWhile(body, cond) => {
+                format!("do {} while {}", self.one(*body), self.expr(*cond))
+            }
             Stmt::For { init, cond, step, body } => {
                 let init = init.map_or(";".to_owned(), |init| self.one(init));
-                format!("for {init} {}; {}; {}", self.optional(*cond), self.optional(*step), self.one(*body))
+                format!(
+                    "for {init} {}; {}; {}",
+                    self.optional(*cond),
+                    self.optional(*step),
+                    self.one(*body)
+                )
             }
-            Stmt::Switch(value, body) => format!("switch {} {}", self.expr(*value), self.one(*body)),
+            Stmt::Switch(value, body) => {
+                format!("switch {} {}", self.expr(*value), self.one(*body))
+            }
             Stmt::Case(value, stmts) => {
                 let from = self.optional(value.map(|(from, _)| from));
-                let to = value.and_then(|(_, to)| to).map_or(String::new(), |to| format!("... {} ", self.expr(to)));
+                let to = value
+                    .and_then(|(_, to)| to)
+                    .map_or(String::new(), |to| format!("... {} ", self.expr(to)));
                 let label = format!("case {from} {to}:");
-                return std::iter::once(label).chain(stmts.iter().flat_map(|stmt| self.stmt(*stmt))).collect();
+                return std::iter::once(label)
+                    .chain(stmts.iter().flat_map(|stmt| self.stmt(*stmt)))
+                    .collect();
             }
             Stmt::Labeled(name, inner) => {
                 return std::iter::once(format!("{}:", name.0)).chain(self.stmt(*inner)).collect();
@@ -170,7 +188,11 @@ impl Writer<'_> {
         let part = |designator: &Designator<'_>| match designator {
             Designator::Field(name) => format!(".{name}"),
             Designator::Index(low, high) => {
-                format!("[{}{}]", self.expr(*low), high.map_or(String::new(), |high| format!("...{}", self.expr(high))))
+                format!(
+                    "[{}{}]",
+                    self.expr(*low),
+                    high.map_or(String::new(), |high| format!("...{}", self.expr(high)))
+                )
             }
         };
         path.iter().map(part).collect()
@@ -182,31 +204,50 @@ impl Writer<'_> {
             Expr::Str(text) => text.split_whitespace().collect(),
             Expr::Unary(op, arg) => format!("{op:?}({})", self.expr(*arg)),
             Expr::Update { increment, prefix, target } => {
-                format!("{}{}({})", if *prefix { "Pre" } else { "Post" }, increment, self.expr(*target))
+                format!(
+                    "{}{}({})",
+                    if *prefix { "Pre" } else { "Post" },
+                    increment,
+                    self.expr(*target)
+                )
             }
-            Expr::Binary(op, left, right) => format!("{op:?}({}, {})", self.expr(*left), self.expr(*right)),
-            Expr::Assign(op, left, right) => format!("Assign{op:?}({}, {})", self.expr(*left), self.expr(*right)),
+            Expr::Binary(op, left, right) => {
+                format!("{op:?}({}, {})", self.expr(*left), self.expr(*right))
+            }
+            Expr::Assign(op, left, right) => {
+                format!("Assign{op:?}({}, {})", self.expr(*left), self.expr(*right))
+            }
             Expr::Cond(cond, yes, no) => {
                 format!("Cond({}, {}, {})", self.expr(*cond), self.optional(*yes), self.expr(*no))
             }
             Expr::Comma(parts) => format!("Comma({})", self.exprs(parts)),
-            Expr::Call(callee, args) => format!("Call({}: {})", self.expr(*callee), self.exprs(args)),
+            Expr::Call(callee, args) => {
+                format!("Call({}: {})", self.expr(*callee), self.exprs(args))
+            }
             Expr::Cast(to, arg) => format!("Cast({}, {})", self.type_name(to), self.expr(*arg)),
             Expr::SizeofValue(arg) => format!("Sizeof({})", self.expr(*arg)),
             Expr::SizeofType(name) => format!("SizeofType({})", self.type_name(name)),
             Expr::AlignofType(name) => format!("Alignof({})", self.type_name(name)),
-            Expr::Index(array, index) => format!("Index({}, {})", self.expr(*array), self.expr(*index)),
-            Expr::Offsetof(name, path) => format!("Offsetof({}, {})", self.type_name(name), self.path(path)),
+            Expr::Index(array, index) => {
+                format!("Index({}, {})", self.expr(*array), self.expr(*index))
+            }
+            Expr::Offsetof(name, path) => {
+                format!("Offsetof({}, {})", self.type_name(name), self.path(path))
+            }
             Expr::Member { object, field, arrow } => {
                 format!("({}){}{field}", self.expr(*object), if *arrow { "->" } else { "." })
             }
             Expr::LabelAddress(name) => format!("LabelAddress({})", name.0),
             Expr::Block(stmts) => self.stmts(stmts),
             Expr::Init(items) => {
-                let item = items.iter().map(|item| format!("{}={}, ", self.path(&item.path), self.expr(item.value)));
+                let item = items
+                    .iter()
+                    .map(|item| format!("{}={}, ", self.path(&item.path), self.expr(item.value)));
                 format!("{{{}}}", item.collect::<String>())
             }
-            Expr::Compound(name, init) => format!("Compound({}, {})", self.type_name(name), self.expr(*init)),
+            Expr::Compound(name, init) => {
+                format!("Compound({}, {})", self.type_name(name), self.expr(*init))
+            }
             Expr::Other(what) => (*what).to_owned(),
         }
     }

@@ -48,18 +48,42 @@ fn parse_with<'s, 'g>(
     parser.set_language(&grammar.language).expect("the grammar fits this tree-sitter");
     for _ in 0..ROUNDS {
         let text = Text::new(&prepass.base, &edits);
-        let tree = Tree::new(&parser.parse(&text.bytes, None).expect("no cancellation is set"), grammar);
+        let tree =
+            Tree::new(&parser.parse(&text.bytes, None).expect("no cancellation is set"), grammar);
         let before = edits.changes();
         let names = repair::check(&tree, &text, source, known, grammar, &mut edits)?;
         if edits.changes() == before {
-            let prepass::Prepass { layout_attributes, packs, typeofs, links, labels, static_asserts, .. } = prepass;
+            let prepass::Prepass {
+                layout_attributes,
+                packs,
+                typeofs,
+                links,
+                labels,
+                static_asserts,
+                ..
+            } = prepass;
             // Without them the types are unknown, which matters only where a value of such a type is used.
             let inner = fragments(source, &typeofs).filter(|_| depth < 8);
-            let typeofs = inner.and_then(|inner| parse_with(&inner, &names, grammar, depth + 1).ok()).map(Box::new);
-            return Ok(Parsed { tree, text, layout_attributes, packs, links, labels, static_asserts, typeofs });
+            let typeofs = inner
+                .and_then(|inner| parse_with(&inner, &names, grammar, depth + 1).ok())
+                .map(Box::new);
+            return Ok(Parsed {
+                tree,
+                text,
+                layout_attributes,
+                packs,
+                links,
+                labels,
+                static_asserts,
+                typeofs,
+            });
         }
     }
-    Err((0, "a text that stays ambiguous after repair".into(), "simplify parentheses around names".into()))
+    Err((
+        0,
+        "a text that stays ambiguous after repair".into(),
+        "simplify parentheses around names".into(),
+    ))
 }
 
 /// A text of the same length in which `typeof(..)` has become `sizeof(..);` and everything else is blank. Both take an

@@ -63,7 +63,17 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, Refusal> {
     };
     scanner.run()?;
     switches::put_braces(&scanner.base, &scanner.with_body, &mut scanner.edits);
-    let Scanner { base, edits, layout_attributes, packs, typeofs, attributes, labels, static_asserts, .. } = scanner;
+    let Scanner {
+        base,
+        edits,
+        layout_attributes,
+        packs,
+        typeofs,
+        attributes,
+        labels,
+        static_asserts,
+        ..
+    } = scanner;
     let links = links::read(source, &attributes);
     Ok(Prepass { base, edits, layout_attributes, packs, typeofs, links, labels, static_asserts })
 }
@@ -125,7 +135,8 @@ fn directive_name(text: &str) -> &str {
 /// Whether a directive, without its `#`, says nothing that matters, or is a pragma or line marker.
 pub(crate) fn is_harmless(text: &str) -> bool {
     let name = directive_name(text);
-    matches!(name, "line" | "pragma" | "ident" | "sccs") || name.bytes().all(|byte| byte.is_ascii_digit())
+    matches!(name, "line" | "pragma" | "ident" | "sccs")
+        || name.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 /// Behind the string or character constant that begins at `start`; none if it does not end in its line.
@@ -185,7 +196,10 @@ impl Scanner<'_> {
                     self.at += 1;
                     continue;
                 }
-                b'\\' if self.peek(1) == b'\n' || (self.peek(1) == b'\r' && self.peek(2) == b'\n') => {
+                b'\\'
+                    if self.peek(1) == b'\n'
+                        || (self.peek(1) == b'\r' && self.peek(2) == b'\n') =>
+                {
                     self.blank(self.at, self.at + 1);
                     self.at += 1;
                     continue;
@@ -200,7 +214,9 @@ impl Scanner<'_> {
                     continue;
                 }
                 b'"' | b'\'' => self.literal(byte)?,
-                _ if byte.is_ascii_digit() || (byte == b'.' && self.peek(1).is_ascii_digit()) => self.number(),
+                _ if byte.is_ascii_digit() || (byte == b'.' && self.peek(1).is_ascii_digit()) => {
+                    self.number()
+                }
                 _ if is_word(byte) => self.word()?,
                 _ => self.punctuation(byte)?,
             }
@@ -233,7 +249,11 @@ impl Scanner<'_> {
             self.at += 2;
             while !(self.peek(0) == b'*' && self.peek(1) == b'/') {
                 if self.at >= self.src.len() {
-                    return Self::refuse(start, "a comment that does not end", "is the file complete?");
+                    return Self::refuse(
+                        start,
+                        "a comment that does not end",
+                        "is the file complete?",
+                    );
                 }
                 self.at += 1;
             }
@@ -247,7 +267,8 @@ impl Scanner<'_> {
         let start = self.at;
         let mut end = start;
         while end < self.src.len() && self.src[end] != b'\n' {
-            end += if self.src[end] == b'\\' && self.src.get(end + 1) == Some(&b'\n') { 2 } else { 1 };
+            end +=
+                if self.src[end] == b'\\' && self.src.get(end + 1) == Some(&b'\n') { 2 } else { 1 };
         }
         let end = end.min(self.src.len());
         let text = String::from_utf8_lossy(&self.src[start + 1..end]);
@@ -277,7 +298,8 @@ impl Scanner<'_> {
         let unreadable = Some(0);
         let now = self.packs.last().and_then(|(_, limit)| *limit);
         let Some((_, inside)) = text.split_once("pack") else { return unreadable };
-        let Some(inside) = inside.trim().strip_prefix('(').and_then(|rest| rest.split(')').next()) else {
+        let Some(inside) = inside.trim().strip_prefix('(').and_then(|rest| rest.split(')').next())
+        else {
             return unreadable;
         };
         let mut limit = now;
@@ -305,7 +327,8 @@ impl Scanner<'_> {
 
     fn end_of_literal(&self, start: usize, quote: u8) -> Result<usize, Refusal> {
         let what = if quote == b'"' { "a string" } else { "a character constant" };
-        let refusal = || Self::refuse(start, &format!("{what} that does not end"), "is the file complete?");
+        let refusal =
+            || Self::refuse(start, &format!("{what} that does not end"), "is the file complete?");
         behind_literal(self.src, start).map_or_else(refusal, Ok)
     }
 
@@ -352,7 +375,8 @@ impl Scanner<'_> {
                 };
                 let closed = self.open.pop();
                 if closed.map(|open| open.bracket) != Some(wanted) {
-                    let construct = format!("'{}' without the bracket that it closes", char::from(byte));
+                    let construct =
+                        format!("'{}' without the bracket that it closes", char::from(byte));
                     return Self::refuse(self.at, &construct, "this is not complete C");
                 }
                 if byte == b')' {
@@ -387,9 +411,15 @@ impl Scanner<'_> {
                 }
                 self.at += 2;
             }
-            b'+' | b'-' | b'*' | b'/' | b'%' | b'=' | b'<' | b'>' | b'!' | b'&' | b'|' | b'^' | b'~' | b'?' | b':'
-            | b'.' => {}
-            _ => return Self::refuse(self.at, "a character that C does not use here", "this is not C source text"),
+            b'+' | b'-' | b'*' | b'/' | b'%' | b'=' | b'<' | b'>' | b'!' | b'&' | b'|' | b'^'
+            | b'~' | b'?' | b':' | b'.' => {}
+            _ => {
+                return Self::refuse(
+                    self.at,
+                    "a character that C does not use here",
+                    "this is not C source text",
+                );
+            }
         }
         if byte == b'}'
             && let Token::Other(b':', colon) = self.previous
@@ -407,7 +437,9 @@ impl Scanner<'_> {
         let record: [&[u8]; 2] = [b"struct", b"union"];
         match self.previous {
             Token::Other(b')', _) | Token::Start => Inside::Body,
-            word @ Token::Word(..) if self.is_word(word, &record) || self.is_word(self.before[0], &record) => {
+            word @ Token::Word(..)
+                if self.is_word(word, &record) || self.is_word(self.before[0], &record) =>
+            {
                 Inside::Record
             }
             _ => Inside::Other,
@@ -437,7 +469,9 @@ impl Scanner<'_> {
             // The only word is the type.
             Token::Word(..) => match self.before[0] {
                 Token::Other(b';' | b'{', _) => true,
-                before => self.is_word(before, &[b"struct", b"union", b"enum", b"const", b"volatile"]),
+                before => {
+                    self.is_word(before, &[b"struct", b"union", b"enum", b"const", b"volatile"])
+                }
             },
             _ => false,
         }
@@ -490,7 +524,13 @@ impl Scanner<'_> {
         let mut open = 0u32;
         loop {
             match self.src.get(at) {
-                None => return Self::refuse(from, "a parenthesis that is not closed", "is the file complete?"),
+                None => {
+                    return Self::refuse(
+                        from,
+                        "a parenthesis that is not closed",
+                        "is the file complete?",
+                    );
+                }
                 Some(b'(') => open += 1,
                 Some(b')') if open == 1 => return Ok(Some(at + 1)),
                 Some(b')') => open -= 1,
@@ -514,7 +554,9 @@ impl Scanner<'_> {
         match &src[start..end] {
             b"__attribute__" | b"__attribute" => {
                 if let Some(close) = self.group(end)? {
-                    if let Some(found) = LayoutAttribute::read(&without_comments(&self.src[end..close])) {
+                    if let Some(found) =
+                        LayoutAttribute::read(&without_comments(&self.src[end..close]))
+                    {
                         self.layout_attributes.push((Self::offset(start), found));
                     }
                     self.blank(start, close);
@@ -524,8 +566,8 @@ impl Scanner<'_> {
                 return Ok(());
             }
             b"__volatile" | b"__volatile__" => self.overwrite(start, end, b"volatile"),
-            b"__extension__" | b"__const" | b"__const__" | b"__restrict" | b"__restrict__" | b"restrict"
-            | b"_Thread_local" => {
+            b"__extension__" | b"__const" | b"__const__" | b"__restrict" | b"__restrict__"
+            | b"restrict" | b"_Thread_local" => {
                 self.blank(start, end);
                 return Ok(());
             }
@@ -548,7 +590,9 @@ impl Scanner<'_> {
             }
             b"__builtin_offsetof" => self.overwrite(start, end, b"offsetof"),
             // Values of this type have no representation anyway.
-            b"__int128" if self.is_word(self.previous, &[b"unsigned", b"signed", b"__signed__"]) => {
+            b"__int128"
+                if self.is_word(self.previous, &[b"unsigned", b"signed", b"__signed__"]) =>
+            {
                 if let Token::Word(start, end) = self.previous {
                     self.blank(start, end);
                 }
@@ -579,7 +623,9 @@ impl Scanner<'_> {
                     }
                 }
             }
-            b"__builtin_va_arg" | b"__builtin_types_compatible_p" => self.types_as_arguments(start, end)?,
+            b"__builtin_va_arg" | b"__builtin_types_compatible_p" => {
+                self.types_as_arguments(start, end)?
+            }
             b"asm" | b"__asm" | b"__asm__" if self.is_asm_label() => {
                 if let Some(close) = self.group(end)? {
                     self.blank(start, close);
@@ -605,7 +651,9 @@ impl Scanner<'_> {
     fn unwrap_words(&mut self, from: usize) -> Result<bool, Refusal> {
         let Some(close) = self.group(from)? else { return Ok(false) };
         let open = close - self.src[from..close].trim_ascii_start().len();
-        let plain = self.src[open + 1..close - 1].iter().all(|byte| is_word(*byte) || byte.is_ascii_whitespace());
+        let plain = self.src[open + 1..close - 1]
+            .iter()
+            .all(|byte| is_word(*byte) || byte.is_ascii_whitespace());
         if plain {
             self.blank(open, open + 1);
             self.blank(close - 1, close);
@@ -615,14 +663,20 @@ impl Scanner<'_> {
 
     /// Whether a name is declared by a storage class or qualifier without a type: `static x = 1;`.
     fn lacks_type(&self, start: usize, end: usize) -> Result<bool, Refusal> {
-        let words: [&[u8]; 7] = [b"static", b"const", b"volatile", b"extern", b"register", b"auto", b"inline"];
+        let words: [&[u8]; 7] =
+            [b"static", b"const", b"volatile", b"extern", b"register", b"auto", b"inline"];
         let within = self.open.last().is_none_or(|open| open.what == Inside::Body);
         let name = &self.src[start..end];
-        if !within || !self.is_word(self.previous, &words) || words.contains(&name) || self.typedefs.contains(name) {
+        if !within
+            || !self.is_word(self.previous, &words)
+            || words.contains(&name)
+            || self.typedefs.contains(name)
+        {
             return Ok(false);
         }
         // Two words at the most, with nothing of a declaration in front of them.
-        let first = if self.is_word(self.before[0], &words) { self.before[1] } else { self.before[0] };
+        let first =
+            if self.is_word(self.before[0], &words) { self.before[1] } else { self.before[0] };
         let behind_parameters = matches!(first, Token::Other(b')', _)) && self.open.is_empty();
         if !behind_parameters && !matches!(first, Token::Start | Token::Other(b';' | b'{', _)) {
             return Ok(false);
@@ -650,7 +704,8 @@ impl Scanner<'_> {
     /// The types among the arguments of a compiler's function.
     fn types_as_arguments(&mut self, start: usize, end: usize) -> Result<(), Refusal> {
         let Some(close) = self.group(end)? else { return Ok(()) };
-        let open = end + self.src[end..].iter().take_while(|byte| byte.is_ascii_whitespace()).count();
+        let open =
+            end + self.src[end..].iter().take_while(|byte| byte.is_ascii_whitespace()).count();
         let mut depth = 0u32;
         let mut comma = None;
         for at in open..close {
@@ -679,7 +734,9 @@ impl Scanner<'_> {
     /// Whether the member in an `offsetof` is a member of a member or an element, which the grammar does not know.
     fn names_part_of_member(&self, end: usize) -> Result<bool, Refusal> {
         let Some(close) = self.group(end)? else { return Ok(false) };
-        let Some(comma) = self.src[end..close].iter().rposition(|byte| *byte == b',') else { return Ok(false) };
+        let Some(comma) = self.src[end..close].iter().rposition(|byte| *byte == b',') else {
+            return Ok(false);
+        };
         Ok(self.src[end + comma..close].iter().any(|byte| matches!(byte, b'.' | b'[')))
     }
 

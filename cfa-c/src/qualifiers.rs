@@ -40,7 +40,10 @@ impl Qualification {
     /// Adds top-level qualifiers.
     pub(crate) fn with(&self, more: Qualifiers) -> Self {
         let own = self.top();
-        let all = Qualifiers { volatile: own.volatile || more.volatile, atomic: own.atomic || more.atomic };
+        let all = Qualifiers {
+            volatile: own.volatile || more.volatile,
+            atomic: own.atomic || more.atomic,
+        };
         match self {
             Self::Basic(_) => Self::Basic(all),
             Self::Pointer(_, target) => Self::Pointer(all, target.clone()),

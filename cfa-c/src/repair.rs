@@ -77,7 +77,12 @@ impl Role {
             "comma_expression" => Role::Comma,
             "if_statement" => Role::If,
             "else_clause" => Role::Else,
-            _ if kind.starts_with("preproc_") || kind.starts_with("ms_") || kind.starts_with("seh_") => Role::Foreign,
+            _ if kind.starts_with("preproc_")
+                || kind.starts_with("ms_")
+                || kind.starts_with("seh_") =>
+            {
+                Role::Foreign
+            }
             _ => Role::Plain,
         }
     }
@@ -185,7 +190,8 @@ impl<'s, 't> Checker<'_, 's, 't> {
     /// Leaves the innermost nodes that are as wanted.
     fn leave_ancestors(&mut self, wanted: impl Fn(Node<'t>) -> bool) {
         while let Some(above) = self.ancestors.pop_if(|above| wanted(above.node)) {
-            if above.role.is_scope() && !(above.role == Role::Parameters && self.is_of_definition()) {
+            if above.role.is_scope() && !(above.role == Role::Parameters && self.is_of_definition())
+            {
                 self.leave(above.mark);
             }
         }
@@ -207,10 +213,15 @@ impl<'s, 't> Checker<'_, 's, 't> {
         let mut above = self.ancestors.iter().rev();
         let direct = above.next().is_some_and(|declarator| {
             declarator.role == Role::FunctionDeclarator
-                && declarator.node.child_by_field("declarator").is_some_and(|d| d.kind() == "identifier")
+                && declarator
+                    .node
+                    .child_by_field("declarator")
+                    .is_some_and(|d| d.kind() == "identifier")
         });
         direct
-            && above.find(|above| !above.node.kind().ends_with("_declarator")).is_some_and(|a| a.role == Role::Function)
+            && above
+                .find(|above| !above.node.kind().ends_with("_declarator"))
+                .is_some_and(|a| a.role == Role::Function)
     }
 
     fn declare(&mut self, name: &'s str, is_type: bool) {
@@ -267,13 +278,18 @@ impl<'s, 't> Checker<'_, 's, 't> {
         let construct = match &unreadable.missing {
             Some(kind) => format!("syntax error, '{kind}' is missing"),
             None => {
-                let text = String::from_utf8_lossy(&self.text.bytes[unreadable.start..unreadable.end]);
+                let text =
+                    String::from_utf8_lossy(&self.text.bytes[unreadable.start..unreadable.end]);
                 let near: String = text.split_whitespace().take(6).collect::<Vec<_>>().join(" ");
                 let near: String = near.chars().take(40).collect();
                 format!("syntax error near '{near}'")
             }
         };
-        Err((self.text.original(unreadable.start), construct, "the text must be complete, preprocessed C".into()))
+        Err((
+            self.text.original(unreadable.start),
+            construct,
+            "the text must be complete, preprocessed C".into(),
+        ))
     }
 
     /// Replaces a range; an edit that is there already, or was taken back, did not help, so the place is refused.
@@ -282,7 +298,11 @@ impl<'s, 't> Checker<'_, 's, 't> {
             return Ok(());
         }
         let name = self.name(node).to_owned();
-        self.refuse(node, format!("an ambiguous use of '{name}'"), "write it with fewer or more parentheses")
+        self.refuse(
+            node,
+            format!("an ambiguous use of '{name}'"),
+            "write it with fewer or more parentheses",
+        )
     }
 
     fn check_node(&mut self, node: Node<'t>, role: Role) -> Result<(), Refusal> {
@@ -294,11 +314,17 @@ impl<'s, 't> Checker<'_, 's, 't> {
             Role::Sizeof => return self.cast_below_sizeof(node),
             Role::Macro => {
                 let name = self.name(node).to_owned();
-                return self.refuse(node, format!("'{name}(..)' in place of a type"), "preprocess the program first");
+                return self.refuse(
+                    node,
+                    format!("'{name}(..)' in place of a type"),
+                    "preprocess the program first",
+                );
             }
             Role::FunctionDeclarator => {
-                if let Some(extra) =
-                    node.named_children().skip(2).find(|c| matches!(c.kind(), "identifier" | "call_expression"))
+                if let Some(extra) = node
+                    .named_children()
+                    .skip(2)
+                    .find(|c| matches!(c.kind(), "identifier" | "call_expression"))
                 {
                     let name = self.name(extra).to_owned();
                     return self.refuse(
@@ -314,22 +340,36 @@ impl<'s, 't> Checker<'_, 's, 't> {
             Role::ExpressionStatement if self.ancestors.len() == 1 => {
                 let harmless = node.first_named_child().is_none_or(|child| match child.kind() {
                     "sizeof_expression" => self.fragments,
-                    "call_expression" => matches!(self.name(child), "_Static_assert" | "static_assert"),
+                    "call_expression" => {
+                        matches!(self.name(child), "_Static_assert" | "static_assert")
+                    }
                     _ => false,
                 });
                 if !harmless {
-                    return self.refuse(node, "a statement outside of a function".into(), "is a macro not expanded?");
+                    return self.refuse(
+                        node,
+                        "a statement outside of a function".into(),
+                        "is a macro not expanded?",
+                    );
                 }
             }
             Role::Case => return self.case_as_branch(node),
             Role::Foreign => {
-                return self.refuse(node, format!("'{}', which is not standard C", self.name(node)), "rewrite it");
+                return self.refuse(
+                    node,
+                    format!("'{}', which is not standard C", self.name(node)),
+                    "rewrite it",
+                );
             }
             Role::Linkage => {
                 return self.refuse(node, "a linkage specification".into(), "this is C++");
             }
             Role::Compound if self.parent().is_some_and(|p| p.kind() == "argument_list") => {
-                return self.refuse(node, "a block as an argument".into(), "preprocess the program first");
+                return self.refuse(
+                    node,
+                    "a block as an argument".into(),
+                    "preprocess the program first",
+                );
             }
             _ if self.ancestors.len() == 1
                 && !node.is_error()
@@ -346,7 +386,11 @@ impl<'s, 't> Checker<'_, 's, 't> {
                 ) =>
             {
                 let kind = node.kind().replace('_', " ");
-                return self.refuse(node, format!("a {kind} outside of a function"), "is a brace missing?");
+                return self.refuse(
+                    node,
+                    format!("a {kind} outside of a function"),
+                    "is a brace missing?",
+                );
             }
             _ => {}
         }
@@ -375,7 +419,8 @@ impl<'s, 't> Checker<'_, 's, 't> {
         let kind = parent.kind();
         let in_declarator = kind.ends_with("_declarator") || kind.ends_with("declaration");
         if kind == "enumerator" && node.is_in_field("name")
-            || in_declarator && (node.is_in_field("declarator") || kind == "parenthesized_declarator")
+            || in_declarator
+                && (node.is_in_field("declarator") || kind == "parenthesized_declarator")
         {
             // `int f(int (T))` has a parameter of function type, C11 6.7.6.3.
             let is_parameter = kind == "parenthesized_declarator"
@@ -394,9 +439,9 @@ impl<'s, 't> Checker<'_, 's, 't> {
             );
         }
         let of_builtin = kind == "argument_list"
-            && self
-                .grandparent()
-                .is_some_and(|call| call.kind() == "call_expression" && self.name(call).starts_with("__builtin_"));
+            && self.grandparent().is_some_and(|call| {
+                call.kind() == "call_expression" && self.name(call).starts_with("__builtin_")
+            });
         if of_builtin {
             return Ok(());
         }
@@ -414,7 +459,8 @@ impl<'s, 't> Checker<'_, 's, 't> {
     /// A type name that is not one: an expression was taken for a type.
     fn type_name(&mut self, node: Node<'t>) -> Result<(), Refusal> {
         let Some(parent) = self.parent() else { return Ok(()) };
-        let is_tag = matches!(parent.kind(), "struct_specifier" | "union_specifier" | "enum_specifier");
+        let is_tag =
+            matches!(parent.kind(), "struct_specifier" | "union_specifier" | "enum_specifier");
         if is_tag || (self.is_typedef(node) && parent.kind() != "sized_type_specifier") {
             return Ok(());
         }
@@ -424,7 +470,9 @@ impl<'s, 't> Checker<'_, 's, 't> {
             // `unsigned x;`
             return self.edit(node, start, start, "int ");
         }
-        if name == "default" && self.grandparent().is_some_and(|above| above.kind() == "generic_expression") {
+        if name == "default"
+            && self.grandparent().is_some_and(|above| above.kind() == "generic_expression")
+        {
             return Ok(());
         }
         if parent.kind() == "parameter_declaration" && self.repairs_parameter(parent)? {
@@ -434,9 +482,12 @@ impl<'s, 't> Checker<'_, 's, 't> {
             && let Some(above) = self.grandparent()
         {
             let is_cast = above.kind() == "cast_expression";
-            let product =
-                parent.child_by_field("declarator").is_some_and(|d| d.kind() == "abstract_pointer_declarator");
-            if product && (is_cast || matches!(above.kind(), "sizeof_expression" | "alignas_qualifier")) {
+            let product = parent
+                .child_by_field("declarator")
+                .is_some_and(|d| d.kind() == "abstract_pointer_declarator");
+            if product
+                && (is_cast || matches!(above.kind(), "sizeof_expression" | "alignas_qualifier"))
+            {
                 // `(a * (b))`: an operand of `*` is promoted anyway, so a sign changes nothing.
                 return self.edit(node, start, start, "+");
             }
@@ -454,13 +505,19 @@ impl<'s, 't> Checker<'_, 's, 't> {
         }
         let is_statement = parent.kind() == "declaration"
             && parent.child_by_field("type") == Some(node)
-            && parent.child_by_field("declarator").is_some_and(|d| d.kind() == "pointer_declarator")
+            && parent
+                .child_by_field("declarator")
+                .is_some_and(|d| d.kind() == "pointer_declarator")
             && self.grandparent().is_some_and(|above| above.kind() != "translation_unit");
         if is_statement && self.errors_allow_statement(parent) {
             // `a * b;` is an expression statement; a sign makes that plain.
             return self.edit(node, start, start, "+");
         }
-        self.refuse(node, format!("'{name}' is not the name of a type"), "declare it, or pass the preprocessed program")
+        self.refuse(
+            node,
+            format!("'{name}' is not the name of a type"),
+            "declare it, or pass the preprocessed program",
+        )
     }
 
     /// A name in place of a parameter, which is not that of a type: `int (x)` has been taken for a function, or the parameter
@@ -471,13 +528,21 @@ impl<'s, 't> Checker<'_, 's, 't> {
         if parameter.named_children().count() != 1 {
             return Ok(false);
         }
-        let outer = self.ancestors.iter().rev().skip(2).find(|above| !above.node.kind().ends_with("_declarator"));
+        let outer = self
+            .ancestors
+            .iter()
+            .rev()
+            .skip(2)
+            .find(|above| !above.node.kind().ends_with("_declarator"));
         let is_typed = outer.is_some_and(|above| {
             let ty = above.node.child_by_field("type");
             above.node.kind() == "parameter_declaration"
                 && ty.is_some_and(|ty| ty.kind() != "type_identifier" || self.is_typedef(ty))
         });
-        if owner.kind() == "abstract_function_declarator" && is_typed && list.named_children().count() == 1 {
+        if owner.kind() == "abstract_function_declarator"
+            && is_typed
+            && list.named_children().count() == 1
+        {
             let (start, end) = (self.start(list), self.end(list));
             self.edit(list, start, start + 1, " ")?;
             self.edit(list, end - 1, end, " ")?;
@@ -504,7 +569,9 @@ impl<'s, 't> Checker<'_, 's, 't> {
 
     /// `sizeof(int)+1` read as `sizeof((int)(+1))`: a cast is never the operand of `sizeof` without parentheses.
     fn cast_below_sizeof(&mut self, node: Node<'t>) -> Result<(), Refusal> {
-        let Some(cast) = node.child_by_field("value").filter(|value| value.kind() == "cast_expression") else {
+        let Some(cast) =
+            node.child_by_field("value").filter(|value| value.kind() == "cast_expression")
+        else {
             return Ok(());
         };
         let close = self.closing(cast);
@@ -522,7 +589,9 @@ impl<'s, 't> Checker<'_, 's, 't> {
         );
         let nested = parent.kind() == "labeled_statement";
         if nested
-            && self.grandparent().is_some_and(|above| matches!(above.kind(), "compound_statement" | "case_statement"))
+            && self.grandparent().is_some_and(|above| {
+                matches!(above.kind(), "compound_statement" | "case_statement")
+            })
         {
             let start = self.start(node);
             return self.edit(node, start, start, "; ");

@@ -86,7 +86,8 @@ impl Text {
         if !self.shifted {
             return at;
         }
-        let (start, source, length) = self.pieces[self.pieces.partition_point(|piece| piece.0 <= at) - 1];
+        let (start, source, length) =
+            self.pieces[self.pieces.partition_point(|piece| piece.0 <= at) - 1];
         source + (at - start).min(length)
     }
 }
@@ -98,7 +99,8 @@ fn offset(at: usize) -> u32 {
 /// The identifier at the start of `text`.
 pub(crate) fn identifier_at(text: &str, at: u32) -> &str {
     let rest = &text.as_bytes()[at as usize..];
-    let length = rest.iter().take_while(|b| b.is_ascii_alphanumeric() || **b == b'_' || **b == b'$').count();
+    let length =
+        rest.iter().take_while(|b| b.is_ascii_alphanumeric() || **b == b'_' || **b == b'$').count();
     &text[at as usize..at as usize + length]
 }
 
@@ -106,7 +108,9 @@ pub(crate) fn identifier_at(text: &str, at: u32) -> &str {
 pub(crate) fn without_comments(text: &[u8]) -> String {
     let (mut bytes, mut at) = (text.to_vec(), 0);
     while at < text.len() {
-        let find = |end: &[u8]| text[at + 2..].windows(end.len()).position(|w| w == end).map(|found| at + 2 + found);
+        let find = |end: &[u8]| {
+            text[at + 2..].windows(end.len()).position(|w| w == end).map(|found| at + 2 + found)
+        };
         let (end, blank) = match text[at..] {
             [b'/', b'*', ..] => (find(b"*/").map(|end| end + 2), true),
             [b'/', b'/', ..] | [b'\n', b'#', ..] => (find(b"\n"), true),

@@ -92,7 +92,9 @@ fn position(at: usize) -> u32 {
 
 fn raw(cursor: &TreeCursor<'_>) -> Raw {
     let node = cursor.node();
-    let field = cursor.field_id().map_or(0, |field| u8::try_from(field.get()).expect("the grammar has few fields"));
+    let field = cursor
+        .field_id()
+        .map_or(0, |field| u8::try_from(field.get()).expect("the grammar has few fields"));
     let (start, end) = (position(node.start_byte()), position(node.end_byte()));
     Raw { kind: node.kind_id(), field, named: node.is_named(), start, end, next: 0 }
 }
@@ -106,7 +108,8 @@ fn first_error(root: tree_sitter::Node<'_>) -> Unreadable {
         match next {
             Some(child)
                 if !node.is_missing()
-                    && (!(node.is_error() && child.is_error()) || child.end_byte() < node.end_byte()) =>
+                    && (!(node.is_error() && child.is_error())
+                        || child.end_byte() < node.end_byte()) =>
             {
                 node = child;
             }

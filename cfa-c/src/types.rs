@@ -169,7 +169,10 @@ pub(crate) fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type
             (true, MachineModel::Lp64) => Type::Float(16, 16),
         });
     }
-    if words.iter().any(|w| !matches!(*w, "char" | "int" | "short" | "long" | "signed" | "unsigned")) {
+    if words
+        .iter()
+        .any(|w| !matches!(*w, "char" | "int" | "short" | "long" | "signed" | "unsigned"))
+    {
         return None;
     }
     let bits = match (has("char"), has("short"), count("long")) {

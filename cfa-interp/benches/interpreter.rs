@@ -8,8 +8,8 @@ use std::fmt::Write;
 use std::hint::black_box;
 use std::rc::Rc;
 
-use cfa_interp::{Code, End, Interpreter, NoInputs, Setup, Storage};
 use cfa::{Options, Program, Source};
+use cfa_interp::{Code, End, Interpreter, NoInputs, Setup, Storage};
 use criterion::{BenchmarkId, Criterion};
 
 const MEMORY: usize = 1 << 24;

@@ -5,9 +5,9 @@
 use std::hint::black_box;
 use std::rc::Rc;
 
-use cfa_interp::replay;
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Setup, Storage};
 use cfa::{IntTy, NodeId, Options, Program, Property, Source};
+use cfa_interp::replay;
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::{Counterexample, Step};
 use criterion::{BenchmarkId, Criterion};
 
@@ -41,7 +41,7 @@ fn run(program: &Program) -> (Counterexample, NodeId) {
     let Some(End::Target(target)) = machine.run(&mut numbers, u64::MAX) else {
         panic!("the error is reached")
     };
-    let steps: Vec<Step> = machine.steps().iter().map(|taken| Step::from(*taken)).collect();
+    let steps: Vec<Step> = machine.steps().to_vec();
     (Counterexample { steps, inputs: numbers.0, ..Counterexample::default() }, target)
 }
 

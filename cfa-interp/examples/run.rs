@@ -9,10 +9,10 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, NoInputs, Setup, Storage};
 use cfa::{
     HavocOrigin, IntTy, MachineModel, NodeId, Op, Options, Program, Property, Source, VarId,
 };
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NoInputs, Setup, Storage};
 
 /// Jumps backwards and calls before a run is given up.
 const FUEL: u64 = 1 << 32;

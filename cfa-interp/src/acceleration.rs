@@ -165,7 +165,8 @@ impl<'m> Trace<'m> {
         let (line, mask) = if b.slope == 0 { (a, b.base) } else { (b, a.as_constant()?) };
         // The bits below the highest one of the mask stay as they are.
         let period = (mask as u64).checked_add(1).and_then(u64::checked_next_power_of_two);
-        let same = line.slope == 0 || period.is_some_and(|period| line.slope % i128::from(period) == 0);
+        let same =
+            line.slope == 0 || period.is_some_and(|period| line.slope % i128::from(period) == 0);
         same.then(|| constant(line.base as u64 & mask as u64))
     }
 
@@ -349,7 +350,8 @@ fn iterations(machine: &Interpreter, passes: u32) -> Option<Skip> {
         return None;
     }
     let changes = first.taken_over.iter().filter_map(|reg| Some((*reg, first.written.get(reg)?)));
-    let slopes: FxHashMap<Reg, i128> = changes.map(|(reg, line)| (reg, line.base - machine.content(reg))).collect();
+    let slopes: FxHashMap<Reg, i128> =
+        changes.map(|(reg, line)| (reg, line.base - machine.content(reg))).collect();
     if slopes.values().any(|slope| slope.abs() > MAX_SLOPE) {
         return None;
     }
@@ -365,7 +367,9 @@ fn iterations(machine: &Interpreter, passes: u32) -> Option<Skip> {
     }
     let count = trace.end.filter(|&end| end >= MIN_ITERATIONS)?;
     let steps = u64::try_from(count).ok()?.checked_mul(trace.steps)?;
-    let last = |line: &Line| u64::try_from((line.base + line.slope * (count - 1)).rem_euclid(1 << 64)).ok();
+    let last = |line: &Line| {
+        u64::try_from((line.base + line.slope * (count - 1)).rem_euclid(1 << 64)).ok()
+    };
     let registers = trace.written.iter().map(|(reg, line)| Some((*reg, last(line)?)));
     Some(Skip { registers: registers.collect::<Option<_>>()?, steps })
 }

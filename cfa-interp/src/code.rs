@@ -5,12 +5,11 @@
 //! operators need not know the width, and a conversion looks only at the target. Every variable has a register of its own;
 //! the variables of a function that may be active twice are saved by its callers.
 
-use cfa::ids::{EdgeId, FuncId, NodeId, VarId};
-use cfa::ir::{FloatFn, FloatOp, FloatTy, IntTy, Scope};
 use cfa::Program;
 use cfa::Step;
+use cfa::ids::{EdgeId, FuncId, NodeId, VarId};
+use cfa::ir::{FloatFn, FloatOp, FloatTy, IntTy, Scope};
 use rustc_hash::FxHashMap;
-
 
 use crate::TooLarge;
 

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The automaton as code: functions, locations, operations.
 
-use cfa::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
-use cfa::ir::{AllocKind, BinOp, ExprKind, HavocOrigin, Object, Op, Scope};
 use cfa::Program;
 use cfa::Step;
+use cfa::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
+use cfa::ir::{AllocKind, BinOp, ExprKind, HavocOrigin, Object, Op, Scope};
 use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-
-use crate::definite_assignment::{Assigned, gives_value, lazy_value, stored_copy};
 use crate::code::{Instr, Kind, Reg, Registers};
+use crate::definite_assignment::{Assigned, gives_value, lazy_value, stored_copy};
 use crate::{NanSign, Setup, Storage, TooLarge};
 
 /// A compiled program.
@@ -85,7 +84,11 @@ impl<'p> Compiler<'p> {
             used.extend(program.read_by(&edge.op));
             used.extend(edge.op.written());
         }
-        let registers = Registers::new(program, |var| used.contains(&var), |var| assigned.flagged.contains(&var))?;
+        let registers = Registers::new(
+            program,
+            |var| used.contains(&var),
+            |var| assigned.flagged.contains(&var),
+        )?;
         let mut local_objects = vec![Vec::new(); program.funcs.len()];
         for object in &program.objects {
             if let Scope::Local(func) = object.scope {
@@ -264,7 +267,11 @@ impl<'p> Compiler<'p> {
     }
 
     /// The code of a location and of the leaving edge; where to go on.
-    fn location(&mut self, node: NodeId, branches: &mut Vec<(Label, EdgeId)>) -> Result<Option<NodeId>, TooLarge> {
+    fn location(
+        &mut self,
+        node: NodeId,
+        branches: &mut Vec<(Label, EdgeId)>,
+    ) -> Result<Option<NodeId>, TooLarge> {
         let program = self.program;
         if self.setup.targets.contains(&node) {
             self.emit(Instr::Target(node));
@@ -292,7 +299,11 @@ impl<'p> Compiler<'p> {
                 let ends = matches!(program.edge(only).op, Op::Unsupported { .. });
                 Ok((!ends).then_some(program.edge(only).dst))
             }
-            ref leaving if leaving.iter().any(|edge| !matches!(program.edge(*edge).op, Op::Assume { .. })) => {
+            ref leaving
+                if leaving
+                    .iter()
+                    .any(|edge| !matches!(program.edge(*edge).op, Op::Assume { .. })) =>
+            {
                 // Only in automata made by hand, as in tests.
                 for &edge in leaving {
                     self.edge = edge;
@@ -305,7 +316,9 @@ impl<'p> Compiler<'p> {
             }
             [yes, no, ..] => {
                 self.begin(yes);
-                let Op::Assume { cond, .. } = program.edge(yes).op else { unreachable!("looked at above") };
+                let Op::Assume { cond, .. } = program.edge(yes).op else {
+                    unreachable!("looked at above")
+                };
                 let otherwise = self.label();
                 self.condition(cond, false, otherwise)?;
                 branches.push((otherwise, no));
@@ -325,7 +338,10 @@ impl<'p> Compiler<'p> {
             return;
         }
         let read = self.program.read_by(&self.program.edge(edge).op);
-        self.doubts = read.into_iter().filter(|var| self.assigned.is_doubtful(self.program, edge, *var)).collect();
+        self.doubts = read
+            .into_iter()
+            .filter(|var| self.assigned.is_doubtful(self.program, edge, *var))
+            .collect();
     }
 
     /// Notes that a variable has a value now, or has none.
@@ -361,7 +377,9 @@ impl<'p> Compiler<'p> {
                 let has_value = self.temporary()?;
                 let one = self.registers.constant(1)?;
                 self.emit(Instr::Copy(has_value, one));
-                for flag in doubts.iter().filter_map(|var| self.registers.flag(*var)).collect::<Vec<_>>() {
+                for flag in
+                    doubts.iter().filter_map(|var| self.registers.flag(*var)).collect::<Vec<_>>()
+                {
                     self.emit(Instr::BothTrue(has_value, has_value, flag));
                 }
                 self.value_into(*value, target)?;
@@ -423,12 +441,15 @@ impl<'p> Compiler<'p> {
                 self.emit(Instr::Store(kind, addr, value));
                 Ok(())
             }
-            Op::Alloc { var, .. } if self.setup.storage == Storage::Poison && self.may_lack_value(*var) => {
+            Op::Alloc { var, .. }
+                if self.setup.storage == Storage::Poison && self.may_lack_value(*var) =>
+            {
                 // An object of unknown size, as the arguments of `main`: nobody may use it.
                 if self.registers.flag(*var).is_none() {
                     return Ok(());
                 }
-                let flags: Vec<Reg> = self.doubts.iter().filter_map(|var| self.registers.flag(*var)).collect();
+                let flags: Vec<Reg> =
+                    self.doubts.iter().filter_map(|var| self.registers.flag(*var)).collect();
                 let (unknown, end) = (self.label(), self.label());
                 for flag in flags {
                     self.jump_if(Instr::JumpZero(flag, 0), unknown);
@@ -474,7 +495,9 @@ impl<'p> Compiler<'p> {
     }
 
     fn allocate(&mut self, op: &Op) -> Result<(), TooLarge> {
-        let Op::Alloc { var, size, kind, .. } = op else { unreachable!("only called for allocations") };
+        let Op::Alloc { var, size, kind, .. } = op else {
+            unreachable!("only called for allocations")
+        };
         let size = self.value(*size)?;
         self.emit(Instr::Alloc(self.registers.var(*var), size));
         if *kind == AllocKind::Arguments {
@@ -489,11 +512,18 @@ impl<'p> Compiler<'p> {
         matches!(self.program.var(var).scope, Scope::Local(_)) && !self.doubts.is_empty()
     }
 
-    fn call(&mut self, id: EdgeId, callee: FuncId, args: &[ExprId], result: Option<VarId>) -> Result<(), TooLarge> {
+    fn call(
+        &mut self,
+        id: EdgeId,
+        callee: FuncId,
+        args: &[ExprId],
+        result: Option<VarId>,
+    ) -> Result<(), TooLarge> {
         let function = self.program.func(callee);
         let recursive = self.recursive.contains(&callee);
         if recursive {
-            let values = args.iter().map(|&arg| self.argument(arg)).collect::<Result<Vec<_>, _>>()?;
+            let values =
+                args.iter().map(|&arg| self.argument(arg)).collect::<Result<Vec<_>, _>>()?;
             self.emit(Instr::Save(callee));
             for (&param, value) in function.params.iter().zip(values) {
                 self.emit(Instr::Copy(self.registers.var(param), value));
@@ -515,7 +545,9 @@ impl<'p> Compiler<'p> {
             self.emit(Instr::Step(Step::Leave(id)));
         }
         let ret = function.ret.filter(|_| result.is_some());
-        let flag = ret.filter(|_| self.assigned.no_result.contains(&callee)).and_then(|ret| self.registers.flag(ret));
+        let flag = ret
+            .filter(|_| self.assigned.no_result.contains(&callee))
+            .and_then(|ret| self.registers.flag(ret));
         let mut value = ret.map(|ret| self.registers.var(ret));
         let mut has_value = flag;
         if recursive {
@@ -576,7 +608,10 @@ impl<'p> Compiler<'p> {
             places: self.places,
             registers: self.registers,
             global_objects: globals().map(|object| (object.addr, object.size)).collect(),
-            constant_objects: globals().filter(|o| o.constant).map(|object| (object.addr, object.size)).collect(),
+            constant_objects: globals()
+                .filter(|o| o.constant)
+                .map(|object| (object.addr, object.size))
+                .collect(),
             local_objects: self.local_objects,
             ranges: self.ranges.into_iter().collect(),
             storage: self.setup.storage,

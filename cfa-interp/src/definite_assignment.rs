@@ -7,11 +7,10 @@
 
 use std::collections::BTreeSet;
 
+use cfa::Program;
 use cfa::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{BinOp, ExprKind, HavocOrigin, Op, Scope};
-use cfa::Program;
 use rustc_hash::{FxHashMap, FxHashSet};
-
 
 use crate::Storage;
 
@@ -147,7 +146,11 @@ fn carriers(program: &Program) -> FxHashSet<VarId> {
 
 /// Global variables that may be read without a value: those that the straight way from the start does not assign, and
 /// those that something takes the value away from.
-fn doubtful_globals(program: &Program, storage: Storage, nans: bool) -> impl Iterator<Item = VarId> {
+fn doubtful_globals(
+    program: &Program,
+    storage: Storage,
+    nans: bool,
+) -> impl Iterator<Item = VarId> {
     let mut assigned = FxHashSet::default();
     let mut at = program.entry;
     let mut steps = 0;
@@ -170,7 +173,9 @@ fn doubtful_globals(program: &Program, storage: Storage, nans: bool) -> impl Ite
         }
     }
     let global = |var: &VarId| program.var(*var).scope == Scope::Global;
-    (0..program.vars.len()).map(VarId::new).filter(move |var| global(var) && !assigned.contains(var))
+    (0..program.vars.len())
+        .map(VarId::new)
+        .filter(move |var| global(var) && !assigned.contains(var))
 }
 
 /// The analysis of one function.
@@ -203,7 +208,10 @@ impl Flow {
             for &edge in &program.node(node).leaving {
                 if let Op::Assign { var, value } = program.edge(edge).op
                     && positions.contains_key(&var)
-                    && matches!(program.exprs.get(value).kind, ExprKind::Binary(BinOp::BitOr | BinOp::BitAnd, ..))
+                    && matches!(
+                        program.exprs.get(value).kind,
+                        ExprKind::Binary(BinOp::BitOr | BinOp::BitAnd, ..)
+                    )
                     && program.exprs.vars(value).contains(&var)
                 {
                     let next = bits + masks.len();
@@ -267,7 +275,9 @@ impl Flow {
             },
             ExprKind::Binary(BinOp::BitOr | BinOp::BitXor, a, b) => of(a) & of(b),
             ExprKind::Binary(BinOp::Shl, a, b) => match constant(b) {
-                Some(amount) if amount < 64 => of(a) << amount | !(ALL << amount) | above(expr.ty.bits),
+                Some(amount) if amount < 64 => {
+                    of(a) << amount | !(ALL << amount) | above(expr.ty.bits)
+                }
                 _ => 0,
             },
             ExprKind::Binary(BinOp::Shr, a, b) if !expr.ty.signed => match constant(b) {
@@ -301,7 +311,8 @@ impl Flow {
         let mut todo: BTreeSet<(u32, NodeId)> = BTreeSet::new();
         // A node without arriving edges is the beginning of something, and the ends are asked for.
         let is_join = |node: NodeId| {
-            program.node(node).entering.len() != 1 || [body.entry, body.exit, program.entry].contains(&node)
+            program.node(node).entering.len() != 1
+                || [body.entry, body.exit, program.entry].contains(&node)
         };
         let mut begin = |node: NodeId, set: Set, known: &mut FxHashMap<NodeId, Set>| {
             known.insert(node, set);
@@ -321,7 +332,8 @@ impl Flow {
                     let Some(&last) = leaving.last() else { break };
                     if leaving.len() == 2 {
                         let other = program.edge(leaving[0]).dst;
-                        if self.arrive(program, &mut known, &mut todo, other, &set, is_join(other)) {
+                        if self.arrive(program, &mut known, &mut todo, other, &set, is_join(other))
+                        {
                             branches.push((other, set.clone()));
                         }
                     }
@@ -384,13 +396,16 @@ impl Flow {
         let op = &program.edge(edge).op;
         let (var, has_value) = match op {
             Op::Assign { var, .. } => {
-                let known = lazy_value(program, op).map_or(ALL, |value| self.known(program, result, set, value));
+                let known = lazy_value(program, op)
+                    .map_or(ALL, |value| self.known(program, result, set, value));
                 return self.learn(set, *var, known);
             }
             Op::Havoc { var, origin } => (*var, gives_value(origin, result.storage, result.nans)),
             Op::Load { var, .. } => (*var, !result.carriers.contains(var)),
             Op::Alloc { var, size, .. } => (*var, self.all_known(program, result, *size, set)),
-            Op::Call { callee, result: Some(var), .. } => (*var, !result.no_result.contains(callee)),
+            Op::Call { callee, result: Some(var), .. } => {
+                (*var, !result.no_result.contains(callee))
+            }
             _ => return,
         };
         self.learn(set, var, if has_value { ALL } else { 0 });
@@ -398,7 +413,11 @@ impl Flow {
 
     /// Whether all variables of an expression have values.
     fn all_known(&self, program: &Program, result: &Assigned, expr: ExprId, set: &Set) -> bool {
-        program.exprs.vars(expr).into_iter().all(|var| self.known_bits(program, result, set, var) == ALL)
+        program
+            .exprs
+            .vars(expr)
+            .into_iter()
+            .all(|var| self.known_bits(program, result, set, var) == ALL)
     }
 
     /// Finds the doubtful reads from a node on, up to the next nodes with an entry of their own.

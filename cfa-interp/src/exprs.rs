@@ -17,7 +17,9 @@ impl Compiler<'_> {
     /// Whether evaluating the expression has no effect but its value.
     fn is_straight(&self, id: ExprId) -> bool {
         let exprs = &self.program.exprs;
-        exprs.is_total(id) && (self.doubts.is_empty() || !exprs.vars(id).iter().any(|var| self.doubts.contains(var)))
+        exprs.is_total(id)
+            && (self.doubts.is_empty()
+                || !exprs.vars(id).iter().any(|var| self.doubts.contains(var)))
     }
 
     /// The register with the value of the expression.
@@ -25,7 +27,9 @@ impl Compiler<'_> {
         let expr = self.program.exprs.get(id);
         match expr.kind {
             ExprKind::Const(value) => return self.registers.constant(value as u64),
-            ExprKind::Var(var) if !self.doubts.contains(&var) => return Ok(self.registers.var(var)),
+            ExprKind::Var(var) if !self.doubts.contains(&var) => {
+                return Ok(self.registers.var(var));
+            }
             _ => {}
         }
         if let Some(&reg) = self.memo.get(&id) {
@@ -64,7 +68,10 @@ impl Compiler<'_> {
     }
 
     /// Compiles something that is not executed always; values computed there are forgotten.
-    fn sometimes<T>(&mut self, act: impl FnOnce(&mut Self) -> Result<T, TooLarge>) -> Result<T, TooLarge> {
+    fn sometimes<T>(
+        &mut self,
+        act: impl FnOnce(&mut Self) -> Result<T, TooLarge>,
+    ) -> Result<T, TooLarge> {
         let before = self.journal.len();
         let result = act(self);
         for id in self.journal.split_off(before) {
@@ -79,7 +86,9 @@ impl Compiler<'_> {
         let expr = self.program.exprs.get(id);
         let kind = Kind::of(expr.ty);
         let instr = match expr.kind {
-            ExprKind::Const(_) | ExprKind::Var(_) => unreachable!("these have registers of their own"),
+            ExprKind::Const(_) | ExprKind::Var(_) => {
+                unreachable!("these have registers of their own")
+            }
             ExprKind::Unary(UnOp::Neg, a) => {
                 let (zero, a) = (self.registers.constant(0)?, self.value(a)?);
                 return self.arithmetic(BinOp::Sub, expr.ty, target, zero, a);
@@ -128,15 +137,25 @@ impl Compiler<'_> {
                 self.bind(end);
                 return Ok(());
             }
-            ExprKind::Ite(cond, yes, no) => Instr::Select(target, self.value(cond)?, self.value(yes)?, self.value(no)?),
+            ExprKind::Ite(cond, yes, no) => {
+                Instr::Select(target, self.value(cond)?, self.value(yes)?, self.value(no)?)
+            }
             ExprKind::Cast(a) => {
                 let from = self.program.exprs.ty(a);
                 let a = self.value(a)?;
                 let fits = from.min() >= expr.ty.min() && from.max() <= expr.ty.max();
-                if fits || expr.ty.bits == 64 { Instr::Copy(target, a) } else { Instr::Wrap(kind, target, a) }
+                if fits || expr.ty.bits == 64 {
+                    Instr::Copy(target, a)
+                } else {
+                    Instr::Wrap(kind, target, a)
+                }
             }
-            ExprKind::Float(op, ty, a, b) => Instr::Float(op, ty, target, self.value(a)?, self.value(b)?),
-            ExprKind::FloatFn(function, ty, a) => Instr::FloatFn(function, ty, target, self.value(a)?),
+            ExprKind::Float(op, ty, a, b) => {
+                Instr::Float(op, ty, target, self.value(a)?, self.value(b)?)
+            }
+            ExprKind::FloatFn(function, ty, a) => {
+                Instr::FloatFn(function, ty, target, self.value(a)?)
+            }
             ExprKind::FloatCmp(op, ty, a, b) => {
                 let (a, b) = (self.value(a)?, self.value(b)?);
                 match op {
@@ -161,7 +180,14 @@ impl Compiler<'_> {
         Ok(())
     }
 
-    fn arithmetic(&mut self, op: BinOp, ty: IntTy, target: Reg, a: Reg, b: Reg) -> Result<(), TooLarge> {
+    fn arithmetic(
+        &mut self,
+        op: BinOp,
+        ty: IntTy,
+        target: Reg,
+        a: Reg,
+        b: Reg,
+    ) -> Result<(), TooLarge> {
         let kind = Kind::of(ty);
         let narrow = ty.bits < 32;
         let instr = match (op, kind) {
@@ -190,7 +216,12 @@ impl Compiler<'_> {
     }
 
     /// Jumps to the label if the truth of the expression is `truth`, else goes on behind.
-    pub(crate) fn condition(&mut self, id: ExprId, truth: bool, label: Label) -> Result<(), TooLarge> {
+    pub(crate) fn condition(
+        &mut self,
+        id: ExprId,
+        truth: bool,
+        label: Label,
+    ) -> Result<(), TooLarge> {
         let exprs = &self.program.exprs;
         self.conditions += 1;
         let expandable = self.conditions < MAX_CONDITIONS && !self.memo.contains_key(&id);
@@ -215,10 +246,15 @@ impl Compiler<'_> {
                 self.bind(behind);
                 Ok(())
             }
-            ExprKind::Cmp(op @ (CmpOp::Eq | CmpOp::Ne), a, b) if expandable && exprs.as_const(b) == Some(0) => {
+            ExprKind::Cmp(op @ (CmpOp::Eq | CmpOp::Ne), a, b)
+                if expandable && exprs.as_const(b) == Some(0) =>
+            {
                 let a = self.value(a)?;
                 let zero = (op == CmpOp::Eq) == truth;
-                self.jump_if(if zero { Instr::JumpZero(a, 0) } else { Instr::JumpNonzero(a, 0) }, label);
+                self.jump_if(
+                    if zero { Instr::JumpZero(a, 0) } else { Instr::JumpNonzero(a, 0) },
+                    label,
+                );
                 Ok(())
             }
             ExprKind::Cmp(op, a, b) if expandable => {
@@ -241,7 +277,10 @@ impl Compiler<'_> {
             }
             _ => {
                 let value = self.value(id)?;
-                self.jump_if(if truth { Instr::JumpNonzero(value, 0) } else { Instr::JumpZero(value, 0) }, label);
+                self.jump_if(
+                    if truth { Instr::JumpNonzero(value, 0) } else { Instr::JumpZero(value, 0) },
+                    label,
+                );
                 Ok(())
             }
         }

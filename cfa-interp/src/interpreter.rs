@@ -3,16 +3,16 @@
 
 use std::rc::Rc;
 
+use cfa::Step;
 use cfa::eval::Undefined;
 use cfa::floats;
 use cfa::ids::{EdgeId, NodeId, VarId};
 use cfa::ir::{CmpOp, FloatTy, IntTy};
-use cfa::Step;
 
+use crate::acceleration::skip;
 use crate::code::{Instr, Kind, REGISTERS, Reg};
 use crate::memory::{Loaded, Memory, OutOfMemory};
-use crate::acceleration::skip;
-use crate::{AccessError, InputRequest, Code, End, Fault, Inputs, Storage};
+use crate::{AccessError, Code, End, Fault, InputRequest, Inputs, Storage};
 
 /// The greatest number of calls that are active at once.
 const MAX_CALLS: usize = 4_000_000;
@@ -68,7 +68,12 @@ struct Looks {
 
 impl Looks {
     fn new() -> Self {
-        Looks { until_next: FIRST_LOOK, distance: FIRST_LOOK, near: NEAR_LOOKS, in_vain: Vec::new() }
+        Looks {
+            until_next: FIRST_LOOK,
+            distance: FIRST_LOOK,
+            near: NEAR_LOOKS,
+            in_vain: Vec::new(),
+        }
     }
 
     /// Notes how a look went.
@@ -107,7 +112,10 @@ enum Pause {
 impl Interpreter {
     /// A machine at the start of the program; it uses at most about `max_bytes` for the program's memory.
     pub fn new(code: Rc<Code>, max_bytes: usize) -> Self {
-        let registers = vec![0u64; REGISTERS].into_boxed_slice().try_into().expect("the length is that of the array");
+        let registers = vec![0u64; REGISTERS]
+            .into_boxed_slice()
+            .try_into()
+            .expect("the length is that of the array");
         let mut machine = Interpreter {
             registers,
             memory: Memory::new(code.heap_start, code.pointer_bits, max_bytes),
@@ -199,7 +207,8 @@ impl Interpreter {
         let places = calls.iter().map(|&back| back as usize - 1).chain([self.pc]);
         let mut heads = Vec::new();
         for place in places {
-            let around = program.loops.around(program.edge(self.place(place)).src).map(|around| around.head);
+            let around =
+                program.loops.around(program.edge(self.place(place)).src).map(|around| around.head);
             let inner: Vec<NodeId> = around.filter(|head| !heads.contains(head)).collect();
             heads.extend(inner.into_iter().rev());
         }
@@ -318,7 +327,13 @@ impl Interpreter {
     }
 
     /// Loads; bytes without a value come from the inputs, if there are such.
-    fn load(&mut self, pc: usize, kind: Kind, addr: u64, inputs: &mut dyn Inputs) -> Result<u64, Pause> {
+    fn load(
+        &mut self,
+        pc: usize,
+        kind: Kind,
+        addr: u64,
+        inputs: &mut dyn Inputs,
+    ) -> Result<u64, Pause> {
         loop {
             match load(&self.memory, kind, addr) {
                 Ok(Loaded::Value(value)) => return Ok(kind.wrap(value)),
@@ -372,9 +387,14 @@ impl Interpreter {
             }
             text.push(0);
             let addr = self.alloc(pc, text.len() as u64, inputs)?;
-            let characters = text.into_iter().map(u64::from).zip(addr..).map(|(value, addr)| (Kind::U8, addr, value));
+            let characters = text
+                .into_iter()
+                .map(u64::from)
+                .zip(addr..)
+                .map(|(value, addr)| (Kind::U8, addr, value));
             for (kind, addr, value) in characters.chain([(pointer, vector + at * width, addr)]) {
-                store(&mut self.memory, kind, addr, value).map_err(|error| self.undefined(pc, error))?;
+                store(&mut self.memory, kind, addr, value)
+                    .map_err(|error| self.undefined(pc, error))?;
             }
         }
         Ok(())
@@ -425,20 +445,36 @@ impl Interpreter {
             pc += 1;
             match instrs[at] {
                 Instr::Copy(d, a) => reg!(d) = reg!(a),
-                Instr::AddI32(d, a, b) => binary!(d, a, b, |x, y| (x as i32).wrapping_add(y as i32) as u64),
-                Instr::AddU32(d, a, b) => binary!(d, a, b, |x, y| u64::from((x as u32).wrapping_add(y as u32))),
+                Instr::AddI32(d, a, b) => {
+                    binary!(d, a, b, |x, y| (x as i32).wrapping_add(y as i32) as u64)
+                }
+                Instr::AddU32(d, a, b) => {
+                    binary!(d, a, b, |x, y| u64::from((x as u32).wrapping_add(y as u32)))
+                }
                 Instr::Add64(d, a, b) => binary!(d, a, b, |x, y| x.wrapping_add(y)),
-                Instr::SubI32(d, a, b) => binary!(d, a, b, |x, y| (x as i32).wrapping_sub(y as i32) as u64),
-                Instr::SubU32(d, a, b) => binary!(d, a, b, |x, y| u64::from((x as u32).wrapping_sub(y as u32))),
+                Instr::SubI32(d, a, b) => {
+                    binary!(d, a, b, |x, y| (x as i32).wrapping_sub(y as i32) as u64)
+                }
+                Instr::SubU32(d, a, b) => {
+                    binary!(d, a, b, |x, y| u64::from((x as u32).wrapping_sub(y as u32)))
+                }
                 Instr::Sub64(d, a, b) => binary!(d, a, b, |x, y| x.wrapping_sub(y)),
-                Instr::MulI32(d, a, b) => binary!(d, a, b, |x, y| (x as i32).wrapping_mul(y as i32) as u64),
-                Instr::MulU32(d, a, b) => binary!(d, a, b, |x, y| u64::from((x as u32).wrapping_mul(y as u32))),
+                Instr::MulI32(d, a, b) => {
+                    binary!(d, a, b, |x, y| (x as i32).wrapping_mul(y as i32) as u64)
+                }
+                Instr::MulU32(d, a, b) => {
+                    binary!(d, a, b, |x, y| u64::from((x as u32).wrapping_mul(y as u32)))
+                }
                 Instr::Mul64(d, a, b) => binary!(d, a, b, |x, y| x.wrapping_mul(y)),
                 Instr::And(d, a, b) => binary!(d, a, b, |x, y| x & y),
                 Instr::Or(d, a, b) => binary!(d, a, b, |x, y| x | y),
                 Instr::Xor(d, a, b) => binary!(d, a, b, |x, y| x ^ y),
-                Instr::Div(kind, d, a, b) => reg!(d) = attempt!(divide(kind, reg!(a), reg!(b)), at).0,
-                Instr::Rem(kind, d, a, b) => reg!(d) = attempt!(divide(kind, reg!(a), reg!(b)), at).1,
+                Instr::Div(kind, d, a, b) => {
+                    reg!(d) = attempt!(divide(kind, reg!(a), reg!(b)), at).0
+                }
+                Instr::Rem(kind, d, a, b) => {
+                    reg!(d) = attempt!(divide(kind, reg!(a), reg!(b)), at).1
+                }
                 Instr::Shl(kind, d, a, b) => {
                     let amount = attempt!(shift_amount(kind, reg!(b)), at);
                     reg!(d) = kind.wrap(reg!(a) << amount);
@@ -446,7 +482,11 @@ impl Interpreter {
                 Instr::Shr(kind, d, a, b) => {
                     let amount = attempt!(shift_amount(kind, reg!(b)), at);
                     let value = reg!(a);
-                    reg!(d) = if is_signed(kind) { ((value as i64) >> amount) as u64 } else { value >> amount };
+                    reg!(d) = if is_signed(kind) {
+                        ((value as i64) >> amount) as u64
+                    } else {
+                        value >> amount
+                    };
                 }
                 Instr::Complement(kind, d, a) => reg!(d) = kind.wrap(!reg!(a)),
                 Instr::Wrap(kind, d, a) => reg!(d) = kind.wrap(reg!(a)),
@@ -461,7 +501,8 @@ impl Interpreter {
                 Instr::AnyTrue(d, a, b) => binary!(d, a, b, |x, y| u64::from(x | y != 0)),
                 Instr::Select(d, c, a, b) => reg!(d) = if reg!(c) != 0 { reg!(a) } else { reg!(b) },
                 Instr::Float(op, ty, d, a, b) => {
-                    binary!(d, a, b, |x, y| floats::binary(op, ty, i128::from(x), i128::from(y)) as u64)
+                    binary!(d, a, b, |x, y| floats::binary(op, ty, i128::from(x), i128::from(y))
+                        as u64)
                 }
                 Instr::FloatFn(function, ty, d, a) => {
                     reg!(d) = floats::function(function, ty, i128::from(reg!(a))) as u64;
@@ -469,11 +510,16 @@ impl Interpreter {
                 Instr::FloatEq(ty, d, a, b) => reg!(d) = compare(CmpOp::Eq, ty, reg!(a), reg!(b)),
                 Instr::FloatLt(ty, d, a, b) => reg!(d) = compare(CmpOp::Lt, ty, reg!(a), reg!(b)),
                 Instr::FloatLe(ty, d, a, b) => reg!(d) = compare(CmpOp::Le, ty, reg!(a), reg!(b)),
-                Instr::FloatFromInt(ty, kind, d, a) => reg!(d) = floats::from_int(ty, kind.value(reg!(a))) as u64,
-                Instr::FloatToInt(ty, kind, d, a) => {
-                    reg!(d) = attempt!(floats::to_int(ty, i128::from(reg!(a)), kind.ty()), at) as u64;
+                Instr::FloatFromInt(ty, kind, d, a) => {
+                    reg!(d) = floats::from_int(ty, kind.value(reg!(a))) as u64
                 }
-                Instr::FloatToFloat(ty, d, a) => reg!(d) = floats::convert(ty, i128::from(reg!(a))) as u64,
+                Instr::FloatToInt(ty, kind, d, a) => {
+                    reg!(d) =
+                        attempt!(floats::to_int(ty, i128::from(reg!(a)), kind.ty()), at) as u64;
+                }
+                Instr::FloatToFloat(ty, d, a) => {
+                    reg!(d) = floats::convert(ty, i128::from(reg!(a))) as u64
+                }
                 Instr::Jump(to) => pc = to as usize,
                 Instr::Loop(to) => {
                     pc = to as usize;
@@ -522,7 +568,9 @@ impl Interpreter {
                     let (addr, value) = (reg!(a), reg!(value));
                     attempt!(store(&mut self.memory, kind, addr, value), at);
                 }
-                Instr::StoreNothing(kind, a) => attempt!(self.memory.undefine(reg!(a), kind.bytes()), at),
+                Instr::StoreNothing(kind, a) => {
+                    attempt!(self.memory.undefine(reg!(a), kind.bytes()), at)
+                }
                 Instr::Alloc(d, size) => {
                     reg!(d) = or_end!(self.alloc(at, reg!(size), inputs));
                 }
@@ -603,7 +651,10 @@ impl Interpreter {
 
 impl std::fmt::Debug for Interpreter {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Interpreter").field("pc", &self.pc).field("end", &self.end).finish_non_exhaustive()
+        f.debug_struct("Interpreter")
+            .field("pc", &self.pc)
+            .field("end", &self.end)
+            .finish_non_exhaustive()
     }
 }
 

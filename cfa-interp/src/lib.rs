@@ -10,15 +10,15 @@
 //! and landing in another is noticed only in two cases: a single access covers bytes of both, or the address is computed
 //! from the constant address of another object in the expression itself, as for an index into an array variable.
 
-mod definite_assignment;
+mod acceleration;
 mod code;
 mod compile;
+mod definite_assignment;
 mod exprs;
+mod interpreter;
 mod memory;
 mod random;
 mod replay;
-mod interpreter;
-mod acceleration;
 
 use std::collections::BTreeSet;
 
@@ -27,12 +27,11 @@ use cfa::ids::{EdgeId, NodeId, VarId};
 use cfa::ir::IntTy;
 use thiserror::Error;
 
-
 pub use compile::Code;
-pub use memory::AccessError;
-pub use replay::{ReplayError, replay};
-pub use random::Random;
 pub use interpreter::Interpreter;
+pub use memory::AccessError;
+pub use random::Random;
+pub use replay::{ReplayError, replay};
 
 /// What happens with storage that was never written: local variables without initialiser, the contents of new objects.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -127,8 +127,10 @@ impl Memory {
             if self.pages.len() >= self.max_pages {
                 return Err(OutOfMemory);
             }
-            let mut page =
-                self.spare.pop().unwrap_or_else(|| Box::new(Page { bytes: [0; PAGE], state: [0; PAGE], live: 0 }));
+            let mut page = self
+                .spare
+                .pop()
+                .unwrap_or_else(|| Box::new(Page { bytes: [0; PAGE], state: [0; PAGE], live: 0 }));
             page.state.fill(0);
             page.live = 0;
             self.pages.insert(number, page);
@@ -198,13 +200,25 @@ impl Memory {
     }
 
     /// A new object; the address is chosen here if none is given.
-    pub(crate) fn alloc(&mut self, size: u64, wanted: Option<u64>) -> Result<Result<u64, AccessError>, OutOfMemory> {
+    pub(crate) fn alloc(
+        &mut self,
+        size: u64,
+        wanted: Option<u64>,
+    ) -> Result<Result<u64, AccessError>, OutOfMemory> {
         let addr = wanted.unwrap_or(self.next);
         let Some(end) = addr.checked_add(size).filter(|end| *end <= self.top) else {
-            return if wanted.is_some() { Ok(Err(AccessError::BadAddress)) } else { Err(OutOfMemory) };
+            return if wanted.is_some() {
+                Ok(Err(AccessError::BadAddress))
+            } else {
+                Err(OutOfMemory)
+            };
         };
         if wanted.is_some() {
-            let overlaps = self.placed.range(..end.max(addr + 1)).next_back().is_some_and(|(_, end)| *end > addr);
+            let overlaps = self
+                .placed
+                .range(..end.max(addr + 1))
+                .next_back()
+                .is_some_and(|(_, end)| *end > addr);
             if !addr.is_multiple_of(16) || addr < self.own_end || overlaps {
                 return Ok(Err(AccessError::BadAddress));
             }
@@ -287,12 +301,18 @@ impl Memory {
 
     /// Stores the low bytes of a value.
     #[inline]
-    pub(crate) fn store<const N: usize>(&mut self, addr: u64, value: u64) -> Result<(), AccessError> {
+    pub(crate) fn store<const N: usize>(
+        &mut self,
+        addr: u64,
+        value: u64,
+    ) -> Result<(), AccessError> {
         self.version += 1;
         let (number, offset) = (addr / PAGE as u64, (addr % PAGE as u64) as usize);
         if let Some(page) = self.pages.get_mut(&number)
-            && let (Some(bytes), Some(state)) =
-                (page.bytes[offset..].first_chunk_mut::<N>(), page.state[offset..].first_chunk_mut::<N>())
+            && let (Some(bytes), Some(state)) = (
+                page.bytes[offset..].first_chunk_mut::<N>(),
+                page.state[offset..].first_chunk_mut::<N>(),
+            )
             && number_of(state) & pattern::<N>(LIVE | WRITABLE) == pattern::<N>(LIVE | WRITABLE)
             && number_of(state) & pattern::<N>(FIRST) & !u64::from(FIRST) == 0
         {
@@ -338,7 +358,12 @@ impl Memory {
     }
 
     /// Gives values to those bytes of a range that have none; fails at the first one that `byte` has no value for.
-    pub(crate) fn fill(&mut self, addr: u64, size: usize, byte: &mut dyn FnMut(u64) -> Option<u8>) -> Option<()> {
+    pub(crate) fn fill(
+        &mut self,
+        addr: u64,
+        size: usize,
+        byte: &mut dyn FnMut(u64) -> Option<u8>,
+    ) -> Option<()> {
         for at in addr..addr + size as u64 {
             if self.byte(at).is_some_and(|(_, state)| state & DEFINED == 0) {
                 self.define(at, byte(at)?);

@@ -12,7 +12,7 @@ use std::rc::Rc;
 use cfa::ir::{AllocKind, HavocOrigin, Op};
 use cfa::{EdgeId, IntTy, NodeId, Program, VarId};
 
-use crate::{InputRequest, Code, End, Fault, Inputs, Interpreter, NanSign, Setup, Storage};
+use crate::{Code, End, Fault, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage};
 use cpa_core::{Counterexample, Rest, Step};
 use thiserror::Error;
 
@@ -143,7 +143,9 @@ pub enum ReplayError {
 /// If it depends on the bits of floating-point results that are not numbers, it must do so with both signs of them.
 pub fn replay(program: &Program, cex: &Counterexample, target: NodeId) -> Result<(), ReplayError> {
     match replay_with(program, cex, target, None) {
-        Err(ReplayError::Unmodelled { .. } | ReplayError::Unwritten { .. }) if program.sees_nans() => {
+        Err(ReplayError::Unmodelled { .. } | ReplayError::Unwritten { .. })
+            if program.sees_nans() =>
+        {
             replay_with(program, cex, target, Some(NanSign::Positive))?;
             replay_with(program, cex, target, Some(NanSign::Negative))
         }

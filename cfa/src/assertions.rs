@@ -60,13 +60,15 @@ impl AssertionFunction {
         if CONDITIONAL.contains(&name) {
             Some(Self::Conditional)
         } else {
-            (REPLACEABLE_HANDLERS.contains(&name) || HANDLERS.contains(&name)).then_some(Self::FailureHandler)
+            (REPLACEABLE_HANDLERS.contains(&name) || HANDLERS.contains(&name))
+                .then_some(Self::FailureHandler)
         }
     }
 
     /// Classifies a call by the name of the function and the number of its arguments.
     pub fn called(name: &str, arguments: usize) -> Option<Self> {
-        let least = if HANDLERS.contains(&name) { 3 } else { usize::from(CONDITIONAL.contains(&name)) };
+        let least =
+            if HANDLERS.contains(&name) { 3 } else { usize::from(CONDITIONAL.contains(&name)) };
         Self::named(name).filter(|_| arguments >= least)
     }
 }

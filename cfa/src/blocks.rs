@@ -87,7 +87,9 @@ impl Block {
             (Scope::Local(func), BlockKind::Function(own)) => {
                 func == own && program.func(own).params.contains(&var) && self.vars.contains(&var)
             }
-            (Scope::Local(func), BlockKind::Loop(_)) => func == self.func && self.vars.contains(&var),
+            (Scope::Local(func), BlockKind::Loop(_)) => {
+                func == self.func && self.vars.contains(&var)
+            }
         }
     }
 
@@ -163,15 +165,21 @@ impl Blocks {
         for node in program.node_ids() {
             nodes[program.node(node).func.index()].insert(node);
         }
-        let leaving =
-            |nodes: &BTreeSet<NodeId>| nodes.iter().flat_map(|&n| program.node(n).leaving.clone()).collect::<Vec<_>>();
-        let effects: Vec<Effect> = nodes.iter().map(|nodes| Effect::of(program, leaving(nodes).into_iter())).collect();
+        let leaving = |nodes: &BTreeSet<NodeId>| {
+            nodes.iter().flat_map(|&n| program.node(n).leaving.clone()).collect::<Vec<_>>()
+        };
+        let effects: Vec<Effect> =
+            nodes.iter().map(|nodes| Effect::of(program, leaving(nodes).into_iter())).collect();
         let reachable: Vec<BTreeSet<FuncId>> =
             effects.iter().map(|effect| called(&effects, effect.calls.iter().copied())).collect();
         let survey = Survey { program, effects: &effects, reachable: &reachable };
 
-        let mut found =
-            Self { blocks: Vec::new(), functions: BTreeMap::new(), heads: BTreeMap::new(), main: BlockId::new(0) };
+        let mut found = Self {
+            blocks: Vec::new(),
+            functions: BTreeMap::new(),
+            heads: BTreeMap::new(),
+            main: BlockId::new(0),
+        };
         for (index, nodes) in nodes.iter().enumerate() {
             let func = FuncId::new(index);
             let Some(body) = program.func(func).body else { continue };
@@ -180,7 +188,13 @@ impl Blocks {
             if func == program.main || recursive || wanted {
                 let entry = if func == program.main { program.entry } else { body.entry };
                 let exits = BTreeSet::from([body.exit]);
-                let id = found.push(survey.block(BlockKind::Function(func), func, nodes.clone(), entry, exits));
+                let id = found.push(survey.block(
+                    BlockKind::Function(func),
+                    func,
+                    nodes.clone(),
+                    entry,
+                    exits,
+                ));
                 found.functions.insert(func, id);
                 if func == program.main {
                     found.main = id;
@@ -191,9 +205,18 @@ impl Blocks {
             if partitioning.loops && data.reducible && data.body.len() >= partitioning.min_size {
                 let own: BTreeSet<NodeId> = data.body.iter().copied().collect();
                 let leaving = own.iter().flat_map(|&node| &program.node(node).leaving);
-                let exits = leaving.map(|&edge| program.edge(edge).dst).filter(|node| !own.contains(node)).collect();
+                let exits = leaving
+                    .map(|&edge| program.edge(edge).dst)
+                    .filter(|node| !own.contains(node))
+                    .collect();
                 let func = program.node(data.head).func;
-                let id = found.push(survey.block(BlockKind::Loop(LoopId::new(index)), func, own, data.head, exits));
+                let id = found.push(survey.block(
+                    BlockKind::Loop(LoopId::new(index)),
+                    func,
+                    own,
+                    data.head,
+                    exits,
+                ));
                 found.heads.insert(data.head, id);
             }
         }
@@ -272,14 +295,20 @@ impl Blocks {
                 BlockKind::Loop(head) => format!("loop {head} of {name}"),
             };
             let recursive = if block.recursive { ", recursive" } else { "" };
-            let list = |nodes: &BTreeSet<NodeId>| nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(" ");
+            let list = |nodes: &BTreeSet<NodeId>| {
+                nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(" ")
+            };
             let called: Vec<&str> = block
                 .functions
                 .iter()
                 .filter(|&&func| func != block.func || matches!(block.kind, BlockKind::Loop(_)))
                 .map(|&func| &*program.func(func).name)
                 .collect();
-            let calls = if called.is_empty() { String::new() } else { format!(", calls {}", called.join(" ")) };
+            let calls = if called.is_empty() {
+                String::new()
+            } else {
+                format!(", calls {}", called.join(" "))
+            };
             let _ = writeln!(
                 text,
                 "{id} {what}{recursive}: {} locations, in {}, out {}, sees {} variables and {} parts of memory{calls}",
@@ -330,12 +359,17 @@ impl Survey<'_> {
         functions.iter().for_each(|func| inside.add(&self.effects[func.index()]));
         // Functions on a cycle with this one: their local variables belong to other activations.
         let cycle: BTreeSet<FuncId> = match recursive {
-            true => functions.iter().copied().filter(|f| self.reachable[f.index()].contains(&func)).collect(),
+            true => functions
+                .iter()
+                .copied()
+                .filter(|f| self.reachable[f.index()].contains(&func))
+                .collect(),
             false => BTreeSet::new(),
         };
         let other = |scope: Scope| matches!(scope, Scope::Local(local) if cycle.contains(&local));
         let called = here.passed.iter().chain(&inside.writes).chain(&inside.passed);
-        let mut writes: BTreeSet<VarId> = called.copied().filter(|&var| !other(program.var(var).scope)).collect();
+        let mut writes: BTreeSet<VarId> =
+            called.copied().filter(|&var| !other(program.var(var).scope)).collect();
         // Its edges write global variables and its own ones.
         writes.extend(&here.writes);
         if let BlockKind::Function(func) = kind {

@@ -62,11 +62,18 @@ impl RawGraph {
 
     /// Whether there is a call among some edges.
     pub fn has_call(&self, edges: std::ops::Range<usize>) -> bool {
-        self.calls.get(self.calls.partition_point(|call| *call < edges.start)).is_some_and(|call| *call < edges.end)
+        self.calls
+            .get(self.calls.partition_point(|call| *call < edges.start))
+            .is_some_and(|call| *call < edges.end)
     }
 
     /// Finishes the graph; `start` is where the program starts. The ends of the functions are renamed.
-    pub fn finish(mut self, start: NodeId, funcs: &mut [Function], contract_skips: bool) -> Finished {
+    pub fn finish(
+        mut self,
+        start: NodeId,
+        funcs: &mut [Function],
+        contract_skips: bool,
+    ) -> Finished {
         let count = self.nodes.len();
         let leaving = self.leaving();
         let mut roots: Vec<NodeId> = vec![start];
@@ -79,13 +86,16 @@ impl RawGraph {
         let mut todo = roots.clone();
         while let Some(node) = todo.pop() {
             if !std::mem::replace(&mut reached[node.index()], true) {
-                todo.extend(leaving.of(node.index()).iter().map(|edge| self.edges[*edge as usize].dst));
+                todo.extend(
+                    leaving.of(node.index()).iter().map(|edge| self.edges[*edge as usize].dst),
+                );
             }
         }
         for (node, exit) in exits.iter().enumerate() {
             reached[node] |= exit;
         }
-        let mut classes = Classes { parent: (0..count).collect(), contracted: vec![false; self.edges.len()] };
+        let mut classes =
+            Classes { parent: (0..count).collect(), contracted: vec![false; self.edges.len()] };
         if contract_skips {
             self.contract(&mut classes, &reached, &leaving, &exits, &roots);
         }
@@ -137,20 +147,37 @@ impl RawGraph {
                 let at = *at as usize;
                 let id = EdgeId::new(edges.len());
                 edge_map.insert(at, id);
-                let (src, dst) = (NodeId::new(node), new_of_class[ends[at].1].expect("successors are reachable"));
+                let (src, dst) = (
+                    NodeId::new(node),
+                    new_of_class[ends[at].1].expect("successors are reachable"),
+                );
                 nodes[node].leaving.push(id);
                 nodes[dst.index()].entering.push(id);
                 let raw = &mut self.edges[at];
-                edges.push(Edge { src, dst, op: std::mem::replace(&mut raw.op, Op::Skip), span: raw.span });
+                edges.push(Edge {
+                    src,
+                    dst,
+                    op: std::mem::replace(&mut raw.op, Op::Skip),
+                    span: raw.span,
+                });
             }
         }
-        let map = (0..count).map(|node| new_of_class[classes.find(node)].filter(|_| reached[node])).collect();
+        let map = (0..count)
+            .map(|node| new_of_class[classes.find(node)].filter(|_| reached[node]))
+            .collect();
         Finished { nodes, edges, map, edge_map }
     }
 
     /// Unites the ends of skips. A node that must stay keeps its identity: it is only united with a successor that has no
     /// other predecessor.
-    fn contract(&self, classes: &mut Classes, reached: &[bool], leaving: &Adjacency, exits: &[bool], roots: &[NodeId]) {
+    fn contract(
+        &self,
+        classes: &mut Classes,
+        reached: &[bool],
+        leaving: &Adjacency,
+        exits: &[bool],
+        roots: &[NodeId],
+    ) {
         let count = self.nodes.len();
         let mut keep: Vec<bool> = self.nodes.iter().map(|(_, keep)| *keep).collect();
         let mut indegree = vec![0u32; count];

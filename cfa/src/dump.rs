@@ -5,7 +5,9 @@ use std::fmt::Write as _;
 
 use crate::floats;
 use crate::ids::{EdgeId, ExprId, FuncId};
-use crate::ir::{AllocKind, BinOp, CmpOp, ExprKind, FloatFn, FloatOp, FloatTy, HavocOrigin, Op, UnOp};
+use crate::ir::{
+    AllocKind, BinOp, CmpOp, ExprKind, FloatFn, FloatOp, FloatTy, HavocOrigin, Op, UnOp,
+};
 use crate::program::Program;
 
 impl Program {
@@ -26,7 +28,9 @@ impl Program {
                 self.write_number(&mut out, self.var(*var).float, *value);
                 out
             }
-            Op::Assign { var, value } => format!("{} = {}", self.var(*var).name, self.display_expr(*value)),
+            Op::Assign { var, value } => {
+                format!("{} = {}", self.var(*var).name, self.display_expr(*value))
+            }
             Op::Havoc { var, origin: HavocOrigin::Nondet { function } } => {
                 format!("{} = {function}()", self.var(*var).name)
             }
@@ -36,7 +40,8 @@ impl Program {
             }
             Op::Call { callee, args, result } => {
                 let args: Vec<String> = args.iter().map(|arg| self.display_expr(*arg)).collect();
-                let result = result.map(|var| format!("{} = ", self.var(var).name)).unwrap_or_default();
+                let result =
+                    result.map(|var| format!("{} = ", self.var(var).name)).unwrap_or_default();
                 format!("{result}call {}({})", self.func(*callee).name, args.join(", "))
             }
             Op::Load { var, addr, .. } => {
@@ -48,7 +53,11 @@ impl Program {
                 format!("*({ty} *){} = {}", self.display_operand(*addr), self.display_expr(*value))
             }
             Op::Alloc { var, size, kind, .. } => {
-                let function = if matches!(kind, AllocKind::Heap | AllocKind::Arguments) { "malloc" } else { "alloca" };
+                let function = if matches!(kind, AllocKind::Heap | AllocKind::Arguments) {
+                    "malloc"
+                } else {
+                    "alloca"
+                };
                 format!("{} = {function}({})", self.var(*var).name, self.display_expr(*size))
             }
             Op::Free { addr } => format!("free({})", self.display_expr(*addr)),
@@ -183,9 +192,16 @@ impl Program {
                 };
                 self.write_function(out, &format!("{name}{}", suffix(ty)), Some(ty), &[a, b]);
             }
-            ExprKind::FloatFromInt(to, a) => self.write_function(out, &format!("to{}", suffix(to)), None, &[a]),
+            ExprKind::FloatFromInt(to, a) => {
+                self.write_function(out, &format!("to{}", suffix(to)), None, &[a])
+            }
             ExprKind::FloatToInt(from, a) => {
-                self.write_function(out, &format!("({})from{}", expr.ty, suffix(from)), Some(from), &[a]);
+                self.write_function(
+                    out,
+                    &format!("({})from{}", expr.ty, suffix(from)),
+                    Some(from),
+                    &[a],
+                );
             }
             ExprKind::FloatToFloat(from, a) => {
                 self.write_function(out, &format!("to{}", suffix(from.other())), Some(from), &[a]);
@@ -242,14 +258,31 @@ impl Program {
         let function = self.func(func);
         let Some(body) = function.body else { return };
         let params: Vec<&str> = function.params.iter().map(|var| &*self.var(*var).name).collect();
-        let _ = writeln!(out, "{}({}): {} .. {}", function.name, params.join(", "), body.entry, body.exit);
+        let _ = writeln!(
+            out,
+            "{}({}): {} .. {}",
+            function.name,
+            params.join(", "),
+            body.entry,
+            body.exit
+        );
         for node in self.node_ids().filter(|node| self.node(*node).func == func) {
             let mut notes: Vec<String> = Vec::new();
             if self.loops.is_head(node) {
                 notes.push("loop".into());
             }
-            notes.extend(self.labels.iter().filter(|(_, at)| *at == node).map(|(name, _)| format!("label {name}")));
-            notes.extend(self.calls.iter().filter(|(_, at, _)| *at == node).map(|(name, ..)| format!("call {name}")));
+            notes.extend(
+                self.labels
+                    .iter()
+                    .filter(|(_, at)| *at == node)
+                    .map(|(name, _)| format!("label {name}")),
+            );
+            notes.extend(
+                self.calls
+                    .iter()
+                    .filter(|(_, at, _)| *at == node)
+                    .map(|(name, ..)| format!("call {name}")),
+            );
             if !notes.is_empty() {
                 let _ = writeln!(out, "  {node}: {}", notes.join(", "));
             }

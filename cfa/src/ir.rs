@@ -279,7 +279,9 @@ impl Op {
             | Op::Load { addr: expr, .. }
             | Op::Alloc { size: expr, .. }
             | Op::Free { addr: expr } => vec![*expr],
-            Op::Store { addr: one, value: other, .. } | Op::Zero { addr: one, size: other, .. } => vec![*one, *other],
+            Op::Store { addr: one, value: other, .. } | Op::Zero { addr: one, size: other, .. } => {
+                vec![*one, *other]
+            }
             Op::Call { args, .. } => args.clone(),
         }
     }
@@ -287,7 +289,10 @@ impl Op {
     /// The variable that it gives a value.
     pub fn written(&self) -> Option<VarId> {
         match self {
-            Op::Assign { var, .. } | Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. } => Some(*var),
+            Op::Assign { var, .. }
+            | Op::Havoc { var, .. }
+            | Op::Load { var, .. }
+            | Op::Alloc { var, .. } => Some(*var),
             Op::Call { result, .. } => *result,
             Op::Skip | Op::Assume { .. } | Op::Unsupported { .. } => None,
             Op::Store { .. } | Op::Zero { .. } | Op::Free { .. } => None,
@@ -303,7 +308,9 @@ impl Op {
             | Op::Load { addr: expr, .. }
             | Op::Alloc { size: expr, .. }
             | Op::Free { addr: expr } => vec![expr],
-            Op::Store { addr: one, value: other, .. } | Op::Zero { addr: one, size: other, .. } => vec![one, other],
+            Op::Store { addr: one, value: other, .. } | Op::Zero { addr: one, size: other, .. } => {
+                vec![one, other]
+            }
             Op::Call { args, .. } => args.iter_mut().collect(),
         }
     }

@@ -3,6 +3,7 @@
 
 pub mod assertions;
 pub mod blocks;
+pub mod builder;
 pub mod cexpr;
 pub mod dump;
 pub mod encoding;
@@ -10,9 +11,11 @@ pub mod eval;
 pub mod exprs;
 pub mod ids;
 pub mod ir;
+mod libc;
 pub mod liveness;
 pub mod location;
 pub mod loops;
+mod machine_model;
 pub mod names;
 mod path_program;
 pub mod postdominators;
@@ -23,35 +26,31 @@ mod rewrite;
 mod scc;
 pub mod sites;
 mod slice;
+mod step;
 mod summarized;
 pub mod verify;
-pub mod builder;
-mod libc;
-mod machine_model;
-mod step;
 
 pub use blocks::{Block, BlockKind, Blocks, Partitioning};
 pub use eval::{Undefined, eval};
 pub use exprs::Exprs;
 pub use ids::{BlockId, EdgeId, ExprId, FuncId, LoopId, NodeId, RegionId, VarId};
 pub use ir::{
-    AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function, HavocOrigin, IntTy,
-    Linkage, Node, Object, Op, Region, Scope, Span, UnOp, Var,
+    AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function,
+    HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Scope, Span, UnOp, Var,
 };
 pub use libc::{Choice, VERSIONS, plain_name};
 pub use location::Location;
 pub use loops::{Loop, Loops};
+pub use machine_model::{MARGIN, MachineModel};
 pub use numeric::floats;
 pub use program::{Allocation, MOST_ARGUMENTS, Options, Program, Source, UndefinedFunctions};
 pub use property::{Property, PropertyError};
 pub use rewrite::Rewriter;
 pub use scc::{components, on_cycles};
 pub use sites::{
-    FileFunction, FileVariable, LoopGraph, LoopSite, LoopSites, LoopSyntax, Part, ScalarType, SiteKind, Visible,
-    VisibleStorage,
+    FileFunction, FileVariable, LoopGraph, LoopSite, LoopSites, LoopSyntax, Part, ScalarType,
+    SiteKind, Visible, VisibleStorage,
 };
 pub use slice::Slice;
-pub use summarized::{LargeBlock, SummarizedCfa};
-pub use machine_model::{MARGIN, MachineModel};
 pub use step::Step;
-
+pub use summarized::{LargeBlock, SummarizedCfa};

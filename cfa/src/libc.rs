@@ -60,7 +60,9 @@ impl Choice {
             Self::PartialOutput => format!("at most {value} items are written"),
             Self::TimeZone if value == 0 => "the time zone agrees with UTC".to_owned(),
             Self::TimeZone => "the time zone may differ from UTC".to_owned(),
-            Self::Implementation => "the implementation chooses which non-zero value this call returns".to_owned(),
+            Self::Implementation => {
+                "the implementation chooses which non-zero value this call returns".to_owned()
+            }
         }
     }
 }

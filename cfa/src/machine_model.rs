@@ -68,7 +68,9 @@ impl MachineModel {
     pub fn place(self, previous_end: Option<u64>, size: u64, align: u64) -> Option<u64> {
         let (gap, limit) = match self {
             MachineModel::Ilp32 => (GRANULE, 0xa000_0000),
-            MachineModel::Lp64 if previous_end < Some(0x5000 << 32) => (GRANULE + (1 << 32), 0x5500 << 32),
+            MachineModel::Lp64 if previous_end < Some(0x5000 << 32) => {
+                (GRANULE + (1 << 32), 0x5500 << 32)
+            }
             MachineModel::Lp64 => (GRANULE, 0x5500 << 32),
         };
         let start = previous_end.map_or(self.first_address(), |end| end + gap);
@@ -79,7 +81,9 @@ impl MachineModel {
     /// The address of the first dynamic allocation, given where the fixed objects end.
     pub fn heap_start(self, fixed_end: Option<u64>) -> u64 {
         match self {
-            MachineModel::Ilp32 => fixed_end.unwrap_or(self.first_address()).next_multiple_of(GRANULE) + 4096,
+            MachineModel::Ilp32 => {
+                fixed_end.unwrap_or(self.first_address()).next_multiple_of(GRANULE) + 4096
+            }
             MachineModel::Lp64 => 0x55d3_c4e9_12a0,
         }
     }

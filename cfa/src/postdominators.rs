@@ -22,15 +22,21 @@ impl Postdominators {
     /// Those of all functions.
     pub fn new(program: &Program) -> Self {
         let count = program.nodes.len();
-        let successor = |node: usize, at: usize| Some(program.edge(*program.nodes[node].leaving.get(at)?).dst.index());
+        let successor = |node: usize, at: usize| {
+            Some(program.edge(*program.nodes[node].leaving.get(at)?).dst.index())
+        };
         let component = components(count, successor);
         let leaves = |node: NodeId| {
             let edges = program.node(node).leaving.iter();
-            edges.map(|&id| program.edge(id).dst).any(|to| component[to.index()] != component[node.index()])
+            edges
+                .map(|&id| program.edge(id).dst)
+                .any(|to| component[to.index()] != component[node.index()])
         };
-        let open = program.node_ids().filter(|&node| leaves(node)).map(|node| component[node.index()]);
+        let open =
+            program.node_ids().filter(|&node| leaves(node)).map(|node| component[node.index()]);
         let mut passed: FxHashSet<u32> = open.collect();
-        let exits: FxHashSet<NodeId> = program.funcs.iter().filter_map(|func| Some(func.body?.exit)).collect();
+        let exits: FxHashSet<NodeId> =
+            program.funcs.iter().filter_map(|func| Some(func.body?.exit)).collect();
         let mut ends = vec![false; count];
         let mut last = Vec::new();
         // The first node of a cycle in reverse post-order is the head of its loop.
@@ -45,7 +51,9 @@ impl Postdominators {
             }
         }
         // Numbers in a post-order of the reversed graph; the one end of everything is `count`, the greatest of them.
-        let entering = |node: usize, at: usize| Some(program.edge(*program.nodes[node].entering.get(at)?).src.index());
+        let entering = |node: usize, at: usize| {
+            Some(program.edge(*program.nodes[node].entering.get(at)?).src.index())
+        };
         let mut number = vec![usize::MAX; count + 1];
         let mut postorder = Vec::with_capacity(count + 1);
         let mut seen = vec![false; count];
@@ -79,7 +87,8 @@ impl Postdominators {
                     if above[to] == usize::MAX {
                         continue;
                     }
-                    common = if common == usize::MAX { to } else { meet(&number, &above, common, to) };
+                    common =
+                        if common == usize::MAX { to } else { meet(&number, &above, common, to) };
                 }
                 if above[node] != common {
                     above[node] = common;

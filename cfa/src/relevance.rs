@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use crate::ids::NodeId;
-use crate::ir::{Edge, Op, NO_BODY, NO_MODEL, ORDER_MATTERS};
+use crate::ir::{Edge, NO_BODY, NO_MODEL, ORDER_MATTERS, Op};
 use crate::program::Program;
 
 impl Program {
@@ -33,8 +33,16 @@ impl Program {
                 Op::Unsupported { .. } if self.may_call(edge, indirect) => {
                     found.insert(edge.src);
                 }
-                Op::Unsupported { .. } | Op::Skip | Op::Assume { .. } | Op::Assign { .. } | Op::Havoc { .. } => {}
-                Op::Load { .. } | Op::Store { .. } | Op::Alloc { .. } | Op::Free { .. } | Op::Zero { .. } => {}
+                Op::Unsupported { .. }
+                | Op::Skip
+                | Op::Assume { .. }
+                | Op::Assign { .. }
+                | Op::Havoc { .. } => {}
+                Op::Load { .. }
+                | Op::Store { .. }
+                | Op::Alloc { .. }
+                | Op::Free { .. }
+                | Op::Zero { .. } => {}
             }
         }
         let mut open: Vec<NodeId> = found.iter().copied().collect();
@@ -53,7 +61,11 @@ impl Program {
     fn may_call(&self, edge: &Edge, indirect: bool) -> bool {
         match &edge.op {
             // The arguments stand on the edges before.
-            Op::Unsupported { construct } if construct.ends_with(NO_BODY) || construct.ends_with(NO_MODEL) => indirect,
+            Op::Unsupported { construct }
+                if construct.ends_with(NO_BODY) || construct.ends_with(NO_MODEL) =>
+            {
+                indirect
+            }
             // The calls stand on the edges behind.
             Op::Unsupported { construct } if **construct == *ORDER_MATTERS => false,
             Op::Unsupported { .. } => contains_call(self.text(edge.span)),
@@ -68,10 +80,24 @@ fn contains_call(text: &str) -> bool {
         // What it stands for is not in the text.
         return true;
     }
-    let none = ["asm", "__asm", "__asm__", "volatile", "__volatile", "__volatile__", "sizeof", "return", "if", "while"];
+    let none = [
+        "asm",
+        "__asm",
+        "__asm__",
+        "volatile",
+        "__volatile",
+        "__volatile__",
+        "sizeof",
+        "return",
+        "if",
+        "while",
+    ];
     text.match_indices('(').any(|(at, _)| {
         let before = text[..at].trim_end();
-        let word = before.rsplit(|c: char| !c.is_alphanumeric() && c != '_' && c != '$').next().unwrap_or("");
+        let word = before
+            .rsplit(|c: char| !c.is_alphanumeric() && c != '_' && c != '$')
+            .next()
+            .unwrap_or("");
         match word {
             "" => before.ends_with([')', ']', '}', '/']),
             word => !none.contains(&word),

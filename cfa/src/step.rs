@@ -3,9 +3,9 @@
 
 use std::fmt;
 
+use crate::Program;
 use crate::ids::{EdgeId, NodeId};
 use crate::ir::Op;
-use crate::Program;
 
 /// One transition of an analysis.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

@@ -18,8 +18,8 @@ use rustc_hash::FxHashMap;
 
 use crate::ids::NodeId;
 use crate::ir::Op;
-use crate::step::Step;
 use crate::program::Program;
+use crate::step::Step;
 
 /// The operation of a summarised edge.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -60,8 +60,12 @@ impl SummarizedCfa {
     /// The edges, one a line: a sequence with `;`, a choice in parentheses with `||`. What stands in several places has a
     /// name and a line of its own above.
     pub fn dump(&self, program: &Program) -> String {
-        let mut notation =
-            Notation { program, uses: FxHashMap::default(), names: FxHashMap::default(), out: String::new() };
+        let mut notation = Notation {
+            program,
+            uses: FxHashMap::default(),
+            names: FxHashMap::default(),
+            out: String::new(),
+        };
         let blocks = || self.leaving.values().flat_map(BTreeMap::values);
         blocks().for_each(|block| notation.count(block));
         blocks().for_each(|block| notation.define(block));
@@ -116,7 +120,9 @@ impl Notation<'_> {
             LargeBlock::Sequence(first, second) => {
                 format!("{}; {}", self.text(first, false), self.text(second, false))
             }
-            LargeBlock::Choice(one, other) => format!("({} || {})", self.text(one, false), self.text(other, false)),
+            LargeBlock::Choice(one, other) => {
+                format!("({} || {})", self.text(one, false), self.text(other, false))
+            }
         }
     }
 }
@@ -167,7 +173,8 @@ impl Rules {
                 _ => from[edge.src.index()].push((edge.dst, Step::Edge(id))),
             }
         }
-        let mut rules = Self { leaving: BTreeMap::new(), sources: BTreeMap::new(), fixed: targets.clone() };
+        let mut rules =
+            Self { leaving: BTreeMap::new(), sources: BTreeMap::new(), fixed: targets.clone() };
         rules.fixed.insert(program.entry);
         let mut open = vec![program.entry];
         let mut seen = BTreeSet::from([program.entry]);
@@ -195,7 +202,9 @@ impl Rules {
             .entry(from)
             .or_default()
             .entry(to)
-            .and_modify(|before| *before = Arc::new(LargeBlock::Choice(Arc::clone(before), Arc::clone(&block))))
+            .and_modify(|before| {
+                *before = Arc::new(LargeBlock::Choice(Arc::clone(before), Arc::clone(&block)))
+            })
             .or_insert(block);
     }
 
@@ -219,7 +228,11 @@ impl Rules {
                 if let Some(sources) = self.sources.get_mut(&to) {
                     sources.remove(&node);
                 }
-                self.connect(source, to, Arc::new(LargeBlock::Sequence(Arc::clone(&first), second)));
+                self.connect(
+                    source,
+                    to,
+                    Arc::new(LargeBlock::Sequence(Arc::clone(&first), second)),
+                );
                 open.insert(to);
             }
         }

@@ -17,8 +17,8 @@ use rustc_hash::FxHasher;
 use crate::cpa::{Cpa, PartitionKey, Rank, Target};
 use crate::cx::{Cx, Stop};
 use crate::reducer::{Reducer, Site, Unfolding};
-use cfa::Step;
 use cfa::Program;
+use cfa::Step;
 
 struct Frame {
     call: EdgeId,

@@ -72,6 +72,6 @@ pub use crate::refine::{
     Strengthening,
 };
 pub use crate::statistics::{Metric, Statistics};
-pub use cfa::Step;
 pub use crate::verdict::{Assurance, Outcome, Reason, Verdict};
 pub use crate::waitlist::{Bfs, Dfs, ReversePostOrder, Unrolled, Waitlist};
+pub use cfa::Step;

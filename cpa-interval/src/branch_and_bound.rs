@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::iter::repeat_n;
 use std::sync::Arc;
 
-use cfa_interp::replay;
 use algo_exec::counterexample;
 use cfa::{NodeId, Program, VarId};
+use cfa_interp::replay;
 use cpa_core::{Cx, Engine, Outcome, Progress, Statistics, Stop, Verdict};
 
 use crate::input_box::{Input, InputBox};

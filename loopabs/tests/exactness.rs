@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, NoInputs, Setup, Storage};
 use cfa::{IntTy, Options, Program, Property, Source};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NoInputs, Setup, Storage};
 use loopabs::{Augmented, Emitter, Loops, Purpose, Strategy};
 
 fn emit(program: &Program, loops: &Loops, strategy: impl Fn(usize) -> Strategy) -> String {

@@ -6,8 +6,8 @@ use std::fmt::Write;
 use std::hint::black_box;
 use std::rc::Rc;
 
-use cfa_interp::{Code, Interpreter, NoInputs, Setup, Storage};
 use cfa::{Options, Program, Property, Source};
+use cfa_interp::{Code, Interpreter, NoInputs, Setup, Storage};
 use cpa_core::{Counterexample, Step};
 use criterion::{BenchmarkId, Criterion};
 use report::graph::{Graph, draw};
@@ -43,7 +43,7 @@ fn run(program: &Program) -> Counterexample {
         Interpreter::new(Rc::new(Code::new(program, &setup).expect("it is small")), 1 << 20);
     machine.limit_steps(usize::MAX);
     machine.run(&mut NoInputs, u64::MAX).expect("it ends");
-    let steps = machine.steps().iter().map(|taken| Step::from(*taken));
+    let steps = machine.steps().iter().copied();
     Counterexample { steps: steps.collect(), ..Counterexample::default() }
 }
 

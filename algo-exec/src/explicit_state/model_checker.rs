@@ -6,8 +6,8 @@ use std::hash::BuildHasher;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use cfa_interp::End;
 use cfa::{EdgeId, NodeId, Program};
+use cfa_interp::End;
 use cpa_core::{Cx, Engine, Outcome, Progress, Reason, Statistics, Stop, Verdict};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};

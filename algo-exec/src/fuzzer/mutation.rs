@@ -5,8 +5,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::ir::{FloatTy, HavocOrigin, Op};
-use cfa_interp::{InputRequest, Inputs, Random};
 use cfa::{Choice, EdgeId, IntTy, MOST_ARGUMENTS, Program};
+use cfa_interp::{InputRequest, Inputs, Random};
 use rustc_hash::FxHashMap;
 
 use super::dictionary::{Dictionary, small};

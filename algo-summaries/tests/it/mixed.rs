@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Random, Setup, Storage};
 use cfa::{IntTy, Options, Property, Source};
 use cfa_c::load;
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
 
 use crate::proved;
 

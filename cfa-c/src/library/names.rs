@@ -6,7 +6,6 @@ use std::sync::LazyLock;
 use cfa::plain_name;
 use rustc_hash::FxHashSet;
 
-
 type Names = LazyLock<FxHashSet<&'static str>>;
 
 fn names(text: &str) -> FxHashSet<&str> {
@@ -54,8 +53,12 @@ pub(crate) fn assumption(name: &str) -> Option<&'static str> {
         "rand" | "random" => {
             "each call of 'rand' or 'random' may return any value from 0 to RAND_MAX, whatever the seed"
         }
-        "setlocale" | "uselocale" => "the C library behaves as in the \"C\" locale, whichever locale is set",
-        "rewind" | "fseek" | "lseek" => "a file may yield any data, even where it was read or written before",
+        "setlocale" | "uselocale" => {
+            "the C library behaves as in the \"C\" locale, whichever locale is set"
+        }
+        "rewind" | "fseek" | "lseek" => {
+            "a file may yield any data, even where it was read or written before"
+        }
         _ => return None,
     })
 }

@@ -21,7 +21,9 @@ pub(crate) fn usages(ast: &Ast<'_>) -> Vec<Usage> {
     let is_zero = |at: &ExprRef| matches!(ast.expr(*at), Expr::Number("0"));
     for (expr, _) in &ast.exprs {
         match expr {
-            Expr::Unary(Unary::Not, cond) | Expr::Cond(cond, Some(_), _) => contexts.push((*cond, Usage::Truth)),
+            Expr::Unary(Unary::Not, cond) | Expr::Cond(cond, Some(_), _) => {
+                contexts.push((*cond, Usage::Truth))
+            }
             Expr::Binary(Binary::And | Binary::Or, left, right) => {
                 contexts.extend([(*left, Usage::Truth), (*right, Usage::Truth)]);
             }
@@ -33,7 +35,9 @@ pub(crate) fn usages(ast: &Ast<'_>) -> Vec<Usage> {
                 };
                 contexts.extend([(*left, usage), (*right, usage)]);
             }
-            Expr::Comma(parts) => contexts.extend(parts.iter().rev().skip(1).map(|part| (*part, Usage::Discarded))),
+            Expr::Comma(parts) => {
+                contexts.extend(parts.iter().rev().skip(1).map(|part| (*part, Usage::Discarded)))
+            }
             _ => {}
         }
     }
@@ -42,7 +46,9 @@ pub(crate) fn usages(ast: &Ast<'_>) -> Vec<Usage> {
         match ast.expr(at) {
             Expr::Call(callee, _) => usages[callee.0 as usize] = usage,
             Expr::Comma(parts) => contexts.extend(parts.last().map(|last| (*last, usage))),
-            Expr::Cond(_, Some(yes), no) if usage <= Usage::Truth => contexts.extend([(*yes, usage), (*no, usage)]),
+            Expr::Cond(_, Some(yes), no) if usage <= Usage::Truth => {
+                contexts.extend([(*yes, usage), (*no, usage)])
+            }
             Expr::Cast(_, inner) if usage == Usage::Discarded => contexts.push((*inner, usage)),
             _ => {}
         }
@@ -67,7 +73,9 @@ fn statement_contexts(ast: &Ast<'_>) -> Vec<(ExprRef, Usage)> {
     for ((stmt, _), yields_value) in ast.stmts.iter().zip(yields_value) {
         match stmt {
             Stmt::Expr(expr) if !yields_value => contexts.push((*expr, Usage::Discarded)),
-            Stmt::If(branches, _) => contexts.extend(branches.iter().map(|(cond, _)| (*cond, Usage::Truth))),
+            Stmt::If(branches, _) => {
+                contexts.extend(branches.iter().map(|(cond, _)| (*cond, Usage::Truth)))
+            }
             Stmt::While(cond, _) | Stmt::DoWhile(_, cond) => contexts.push((*cond, Usage::Truth)),
             Stmt::For { cond, step, .. } => {
                 contexts.extend(cond.map(|cond| (cond, Usage::Truth)));

@@ -6,7 +6,6 @@ use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{HavocOrigin, IntTy, Op, Scope as VarScope};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-
 use super::Lower;
 
 /// What the operations at one node get.
@@ -33,7 +32,8 @@ impl Lower<'_> {
                 continue;
             }
             let func = self.graph.func(src);
-            let mut arbitrary = Arbitrary { func, rewritten: FxHashMap::default(), made: Vec::new() };
+            let mut arbitrary =
+                Arbitrary { func, rewritten: FxHashMap::default(), made: Vec::new() };
             // Two branches keep one condition.
             for &edge in leaving.of(src.index()) {
                 let mut op = std::mem::replace(&mut self.graph.edges[edge as usize].op, Op::Skip);

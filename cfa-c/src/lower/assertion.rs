@@ -11,7 +11,13 @@ use super::{Lower, Val};
 
 impl Lower<'_> {
     /// Lowers a call with evaluated arguments; `None` if `name` is not an assertion function.
-    pub(super) fn assertion(&mut self, name: &str, func: Option<FuncId>, values: &[Val], range: Range) -> Option<Val> {
+    pub(super) fn assertion(
+        &mut self,
+        name: &str,
+        func: Option<FuncId>,
+        values: &[Val],
+        range: Range,
+    ) -> Option<Val> {
         let kind = AssertionFunction::called(name, values.len())?;
         let signature = func.map(|func| self.signatures[func.index()].clone());
         let after = self.fresh();

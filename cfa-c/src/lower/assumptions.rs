@@ -61,7 +61,8 @@ pub(super) struct Reliance {
 impl Lower<'_> {
     /// Records that the construct being lowered relies on an assumption.
     pub(super) fn rely_on(&mut self, assumption: Assumption, range: Range) {
-        let node = (!self.at_file_scope() && !self.before_start).then_some(self.unevaluated_at.unwrap_or(self.cur));
+        let node = (!self.at_file_scope() && !self.before_start)
+            .then_some(self.unevaluated_at.unwrap_or(self.cur));
         self.sites.assumption(self.span(range), &assumption);
         self.reliances.push(Reliance { assumption, node, span: self.span(range) });
     }
@@ -80,7 +81,9 @@ impl Lower<'_> {
             if std::mem::replace(&mut reached[node.index()], true) {
                 continue;
             }
-            for edge in leaving.of(node.index()).iter().map(|edge| &self.graph.edges[*edge as usize]) {
+            for edge in
+                leaving.of(node.index()).iter().map(|edge| &self.graph.edges[*edge as usize])
+            {
                 worklist.push(edge.dst);
                 if let Op::Call { callee, .. } = edge.op {
                     worklist.extend(entry(callee));
@@ -92,7 +95,9 @@ impl Lower<'_> {
             [] => entry(self.graph.func(node)).is_some_and(|entry| reached[entry.index()]),
             _ => reached[node.index()],
         };
-        for reliance in self.reliances.iter().filter(|reliance| reliance.node.is_none_or(is_reachable)) {
+        for reliance in
+            self.reliances.iter().filter(|reliance| reliance.node.is_none_or(is_reachable))
+        {
             found.entry(reliance.assumption.clone()).or_insert(reliance.span);
         }
         found

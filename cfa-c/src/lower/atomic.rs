@@ -95,12 +95,21 @@ impl<'a> Lower<'a> {
         let (access, least) = known(name)?;
         let values = self.arguments(args, &[], range);
         self.call_site(name, range);
-        let done = if args.len() < least { None } else { self.access(name, &access, values, range) };
+        let done =
+            if args.len() < least { None } else { self.access(name, &access, values, range) };
         self.atomic_writes.push(self.graph.edges.len());
-        Some(done.unwrap_or_else(|| self.refused(format!("call of '{name}' with operands of these types"), range)))
+        Some(done.unwrap_or_else(|| {
+            self.refused(format!("call of '{name}' with operands of these types"), range)
+        }))
     }
 
-    fn access(&mut self, name: &str, access: &Access, values: Vec<Val>, range: Range) -> Option<Val> {
+    fn access(
+        &mut self,
+        name: &str,
+        access: &Access,
+        values: Vec<Val>,
+        range: Range,
+    ) -> Option<Val> {
         if matches!(access, Access::Nothing) {
             return Some(Val::Void);
         }
@@ -153,7 +162,8 @@ impl<'a> Lower<'a> {
                 old
             }
             Access::ExchangeBy => {
-                let (source, target) = (self.object_of(&ty, &values[1])?, self.object_of(&ty, &values[2])?);
+                let (source, target) =
+                    (self.object_of(&ty, &values[1])?, self.object_of(&ty, &values[2])?);
                 let new = self.current(&source, range);
                 let old = self.current(&object, range);
                 self.assign_value(&object, new, range);
@@ -241,7 +251,9 @@ impl<'a> Lower<'a> {
     /// The object that a pointer leads to.
     fn object_behind(&self, value: &Val) -> Option<Lvalue> {
         match value {
-            Val::Int(addr, Type::Pointer(inner)) => Some(Lvalue::new(Place::Memory(*addr), (**inner).clone())),
+            Val::Int(addr, Type::Pointer(inner)) => {
+                Some(Lvalue::new(Place::Memory(*addr), (**inner).clone()))
+            }
             _ => None,
         }
     }
@@ -249,7 +261,8 @@ impl<'a> Lower<'a> {
     /// The same for one of a type.
     fn object_of(&self, ty: &Type, value: &Val) -> Option<Lvalue> {
         let found = self.object_behind(value)?;
-        (found.ty.storage(self.machine) == ty.storage(self.machine)).then_some(Lvalue { ty: ty.clone(), ..found })
+        (found.ty.storage(self.machine) == ty.storage(self.machine))
+            .then_some(Lvalue { ty: ty.clone(), ..found })
     }
 
     /// What an object holds now.

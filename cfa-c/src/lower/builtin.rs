@@ -8,7 +8,12 @@ use super::{Lower, Val};
 
 impl<'a> Lower<'a> {
     /// The value of such a function; none for other names.
-    pub(super) fn compile_time(&mut self, name: &str, args: &'a [ExprRef], range: Range) -> Option<Val> {
+    pub(super) fn compile_time(
+        &mut self,
+        name: &str,
+        args: &'a [ExprRef],
+        range: Range,
+    ) -> Option<Val> {
         Some(match (name, args) {
             ("__builtin_choose_expr", [cond, yes, no]) => match self.constant_value(*cond) {
                 Some(0) => self.value(*no),
@@ -16,11 +21,15 @@ impl<'a> Lower<'a> {
                 None => self.refused(format!("call of '{name}'"), range),
             },
             ("__builtin_constant_p", [arg]) => {
-                let known =
-                    i128::from(self.constant_value(*arg).is_some() && !self.has_effects(|lower| lower.discard(*arg)));
+                let known = i128::from(
+                    self.constant_value(*arg).is_some()
+                        && !self.has_effects(|lower| lower.discard(*arg)),
+                );
                 self.constant(known, Type::INT)
             }
-            ("__builtin_types_compatible_p", [left, right]) => self.compatible(*left, *right, range),
+            ("__builtin_types_compatible_p", [left, right]) => {
+                self.compatible(*left, *right, range)
+            }
             // How much compilers know depends on how much they optimise.
             ("__builtin_object_size" | "__builtin_dynamic_object_size", [_, _]) => {
                 let ty = Type::Int(self.machine.size_type());
@@ -33,7 +42,8 @@ impl<'a> Lower<'a> {
     /// The operand that a `__builtin_choose_expr` selects; any other expression is returned as it is.
     pub(super) fn chosen(&mut self, at: ExprRef) -> ExprRef {
         if let Expr::Call(callee, args) = self.ast().expr(at)
-            && let (Expr::Ident("__builtin_choose_expr"), [cond, yes, no]) = (self.ast().expr(*callee), &args[..])
+            && let (Expr::Ident("__builtin_choose_expr"), [cond, yes, no]) =
+                (self.ast().expr(*callee), &args[..])
             && let Some(cond) = self.constant_value(*cond)
         {
             return self.chosen(if cond != 0 { *yes } else { *no });
@@ -62,7 +72,8 @@ impl<'a> Lower<'a> {
                     Type::Float(size @ (4 | 8), _) => Some((4, *size as u32)),
                     _ => None,
                 };
-                (class(&left).is_some() && class(&right).is_some() && class(&left) != class(&right)).then_some(false)
+                (class(&left).is_some() && class(&right).is_some() && class(&left) != class(&right))
+                    .then_some(false)
             }
             _ => None,
         };

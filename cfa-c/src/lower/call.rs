@@ -4,15 +4,15 @@
 
 use std::sync::Arc;
 
+use cfa::MachineModel;
+use cfa::UndefinedFunctions;
 use cfa::assertions::AssertionFunction;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
-use cfa::ir::{NO_BODY, NO_MODEL, CmpOp, FloatTy, HavocOrigin, IntTy, Op};
-use cfa::UndefinedFunctions;
-use cfa::MachineModel;
+use cfa::ir::{CmpOp, FloatTy, HavocOrigin, IntTy, NO_BODY, NO_MODEL, Op};
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
+use crate::library::Usage;
 use crate::library::names::{self, is_side_effect_free};
-use crate::library::{Usage};
 use crate::types::{FunctionType, Type, int};
 
 use super::expr::opaque;
@@ -52,10 +52,6 @@ pub(super) struct Call<'c, 'a> {
     pub(super) range: Range,
 }
 
-
-
-
-
 /// What stands behind the comparisons of a call through a pointer.
 const NO_FUNCTION: &str = "call through a pointer to no function of its type";
 
@@ -72,8 +68,14 @@ impl<'a> Lower<'a> {
             let func = match self.lookup(name) {
                 Some(Binding::Func(func)) => Some((self.with_body(name, *func), Some(*func))),
                 Some(_) => None,
-                None => match self.externals.get(name).or_else(|| self.externals.get(cfa::plain_name(name))) {
-                    Some(Binding::Func(func)) if self.funcs[func.index()].body.is_some() => Some((Some(*func), None)),
+                None => match self
+                    .externals
+                    .get(name)
+                    .or_else(|| self.externals.get(cfa::plain_name(name)))
+                {
+                    Some(Binding::Func(func)) if self.funcs[func.index()].body.is_some() => {
+                        Some((Some(*func), None))
+                    }
                     _ => Some((None, None)),
                 },
             };
@@ -131,7 +133,8 @@ impl<'a> Lower<'a> {
         let after = self.fresh();
         for at in 0..self.funcs.len() {
             let func = FuncId::new(at);
-            if !self.survey.is_valued(&self.funcs[at].name) || !self.may_be(func, ty, values.len()) {
+            if !self.survey.is_valued(&self.funcs[at].name) || !self.may_be(func, ty, values.len())
+            {
                 continue;
             }
             let addr = self.function_address(func);
@@ -143,7 +146,14 @@ impl<'a> Lower<'a> {
             self.assume(cond, yes, no, range);
             self.cur = yes;
             let name = self.funcs[at].name.clone();
-            let call = Call { name: &name, func: Some(func), args, evaluated: Some(&values), usage, range };
+            let call = Call {
+                name: &name,
+                func: Some(func),
+                args,
+                evaluated: Some(&values),
+                usage,
+                range,
+            };
             let value = self.call_candidate(func, &call);
             match (value, &result) {
                 (Val::Aggregate(from, _), Some(place)) => self.copy(place, &from, &ty.ret, range),
@@ -176,7 +186,9 @@ impl<'a> Lower<'a> {
         let params = signature.unspecified
             || signature.empty_list
             || (args >= signature.params.len()
-                && (ty.unspecified || signature.variadic || ty.params.len() == signature.params.len()));
+                && (ty.unspecified
+                    || signature.variadic
+                    || ty.params.len() == signature.params.len()));
         params
             && ty.params.iter().zip(&signature.params).all(|(a, b)| alike(a, b))
             && (ty.ret == Type::Void || alike(&ty.ret, &signature.ret))
@@ -189,7 +201,11 @@ impl<'a> Lower<'a> {
             return self.call_body(func, call);
         }
         let asserts = AssertionFunction::called(name, call.args.len()).is_some();
-        if asserts || self.links.is_ending(name) || names::is_function(name) || name == super::globals::ERRNO_LOCATION {
+        if asserts
+            || self.links.is_ending(name)
+            || names::is_function(name)
+            || name == super::globals::ERRNO_LOCATION
+        {
             return self.call_external(call);
         }
         self.call_site(name, range);
@@ -207,7 +223,12 @@ impl<'a> Lower<'a> {
     }
 
     /// Evaluates arguments from left to right; those with a known parameter are converted to its type.
-    pub(super) fn arguments(&mut self, args: &'a [ExprRef], params: &[Type], range: Range) -> Vec<Val> {
+    pub(super) fn arguments(
+        &mut self,
+        args: &'a [ExprRef],
+        params: &[Type],
+        range: Range,
+    ) -> Vec<Val> {
         let begin = self.begin();
         let mut values: Vec<Val> = Vec::new();
         for (at, arg) in args.iter().enumerate() {
@@ -225,7 +246,9 @@ impl<'a> Lower<'a> {
 
     /// The arguments of a call, converted to the types of `params`.
     pub(super) fn values(&mut self, call: &Call<'_, 'a>, params: &[Type]) -> Vec<Val> {
-        let Some(evaluated) = call.evaluated else { return self.arguments(call.args, params, call.range) };
+        let Some(evaluated) = call.evaluated else {
+            return self.arguments(call.args, params, call.range);
+        };
         let mut values = evaluated.to_vec();
         for (value, ty) in values.iter_mut().zip(params) {
             if ty.storage(self.machine).is_some() {
@@ -265,23 +288,32 @@ impl<'a> Lower<'a> {
         let others = values.split_off(signature.params.len());
         for ((value, slots), ty) in values.into_iter().zip(&signature.vars).zip(&signature.params) {
             match value {
-                _ if ty.storage(self.machine).is_some() => passed.push(self.convert_int(value, ty, range)),
-                Val::Aggregate(from, from_ty) if self.interchangeable(&from_ty, ty) && !slots.is_empty() => {
+                _ if ty.storage(self.machine).is_some() => {
+                    passed.push(self.convert_int(value, ty, range))
+                }
+                Val::Aggregate(from, from_ty)
+                    if self.interchangeable(&from_ty, ty) && !slots.is_empty() =>
+                {
                     for slot in slots.iter() {
                         let place = self.behind(&from, slot.offset);
-                        let (ty, float) = (self.vars[slot.var.index()].ty, self.vars[slot.var.index()].float);
+                        let (ty, float) =
+                            (self.vars[slot.var.index()].ty, self.vars[slot.var.index()].float);
                         passed.push(self.load(&place, ty, float, range));
                     }
                 }
                 _ if slots.is_empty() && !matches!(ty, Type::Record(_)) => {}
-                _ => return self.refused(format!("argument of '{name}' that is a large structure"), range),
+                _ => {
+                    return self
+                        .refused(format!("argument of '{name}' that is a large structure"), range);
+                }
             }
         }
         if signature.arguments.is_some() {
             passed.push(self.variable_arguments(others, range));
         }
         self.call_site(&name, range);
-        let result = signature.ret.storage(self.machine).map(|_| self.typed_temporary(&signature.ret));
+        let result =
+            signature.ret.storage(self.machine).map(|_| self.typed_temporary(&signature.ret));
         self.emit(Op::Call { callee: func, args: passed, result }, range);
         self.forget_lists(&lists, range);
         match (result, signature.ret_parts) {
@@ -299,32 +331,42 @@ impl<'a> Lower<'a> {
     /// A call of a function without a body.
     pub(super) fn call_external(&mut self, call: &Call<'_, 'a>) -> Val {
         let Call { name, func, args, range, .. } = *call;
-        if matches!(name, "__builtin_expect" | "__builtin_expect_with_probability") && !args.is_empty() {
+        if matches!(name, "__builtin_expect" | "__builtin_expect_with_probability")
+            && !args.is_empty()
+        {
             let values = self.arguments(args, &[], range);
             // The parameter and the result have type `long`.
             let long = int(self.machine.long_bits(), true);
             let value = values.into_iter().next().expect("there is an argument");
             return self.convert(value, &long, range);
         }
-        if matches!(name, "__VERIFIER_assume" | "__CPROVER_assume" | "__ESBMC_assume") && args.len() == 1 {
+        if matches!(name, "__VERIFIER_assume" | "__CPROVER_assume" | "__ESBMC_assume")
+            && args.len() == 1
+        {
             return self.assumption(func, args[0], range);
         }
         if let Some(value) = self.compile_time(name, args, range) {
             return value;
         }
-        if name.starts_with("__builtin_va_") || name == "__builtin_c23_va_start" || name == "_Static_assert" {
+        if name.starts_with("__builtin_va_")
+            || name == "__builtin_c23_va_start"
+            || name == "_Static_assert"
+        {
             if let Some(value) = self.variable_list(name, args, range) {
                 return value;
             }
             return self.refused(format!("call of '{name}'"), range);
         }
-        if let Some(value) = self.overflow(name, args, range).or_else(|| self.atomic(name, args, range)) {
+        if let Some(value) =
+            self.overflow(name, args, range).or_else(|| self.atomic(name, args, range))
+        {
             return value;
         }
         if let Some(value) = self.lowered_model(call) {
             return value;
         }
-        let nondet = name.strip_prefix("__VERIFIER_nondet_").or_else(|| name.strip_prefix("nondet_"));
+        let nondet =
+            name.strip_prefix("__VERIFIER_nondet_").or_else(|| name.strip_prefix("nondet_"));
         let asserts = AssertionFunction::called(name, args.len()).is_some();
         let ends = self.links.is_ending(name) && !names::has_global_effects(name);
         if nondet.is_some() || asserts || ends || is_side_effect_free(name) {
@@ -374,7 +416,11 @@ impl<'a> Lower<'a> {
     }
 
     /// The arguments of a call; those at the positions `without` need not be evaluated.
-    pub(super) fn values_except(&mut self, call: &Call<'_, 'a>, without: impl Fn(usize) -> bool) -> Vec<Val> {
+    pub(super) fn values_except(
+        &mut self,
+        call: &Call<'_, 'a>,
+        without: impl Fn(usize) -> bool,
+    ) -> Vec<Val> {
         let Call { args, evaluated, range, .. } = *call;
         if let Some(values) = evaluated {
             return values.to_vec();
@@ -382,7 +428,11 @@ impl<'a> Lower<'a> {
         let begin = self.begin();
         let mut values = Vec::new();
         for (at, arg) in args.iter().enumerate() {
-            let value = if without(at) { Val::Void } else { self.sequence(begin, &mut values, *arg, range) };
+            let value = if without(at) {
+                Val::Void
+            } else {
+                self.sequence(begin, &mut values, *arg, range)
+            };
             values.push(value);
         }
         values
@@ -395,16 +445,22 @@ impl<'a> Lower<'a> {
         let in_library = names::is_function(name);
         let ret = func.map_or(Type::INT, |func| self.signatures[func.index()].ret.clone());
         let list = values.last().and_then(|value| match value {
-            Val::Int(list, Type::VaList) if is_side_effect_free(name) && format_of(name).is_some() => Some(*list),
+            Val::Int(list, Type::VaList)
+                if is_side_effect_free(name) && format_of(name).is_some() =>
+            {
+                Some(*list)
+            }
             _ => None,
         });
         let harmless = list.is_some()
-            || (is_side_effect_free(name) && !format_of(name).is_some_and(|at| self.may_count(at, args, values)));
+            || (is_side_effect_free(name)
+                && !format_of(name).is_some_and(|at| self.may_count(at, args, values)));
         if let Some(list) = list {
             self.printed_list(name, list, range);
         }
         self.forget_lists(values, range);
-        let mut may_write = args.iter().zip(values).any(|(arg, value)| self.may_be_written(*arg, value));
+        let mut may_write =
+            args.iter().zip(values).any(|(arg, value)| self.may_be_written(*arg, value));
         may_write |= args.iter().any(|arg| self.is_address(*arg));
         may_write |= name.starts_with("__") || names::has_global_effects(name);
         let meaning = if harmless { UndefinedFunctions::Skip } else { self.undefined_functions };
@@ -414,7 +470,10 @@ impl<'a> Lower<'a> {
             UndefinedFunctions::Skip => true,
         };
         if !supported {
-            self.unsupported(format!("call of '{name}'{}", if in_library { NO_MODEL } else { NO_BODY }), range);
+            self.unsupported(
+                format!("call of '{name}'{}", if in_library { NO_MODEL } else { NO_BODY }),
+                range,
+            );
         } else if in_library {
             self.unmodelled_effects(name, harmless, range);
         } else if !harmless {
@@ -432,7 +491,10 @@ impl<'a> Lower<'a> {
         }
         let var = self.typed_temporary(&ret);
         if supported {
-            self.emit(Op::Havoc { var, origin: HavocOrigin::Nondet { function: name.into() } }, range);
+            self.emit(
+                Op::Havoc { var, origin: HavocOrigin::Nondet { function: name.into() } },
+                range,
+            );
         }
         if ret == Type::Bool {
             return self.truth_of(var, ret);
@@ -463,7 +525,13 @@ impl<'a> Lower<'a> {
     }
 
     /// An input of the program.
-    pub(super) fn nondet(&mut self, name: &str, suffix: &str, func: Option<FuncId>, range: Range) -> Val {
+    pub(super) fn nondet(
+        &mut self,
+        name: &str,
+        suffix: &str,
+        func: Option<FuncId>,
+        range: Range,
+    ) -> Val {
         let declared = func.map(|func| self.signatures[func.index()].ret.clone());
         let ty = match declared {
             Some(ty) => ty,

@@ -58,7 +58,13 @@ pub(super) struct Cx<'a> {
 }
 
 impl Cx<'_> {
-    pub(super) fn new(func: FuncId, name: Arc<str>, ret: Type, ret_var: Option<VarId>, exit: NodeId) -> Self {
+    pub(super) fn new(
+        func: FuncId,
+        name: Arc<str>,
+        ret: Type,
+        ret_var: Option<VarId>,
+        exit: NodeId,
+    ) -> Self {
         Cx {
             func,
             start: 0,

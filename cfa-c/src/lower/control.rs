@@ -32,7 +32,9 @@ impl<'a> Lower<'a> {
                 }
                 self.branch(*last, yes, no);
             }
-            Expr::Call(callee, args) if args.len() == 2 && self.is_expect(*callee) && self.is_logical(args[0]) => {
+            Expr::Call(callee, args)
+                if args.len() == 2 && self.is_expect(*callee) && self.is_logical(args[0]) =>
+            {
                 let begin = self.begin();
                 self.sequence(begin, &mut [], args[1], self.expr_range(args[1]));
                 self.branch(args[0], yes, no);
@@ -48,14 +50,25 @@ impl<'a> Lower<'a> {
 
     /// Whether an expression is a logical operation, whose truth survives a conversion to `long`.
     fn is_logical(&self, at: ExprRef) -> bool {
-        matches!(self.ast().expr(at), Expr::Unary(Unary::Not, _) | Expr::Binary(Binary::And | Binary::Or, ..))
+        matches!(
+            self.ast().expr(at),
+            Expr::Unary(Unary::Not, _) | Expr::Binary(Binary::And | Binary::Or, ..)
+        )
     }
 
     fn is_expect(&self, callee: ExprRef) -> bool {
-        matches!(self.ast().expr(callee), Expr::Ident("__builtin_expect")) && self.lookup("__builtin_expect").is_none()
+        matches!(self.ast().expr(callee), Expr::Ident("__builtin_expect"))
+            && self.lookup("__builtin_expect").is_none()
     }
 
-    fn branch_chain(&mut self, is_and: bool, first: ExprRef, mut rest: Vec<ExprRef>, yes: NodeId, no: NodeId) {
+    fn branch_chain(
+        &mut self,
+        is_and: bool,
+        first: ExprRef,
+        mut rest: Vec<ExprRef>,
+        yes: NodeId,
+        no: NodeId,
+    ) {
         let mut operand = first;
         while let Some(next) = rest.pop() {
             let more = self.fresh();
@@ -105,4 +118,3 @@ impl<'a> Lower<'a> {
         }
     }
 }
-

@@ -5,7 +5,9 @@ use cfa::ids::ExprId;
 use cfa::ir::{HavocOrigin, IntTy, Op, Scope as VarScope};
 use rustc_hash::FxHashMap;
 
-use crate::ast::{Decl, Declarator, Expr, ExprRef, Field, Item, Param, Range, Storage, TypeName, TypeSpec};
+use crate::ast::{
+    Decl, Declarator, Expr, ExprRef, Field, Item, Param, Range, Storage, TypeName, TypeSpec,
+};
 use crate::attributes::{LayoutAttribute, Mode};
 use crate::layout::{Member, Record, lay_out, size_align};
 use crate::types::{FunctionType, Type, keyword_type, named_type};
@@ -36,7 +38,11 @@ impl<'a> Lower<'a> {
         match (decl.spec.unqualified(), decl.items.as_slice()) {
             (TypeSpec::Name("__auto_type"), [(_, Some(init), _)]) => self.type_of(*init).decayed(),
             // Without a type it is `int`, and since C23 that of the value.
-            (TypeSpec::Name("auto"), [(_, Some(init), _)]) if self.type_of(*init).decayed() == Type::INT => Type::INT,
+            (TypeSpec::Name("auto"), [(_, Some(init), _)])
+                if self.type_of(*init).decayed() == Type::INT =>
+            {
+                Type::INT
+            }
             (TypeSpec::Name("auto"), _) => Type::Unknown("value of a type that 'auto' leaves open"),
             // `struct s;` hides a tag of an outer scope (C17 6.7.2.3p7).
             (TypeSpec::Record { union, tag: Some(tag), fields: None, .. }, [])
@@ -52,12 +58,15 @@ impl<'a> Lower<'a> {
     /// types that are declared in between, it stays incomplete.
     pub(super) fn complete_record(&mut self, index: usize) {
         let is_tag = |found: &Tag| matches!(found, Tag::Record(other) if *other == index);
-        let Some(tag) = self.scopes[0].tags.iter().find(|(_, found)| is_tag(found)).map(|(tag, _)| *tag) else {
+        let Some(tag) =
+            self.scopes[0].tags.iter().find(|(_, found)| is_tag(found)).map(|(tag, _)| *tag)
+        else {
             return;
         };
         for item in &self.ast().items {
             let (Item::Decl(Decl { spec, .. }) | Item::Function { spec, .. }) = item;
-            if let TypeSpec::Record { union, tag: Some(other), fields: Some(fields), pack, align } = spec.unqualified()
+            if let TypeSpec::Record { union, tag: Some(other), fields: Some(fields), pack, align } =
+                spec.unqualified()
                 && *other == tag
                 && self.records[index].union == *union
             {
@@ -73,9 +82,17 @@ impl<'a> Lower<'a> {
     }
 
     /// Records how an object with static storage starts.
-    pub(super) fn static_init(&mut self, binding: &Binding, is_extern: bool, init: Option<ExprRef>, range: Range) {
+    pub(super) fn static_init(
+        &mut self,
+        binding: &Binding,
+        is_extern: bool,
+        init: Option<ExprRef>,
+        range: Range,
+    ) {
         let (place, ty) = match binding {
-            Binding::Var(var, ty) => (Place::Vars([Slot { offset: 0, var: *var }].into(), 0), ty.clone()),
+            Binding::Var(var, ty) => {
+                (Place::Vars([Slot { offset: 0, var: *var }].into(), 0), ty.clone())
+            }
             Binding::Place(place, ty) => (place.clone(), ty.clone()),
             _ => return,
         };
@@ -94,7 +111,10 @@ impl<'a> Lower<'a> {
             None if is_extern => {
                 if let Place::Vars(slots, _) = &place {
                     for slot in slots.iter() {
-                        lower.emit(Op::Havoc { var: slot.var, origin: HavocOrigin::Uninitialised }, range);
+                        lower.emit(
+                            Op::Havoc { var: slot.var, origin: HavocOrigin::Uninitialised },
+                            range,
+                        );
                     }
                 }
             }
@@ -114,7 +134,9 @@ impl<'a> Lower<'a> {
     /// The key of an object with static storage in `init_of`.
     pub(super) fn init_key(&mut self, place: &Place) -> Option<ExprId> {
         match place {
-            Place::Vars(slots, _) => slots.first().map(|slot| self.exprs.var(slot.var, self.vars[slot.var.index()].ty)),
+            Place::Vars(slots, _) => {
+                slots.first().map(|slot| self.exprs.var(slot.var, self.vars[slot.var.index()].ty))
+            }
             Place::Memory(addr) => Some(*addr),
             Place::Nowhere(_) => None,
         }
@@ -162,10 +184,14 @@ impl<'a> Lower<'a> {
             match edge.op {
                 Op::Skip => {}
                 Op::Assign { value, .. } | Op::Store { value, .. } if !self.is_static(value) => {
-                    ops.push(Op::Unsupported { construct: "initialiser that is not constant".into() });
+                    ops.push(Op::Unsupported {
+                        construct: "initialiser that is not constant".into(),
+                    });
                 }
                 Op::Assume { .. } | Op::Call { .. } | Op::Alloc { .. } => {
-                    ops.push(Op::Unsupported { construct: "initialiser that is not constant".into() });
+                    ops.push(Op::Unsupported {
+                        construct: "initialiser that is not constant".into(),
+                    });
                 }
                 op => ops.push(op),
             }
@@ -233,7 +259,9 @@ impl<'a> Lower<'a> {
                 let value = self.initial_value(init, &ty);
                 self.store(var, value, range);
             }
-            (Binding::Place(place, ty), Some(init)) => self.initialise(&place, &ty, init, false, range),
+            (Binding::Place(place, ty), Some(init)) => {
+                self.initialise(&place, &ty, init, false, range)
+            }
             (_, Some(init)) => {
                 self.value(init);
             }
@@ -244,18 +272,19 @@ impl<'a> Lower<'a> {
     fn mentions(&self, at: ExprRef, name: &str) -> bool {
         let (start, end) = self.expr_range(at);
         let text = &self.sources[self.file].text[start as usize..end as usize];
-        text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_' && c != '$').any(|word| word == name)
+        text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_' && c != '$')
+            .any(|word| word == name)
     }
 
     /// The type of declaration specifiers. Records and enumerations are declared on the way.
     pub(super) fn spec_type(&mut self, spec: &'a TypeSpec<'a>) -> Type {
         match spec {
-            TypeSpec::Words(words) => {
-                keyword_type(words, self.machine).unwrap_or(Type::Unknown("value of an unknown type"))
-            }
+            TypeSpec::Words(words) => keyword_type(words, self.machine)
+                .unwrap_or(Type::Unknown("value of an unknown type")),
             TypeSpec::Name(name) => match self.lookup(name) {
                 Some(Binding::Typedef(ty)) => ty.clone(),
-                _ => named_type(name, self.machine).unwrap_or(Type::Unknown("value of an unknown type")),
+                _ => named_type(name, self.machine)
+                    .unwrap_or(Type::Unknown("value of an unknown type")),
             },
             TypeSpec::Unknown(what) => Type::Unknown(what),
             TypeSpec::TypeofValue(value) => {
@@ -281,7 +310,9 @@ impl<'a> Lower<'a> {
                 self.attributed(ty, *attribute)
             }
             TypeSpec::Qualified(spec, _) => self.spec_type(spec),
-            TypeSpec::Enum { tag, items, plain } => self.enumeration(*tag, items.as_deref(), *plain),
+            TypeSpec::Enum { tag, items, plain } => {
+                self.enumeration(*tag, items.as_deref(), *plain)
+            }
         }
     }
 
@@ -300,7 +331,12 @@ impl<'a> Lower<'a> {
             _ => return changed,
         };
         match attribute.aligned {
-            Some(align) if size_align(&ty, &self.records, self.machine).is_none_or(|(_, own)| own != align) => changed,
+            Some(align)
+                if size_align(&ty, &self.records, self.machine)
+                    .is_none_or(|(_, own)| own != align) =>
+            {
+                changed
+            }
             _ => ty,
         }
     }
@@ -327,7 +363,9 @@ impl<'a> Lower<'a> {
         pack: Option<u64>,
         align: Option<u64>,
     ) -> Type {
-        if let Some(index) = fields.and_then(|fields| self.completed.get(&(fields.as_ptr() as usize))) {
+        if let Some(index) =
+            fields.and_then(|fields| self.completed.get(&(fields.as_ptr() as usize)))
+        {
             return Type::Record(*index);
         }
         let visible = match (tag, fields) {
@@ -337,7 +375,11 @@ impl<'a> Lower<'a> {
             (Some(tag), Some(_)) => self.scopes.last().and_then(|scope| scope.tags.get(tag)),
         };
         let index = match visible {
-            Some(Tag::Record(index)) if fields.is_none() || self.records[*index].members.is_none() => *index,
+            Some(Tag::Record(index))
+                if fields.is_none() || self.records[*index].members.is_none() =>
+            {
+                *index
+            }
             _ => self.new_record(union, tag),
         };
         if let Some(fields) = fields {
@@ -349,9 +391,12 @@ impl<'a> Lower<'a> {
                 let qualification = self.spec_qualification(&field.spec);
                 let mut alignas = None;
                 for operand in &field.alignas {
-                    match self.constant_value(*operand).and_then(|bytes| u32::try_from(bytes).ok()) {
+                    match self.constant_value(*operand).and_then(|bytes| u32::try_from(bytes).ok())
+                    {
                         Some(0) => {}
-                        Some(bytes) if bytes.is_power_of_two() => alignas = alignas.max(Some(u64::from(bytes))),
+                        Some(bytes) if bytes.is_power_of_two() => {
+                            alignas = alignas.max(Some(u64::from(bytes)))
+                        }
                         _ => plain = false,
                     }
                 }
@@ -366,7 +411,15 @@ impl<'a> Lower<'a> {
                     // gcc ignores attributes that have no declarator to apply to.
                     let (packed, aligned) = (false, alignas);
                     let (ty, qualification) = (base.clone(), qualification.clone());
-                    members.push(Member { name: None, ty, qualification, width: None, bit: 0, packed, aligned });
+                    members.push(Member {
+                        name: None,
+                        ty,
+                        qualification,
+                        width: None,
+                        bit: 0,
+                        packed,
+                        aligned,
+                    });
                 }
                 for (at, (declarator, width)) in field.declarators.iter().enumerate() {
                     let ty = self.declarator_type(base.clone(), declarator);
@@ -374,7 +427,9 @@ impl<'a> Lower<'a> {
                     let width = match width {
                         None => None,
                         Some(width) => {
-                            let bits = self.constant_value(*width).and_then(|bits| u32::try_from(bits).ok());
+                            let bits = self
+                                .constant_value(*width)
+                                .and_then(|bits| u32::try_from(bits).ok());
                             let room = ty.storage(self.machine).map_or(0, |storage| storage.bits);
                             plain &= bits.is_some_and(|bits| bits <= room);
                             self.wide_fields |= bits.is_some_and(|bits| bits > 32 && bits < room);
@@ -383,10 +438,19 @@ impl<'a> Lower<'a> {
                     };
                     let (packed, aligned) = (asked(at).packed, asked(at).aligned);
                     let qualification = qualification.clone().derive(declarator);
-                    members.push(Member { name, ty, qualification, width, bit: 0, packed, aligned });
+                    members.push(Member {
+                        name,
+                        ty,
+                        qualification,
+                        width,
+                        bit: 0,
+                        packed,
+                        aligned,
+                    });
                 }
             }
-            let layout = lay_out(&mut members, union, (pack, align), &self.records, self.machine).filter(|_| plain);
+            let layout = lay_out(&mut members, union, (pack, align), &self.records, self.machine)
+                .filter(|_| plain);
             self.records[index] = Record { union, members: Some(members), layout };
         }
         Type::Record(index)
@@ -404,7 +468,9 @@ impl<'a> Lower<'a> {
     pub(super) fn declarator_type(&mut self, base: Type, declarator: &'a Declarator<'a>) -> Type {
         match declarator {
             Declarator::Name(..) | Declarator::Abstract => base,
-            Declarator::Pointer(inner, _) => self.declarator_type(Type::Pointer(base.into()), inner),
+            Declarator::Pointer(inner, _) => {
+                self.declarator_type(Type::Pointer(base.into()), inner)
+            }
             Declarator::Array(inner, size) => {
                 let ty = match size {
                     Some(size) => self.array_type(base, *size),
@@ -451,7 +517,11 @@ impl<'a> Lower<'a> {
         };
         let mut ty = Type::Void;
         let effects = self.has_effects(|lowered| ty = lower(lowered));
-        if !matches!(ty, Type::Pointer(_)) && (effects || ty.is_variably_modified()) { lower(self) } else { ty }
+        if !matches!(ty, Type::Pointer(_)) && (effects || ty.is_variably_modified()) {
+            lower(self)
+        } else {
+            ty
+        }
     }
 
     /// An array type with a length; one that is not constant is evaluated and kept.
@@ -475,7 +545,12 @@ impl<'a> Lower<'a> {
         }
     }
 
-    fn function_type(&mut self, ret: Type, params: &'a [Param<'a>], variadic: bool) -> FunctionType {
+    fn function_type(
+        &mut self,
+        ret: Type,
+        params: &'a [Param<'a>],
+        variadic: bool,
+    ) -> FunctionType {
         self.scopes.push(Scope::default());
         // Sizes of array parameters are not evaluated.
         let mut types = self.unevaluated(|lower| {
@@ -484,7 +559,9 @@ impl<'a> Lower<'a> {
                 let base = lower.spec_type(&param.spec);
                 let ty = lower.declarator_type(base, &param.declarator).decayed();
                 // For later array sizes, a parameter is an object whose value is not constant.
-                if let Some((name, _)) = param.declarator.name().filter(|(name, _)| lower.lookup(name).is_some()) {
+                if let Some((name, _)) =
+                    param.declarator.name().filter(|(name, _)| lower.lookup(name).is_some())
+                {
                     let place = Place::Memory(lower.exprs.constant(lower.machine.size_type(), 0));
                     lower
                         .scopes

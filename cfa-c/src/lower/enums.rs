@@ -24,17 +24,26 @@ impl<'a> Lower<'a> {
         items: Option<&'a [(&'a str, Option<ExprRef>)]>,
         plain: bool,
     ) -> Type {
-        let Some(items) = items else { return tag.map_or(UNSIGNED, |tag| self.enumeration_named(tag)) };
+        let Some(items) = items else {
+            return tag.map_or(UNSIGNED, |tag| self.enumeration_named(tag));
+        };
         let values = self.enumerator_values(items);
-        let holds_all = |ty: &IntTy| values.as_ref().is_some_and(|all| all.iter().all(|value| fits(*value, *ty)));
-        let candidates =
-            [(32, false), (32, true), (64, false), (64, true)].map(|(bits, signed)| IntTy { bits, signed });
-        let ty = candidates.into_iter().find(holds_all).map_or(Type::Unknown("enumeration"), Type::Int);
+        let holds_all = |ty: &IntTy| {
+            values.as_ref().is_some_and(|all| all.iter().all(|value| fits(*value, *ty)))
+        };
+        let candidates = [(32, false), (32, true), (64, false), (64, true)]
+            .map(|(bits, signed)| IntTy { bits, signed });
+        let ty =
+            candidates.into_iter().find(holds_all).map_or(Type::Unknown("enumeration"), Type::Int);
         let wide = !holds_all(&IntTy::INT);
         for (at, (name, _)) in items.iter().enumerate() {
             let binding = match (&ty, &values) {
                 (Type::Int(_), Some(values)) if fits(values[at], IntTy::INT) => {
-                    self.scopes.last_mut().expect("there is a scope").retyped_in_c23.extend(wide.then_some(*name));
+                    self.scopes
+                        .last_mut()
+                        .expect("there is a scope")
+                        .retyped_in_c23
+                        .extend(wide.then_some(*name));
                     Binding::Const(values[at], Type::INT)
                 }
                 (Type::Int(_), Some(values)) => Binding::Const(values[at], ty.clone()),
@@ -42,9 +51,11 @@ impl<'a> Lower<'a> {
             };
             self.bind(name, binding, None);
         }
-        let ty = if plain { ty } else { Type::Unknown("value of an enumeration with an attribute") };
+        let ty =
+            if plain { ty } else { Type::Unknown("value of an enumeration with an attribute") };
         let tags = &mut self.scopes.last_mut().expect("there is a scope").tags;
-        if let Some(Tag::ForwardEnum(first)) = tag.and_then(|tag| tags.insert(tag, Tag::Enum(ty.clone())))
+        if let Some(Tag::ForwardEnum(first)) =
+            tag.and_then(|tag| tags.insert(tag, Tag::Enum(ty.clone())))
             && ty != UNSIGNED
         {
             self.wanted.forward_enums.insert(first, ty.clone());
@@ -59,7 +70,11 @@ impl<'a> Lower<'a> {
             Some(Tag::Enum(ty)) => return ty.clone(),
             Some(Tag::ForwardEnum(first)) => *first,
             Some(Tag::Record(_)) | None => {
-                self.scopes.last_mut().expect("there is a scope").tags.insert(tag, Tag::ForwardEnum(tag.as_ptr()));
+                self.scopes
+                    .last_mut()
+                    .expect("there is a scope")
+                    .tags
+                    .insert(tag, Tag::ForwardEnum(tag.as_ptr()));
                 tag.as_ptr()
             }
         };
@@ -73,7 +88,9 @@ impl<'a> Lower<'a> {
         let mut values = Vec::new();
         for (name, explicit) in items {
             if let Some(explicit) = explicit {
-                let Val::Int(expr, _) = self.unevaluated(|lower| lower.value(*explicit)) else { return None };
+                let Val::Int(expr, _) = self.unevaluated(|lower| lower.value(*explicit)) else {
+                    return None;
+                };
                 (value, ty) = (self.exprs.as_const(expr)?, self.exprs.ty(expr));
             }
             ty = [IntTy::INT, ty].into_iter().find(|ty| fits(value, *ty))?;
@@ -86,7 +103,8 @@ impl<'a> Lower<'a> {
 
     /// Notes whether the use of an enumeration constant depends on the compiler's version.
     pub(super) fn note_enumerator(&mut self, at: ExprRef, name: &str) {
-        let (scope, ast) = (self.scopes.iter().rfind(|scope| scope.names.contains_key(name)), self.ast());
+        let (scope, ast) =
+            (self.scopes.iter().rfind(|scope| scope.names.contains_key(name)), self.ast());
         if scope.is_some_and(|scope| scope.retyped_in_c23.contains(name))
             && !self.converted.entry(self.file).or_insert_with(|| converted(ast)).contains(&at.0)
         {

@@ -26,7 +26,9 @@ impl<'a> Lower<'a> {
         let range = self.expr_range(at);
         match self.ast().expr(at) {
             Expr::Number(text) => match literals::number(text, self.machine) {
-                Some(Number::Int(value, ty)) => Val::Int(self.exprs.constant(ty, value), Type::Int(ty)),
+                Some(Number::Int(value, ty)) => {
+                    Val::Int(self.exprs.constant(ty, value), Type::Int(ty))
+                }
                 Some(Number::Float(Some(bits), ty)) => self.constant(bits, ty),
                 Some(Number::Float(None, ty)) => opaque(ty),
                 None => self.refused(format!("the number '{text}'"), range),
@@ -37,7 +39,9 @@ impl<'a> Lower<'a> {
             },
             Expr::Ident(name) => self.identifier(at, name, range),
             Expr::Unary(op, arg) => self.unary(at, *op, *arg, range),
-            Expr::Update { increment, prefix, target } => self.update(*increment, *prefix, *target, range, true),
+            Expr::Update { increment, prefix, target } => {
+                self.update(*increment, *prefix, *target, range, true)
+            }
             Expr::Binary(..) => self.binary_chain(at),
             Expr::Assign(op, left, right) => self.assign(*op, *left, *right, range),
             Expr::Cond(cond, yes, no) => self.conditional(*cond, *yes, *no, range),
@@ -111,7 +115,9 @@ impl<'a> Lower<'a> {
             Expr::Binary(op @ (Binary::And | Binary::Or), left, right) => {
                 self.discard_logical(*op == Binary::And, *left, *right, self.expr_range(at));
             }
-            Expr::Cond(cond, Some(yes), no) => self.discard_conditional(*cond, *yes, *no, self.expr_range(at)),
+            Expr::Cond(cond, Some(yes), no) => {
+                self.discard_conditional(*cond, *yes, *no, self.expr_range(at))
+            }
             Expr::Call(..) => {
                 if let Val::Int(expr, _) = self.value(at)
                     && let Some(edge) = self.last_result(expr)
@@ -175,7 +181,8 @@ impl<'a> Lower<'a> {
             Op::Call { result: Some(result), .. } => *result,
             _ => return None,
         };
-        let newest = temporary.index() + 1 == self.vars.len() && self.vars[temporary.index()].temporary;
+        let newest =
+            temporary.index() + 1 == self.vars.len() && self.vars[temporary.index()].temporary;
         (newest && target == temporary && !self.memory.typing.exposed.contains(&value))
             .then_some(self.graph.edges.len() - 1)
     }
@@ -226,7 +233,9 @@ impl<'a> Lower<'a> {
                 let lvalue = self.lvalue(at);
                 self.rvalue(lvalue, range)
             }
-            Some(Binding::Typedef(_)) => self.refused(format!("the type '{name}' as a value"), range),
+            Some(Binding::Typedef(_)) => {
+                self.refused(format!("the type '{name}' as a value"), range)
+            }
             None => match name {
                 "true" => self.constant(1, Type::INT),
                 "false" => self.constant(0, Type::INT),
@@ -333,9 +342,9 @@ impl<'a> Lower<'a> {
                 };
                 let expr = match from {
                     // gcc sign-extends pointers to wider integers, whatever their signedness.
-                    Type::Pointer(_) if storage.bits > self.machine.long_bits() => {
-                        self.exprs.cast(expr, IntTy { bits: self.machine.long_bits(), signed: true })
-                    }
+                    Type::Pointer(_) if storage.bits > self.machine.long_bits() => self
+                        .exprs
+                        .cast(expr, IntTy { bits: self.machine.long_bits(), signed: true }),
                     _ => expr,
                 };
                 let expr = if *to == Type::Bool && from != Type::Bool {
@@ -350,7 +359,9 @@ impl<'a> Lower<'a> {
             (Type::Pointer(_), Val::Int(expr, _)) => {
                 Val::Int(self.exprs.cast(expr, self.machine.size_type()), to.clone())
             }
-            (_, Val::Opaque(_, why)) if !to.is_float() || to.format().is_some() => Val::Opaque(to.clone(), why),
+            (_, Val::Opaque(_, why)) if !to.is_float() || to.format().is_some() => {
+                Val::Opaque(to.clone(), why)
+            }
             _ => opaque(to.clone()),
         }
     }
@@ -368,7 +379,9 @@ impl<'a> Lower<'a> {
         let at = self.chosen(at);
         if let Expr::Str(text) = self.ast().expr(at) {
             return match literals::string(text) {
-                Some((units, ty)) => Type::Array(Type::Int(ty).into(), Some(units.len() as u64 + 1)),
+                Some((units, ty)) => {
+                    Type::Array(Type::Int(ty).into(), Some(units.len() as u64 + 1))
+                }
                 None => Type::Unknown("string literal with unknown characters"),
             };
         }
@@ -390,7 +403,8 @@ impl<'a> Lower<'a> {
                 Val::Void => Type::Void,
             }
         });
-        let unknown = self.graph.edges[mark..].iter().any(|edge| matches!(edge.op, Op::Unsupported { .. }));
+        let unknown =
+            self.graph.edges[mark..].iter().any(|edge| matches!(edge.op, Op::Unsupported { .. }));
         if unknown { Type::Unknown("value of an unknown type") } else { ty }
     }
 
@@ -426,14 +440,22 @@ impl<'a> Lower<'a> {
 
     /// Evaluates `right` after `pending`, which keep their values: those that the evaluation may change are saved first.
     /// The evaluation of `pending` began at `begin`.
-    pub(super) fn sequence(&mut self, begin: Begin, pending: &mut [Val], right: ExprRef, range: Range) -> Val {
+    pub(super) fn sequence(
+        &mut self,
+        begin: Begin,
+        pending: &mut [Val],
+        right: ExprRef,
+        range: Range,
+    ) -> Val {
         let early = self.reads_early(right);
         if early {
             self.read_early(pending, range);
         }
         let mark = self.graph.edges.len();
         let before = self.cur;
-        if !early && matches!(self.ast().expr(right), Expr::Number(_) | Expr::Char(_) | Expr::Ident(_)) {
+        if !early
+            && matches!(self.ast().expr(right), Expr::Number(_) | Expr::Char(_) | Expr::Ident(_))
+        {
             let value = self.value(right);
             let between = Between { left_end: before, right_start: before, right: Some(right) };
             self.unsequenced(begin, mark, (pending, std::slice::from_ref(&value)), &between, range);
@@ -457,7 +479,9 @@ impl<'a> Lower<'a> {
         let end = std::mem::replace(&mut self.cur, before);
         let edges = mark..self.graph.edges.len();
         for left in pending {
-            let (Val::Int(expr, _) | Val::Aggregate(Place::Memory(expr), _)) = &left else { continue };
+            let (Val::Int(expr, _) | Val::Aggregate(Place::Memory(expr), _)) = &left else {
+                continue;
+            };
             if !self.changed_by(*expr, edges.clone()) {
                 continue;
             }
@@ -552,9 +576,12 @@ impl<'a> Lower<'a> {
 
     fn assign(&mut self, op: Option<Binary>, left: ExprRef, right: ExprRef, range: Range) -> Val {
         if self.wide_fields && op.is_some_and(|op| self.updates_with_wide_field(op, left, right)) {
-            return self.refused("arithmetic with a bit-field that is wider than an int".into(), range);
+            return self
+                .refused("arithmetic with a bit-field that is wider than an int".into(), range);
         }
-        let Some((var, ty)) = self.target(left) else { return self.assign_to(op, left, right, range) };
+        let Some((var, ty)) = self.target(left) else {
+            return self.assign_to(op, left, right, range);
+        };
         // The right side comes first also for `x op= f()`: C11 6.5.16.2 does not let the call happen in between.
         let value = self.value(right);
         let value = match op {
@@ -597,7 +624,13 @@ impl<'a> Lower<'a> {
     }
 
     /// An assignment to something that is not a single variable.
-    fn assign_to(&mut self, op: Option<Binary>, left: ExprRef, right: ExprRef, range: Range) -> Val {
+    fn assign_to(
+        &mut self,
+        op: Option<Binary>,
+        left: ExprRef,
+        right: ExprRef,
+        range: Range,
+    ) -> Val {
         let begin = self.begin();
         let mut target = self.lvalue(left);
         let address = match &target.place {
@@ -642,7 +675,14 @@ impl<'a> Lower<'a> {
         }
     }
 
-    fn update(&mut self, increment: bool, prefix: bool, target: ExprRef, range: Range, used: bool) -> Val {
+    fn update(
+        &mut self,
+        increment: bool,
+        prefix: bool,
+        target: ExprRef,
+        range: Range,
+        used: bool,
+    ) -> Val {
         let op = if increment { Binary::Add } else { Binary::Sub };
         let one = self.constant(1, Type::INT);
         let Some((var, ty)) = self.target(target) else {
@@ -656,7 +696,9 @@ impl<'a> Lower<'a> {
                 return opaque(ty);
             }
             let mut old = self.rvalue(lvalue.clone(), range);
-            if let (Val::Int(expr, old_ty), Place::Vars(..), true) = (&old, &lvalue.place, used && !prefix) {
+            if let (Val::Int(expr, old_ty), Place::Vars(..), true) =
+                (&old, &lvalue.place, used && !prefix)
+            {
                 old = Val::Int(self.saved_as(*expr, old_ty, range), old_ty.clone());
             }
             let new = self.arithmetic(op, old.clone(), one, range);

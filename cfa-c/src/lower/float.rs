@@ -106,7 +106,13 @@ impl Lower<'_> {
     }
 
     /// A number converted to an integer type or `_Bool`.
-    pub(super) fn float_as_integer(&mut self, expr: ExprId, from: FloatTy, to: &Type, storage: IntTy) -> ExprId {
+    pub(super) fn float_as_integer(
+        &mut self,
+        expr: ExprId,
+        from: FloatTy,
+        to: &Type,
+        storage: IntTy,
+    ) -> ExprId {
         if *to == Type::Bool {
             let truth = self.float_truth(expr, from);
             return self.exprs.cast(truth, storage);

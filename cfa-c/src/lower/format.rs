@@ -2,8 +2,8 @@
 //! Functions with formats, such as `printf`: whether a call may store how many characters it has written, and what the formats
 //! of those that write and those that read have in common.
 
-use cfa::ir::IntTy;
 use cfa::MachineModel;
+use cfa::ir::IntTy;
 
 use super::{Lower, Val};
 use crate::ast::{Ast, Expr, ExprRef};
@@ -85,7 +85,11 @@ impl Lower<'_> {
             && let Some((units, _)) = literals::string(literal)
         {
             // Zeros are the upper halves of wide characters that are spelled as bytes.
-            let text: String = units.into_iter().filter(|unit| *unit != 0).map(|unit| char::from(unit as u8)).collect();
+            let text: String = units
+                .into_iter()
+                .filter(|unit| *unit != 0)
+                .map(|unit| char::from(unit as u8))
+                .collect();
             let mut rest = text.as_str();
             while let Some((_, specification)) = rest.split_once('%') {
                 let is_modifier = |c: char| c.is_ascii_digit() || "-+ #'I*$.hlqjzZtL".contains(c);

@@ -37,7 +37,9 @@ fn errno_escapes(ast: &Ast<'_>) -> bool {
 
 fn lvalue_of(binding: &Binding) -> Option<Lvalue> {
     match binding {
-        Binding::Var(var, ty) => Some(Lvalue::new(Place::Vars([Slot { offset: 0, var: *var }].into(), 0), ty.clone())),
+        Binding::Var(var, ty) => {
+            Some(Lvalue::new(Place::Vars([Slot { offset: 0, var: *var }].into(), 0), ty.clone()))
+        }
         Binding::Place(place, ty) => Some(Lvalue::new(place.clone(), ty.clone())),
         _ => None,
     }
@@ -57,7 +59,8 @@ impl Lower<'_> {
 
     /// `errno`, if the expression denotes it.
     pub(super) fn as_errno(&self, at: ExprRef) -> Option<Lvalue> {
-        let place = self.libc.errno.as_ref().filter(|_| is_errno(self.ast(), self.ast().expr(at)))?;
+        let place =
+            self.libc.errno.as_ref().filter(|_| is_errno(self.ast(), self.ast().expr(at)))?;
         Some(Lvalue::new(place.clone(), Type::INT))
     }
 
@@ -72,7 +75,8 @@ impl Lower<'_> {
 
     /// Whether a function does nothing but give `errno` an unmodelled value.
     pub(super) fn clobbers_errno(&self, callee: FuncId) -> bool {
-        &*self.funcs[callee.index()].name == "__errno_any" && self.library_function("__errno_any") == Some(callee)
+        &*self.funcs[callee.index()].name == "__errno_any"
+            && self.library_function("__errno_any") == Some(callee)
     }
 
     /// A global variable that the program uses without defining it, and the index of its initialiser.
@@ -95,9 +99,13 @@ impl Lower<'_> {
             self.put(&lvalue.place, value, range);
             return;
         }
-        let origin = HavocOrigin::Unmodelled { what: format!("value that the C library gives '{name}'").into() };
+        let origin = HavocOrigin::Unmodelled {
+            what: format!("value that the C library gives '{name}'").into(),
+        };
         if let Place::Vars(slots, _) = &lvalue.place {
-            slots.iter().for_each(|slot| self.emit(Op::Havoc { var: slot.var, origin: origin.clone() }, range));
+            slots.iter().for_each(|slot| {
+                self.emit(Op::Havoc { var: slot.var, origin: origin.clone() }, range)
+            });
             return;
         }
         let Some(parts) = leaves(&lvalue.ty, &self.records, self.machine, PARTS) else {
@@ -106,7 +114,8 @@ impl Lower<'_> {
         for part in parts {
             let var = self.temporary(part.ty);
             self.emit(Op::Havoc { var, origin: origin.clone() }, range);
-            let (place, value) = (self.behind(&lvalue.place, part.offset), self.exprs.var(var, part.ty));
+            let (place, value) =
+                (self.behind(&lvalue.place, part.offset), self.exprs.var(var, part.ty));
             self.put(&place, value, range);
         }
     }

@@ -4,10 +4,10 @@
 //! In programs that call `realloc` each object on the heap has its size in front of it, as real allocators keep it: that is how
 //! many bytes `realloc` copies.
 
+use cfa::Allocation;
 use cfa::ids::{ExprId, RegionId};
 use cfa::ir::{AllocKind, BinOp, CmpOp, Op};
 use cfa::{Choice, plain_name};
-use cfa::Allocation;
 
 use crate::ast::{Ast, Expr, ExprRef, Range};
 use crate::layout::size_align;
@@ -24,8 +24,15 @@ const HEADER: i128 = 16;
 const ENOMEM: i128 = 12;
 
 /// The modelled functions and the number of their arguments.
-pub(super) const FUNCTIONS: [(&str, usize); 7] =
-    [("malloc", 1), ("calloc", 2), ("realloc", 2), ("aligned_alloc", 2), ("memalign", 2), ("alloca", 1), ("free", 1)];
+pub(super) const FUNCTIONS: [(&str, usize); 7] = [
+    ("malloc", 1),
+    ("calloc", 2),
+    ("realloc", 2),
+    ("aligned_alloc", 2),
+    ("memalign", 2),
+    ("alloca", 1),
+    ("free", 1),
+];
 
 /// Whether a program may call `realloc`.
 pub(super) fn reallocates(asts: &[Ast<'_>]) -> bool {
@@ -47,8 +54,11 @@ impl<'a> Lower<'a> {
         let params = [first.clone(), size_type];
         let values = self.values(call, &params);
         self.call_site(call.name, range);
-        let exprs: Vec<ExprId> =
-            values.into_iter().zip(&params).map(|(value, ty)| self.convert_int(value, ty, range)).collect();
+        let exprs: Vec<ExprId> = values
+            .into_iter()
+            .zip(&params)
+            .map(|(value, ty)| self.convert_int(value, ty, range))
+            .collect();
         let (first, size) = (exprs[0], exprs[exprs.len() - 1]);
         let addr = match name {
             "free" => {
@@ -70,7 +80,9 @@ impl<'a> Lower<'a> {
                 let free = |lower: &mut Self| lower.release(first, range);
                 self.null_if(frees, range, free, |lower| lower.fallible(None, size, range, resize))
             }
-            _ => self.fallible(None, size, range, |lower| lower.fresh_object(size, AllocKind::Heap, false, range)),
+            _ => self.fallible(None, size, range, |lower| {
+                lower.fresh_object(size, AllocKind::Heap, false, range)
+            }),
         };
         let ty = func.map(|func| self.signatures[func.index()].ret.clone());
         Some(Val::Int(addr, ty.filter(|ty| matches!(ty, Type::Pointer(_))).unwrap_or(pointer)))
@@ -91,7 +103,8 @@ impl<'a> Lower<'a> {
             Allocation::FailsIfTooLarge => self.is_too_large(count, size),
             Allocation::MayFail => {
                 let exhausted = self.choose(Choice::AllocationFailure, range);
-                let (exhausted, too_large) = (self.condition(exhausted, range), self.is_too_large(count, size));
+                let (exhausted, too_large) =
+                    (self.condition(exhausted, range), self.is_too_large(count, size));
                 self.exprs.or(exhausted, too_large)
             }
         };
@@ -105,7 +118,8 @@ impl<'a> Lower<'a> {
         let [one, most] = [1, ty.max() >> 1].map(|value| self.exprs.constant(ty, value));
         let count = count.unwrap_or(one);
         // A division by a constant is folded.
-        let (factor, divisor) = if self.exprs.as_const(count).is_some() { (size, count) } else { (count, size) };
+        let (factor, divisor) =
+            if self.exprs.as_const(count).is_some() { (size, count) } else { (count, size) };
         let non_zero = self.exprs.truth(divisor);
         let divisor = self.exprs.ite(non_zero, divisor, one);
         let limit = self.exprs.binary(BinOp::Div, most, divisor);
@@ -128,13 +142,22 @@ impl<'a> Lower<'a> {
         self.assume(cond, yes, no, range);
         self.cur = yes;
         effect(self);
-        let null = (std::mem::replace(&mut self.cur, no), self.exprs.constant(self.machine.size_type(), 0));
+        let null = (
+            std::mem::replace(&mut self.cur, no),
+            self.exprs.constant(self.machine.size_type(), 0),
+        );
         let addr = otherwise(self);
         self.join(null, (self.cur, addr), &Type::Pointer(Type::Void.into()), range)
     }
 
     /// A pointer to a new object.
-    fn fresh_object(&mut self, size: ExprId, kind: AllocKind, zeroed: bool, range: Range) -> ExprId {
+    fn fresh_object(
+        &mut self,
+        size: ExprId,
+        kind: AllocKind,
+        zeroed: bool,
+        range: Range,
+    ) -> ExprId {
         let ty = self.machine.size_type();
         let var = self.temporary(ty);
         let whole = self.exprs.var(var, ty);
@@ -213,10 +236,14 @@ impl<'a> Lower<'a> {
         let (part, whole) = (self.fresh(), self.fresh());
         self.assume(rest, part, whole, range);
         self.cur = part;
-        self.unsupported("'realloc' of an object whose size is no multiple of that of its elements", range);
+        self.unsupported(
+            "'realloc' of an object whose size is no multiple of that of its elements",
+            range,
+        );
         self.cur = whole;
         self.in_steps(bytes, step, range, |lower, at| {
-            let [to, from] = [to, from].map(|base| Place::Memory(lower.exprs.binary(BinOp::Add, base, at)));
+            let [to, from] =
+                [to, from].map(|base| Place::Memory(lower.exprs.binary(BinOp::Add, base, at)));
             lower.copy(&to, &from, of, range);
         });
     }

@@ -47,8 +47,19 @@ const MANY: usize = 16;
 impl<'a> Lower<'a> {
     /// Gives an object the value of its initialiser, and zeros where that says nothing. A static object in memory is
     /// zeroed as a whole first.
-    pub(super) fn initialise(&mut self, place: &Place, ty: &Type, init: ExprRef, is_static: bool, range: Range) {
-        let target = Target { lvalue: Lvalue::new(place.clone(), ty.clone()), offset: 0, unions: Vec::new() };
+    pub(super) fn initialise(
+        &mut self,
+        place: &Place,
+        ty: &Type,
+        init: ExprRef,
+        is_static: bool,
+        range: Range,
+    ) {
+        let target = Target {
+            lvalue: Lvalue::new(place.clone(), ty.clone()),
+            offset: 0,
+            unions: Vec::new(),
+        };
         let parts = leaves(ty, &self.records, self.machine, MANY);
         if let Place::Memory(addr) = place
             && (parts.is_none() || (is_static && ty.storage(self.machine).is_none()))
@@ -73,7 +84,11 @@ impl<'a> Lower<'a> {
         let end = std::mem::replace(&mut self.cur, before);
         for part in parts.unwrap_or_default() {
             let (from, to) = (part.offset, part.offset + u64::from(part.ty.bits / 8));
-            if !filled.ranges.iter().any(|(start, end, whole)| *whole && *start <= from && to <= *end) {
+            if !filled
+                .ranges
+                .iter()
+                .any(|(start, end, whole)| *whole && *start <= from && to <= *end)
+            {
                 let zero = self.exprs.constant(part.ty, 0);
                 let place = self.behind(place, part.offset);
                 self.put(&place, zero, range);
@@ -91,7 +106,13 @@ impl<'a> Lower<'a> {
     }
 
     fn nothing_filled(&mut self) -> Filled {
-        Filled { ranges: Vec::new(), end: 0, zeroed: false, begin: self.begin(), active: FxHashMap::default() }
+        Filled {
+            ranges: Vec::new(),
+            end: 0,
+            zeroed: false,
+            begin: self.begin(),
+            active: FxHashMap::default(),
+        }
     }
 
     /// Zeros an object in memory.
@@ -117,7 +138,9 @@ impl<'a> Lower<'a> {
             let size = |ty| size_align(ty, &self.records, self.machine).map(|(size, _)| size);
             let whole = Type::Record(index);
             let overwrites = target.lvalue.bits.is_none() && size(&ty) == size(&whole);
-            if filled.active.insert(union, member).is_some_and(|earlier| earlier != member) && !overwrites {
+            if filled.active.insert(union, member).is_some_and(|earlier| earlier != member)
+                && !overwrites
+            {
                 self.unsupported("initialisers for several members of a union", range);
             }
         }
@@ -156,12 +179,19 @@ impl<'a> Lower<'a> {
             },
             _ => {
                 let middle = self.graph.edges.len();
-                let between = Between { left_end: self.cur, right_start: self.cur, right: Some(init) };
+                let between =
+                    Between { left_end: self.cur, right_start: self.cur, right: Some(init) };
                 let mut value = self.value(init);
                 if self.reads_early(init) {
                     self.read_early(std::slice::from_mut(&mut value), range);
                 }
-                self.unsequenced(filled.begin, middle, (&[], std::slice::from_ref(&value)), &between, range);
+                self.unsequenced(
+                    filled.begin,
+                    middle,
+                    (&[], std::slice::from_ref(&value)),
+                    &between,
+                    range,
+                );
                 if ty.storage(self.machine).is_none() {
                     // Nobody can read it either.
                     return;
@@ -177,8 +207,11 @@ impl<'a> Lower<'a> {
         if self.is_filled(target, filled) {
             match target.lvalue.place {
                 // Zeros of static objects come before all other values.
-                Place::Memory(addr) if !self.before_start => self.zero(addr, &target.lvalue.ty, range),
-                _ => self.unsupported("initialiser of an aggregate that overrides another one", range),
+                Place::Memory(addr) if !self.before_start => {
+                    self.zero(addr, &target.lvalue.ty, range)
+                }
+                _ => self
+                    .unsupported("initialiser of an aggregate that overrides another one", range),
             }
         }
     }
@@ -186,9 +219,9 @@ impl<'a> Lower<'a> {
     /// Whether something in a part of the object has been written before.
     fn is_filled(&self, target: &Target, filled: &Filled) -> bool {
         filled.end > target.offset
-            && self
-                .end_of(target)
-                .is_some_and(|end| filled.ranges.iter().any(|(from, to, _)| *from < end && target.offset < *to))
+            && self.end_of(target).is_some_and(|end| {
+                filled.ranges.iter().any(|(from, to, _)| *from < end && target.offset < *to)
+            })
     }
 
     /// The first byte behind a part, of which a bit-field may have some bits.
@@ -201,7 +234,8 @@ impl<'a> Lower<'a> {
     }
 
     fn fill_scalar(&mut self, target: &Target, value: ExprId, filled: &mut Filled, range: Range) {
-        if filled.zeroed && self.exprs.as_const(value) == Some(0) && !self.is_filled(target, filled) {
+        if filled.zeroed && self.exprs.as_const(value) == Some(0) && !self.is_filled(target, filled)
+        {
             return;
         }
         self.write(&target.lvalue, value, range);
@@ -275,7 +309,9 @@ impl<'a> Lower<'a> {
                 }
                 *at += 1;
                 let range = self.expr_range(item.value);
-                let Some((parts, mut levels)) = self.designated(target, &item.path, range) else { continue };
+                let Some((parts, mut levels)) = self.designated(target, &item.path, range) else {
+                    continue;
+                };
                 // The value of a range is evaluated once.
                 if parts.len() > 1 && self.has_effects_within(item.value) {
                     self.unsupported("value with effects for several elements", range);
@@ -331,7 +367,9 @@ impl<'a> Lower<'a> {
                 let at = *position as u64;
                 *position += 1;
                 let element = element.clone();
-                length.is_none_or(|length| at < length).then(|| self.element_of(target, &element, at))
+                length
+                    .is_none_or(|length| at < length)
+                    .then(|| self.element_of(target, &element, at))
             }
             Type::Record(index) => {
                 let index = *index;
@@ -358,7 +396,12 @@ impl<'a> Lower<'a> {
 
     /// The parts that a designator names, and the objects around the last one, from outside inwards, with the positions
     /// behind it.
-    fn designated(&mut self, target: &Target, path: &[Designator<'a>], range: Range) -> Option<(Vec<Target>, Levels)> {
+    fn designated(
+        &mut self,
+        target: &Target,
+        path: &[Designator<'a>],
+        range: Range,
+    ) -> Option<(Vec<Target>, Levels)> {
         let mut parts = vec![target.clone()];
         let mut levels = Vec::new();
         for designator in path {
@@ -374,7 +417,9 @@ impl<'a> Lower<'a> {
                             self.unsupported("designator that is not constant", range);
                             return None;
                         };
-                        let (Ok(from), Ok(to)) = (u64::try_from(from), u64::try_from(to)) else { return None };
+                        let (Ok(from), Ok(to)) = (u64::try_from(from), u64::try_from(to)) else {
+                            return None;
+                        };
                         if to.saturating_sub(from) > 100_000 {
                             self.unsupported("designator of many elements", range);
                             return None;
@@ -386,7 +431,8 @@ impl<'a> Lower<'a> {
                     }
                     (Type::Record(index), Designator::Field(name)) => {
                         let members = self.records[*index].members.clone().unwrap_or_default();
-                        let direct = members.iter().position(|member| member.name.as_deref() == Some(name));
+                        let direct =
+                            members.iter().position(|member| member.name.as_deref() == Some(name));
                         match direct {
                             Some(member) => {
                                 found.push(self.member_target(&part, *index, member));
@@ -404,7 +450,8 @@ impl<'a> Lower<'a> {
                                 let outer = self.member_target(&part, *index, inner);
                                 levels.push((part, inner + 1));
                                 let one = [Designator::Field(name)];
-                                let (inner_parts, inner_levels) = self.designated(&outer, &one, range)?;
+                                let (inner_parts, inner_levels) =
+                                    self.designated(&outer, &one, range)?;
                                 found.extend(inner_parts);
                                 levels.extend(inner_levels);
                             }
@@ -422,10 +469,12 @@ impl<'a> Lower<'a> {
     }
 
     fn has_member(&self, record: usize, name: &str) -> bool {
-        self.records[record].members.as_deref().unwrap_or(&[]).iter().any(|member| match (&member.name, &member.ty) {
-            (Some(found), _) => found == name,
-            (None, Type::Record(inner)) => self.has_member(*inner, name),
-            _ => false,
+        self.records[record].members.as_deref().unwrap_or(&[]).iter().any(|member| {
+            match (&member.name, &member.ty) {
+                (Some(found), _) => found == name,
+                (None, Type::Record(inner)) => self.has_member(*inner, name),
+                _ => false,
+            }
         })
     }
 
@@ -436,7 +485,9 @@ impl<'a> Lower<'a> {
             Expr::Str(text) if is_text_of(element, text) => length_of(text),
             Expr::Init(items) => match items.as_slice() {
                 [only] => match self.ast().expr(only.value) {
-                    Expr::Str(text) if only.path.is_empty() && is_text_of(element, text) => length_of(text),
+                    Expr::Str(text) if only.path.is_empty() && is_text_of(element, text) => {
+                        length_of(text)
+                    }
                     _ => self.count_elements(element, items),
                 },
                 items => self.count_elements(element, items),
@@ -450,7 +501,8 @@ impl<'a> Lower<'a> {
     pub(super) fn flexible_room(&mut self, ty: &Type, init: Option<ExprRef>) -> Option<u64> {
         let (Type::Record(index), Some(init)) = (ty, init) else { return Some(0) };
         let members = self.records[*index].members.clone().unwrap_or_default();
-        let Some(Type::Array(element, None | Some(0))) = members.last().map(|member| &member.ty) else {
+        let Some(Type::Array(element, None | Some(0))) = members.last().map(|member| &member.ty)
+        else {
             return Some(0);
         };
         let Expr::Init(items) = self.ast().expr(init) else { return Some(0) };
@@ -463,10 +515,12 @@ impl<'a> Lower<'a> {
             match item.path.as_slice() {
                 [] => {}
                 [Designator::Field(name)] => {
-                    position = members.iter().position(|member| member.name.as_deref() == Some(*name))?;
+                    position =
+                        members.iter().position(|member| member.name.as_deref() == Some(*name))?;
                 }
                 [Designator::Field(name), ..] => {
-                    position = members.iter().position(|member| member.name.as_deref() == Some(*name))?;
+                    position =
+                        members.iter().position(|member| member.name.as_deref() == Some(*name))?;
                     if position + 1 == members.len() {
                         return None;
                     }
@@ -487,7 +541,8 @@ impl<'a> Lower<'a> {
                 if member.name.is_none() && member.width.is_some() {
                     return None;
                 }
-                let whole = matches!(value, Expr::Init(_)) || self.takes_whole(&member.ty, item.value);
+                let whole =
+                    matches!(value, Expr::Init(_)) || self.takes_whole(&member.ty, item.value);
                 if matches!(member.ty, Type::Array(..) | Type::Record(_)) && !whole {
                     return None;
                 }
@@ -506,7 +561,9 @@ impl<'a> Lower<'a> {
             }
             if item.path.is_empty() {
                 self.skip_part(element, items, &mut at);
-            } else if item.path.len() > 1 && items.get(at + 1).is_some_and(|next| next.path.is_empty()) {
+            } else if item.path.len() > 1
+                && items.get(at + 1).is_some_and(|next| next.path.is_empty())
+            {
                 return None;
             } else {
                 at += 1;
@@ -527,7 +584,8 @@ impl<'a> Lower<'a> {
         if !self.takes_whole(ty, item.value) {
             match ty {
                 Type::Array(element, length) => {
-                    let goes_on = |at: usize| items.get(at).is_some_and(|item| item.path.is_empty());
+                    let goes_on =
+                        |at: usize| items.get(at).is_some_and(|item| item.path.is_empty());
                     for _ in 0..length.unwrap_or(u64::MAX) {
                         if !goes_on(*at) {
                             break;
@@ -537,7 +595,11 @@ impl<'a> Lower<'a> {
                 }
                 Type::Record(index) => {
                     let record = &self.records[*index];
-                    let members = record.members.iter().flatten().filter(|m| m.name.is_some() || m.width.is_none());
+                    let members = record
+                        .members
+                        .iter()
+                        .flatten()
+                        .filter(|m| m.name.is_some() || m.width.is_none());
                     let types: Vec<Type> = members.map(|member| member.ty.clone()).collect();
                     let some = if record.union { types.len().min(1) } else { types.len() };
                     types[..some].iter().for_each(|ty| self.skip_part(ty, items, at));

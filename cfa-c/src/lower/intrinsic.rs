@@ -10,8 +10,8 @@
 //! | `__new_stream()` | a pointer to a new `FILE` |
 //! | `__unsupported("what")` | an unsupported edge |
 
-use cfa::ir::{AllocKind, HavocOrigin, Op};
 use cfa::Choice;
+use cfa::ir::{AllocKind, HavocOrigin, Op};
 
 use crate::ast::Range;
 use crate::library;
@@ -39,7 +39,8 @@ impl<'a> Lower<'a> {
                 function => self.unmodelled(function, &nondet_type(suffix, self.machine)?, range),
             });
         }
-        let text = args.first().and_then(|arg| String::from_utf8(literal_format(self.ast(), *arg)?).ok());
+        let text =
+            args.first().and_then(|arg| String::from_utf8(literal_format(self.ast(), *arg)?).ok());
         match name {
             "__clobber_errno" => self.clobber_errno(range),
             "__set_errno" => {
@@ -75,7 +76,11 @@ impl<'a> Lower<'a> {
 
     /// The result of a function that is over-approximated by any value of a scalar type.
     pub(super) fn unmodelled(&mut self, name: &str, ty: &Type, range: Range) -> Val {
-        self.havoc(HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() }, ty, range)
+        self.havoc(
+            HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() },
+            ty,
+            range,
+        )
     }
 
     /// Any value of a scalar type.

@@ -18,7 +18,11 @@ impl<'a> Lower<'a> {
         let alive = self.cx.alive;
         let label = self.cx.labels.get_mut(&name).expect("just made");
         if label.defined.replace(alive).is_some() {
-            return Err((range.0, format!("a second label '{}'", name.0), "rename one of them".into()));
+            return Err((
+                range.0,
+                format!("a second label '{}'", name.0),
+                "rename one of them".into(),
+            ));
         }
         self.flow_to(node, range);
         self.labels.push((name.0.into(), node));
@@ -26,7 +30,12 @@ impl<'a> Lower<'a> {
     }
 
     /// A label with its statement within an expression, for whose value the statement stands.
-    pub(super) fn labeled_value(&mut self, name: LabelName<'a>, inner: StmtRef, range: Range) -> Val {
+    pub(super) fn labeled_value(
+        &mut self,
+        name: LabelName<'a>,
+        inner: StmtRef,
+        range: Range,
+    ) -> Val {
         if let Err((_, construct, _)) = self.place_label(name, range) {
             self.unsupported(construct, range);
         }
@@ -95,7 +104,9 @@ impl<'a> Lower<'a> {
         }
         for (from, name, alive, range) in gotos {
             match self.cx.labels.get(&name) {
-                Some(Label { node, defined: Some(at_label) }) => self.jump_into(from, *node, alive, *at_label, range),
+                Some(Label { node, defined: Some(at_label) }) => {
+                    self.jump_into(from, *node, alive, *at_label, range)
+                }
                 _ => {
                     let construct = format!("goto to the undefined label '{}'", name.0).into();
                     self.edge(from, exit, Op::Unsupported { construct }, range);

@@ -21,7 +21,9 @@ impl<'a> Lower<'a> {
     fn symbol_key(&self, name: &'a str, storage: Storage) -> SymbolKey<'a> {
         // Library models do not take part in symbol resolution.
         let internal = SymbolKey { name, unit: Some(self.file) };
-        if self.file >= self.library && (storage == Storage::Static || self.internals.contains_key(&internal)) {
+        if self.file >= self.library
+            && (storage == Storage::Static || self.internals.contains_key(&internal))
+        {
             return internal;
         }
         self.symbols.key(self.file, name)
@@ -59,8 +61,11 @@ impl<'a> Lower<'a> {
             Some(Binding::Func(func)) => Some(*func),
             _ => None,
         };
-        let identifier =
-            self.symbols.get(key).and_then(|symbol| symbol.definition).map_or(name, |found| found.identifier);
+        let identifier = self
+            .symbols
+            .get(key)
+            .and_then(|symbol| symbol.definition)
+            .map_or(name, |found| found.identifier);
         let func = known.unwrap_or_else(|| {
             let span = self.span(range);
             self.funcs.push(Function {
@@ -85,7 +90,8 @@ impl<'a> Lower<'a> {
             FuncId::new(self.funcs.len() - 1)
         });
         let signature = &mut self.signatures[func.index()];
-        if self.funcs[func.index()].body.is_none() && (signature.unspecified || !signature.declared) {
+        if self.funcs[func.index()].body.is_none() && (signature.unspecified || !signature.declared)
+        {
             signature.ret = ty.ret.clone();
             signature.params = ty.params.clone();
             signature.unspecified = ty.unspecified;
@@ -120,14 +126,20 @@ impl<'a> Lower<'a> {
     pub(super) fn interchangeable(&self, left: &Type, right: &Type) -> bool {
         match (left, right) {
             (Type::Pointer(_), Type::Pointer(_)) => true,
-            (Type::Array(left, n), Type::Array(right, m)) => n == m && self.interchangeable(left, right),
+            (Type::Array(left, n), Type::Array(right, m)) => {
+                n == m && self.interchangeable(left, right)
+            }
             (Type::Record(left), Type::Record(right)) if left != right => {
                 let (left, right) = (&self.records[*left], &self.records[*right]);
-                let (Some(ours), Some(theirs)) = (&left.members, &right.members) else { return false };
-                let same =
-                    |a: &Member, b: &Member| (a.bit, a.width) == (b.bit, b.width) && self.interchangeable(&a.ty, &b.ty);
+                let (Some(ours), Some(theirs)) = (&left.members, &right.members) else {
+                    return false;
+                };
+                let same = |a: &Member, b: &Member| {
+                    (a.bit, a.width) == (b.bit, b.width) && self.interchangeable(&a.ty, &b.ty)
+                };
                 left.layout.is_some()
-                    && (left.union, left.layout, ours.len()) == (right.union, right.layout, theirs.len())
+                    && (left.union, left.layout, ours.len())
+                        == (right.union, right.layout, theirs.len())
                     && ours.iter().all(|a| theirs.iter().any(|b| same(a, b)))
             }
             _ => left == right,
@@ -135,7 +147,14 @@ impl<'a> Lower<'a> {
     }
 
     /// Declares an object with linkage in the current scope.
-    pub(super) fn global(&mut self, name: &'a str, ty: Type, storage: Storage, init: Option<ExprRef>, range: Range) {
+    pub(super) fn global(
+        &mut self,
+        name: &'a str,
+        ty: Type,
+        storage: Storage,
+        init: Option<ExprRef>,
+        range: Range,
+    ) {
         let key = self.symbol_key(name, storage);
         let ty = self.composite_type(name, ty, storage, init);
         if let Some(place) = self.unallocated(name) {
@@ -150,7 +169,8 @@ impl<'a> Lower<'a> {
             *largest = (largest.0.max(size), largest.1.max(align));
         }
         let definition = self.symbols.get(key).and_then(|symbol| symbol.definition);
-        let prevails = defines && definition.is_none_or(|found| found.span.file as usize == self.file);
+        let prevails =
+            defines && definition.is_none_or(|found| found.span.file as usize == self.file);
         let binding = match self.symbol_binding(key).cloned() {
             Some(shared @ (Binding::Var(..) | Binding::Place(..))) => {
                 let fits = !prevails || self.has_room(&shared, extent);
@@ -165,8 +185,10 @@ impl<'a> Lower<'a> {
                 })
             }
             _ if init.is_some() && matches!(ty, Type::Array(_, None)) => {
-                let binding =
-                    Binding::Place(Place::Nowhere("array whose initialiser does not tell its length".into()), ty);
+                let binding = Binding::Place(
+                    Place::Nowhere("array whose initialiser does not tell its length".into()),
+                    ty,
+                );
                 self.bind_symbol(key, binding.clone());
                 binding
             }
@@ -183,10 +205,15 @@ impl<'a> Lower<'a> {
     /// Allocates a symbol at its first declaration, whose type may be incomplete or overridden.
     fn allocate(&mut self, key: SymbolKey<'a>, ty: Type, more: Option<u64>) -> Binding {
         let own = size_align(&ty, &self.records, self.machine);
-        if let Some(&extent) = self.extents.get(key.name).filter(|extent| key.unit.is_none() && own != Some(**extent)) {
+        if let Some(&extent) =
+            self.extents.get(key.name).filter(|extent| key.unit.is_none() && own != Some(**extent))
+        {
             let name = self.unique_name(key.name);
             let addr = self.object(name, extent, VarScope::Global, false);
-            return Binding::Place(addr.map_or(Place::Nowhere("more memory than there is".into()), Place::Memory), ty);
+            return Binding::Place(
+                addr.map_or(Place::Nowhere("more memory than there is".into()), Place::Memory),
+                ty,
+            );
         }
         let escapes = self.feedback.externals_in_memory && key.unit.is_none();
         let taken = escapes || self.survey.is_symbol_taken(key);
@@ -209,7 +236,9 @@ impl<'a> Lower<'a> {
             (Binding::Var(var, Type::Int(own)), Type::Int(ty)) if own.bits == ty.bits => {
                 Place::Vars([Slot { offset: 0, var }].into(), 0)
             }
-            (Binding::Place(Place::Vars(..), own), _) if !self.interchangeable(&own, ty) => return None,
+            (Binding::Place(Place::Vars(..), own), _) if !self.interchangeable(&own, ty) => {
+                return None;
+            }
             (Binding::Place(place, _), _) => place,
             _ => return None,
         };
@@ -217,7 +246,13 @@ impl<'a> Lower<'a> {
     }
 
     /// The type of an object, completed by its initialiser and the unit's other declarations.
-    fn composite_type(&mut self, name: &str, ty: Type, storage: Storage, init: Option<ExprRef>) -> Type {
+    fn composite_type(
+        &mut self,
+        name: &str,
+        ty: Type,
+        storage: Storage,
+        init: Option<ExprRef>,
+    ) -> Type {
         let ty = match self.scopes[0].names.get(name) {
             Some(Binding::Var(_, earlier) | Binding::Place(_, earlier)) => composite(ty, earlier),
             _ => ty,
@@ -251,7 +286,9 @@ impl<'a> Lower<'a> {
                 let base = self.spec_type(&decl.spec);
                 let found = self.declarator_type(base, declarator);
                 match self.completed_by(found, *init) {
-                    Type::Array(_, None) if init.is_none() => tentative |= decl.storage != Storage::Extern,
+                    Type::Array(_, None) if init.is_none() => {
+                        tentative |= decl.storage != Storage::Extern
+                    }
                     Type::Array(_, length) => return Type::Array(element, length),
                     _ => return Type::Array(element, None),
                 }
@@ -267,7 +304,9 @@ fn composite(ty: Type, earlier: &Type) -> Type {
         (Type::Array(element, length), Type::Array(other, known)) => {
             Type::Array(composite((*element).clone(), other).into(), length.or(*known))
         }
-        (Type::Pointer(target), Type::Pointer(other)) => Type::Pointer(composite((*target).clone(), other).into()),
+        (Type::Pointer(target), Type::Pointer(other)) => {
+            Type::Pointer(composite((*target).clone(), other).into())
+        }
         (Type::Function(function), Type::Function(_)) if function.unspecified => earlier.clone(),
         (ty, _) => ty,
     }

@@ -21,10 +21,13 @@ impl Links<'_> {
     /// The reason why an identifier of a unit cannot be used, if it is another name of something.
     pub(super) fn alias(&self, file: usize, name: &str) -> Option<String> {
         let other = match self.0.definition(file, name) {
-            Some(definition) => definition.alias.or(Some(definition.identifier).filter(|other| *other != name)),
+            Some(definition) => {
+                definition.alias.or(Some(definition.identifier).filter(|other| *other != name))
+            }
             None => self.0.label(file, name).filter(|label| {
                 let symbol = self.0.get(self.0.key(file, label));
-                let has_state = symbol.is_some_and(|symbol| !symbol.is_function || symbol.definition.is_some());
+                let has_state =
+                    symbol.is_some_and(|symbol| !symbol.is_function || symbol.definition.is_some());
                 let asserts = cfa::assertions::AssertionFunction::named(label).is_some();
                 has_state
                     || asserts
@@ -54,7 +57,9 @@ impl Lower<'_> {
         }
         Some(match self.symbols.has_only_weak_references(name) && !may_be_in_libc(name) {
             true => Place::Memory(self.exprs.constant(self.machine.size_type(), 0)),
-            false => Place::Nowhere(format!("address of the weak '{name}', which a library may define").into()),
+            false => Place::Nowhere(
+                format!("address of the weak '{name}', which a library may define").into(),
+            ),
         })
     }
 
@@ -81,7 +86,10 @@ impl Lower<'_> {
         (0..).zip(self.asts).flat_map(|(file, ast)| {
             ast.links.iter().filter_map(move |(at, link)| {
                 let Link::Unseen(what) = link else { return None };
-                Some((Op::Unsupported { construct: what.as_str().into() }, Span { file, start: *at, end: *at }))
+                Some((
+                    Op::Unsupported { construct: what.as_str().into() },
+                    Span { file, start: *at, end: *at },
+                ))
             })
         })
     }

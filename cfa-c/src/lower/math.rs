@@ -120,7 +120,9 @@ const CONSTANTS: [(&str, usize); 4] = [("nan", 1), ("nans", 1), ("inf", 0), ("hu
 pub(super) fn functions() -> impl Iterator<Item = String> {
     let stems = EXACT.into_iter().chain(CONSTANTS).map(|(name, _)| name);
     let stems = stems.chain(INEXACT).chain(TO_INTEGER.map(|(name, ..)| name));
-    stems.flat_map(|stem| [stem.to_owned(), format!("{stem}f")]).chain(PREDICATES.map(|(name, _)| name.to_owned()))
+    stems
+        .flat_map(|stem| [stem.to_owned(), format!("{stem}f")])
+        .chain(PREDICATES.map(|(name, _)| name.to_owned()))
 }
 
 /// The meaning of a function without body, by its name and the number of its arguments.
@@ -128,7 +130,9 @@ fn known(name: &str, args: usize) -> Option<Math> {
     let plain = name.strip_prefix("__builtin_").or_else(|| name.strip_prefix("__")).unwrap_or(name);
     let formats = [(plain, FloatTy::F64), (plain.strip_suffix('f').unwrap_or(""), FloatTy::F32)];
     for (stem, format) in formats {
-        if let Some((exact, _)) = EXACT.iter().find(|(exact, count)| *exact == stem && *count == args) {
+        if let Some((exact, _)) =
+            EXACT.iter().find(|(exact, count)| *exact == stem && *count == args)
+        {
             return Some(Math::Number(exact, format));
         }
         let is_constant = |(constant, count): &&(&str, usize)| *constant == stem && *count == args;
@@ -138,14 +142,18 @@ fn known(name: &str, args: usize) -> Option<Math> {
         {
             return Some(Math::Constant(constant, format));
         }
-        if let (Some((_, function, bits)), 1) = (TO_INTEGER.into_iter().find(|(known, ..)| *known == stem), args) {
+        if let (Some((_, function, bits)), 1) =
+            (TO_INTEGER.into_iter().find(|(known, ..)| *known == stem), args)
+        {
             return Some(Math::ToInteger(function, format, bits));
         }
         if INEXACT.contains(&stem) {
             return Some(Math::Inexact(format));
         }
         // `__isnanf` and `__finitef` of older libraries, `__builtin_isnan`, and macros that were not expanded.
-        if let Some((predicate, _)) = PREDICATES.iter().find(|(p, count)| *p == stem && *count == args) {
+        if let Some((predicate, _)) =
+            PREDICATES.iter().find(|(p, count)| *p == stem && *count == args)
+        {
             // As a function of glibc it says which infinity it is.
             let signed = *predicate == "isinf" && !name.starts_with("__builtin_");
             return Some(Math::Predicate(if signed { "isinf_sign" } else { predicate }));
@@ -159,17 +167,25 @@ impl<'a> Lower<'a> {
     pub(super) fn math(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
         let Call { name, func, args, usage, range, .. } = *call;
         let math = known(name, args.len()).filter(|math| self.is_declared_as(name, *math, func))?;
-        let params = func.map(|func| self.signatures[func.index()].params.clone()).unwrap_or_default();
+        let params =
+            func.map(|func| self.signatures[func.index()].params.clone()).unwrap_or_default();
         let values = self.values(call, &params);
         self.call_site(name, range);
         self.math_errors(math, &values, range);
-        let is_single = matches!(values.first(), Some(Val::Int(_, ty)) if ty.format() == Some(FloatTy::F32));
+        let is_single =
+            matches!(values.first(), Some(Val::Int(_, ty)) if ty.format() == Some(FloatTy::F32));
         Some(match self.math_value(name, math, values, args, range) {
             // GCC returns different bits for true, depending on the format and the instruction set.
             Some(Val::Int(negative, ty))
-                if math == Math::Predicate("signbit") && usage > Usage::Truth && !self.before_start =>
+                if math == Math::Predicate("signbit")
+                    && usage > Usage::Truth
+                    && !self.before_start =>
             {
-                let chosen = self.implementation_choice(if is_single { "signbitf" } else { "signbit" }, &ty, range);
+                let chosen = self.implementation_choice(
+                    if is_single { "signbitf" } else { "signbit" },
+                    &ty,
+                    range,
+                );
                 let is_true = self.exprs.and(negative, chosen);
                 Val::Int(self.exprs.ite(is_true, chosen, negative), ty)
             }
@@ -183,12 +199,17 @@ impl<'a> Lower<'a> {
         match (math, values) {
             _ if self.libc.errno.is_none() || self.before_start => {}
             (Math::Number("sqrt", format), [value @ Val::Int(..)]) => {
-                let (x, zero) = (self.in_format(value.clone(), format, range), self.exprs.constant(format.bits(), 0));
+                let (x, zero) = (
+                    self.in_format(value.clone(), format, range),
+                    self.exprs.constant(format.bits(), 0),
+                );
                 let negative = self.exprs.float_cmp(CmpOp::Lt, format, x, zero);
                 let code = self.constant(EDOM, Type::INT);
                 self.when(negative, range, |lower| lower.set_errno(code, range));
             }
-            (Math::Number("fdim", _) | Math::Inexact(_) | Math::ToInteger(..), _) => self.clobber_errno(range),
+            (Math::Number("fdim", _) | Math::Inexact(_) | Math::ToInteger(..), _) => {
+                self.clobber_errno(range)
+            }
             _ => {}
         }
     }
@@ -289,7 +310,14 @@ impl<'a> Lower<'a> {
     }
 
     /// F.10.9: an argument that is not a number does not count. Which of two zeros of different signs is chosen is open.
-    fn extremum(&mut self, least: bool, format: FloatTy, x: ExprId, y: ExprId, range: Range) -> ExprId {
+    fn extremum(
+        &mut self,
+        least: bool,
+        format: FloatTy,
+        x: ExprId,
+        y: ExprId,
+        range: Range,
+    ) -> ExprId {
         let (small, large) = if least { (x, y) } else { (y, x) };
         let takes_x = self.exprs.float_cmp(CmpOp::Lt, format, small, large);
         let takes_y = self.exprs.float_cmp(CmpOp::Lt, format, large, small);
@@ -309,7 +337,8 @@ impl<'a> Lower<'a> {
         self.assume(tie, open, decided, range);
         self.cur = open;
         let name = if least { "fmin" } else { "fmax" };
-        let value_of = self.unmodelled(&format!("{name} of zeros of different signs"), &Type::Bool, range);
+        let value_of =
+            self.unmodelled(&format!("{name} of zeros of different signs"), &Type::Bool, range);
         let chosen = self.condition(value_of, range);
         let choice = self.exprs.ite(chosen, x, y);
         self.join((self.cur, choice), (decided, value), &self.float_type(format), range)
@@ -337,7 +366,8 @@ impl<'a> Lower<'a> {
             if let Some(op) = comparison {
                 return self.float_arithmetic(op, format, left, right, range);
             }
-            let (left, right) = (self.in_format(left, format, range), self.in_format(right, format, range));
+            let (left, right) =
+                (self.in_format(left, format, range), self.in_format(right, format, range));
             let less = self.exprs.float_cmp(CmpOp::Lt, format, left, right);
             let greater = self.exprs.float_cmp(CmpOp::Lt, format, right, left);
             let either = self.exprs.or(less, greater);
@@ -355,7 +385,9 @@ impl<'a> Lower<'a> {
         let expr = if function == "fpclassify" {
             // Not a number, infinite, normal, subnormal, zero: the compiler's form gets the five results as arguments.
             let results: Vec<ExprId> = match values.is_empty() {
-                true => [0, 1, 4, 3, 2].map(|class| self.exprs.constant(IntTy::INT, class)).to_vec(),
+                true => {
+                    [0, 1, 4, 3, 2].map(|class| self.exprs.constant(IntTy::INT, class)).to_vec()
+                }
                 false => values.into_iter().map(|value| self.promoted(value, range)).collect(),
             };
             let mut value = results[2];

@@ -54,6 +54,8 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use cfa::MachineModel;
+use cfa::builder::RawGraph;
 use cfa::exprs::Exprs;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{Body, Function, HavocOrigin, Op, Scope as VarScope, Span, Var};
@@ -61,8 +63,6 @@ use cfa::location::LineTable;
 use cfa::loops::Loops;
 use cfa::names::{Declaration, LoopStatement};
 use cfa::{Options, Program, Source, UndefinedFunctions};
-use cfa::MachineModel;
-use cfa::builder::RawGraph;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef};
@@ -280,7 +280,8 @@ pub(crate) fn lower<'a>(
     let mut feedback = Feedback::default();
     loop {
         let (program, wanted) =
-            Lower { extents: extents.clone(), feedback: feedback.clone(), ..new() }.program(options)?;
+            Lower { extents: extents.clone(), feedback: feedback.clone(), ..new() }
+                .program(options)?;
         if !feedback.adopt(wanted) {
             return Ok(program);
         }
@@ -317,7 +318,10 @@ fn lowering<'a>(
         symbols,
         extents: Extents::default(),
         result_types: vec![Vec::new(); asts.len()],
-        has_qualifiers: sources.iter().map(|s| s.text.contains("volatile") || s.text.contains("_Atomic")).collect(),
+        has_qualifiers: sources
+            .iter()
+            .map(|s| s.text.contains("volatile") || s.text.contains("_Atomic"))
+            .collect(),
         qualifications: FxHashMap::default(),
         converted: FxHashMap::default(),
         reliances: Vec::new(),
@@ -379,15 +383,21 @@ impl<'a> Lower<'a> {
     fn program(mut self, options: &Options) -> Result<(Program, Feedback), LoadError> {
         let (pending, mut file_scopes) = self.file_scopes()?;
         let entry = self.symbols.entry();
-        let is_entry =
-            |f: &&Pending<'_>| f.file == entry.file as usize && (f.range.0..f.range.1).contains(&entry.start);
-        let main = pending.iter().find(is_entry).ok_or_else(|| LoadError::NoEntry(options.entry.clone()))?.func;
+        let is_entry = |f: &&Pending<'_>| {
+            f.file == entry.file as usize && (f.range.0..f.range.1).contains(&entry.start)
+        };
+        let main = pending
+            .iter()
+            .find(is_entry)
+            .ok_or_else(|| LoadError::NoEntry(options.entry.clone()))?
+            .func;
         self.define_errno();
         for function in &pending {
             self.file = function.file;
             self.view_results();
             self.scopes = std::mem::take(&mut file_scopes[function.file]);
-            self.function(function, function.func == main).map_err(|refusal| self.refusal(refusal))?;
+            self.function(function, function.func == main)
+                .map_err(|refusal| self.refusal(refusal))?;
             file_scopes[function.file] = std::mem::take(&mut self.scopes);
         }
         let start = self.initialisation(main);
@@ -405,24 +415,48 @@ impl<'a> Lower<'a> {
         let regions = self.divide_memory(start, main);
         self.open_nans(&regions, start, main);
         let wanted = std::mem::take(&mut self.wanted);
-        let Lower { machine, sources, exprs, vars, mut funcs, graph, calls, labels, mut assumptions, sites, .. } = self;
+        let Lower {
+            machine,
+            sources,
+            exprs,
+            vars,
+            mut funcs,
+            graph,
+            calls,
+            labels,
+            mut assumptions,
+            sites,
+            ..
+        } = self;
         let lines: Vec<LineTable> =
             sources.iter().map(|source| LineTable::new(&source.text, self.line_markers)).collect();
-        let location = |span: Span| lines[span.file as usize].location(&sources[span.file as usize].name, span.start);
-        assumptions.extend(relied_on.iter().map(|(what, span)| format!("{what} (first at {})", location(*span))));
+        let location = |span: Span| {
+            lines[span.file as usize].location(&sources[span.file as usize].name, span.start)
+        };
+        assumptions.extend(
+            relied_on.iter().map(|(what, span)| format!("{what} (first at {})", location(*span))),
+        );
         if let Some(first) = self.evaluation_order.map(location) {
-            assumptions.push(format!("operands with side effects are evaluated from left to right (first at {first})"));
+            assumptions.push(format!(
+                "operands with side effects are evaluated from left to right (first at {first})"
+            ));
         }
         assumptions.extend(self.undefined.iter().map(|name| {
             format!("'{name}', which has no body, returns any value, changes nothing of the program, and calls nothing of it")
         }));
-        let named = calls.iter().map(|(name, node, _)| (name.clone(), *node)).chain(labels.iter().cloned());
+        let named =
+            calls.iter().map(|(name, node, _)| (name.clone(), *node)).chain(labels.iter().cloned());
         let mentions = named.map(|(name, node)| (name, graph.func(node))).collect();
         let finished = graph.finish(start, &mut funcs, !sites.wanted());
         let map = |node: NodeId| finished.map[node.index()];
-        let calls = calls.into_iter().filter_map(|(name, node, span)| Some((name, map(node)?, span))).collect();
-        let labels = labels.into_iter().filter_map(|(name, node)| Some((name, map(node)?))).collect();
-        let statement = |found: LoopStatement| Some(LoopStatement { head: map(found.head)?, ..found });
+        let calls = calls
+            .into_iter()
+            .filter_map(|(name, node, span)| Some((name, map(node)?, span)))
+            .collect();
+        let labels =
+            labels.into_iter().filter_map(|(name, node)| Some((name, map(node)?))).collect();
+        let statement =
+            |found: LoopStatement| Some(LoopStatement { head: map(found.head)?, ..found });
         let loop_statements = self.loop_statements.into_iter().filter_map(statement).collect();
         let mut program = Program {
             machine,
@@ -471,23 +505,38 @@ impl<'a> Lower<'a> {
                 Item::Function { storage, spec, declarator, body, range } => {
                     let base = self.spec_type(spec);
                     let Some((name, name_range)) = declarator.name() else {
-                        return Err((range.0, "a function without a name".into(), "name it".into()));
+                        return Err((
+                            range.0,
+                            "a function without a name".into(),
+                            "name it".into(),
+                        ));
                     };
                     let ty = self.declarator_type(base, declarator);
                     let (Type::Function(ty), Some(params)) = (ty, params_of(declarator)) else {
-                        return Err((range.0, format!("'{name}' is not a function"), "add its parameters".into()));
+                        return Err((
+                            range.0,
+                            format!("'{name}' is not a function"),
+                            "add its parameters".into(),
+                        ));
                     };
                     if self.file >= self.library && !self.can_define(name, &ty) {
                         continue;
                     }
                     let func = self.declare_function(name, &ty, *storage, name_range);
                     self.qualify(spec, declarator, None);
-                    let prevailing = self.symbols.definition(self.file, name).map(|definition| definition.span);
+                    let prevailing =
+                        self.symbols.definition(self.file, name).map(|definition| definition.span);
                     if self.file < self.library && prevailing != Some(self.span(name_range)) {
                         continue;
                     }
                     self.define_function(func, &ty, params, (range.0, range.1));
-                    pending.push(Pending { func, file: self.file, params, body: *body, range: *range });
+                    pending.push(Pending {
+                        func,
+                        file: self.file,
+                        params,
+                        body: *body,
+                        range: *range,
+                    });
                 }
             }
         }
@@ -495,13 +544,22 @@ impl<'a> Lower<'a> {
     }
 
     /// Gives a function with a body its variables and the ends of its graph.
-    fn define_function(&mut self, func: FuncId, ty: &FunctionType, params: &[Param<'a>], range: Range) {
+    fn define_function(
+        &mut self,
+        func: FuncId,
+        ty: &FunctionType,
+        params: &[Param<'a>],
+        range: Range,
+    ) {
         let entry = self.graph.node(func, true);
         let exit = self.graph.node(func, true);
         let name = self.funcs[func.index()].name.clone();
         let mut vars: Vec<Rc<[Slot]>> = Vec::new();
         for (at, ty) in ty.params.iter().enumerate() {
-            let param = params.get(at).and_then(|p| p.declarator.name()).map_or("__param", |(name, _)| name);
+            let param = params
+                .get(at)
+                .and_then(|p| p.declarator.name())
+                .map_or("__param", |(name, _)| name);
             let full = format!("{name}::{param}");
             let slots = match self.typed_var(&full, ty, VarScope::Local(func), false) {
                 Some(var) => [Slot { offset: 0, var }].into(),
@@ -514,8 +572,9 @@ impl<'a> Lower<'a> {
         }
         let reads = ty.variadic && self.variadic_readers[self.file].contains(&range.0);
         let size_type = self.machine.size_type();
-        let arguments =
-            reads.then(|| self.new_var(&format!("{name}::(arguments)"), size_type, VarScope::Local(func), true));
+        let arguments = reads.then(|| {
+            self.new_var(&format!("{name}::(arguments)"), size_type, VarScope::Local(func), true)
+        });
         let ret_name = format!("{name}::__ret");
         let ret = self.typed_var(&ret_name, &ty.ret, VarScope::Local(func), true);
         let ret_parts = match &ty.ret {
@@ -527,10 +586,18 @@ impl<'a> Lower<'a> {
             self.vars[slot.var.index()].temporary = true;
         }
         let function = &mut self.funcs[func.index()];
-        function.params = vars.iter().flat_map(|slots| slots.iter().map(|slot| slot.var)).chain(arguments).collect();
+        function.params = vars
+            .iter()
+            .flat_map(|slots| slots.iter().map(|slot| slot.var))
+            .chain(arguments)
+            .collect();
         function.ret = ret;
         function.body = Some(Body { entry, exit });
-        function.span = Span { file: u32::try_from(self.file).expect("few files"), start: range.0, end: range.1 };
+        function.span = Span {
+            file: u32::try_from(self.file).expect("few files"),
+            start: range.0,
+            end: range.1,
+        };
         let signature = &mut self.signatures[func.index()];
         signature.ret = ty.ret.clone();
         signature.params = ty.params.clone();
@@ -547,7 +614,8 @@ impl<'a> Lower<'a> {
         let body = self.funcs[func.index()].body.expect("only functions with a body are pending");
         let signature = self.signatures[func.index()].clone();
         let function = &self.funcs[func.index()];
-        self.cx = Cx::new(func, function.name.clone(), signature.ret.clone(), function.ret, body.exit);
+        self.cx =
+            Cx::new(func, function.name.clone(), signature.ret.clone(), function.ret, body.exit);
         if is_main && self.has_exit_handlers() {
             self.cx.exit = self.graph.node(func, false);
         }
@@ -555,7 +623,9 @@ impl<'a> Lower<'a> {
         self.enter_function(pending.params, pending.range);
         self.cx.start = pending.range.0;
         self.cx.arguments = signature.arguments.filter(|_| !is_main);
-        for (param, (ty, slots)) in pending.params.iter().zip(signature.params.iter().zip(&signature.vars)) {
+        for (param, (ty, slots)) in
+            pending.params.iter().zip(signature.params.iter().zip(&signature.vars))
+        {
             if let Some((name, range)) = param.declarator.name() {
                 self.qualify(&param.spec, &param.declarator, None);
                 self.parameter(name, param, ty, slots, range);
@@ -583,7 +653,14 @@ impl<'a> Lower<'a> {
     }
 
     /// Binds the name of a parameter; one that must be in memory moves there.
-    fn parameter(&mut self, name: &'a str, param: &'a Param<'a>, ty: &Type, slots: &Rc<[Slot]>, range: Range) {
+    fn parameter(
+        &mut self,
+        name: &'a str,
+        param: &'a Param<'a>,
+        ty: &Type,
+        slots: &Rc<[Slot]>,
+        range: Range,
+    ) {
         let mut ty = ty.clone();
         if ty.is_variably_modified() {
             // The sizes are those of this call.

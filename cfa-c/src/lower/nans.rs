@@ -11,7 +11,6 @@ use cfa::ids::{ExprId, FuncId, NodeId};
 use cfa::ir::{BinOp, CmpOp, ExprKind, FloatTy, HavocOrigin, IntTy, Op, Region};
 use rustc_hash::FxHashSet;
 
-
 use super::Lower;
 use super::arbitrary::Arbitrary;
 use super::math::{infinity, quiet_nan};
@@ -51,7 +50,8 @@ impl Lower<'_> {
             return;
         }
         let live = self.live(start, main);
-        let mut seen = Seen { vars: vec![false; self.vars.len()], regions: vec![false; regions.len()] };
+        let mut seen =
+            Seen { vars: vec![false; self.vars.len()], regions: vec![false; regions.len()] };
         loop {
             let before = seen.count();
             for (edge, _) in self.graph.edges.iter().zip(&live).filter(|(_, live)| **live) {
@@ -106,7 +106,9 @@ impl Lower<'_> {
             }
             match self.exprs.get(next.0).kind {
                 ExprKind::Var(var) => seen.vars[var.index()] |= next.1 == Use::Bits,
-                _ => todo.extend(self.exprs.operands(next.0).zip(self.operand_uses(next.0, next.1))),
+                _ => {
+                    todo.extend(self.exprs.operands(next.0).zip(self.operand_uses(next.0, next.1)))
+                }
             }
         }
     }
@@ -116,7 +118,9 @@ impl Lower<'_> {
         let expr = self.exprs.get(id);
         match expr.kind {
             ExprKind::Float(..) | ExprKind::FloatCmp(..) => vec![Use::Number; 2],
-            ExprKind::FloatFn(..) | ExprKind::FloatToFloat(..) | ExprKind::FloatToInt(..) => vec![Use::Number],
+            ExprKind::FloatFn(..) | ExprKind::FloatToFloat(..) | ExprKind::FloatToInt(..) => {
+                vec![Use::Number]
+            }
             ExprKind::Ite(..) => vec![Use::Bits, used, used],
             ExprKind::Cast(a) if self.exprs.ty(a).bits == expr.ty.bits => vec![used],
             // Another sign makes no number of what is none.
@@ -124,7 +128,8 @@ impl Lower<'_> {
             ExprKind::Binary(BinOp::BitAnd, ..) if self.is_magnitude(id) => vec![used; 2],
             // Whether it is infinite, finite, zero or normal: what is not a number lies above all numbers.
             ExprKind::Cmp(_, a, b) => {
-                let number = |side, other| self.is_magnitude(side) && self.is_at_most_infinity(other);
+                let number =
+                    |side, other| self.is_magnitude(side) && self.is_at_most_infinity(other);
                 vec![Use::of(!number(a, b)), Use::of(!number(b, a))]
             }
             _ => vec![Use::Bits; self.exprs.operands(id).count()],
@@ -149,7 +154,9 @@ impl Lower<'_> {
     fn is_at_most_infinity(&self, id: ExprId) -> bool {
         let formats = [FloatTy::F32, FloatTy::F64];
         let format = formats.into_iter().find(|format| format.bits() == self.exprs.ty(id));
-        format.is_some_and(|format| self.exprs.as_const(id).is_some_and(|value| value <= infinity(format)))
+        format.is_some_and(|format| {
+            self.exprs.as_const(id).is_some_and(|value| value <= infinity(format))
+        })
     }
 
     /// The expression where results whose bits are used are open.
@@ -160,8 +167,9 @@ impl Lower<'_> {
         }
         let operands: Vec<ExprId> = self.exprs.operands(id).collect();
         let uses = self.operand_uses(id, used);
-        let new: Vec<ExprId> =
-            (operands.iter().zip(uses)).map(|(operand, used)| self.with_open_nans(arbitrary, *operand, used)).collect();
+        let new: Vec<ExprId> = (operands.iter().zip(uses))
+            .map(|(operand, used)| self.with_open_nans(arbitrary, *operand, used))
+            .collect();
         let expr = if new == operands { id } else { self.exprs.with_operands(id, &new) };
         let format = match self.exprs.get(expr).kind {
             ExprKind::Float(_, format, ..) | ExprKind::FloatFn(_, format, _) => Some(format),

@@ -67,7 +67,14 @@ impl<'a> Lower<'a> {
         let previous_end = self.memory.objects.last().map(|object| object.addr + object.size);
         let addr = self.machine.place(previous_end, size, align)?;
         self.memory.aligns.push(align);
-        self.memory.objects.push(Object { name, addr, size, scope, region: RegionId::new(0), constant });
+        self.memory.objects.push(Object {
+            name,
+            addr,
+            size,
+            scope,
+            region: RegionId::new(0),
+            constant,
+        });
         Some(self.exprs.constant(self.machine.size_type(), i128::from(addr)))
     }
 
@@ -77,8 +84,14 @@ impl<'a> Lower<'a> {
             return self.exprs.constant(ty, i128::from(*addr));
         }
         let name = self.funcs[func.index()].name.clone();
-        let Some(addr) = self.object(name, (0, 1), VarScope::Global, true) else { return self.exprs.constant(ty, 0) };
-        let value = self.exprs.as_const(addr).and_then(|addr| u64::try_from(addr).ok()).expect("an address");
+        let Some(addr) = self.object(name, (0, 1), VarScope::Global, true) else {
+            return self.exprs.constant(ty, 0);
+        };
+        let value = self
+            .exprs
+            .as_const(addr)
+            .and_then(|addr| u64::try_from(addr).ok())
+            .expect("an address");
         self.memory.functions.insert(func, value);
         addr
     }
@@ -112,14 +125,19 @@ impl<'a> Lower<'a> {
         let size_type = self.machine.size_type();
         let key = (text, character.bits);
         if let Some(addr) = self.memory.strings.get(&key) {
-            return Lvalue::new(Place::Memory(self.exprs.constant(size_type, i128::from(*addr))), ty);
+            return Lvalue::new(
+                Place::Memory(self.exprs.constant(size_type, i128::from(*addr))),
+                ty,
+            );
         }
         let text = &key.0;
         let bytes: Vec<u8> = text[..text.len() - 1].iter().map(|unit| (unit & 255) as u8).collect();
         let shown = if character.bits == 8 {
             String::from_utf8_lossy(&bytes).into_owned()
         } else {
-            let of_unit = |unit: &i128| u32::try_from(*unit).ok().and_then(char::from_u32).unwrap_or('\u{fffd}');
+            let of_unit = |unit: &i128| {
+                u32::try_from(*unit).ok().and_then(char::from_u32).unwrap_or('\u{fffd}')
+            };
             text[..text.len() - 1].iter().map(of_unit).collect()
         };
         let name = format!("\"{}\"", shown.escape_debug());
@@ -127,7 +145,11 @@ impl<'a> Lower<'a> {
         let room = (text.len() as u64 * width, width);
         match self.object(name.into(), room, VarScope::Global, true) {
             Some(addr) => {
-                let value = self.exprs.as_const(addr).and_then(|addr| u64::try_from(addr).ok()).expect("an address");
+                let value = self
+                    .exprs
+                    .as_const(addr)
+                    .and_then(|addr| u64::try_from(addr).ok())
+                    .expect("an address");
                 self.memory.texts.push((value, text.clone(), character));
                 self.memory.strings.insert(key, value);
                 Lvalue::new(Place::Memory(addr), ty)
@@ -147,24 +169,35 @@ impl<'a> Lower<'a> {
         more: Option<u64>,
     ) -> Binding {
         let Some(more) = more else {
-            return Binding::Place(Place::Nowhere("initialiser of a flexible array member".into()), ty);
+            return Binding::Place(
+                Place::Nowhere("initialiser of a flexible array member".into()),
+                ty,
+            );
         };
         if !taken {
             if let Some(var) = self.typed_var(name, &ty, VarScope::Global, false) {
                 return Binding::Var(var, ty);
             }
             if let Some(parts) = split(&ty, &self.records, self.machine) {
-                return Binding::Place(Place::Vars(self.slots(name, &parts, VarScope::Global), 0), ty);
+                return Binding::Place(
+                    Place::Vars(self.slots(name, &parts, VarScope::Global), 0),
+                    ty,
+                );
             }
         }
         if matches!(ty, Type::Void | Type::Float(10.., _)) {
             return Binding::Opaque(ty);
         }
-        let Some((size, align)) = size_align(&ty, &self.records, self.machine) else { return Binding::Opaque(ty) };
+        let Some((size, align)) = size_align(&ty, &self.records, self.machine) else {
+            return Binding::Opaque(ty);
+        };
         let unique = self.unique_name(name);
         match self.object(unique, (size.saturating_add(more), align), VarScope::Global, false) {
             Some(addr) => Binding::Place(Place::Memory(addr), ty),
-            None => Binding::Place(Place::Nowhere(format!("more memory than there is ('{local}')").into()), ty),
+            None => Binding::Place(
+                Place::Nowhere(format!("more memory than there is ('{local}')").into()),
+                ty,
+            ),
         }
     }
 
@@ -207,7 +240,10 @@ impl<'a> Lower<'a> {
             let unique = self.unique_name(&full);
             let align = size_align(&ty, &self.records, self.machine).map_or(1, |(_, align)| align);
             let Some(addr) = self.object(unique, (size, align), scope, false) else {
-                return (Binding::Place(Place::Nowhere("more memory than there is".into()), ty), Birth::Nothing);
+                return (
+                    Binding::Place(Place::Nowhere("more memory than there is".into()), ty),
+                    Birth::Nothing,
+                );
             };
             let birth = match parts {
                 Some(parts) if repeats => Birth::Parts(addr, parts.into()),

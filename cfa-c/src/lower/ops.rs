@@ -14,7 +14,10 @@ impl<'a> Lower<'a> {
     /// A chain of left-nested binary operators, without recursion into the left operands.
     pub(super) fn binary_chain(&mut self, at: ExprRef) -> Val {
         if self.wide_fields && self.computes_with_wide_field(at) {
-            return self.refused("arithmetic with a bit-field that is wider than an int".into(), self.expr_range(at));
+            return self.refused(
+                "arithmetic with a bit-field that is wider than an int".into(),
+                self.expr_range(at),
+            );
         }
         let mut spine = Vec::new();
         let mut next = at;
@@ -44,8 +47,10 @@ impl<'a> Lower<'a> {
         let mut next = at;
         while let Expr::Binary(op, left, right) = self.ast().expr(next) {
             let more_bits = matches!(op, Binary::Add | Binary::Sub | Binary::Mul | Binary::Shl);
-            let matters = |other: &Expr<'_>| more_bits || !matches!(other, Expr::Number(_) | Expr::Char(_));
-            let (left_matters, right_matters) = (matters(self.ast().expr(*right)), matters(self.ast().expr(*left)));
+            let matters =
+                |other: &Expr<'_>| more_bits || !matches!(other, Expr::Number(_) | Expr::Char(_));
+            let (left_matters, right_matters) =
+                (matters(self.ast().expr(*right)), matters(self.ast().expr(*left)));
             let decides = !matches!(op, Binary::Shr | Binary::And | Binary::Or);
             if decides
                 && (left_matters && self.is_wide_field(*left)
@@ -59,7 +64,12 @@ impl<'a> Lower<'a> {
     }
 
     /// The same for `left op= right`, whose result loses the bits that it has too many.
-    pub(super) fn updates_with_wide_field(&mut self, op: Binary, left: ExprRef, right: ExprRef) -> bool {
+    pub(super) fn updates_with_wide_field(
+        &mut self,
+        op: Binary,
+        left: ExprRef,
+        right: ExprRef,
+    ) -> bool {
         matches!(op, Binary::Div | Binary::Rem)
             && !matches!(self.ast().expr(right), Expr::Number(_))
             && (self.is_wide_field(left) || self.is_wide_field(right))
@@ -77,13 +87,17 @@ impl<'a> Lower<'a> {
                 lvalue.bits.is_some_and(|bits| bits.width > 32 && bits.width < room)
             }
             Expr::Comma(parts) => parts.last().is_some_and(|last| self.is_wide_field(*last)),
-            Expr::Cond(cond, yes, no) => self.is_wide_field(yes.unwrap_or(*cond)) || self.is_wide_field(*no),
-            Expr::Assign(_, target, _) | Expr::Update { target, .. } | Expr::Unary(Unary::Plus, target) => {
-                self.is_wide_field(*target)
+            Expr::Cond(cond, yes, no) => {
+                self.is_wide_field(yes.unwrap_or(*cond)) || self.is_wide_field(*no)
             }
-            Expr::Binary(Binary::BitAnd | Binary::BitOr | Binary::BitXor | Binary::Div | Binary::Rem, left, right) => {
-                self.is_wide_field(*left) || self.is_wide_field(*right)
-            }
+            Expr::Assign(_, target, _)
+            | Expr::Update { target, .. }
+            | Expr::Unary(Unary::Plus, target) => self.is_wide_field(*target),
+            Expr::Binary(
+                Binary::BitAnd | Binary::BitOr | Binary::BitXor | Binary::Div | Binary::Rem,
+                left,
+                right,
+            ) => self.is_wide_field(*left) || self.is_wide_field(*right),
             Expr::Binary(Binary::Shr, left, _) => self.is_wide_field(*left),
             _ => false,
         }
@@ -91,14 +105,20 @@ impl<'a> Lower<'a> {
 
     /// An arithmetic, bit, shift or comparison operator.
     pub(super) fn arithmetic(&mut self, op: Binary, left: Val, right: Val, range: Range) -> Val {
-        let comparison = matches!(op, Binary::Lt | Binary::Le | Binary::Gt | Binary::Ge | Binary::Eq | Binary::Ne);
+        let comparison = matches!(
+            op,
+            Binary::Lt | Binary::Le | Binary::Gt | Binary::Ge | Binary::Eq | Binary::Ne
+        );
         let (left, right) = if comparison && (left.is_pointer_like() || right.is_pointer_like()) {
             // An integer is converted to the type of the pointer, as gcc does.
             let left = self.integer(left, range).0;
             let right = self.integer(right, range).0;
             let is_equality = matches!(op, Binary::Eq | Binary::Ne);
-            if self.in_different_objects(left, right) && (!is_equality || self.may_be_adjacent(left, right)) {
-                let truth = self.layout("order of addresses of different objects", &Type::Bool, range);
+            if self.in_different_objects(left, right)
+                && (!is_equality || self.may_be_adjacent(left, right))
+            {
+                let truth =
+                    self.layout("order of addresses of different objects", &Type::Bool, range);
                 return Val::Int(self.exprs.cast(truth, IntTy::INT), Type::INT);
             }
             let ty = self.machine.size_type();
@@ -114,7 +134,9 @@ impl<'a> Lower<'a> {
             if let Some(format) = self.common_format(&left, &right) {
                 return match self.float_arithmetic(op, format, left, right, range) {
                     Some(value) => value,
-                    None => self.refused("floating-point value in place of an integer".into(), range),
+                    None => {
+                        self.refused("floating-point value in place of an integer".into(), range)
+                    }
                 };
             }
             let left = self.promoted(left, range);
@@ -159,24 +181,40 @@ impl<'a> Lower<'a> {
     }
 
     /// Sums of pointers and integers, and differences of pointers; gives back the operands of everything else.
-    fn pointer_arithmetic(&mut self, op: Binary, left: Val, right: Val, range: Range) -> Result<Val, (Val, Val)> {
+    fn pointer_arithmetic(
+        &mut self,
+        op: Binary,
+        left: Val,
+        right: Val,
+        range: Range,
+    ) -> Result<Val, (Val, Val)> {
         match (op, left, right) {
             (Binary::Sub, Val::Int(a, Type::Pointer(of)), Val::Int(b, Type::Pointer(_))) => {
                 let signed = IntTy { bits: self.machine.long_bits(), signed: true };
                 if self.in_different_objects(a, b) {
                     let ty = Type::Int(signed);
-                    return Ok(Val::Int(self.layout("distance of different objects", &ty, range), ty));
+                    return Ok(Val::Int(
+                        self.layout("distance of different objects", &ty, range),
+                        ty,
+                    ));
                 }
                 let (a, b) = (self.exprs.cast(a, signed), self.exprs.cast(b, signed));
                 let bytes = self.exprs.binary(BinOp::Sub, a, b);
-                let Some(size) = self.size_of(&of).filter(|size| self.exprs.as_const(*size) != Some(0)) else {
-                    return Ok(self.refused(format!("difference of pointers to a {}", of.describe()), range));
+                let Some(size) =
+                    self.size_of(&of).filter(|size| self.exprs.as_const(*size) != Some(0))
+                else {
+                    return Ok(self
+                        .refused(format!("difference of pointers to a {}", of.describe()), range));
                 };
                 let size = self.exprs.cast(size, signed);
                 let expr = self.exprs.binary(BinOp::Div, bytes, size);
                 Ok(Val::Int(self.bounded(expr, range), Type::Int(signed)))
             }
-            (Binary::Add | Binary::Sub, Val::Int(base, Type::Pointer(of)), index @ Val::Int(..)) => {
+            (
+                Binary::Add | Binary::Sub,
+                Val::Int(base, Type::Pointer(of)),
+                index @ Val::Int(..),
+            ) => {
                 let addr = self.element(base, index, &of, op == Binary::Sub, range);
                 Ok(Val::Int(addr, Type::Pointer(of)))
             }
@@ -228,7 +266,8 @@ impl<'a> Lower<'a> {
         let right = self.condition(value, range);
         if self.cur == start {
             self.cur = before;
-            let expr = if is_and { self.exprs.and(left, right) } else { self.exprs.or(left, right) };
+            let expr =
+                if is_and { self.exprs.and(left, right) } else { self.exprs.or(left, right) };
             return Val::Int(self.bounded(expr, range), Type::INT);
         }
         let end = std::mem::replace(&mut self.cur, before);
@@ -273,7 +312,13 @@ impl<'a> Lower<'a> {
     }
 
     /// `cond ? yes : no`, and GNU's `cond ?: no`.
-    pub(super) fn conditional(&mut self, cond: ExprRef, yes: Option<ExprRef>, no: ExprRef, range: Range) -> Val {
+    pub(super) fn conditional(
+        &mut self,
+        cond: ExprRef,
+        yes: Option<ExprRef>,
+        no: ExprRef,
+        range: Range,
+    ) -> Val {
         let Some(yes) = yes else { return self.elvis(cond, no, range) };
         let before = self.cur;
         // The branches first, apart from the graph: whether they have side effects decides how the condition is lowered.
@@ -329,7 +374,9 @@ impl<'a> Lower<'a> {
                 self.refused("conditional expression of different structures".into(), range)
             }
             (Val::Void, _) | (_, Val::Void) => Val::Void,
-            (Val::Opaque(a, _), Val::Opaque(b, other)) if b.is_float() && !a.is_float() => Val::Opaque(b, other),
+            (Val::Opaque(a, _), Val::Opaque(b, other)) if b.is_float() && !a.is_float() => {
+                Val::Opaque(b, other)
+            }
             (Val::Opaque(a, why), _) | (_, Val::Opaque(a, why)) => Val::Opaque(a, why),
             (Val::Int(..), Val::Int(..)) => unreachable!("two integers have a common type"),
         }
@@ -366,7 +413,9 @@ impl<'a> Lower<'a> {
         match (&a, &b) {
             (Type::Pointer(_), Type::Pointer(_)) if null(yes) => Some(b),
             (Type::Pointer(_), Type::Pointer(_)) if null(no) => Some(a),
-            (Type::Pointer(_), Type::Pointer(inner)) => Some(if **inner == Type::Void { b } else { a }),
+            (Type::Pointer(_), Type::Pointer(inner)) => {
+                Some(if **inner == Type::Void { b } else { a })
+            }
             (Type::Pointer(_), Type::Int(_) | Type::Bool) => Some(a),
             (Type::Int(_) | Type::Bool, Type::Pointer(_)) => Some(b),
             (Type::Float(..), _) | (_, Type::Float(..)) => {
@@ -388,7 +437,8 @@ impl Val {
 
 /// The result of an operator that has an operand without representation, when it has none either.
 fn opaque_result(op: Binary, left: &Val, right: &Val) -> Option<Val> {
-    let comparison = matches!(op, Binary::Lt | Binary::Le | Binary::Gt | Binary::Ge | Binary::Eq | Binary::Ne);
+    let comparison =
+        matches!(op, Binary::Lt | Binary::Le | Binary::Gt | Binary::Ge | Binary::Eq | Binary::Ne);
     let ty = |value: &Val| match value {
         Val::Int(_, ty) | Val::Aggregate(_, ty) | Val::Opaque(ty, _) => ty.clone(),
         Val::Void => Type::Void,
@@ -399,11 +449,15 @@ fn opaque_result(op: Binary, left: &Val, right: &Val) -> Option<Val> {
     }
     match (&l, &r) {
         // Nothing can go wrong in an operation on extended numbers.
-        (Type::Float(a, _), Type::Float(b, _)) if *a.max(b) > 8 => Some(opaque(if a >= b { l } else { r })),
+        (Type::Float(a, _), Type::Float(b, _)) if *a.max(b) > 8 => {
+            Some(opaque(if a >= b { l } else { r }))
+        }
         (Type::Float(a, _), Type::Int(_) | Type::Bool) if *a > 8 => Some(opaque(l)),
         (Type::Int(_) | Type::Bool, Type::Float(a, _)) if *a > 8 => Some(opaque(r)),
         _ if op == Binary::Sub && l.is_pointer_like() && r.is_pointer_like() => None,
-        _ if matches!(op, Binary::Add | Binary::Sub) && l.is_pointer_like() => Some(pointer(l, left)),
+        _ if matches!(op, Binary::Add | Binary::Sub) && l.is_pointer_like() => {
+            Some(pointer(l, left))
+        }
         _ if op == Binary::Add && r.is_pointer_like() => Some(pointer(r, right)),
         _ => None,
     }

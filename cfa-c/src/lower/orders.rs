@@ -13,7 +13,6 @@ use cfa::ids::{FuncId, NodeId, VarId};
 use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op, Scope as VarScope, Span};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-
 use super::Lower;
 use super::unsequenced::{Effects, Known, OPEN_ORDER, Unsequenced};
 
@@ -71,7 +70,8 @@ impl Lower<'_> {
         let neighbours = self.neighbours();
         let exit = self.funcs[func.index()].body.map(|body| body.exit);
         let moved = |node: NodeId| if node == begin { first } else { node };
-        let piece = |from: NodeId, to: NodeId| self.piece(&neighbours, moved(from), moved(to), exit);
+        let piece =
+            |from: NodeId, to: NodeId| self.piece(&neighbours, moved(from), moved(to), exit);
         let mut atoms = Vec::new();
         let mut glue: Vec<Piece> = Vec::new();
         for (at, note) in group.iter().enumerate() {
@@ -85,13 +85,20 @@ impl Lower<'_> {
                 }
                 Some(before) => group[before].right_end,
             };
-            glue.push(piece(from, right_start).filter(|glue| self.is_straight(glue)).ok_or(Obstacle::Other)?);
+            glue.push(
+                piece(from, right_start)
+                    .filter(|glue| self.is_straight(glue))
+                    .ok_or(Obstacle::Other)?,
+            );
             let right = piece(right_start, note.right_end).ok_or(Obstacle::Other)?;
             let late = self.late_effects(&note.right);
             atoms.push(self.atom(right, late, known));
         }
-        let conflicts = |a: &Atom, b: &Atom| self.conflict((&a.own, &a.called), (&b.own, &b.called), known);
-        let late = |a: &Atom, b: &Atom| self.conflict((&a.late, &Effects::default()), (&b.own, &b.called), known);
+        let conflicts =
+            |a: &Atom, b: &Atom| self.conflict((&a.own, &a.called), (&b.own, &b.called), known);
+        let late = |a: &Atom, b: &Atom| {
+            self.conflict((&a.late, &Effects::default()), (&b.own, &b.called), known)
+        };
         let mut involved = BTreeSet::new();
         for (at, a) in atoms.iter().enumerate() {
             for (to, b) in atoms.iter().enumerate().filter(|(to, _)| *to != at) {
@@ -105,7 +112,8 @@ impl Lower<'_> {
         }
         let involved: Vec<usize> = involved.into_iter().collect();
         let single = involved.iter().all(|at| {
-            let others: Vec<&Atom> = involved.iter().filter(|to| *to != at).map(|to| &atoms[*to]).collect();
+            let others: Vec<&Atom> =
+                involved.iter().filter(|to| *to != at).map(|to| &atoms[*to]).collect();
             self.matters_once(&atoms[*at].piece, &others, known)
         });
         if involved.is_empty()
@@ -116,7 +124,12 @@ impl Lower<'_> {
             return Err(other);
         }
         let orders = permutations(&involved);
-        let size: usize = atoms.iter().map(|atom| &atom.piece).chain(&glue).map(|piece| piece.edges.len() + 1).sum();
+        let size: usize = atoms
+            .iter()
+            .map(|atom| &atom.piece)
+            .chain(&glue)
+            .map(|piece| piece.edges.len() + 1)
+            .sum();
         if size * (orders.len() - 1) > MAX_COPIED {
             return Err(other);
         }
@@ -147,7 +160,8 @@ impl Lower<'_> {
 
     fn neighbours(&self) -> Neighbours {
         let count = self.graph.len();
-        let mut found = Neighbours { leaving: vec![Vec::new(); count], entering: vec![Vec::new(); count] };
+        let mut found =
+            Neighbours { leaving: vec![Vec::new(); count], entering: vec![Vec::new(); count] };
         for (at, edge) in self.graph.edges.iter().enumerate() {
             found.leaving[edge.src.index()].push(at);
             found.entering[edge.dst.index()].push(at);
@@ -156,7 +170,13 @@ impl Lower<'_> {
     }
 
     /// What is passed from one node to another one, if nothing else leads into it, and nothing out of it but ends of the execution.
-    fn piece(&self, neighbours: &Neighbours, entry: NodeId, exit: NodeId, end: Option<NodeId>) -> Option<Piece> {
+    fn piece(
+        &self,
+        neighbours: &Neighbours,
+        entry: NodeId,
+        exit: NodeId,
+        end: Option<NodeId>,
+    ) -> Option<Piece> {
         let mut piece = Piece { entry, exit, edges: Vec::new(), nodes: FxHashSet::default() };
         if entry == exit {
             return Some(piece);
@@ -179,8 +199,10 @@ impl Lower<'_> {
             }
         }
         let inside = |at: &usize| piece.nodes.contains(&self.graph.edges[*at].src);
-        let single =
-            piece.nodes.iter().all(|node| *node == entry || neighbours.entering[node.index()].iter().all(inside));
+        let single = piece
+            .nodes
+            .iter()
+            .all(|node| *node == entry || neighbours.entering[node.index()].iter().all(inside));
         (reached && single).then_some(piece)
     }
 
@@ -190,7 +212,11 @@ impl Lower<'_> {
             && piece.edges.iter().all(|at| {
                 matches!(
                     self.graph.edges[*at].op,
-                    Op::Skip | Op::Assign { .. } | Op::Load { .. } | Op::Store { .. } | Op::Havoc { .. }
+                    Op::Skip
+                        | Op::Assign { .. }
+                        | Op::Load { .. }
+                        | Op::Store { .. }
+                        | Op::Havoc { .. }
                 )
             })
     }
@@ -207,7 +233,9 @@ impl Lower<'_> {
         for &at in &piece.edges {
             let (own, called) = self.effects_of(&[at], known);
             let matter = |own: &Effects, called: &Effects| {
-                others.iter().any(|other| self.conflict((own, called), (&other.own, &other.called), known))
+                others
+                    .iter()
+                    .any(|other| self.conflict((own, called), (&other.own, &other.called), known))
             };
             let (own, called) = (matter(&own, &nothing), matter(&nothing, &called));
             if own && called {
@@ -231,11 +259,19 @@ impl Lower<'_> {
 
     /// Whether operands can be evaluated in any order, and what is between them and other operands behind them, as far as
     /// variables are concerned, and what is between them also otherwise.
-    fn may_move(&self, atoms: &[Atom], glue: &[Piece], involved: &[usize], known: &mut Known<'_>) -> bool {
+    fn may_move(
+        &self,
+        atoms: &[Atom],
+        glue: &[Piece],
+        involved: &[usize],
+        known: &mut Known<'_>,
+    ) -> bool {
         let variables: Vec<_> = atoms.iter().map(|atom| self.variables(&atom.piece)).collect();
         let apart = |(reads, writes): &(BTreeSet<VarId>, BTreeSet<VarId>),
                      other: &(BTreeSet<VarId>, BTreeSet<VarId>)| {
-            writes.is_disjoint(&other.0) && writes.is_disjoint(&other.1) && reads.is_disjoint(&other.1)
+            writes.is_disjoint(&other.0)
+                && writes.is_disjoint(&other.1)
+                && reads.is_disjoint(&other.1)
         };
         let pairs = |at: usize| (0..at).all(|to| apart(&variables[at], &variables[to]));
         if !(0..atoms.len()).all(pairs) {
@@ -272,8 +308,11 @@ impl Lower<'_> {
         let name = format!("{}::__order", self.funcs[func.index()].name);
         let var = self.new_var(&name, ty, VarScope::Local(func), true);
         self.vars[var.index()].truth = true;
-        let (branch, yes, no) =
-            (self.graph.node(func, false), self.graph.node(func, false), self.graph.node(func, false));
+        let (branch, yes, no) = (
+            self.graph.node(func, false),
+            self.graph.node(func, false),
+            self.graph.node(func, false),
+        );
         let (value, zero) = (self.exprs.var(var, ty), self.exprs.constant(ty, 0));
         let cond = self.exprs.cmp(CmpOp::Eq, value, zero);
         let origin = HavocOrigin::Unmodelled { what: OPEN_ORDER.into() };
@@ -300,9 +339,11 @@ impl Lower<'_> {
             let edge = self.graph.edges[*at].clone();
             self.graph.edge(map[&edge.src], map[&edge.dst], edge.op, edge.span);
         }
-        let calls: Vec<_> = self.calls.iter().filter(|(_, node, _)| piece.nodes.contains(node)).cloned().collect();
+        let calls: Vec<_> =
+            self.calls.iter().filter(|(_, node, _)| piece.nodes.contains(node)).cloned().collect();
         self.calls.extend(calls.into_iter().map(|(name, node, span)| (name, map[&node], span)));
-        let labels: Vec<_> = self.labels.iter().filter(|(_, node)| piece.nodes.contains(node)).cloned().collect();
+        let labels: Vec<_> =
+            self.labels.iter().filter(|(_, node)| piece.nodes.contains(node)).cloned().collect();
         self.labels.extend(labels.into_iter().map(|(name, node)| (name, map[&node])));
         end
     }
@@ -315,7 +356,8 @@ fn permutations(items: &[usize]) -> Vec<Vec<usize>> {
     }
     let mut found = Vec::new();
     for (at, first) in items.iter().enumerate() {
-        let rest: Vec<usize> = items.iter().enumerate().filter(|(to, _)| *to != at).map(|(_, item)| *item).collect();
+        let rest: Vec<usize> =
+            items.iter().enumerate().filter(|(to, _)| *to != at).map(|(_, item)| *item).collect();
         for mut order in permutations(&rest) {
             order.insert(0, *first);
             found.push(order);

@@ -3,9 +3,9 @@
 //! number than the exact one. Left out: operands of 64 bits that need not fit into the type of the
 //! result.
 
+use cfa::MachineModel;
 use cfa::ids::ExprId;
 use cfa::ir::{BinOp, CmpOp, IntTy};
-use cfa::MachineModel;
 
 use crate::ast::{ExprRef, Range};
 use crate::types::Type;
@@ -48,7 +48,12 @@ fn is_within(ty: IntTy, other: IntTy) -> bool {
 
 impl<'a> Lower<'a> {
     /// The value of a call, if it is one of these functions.
-    pub(super) fn overflow(&mut self, name: &str, args: &'a [ExprRef], range: Range) -> Option<Val> {
+    pub(super) fn overflow(
+        &mut self,
+        name: &str,
+        args: &'a [ExprRef],
+        range: Range,
+    ) -> Option<Val> {
         let (op, of) = known(name, self.machine)?;
         let params: Vec<Type> = of.map(|ty| vec![Type::Int(ty), Type::Int(ty)]).unwrap_or_default();
         let mut values = self.arguments(args, &params, range);
@@ -59,10 +64,16 @@ impl<'a> Lower<'a> {
         else {
             return Some(self.refused(refused, range));
         };
-        let (Type::Int(ty), Val::Int(left, left_ty), Val::Int(right, right_ty)) = (&*result, left, right) else {
+        let (Type::Int(ty), Val::Int(left, left_ty), Val::Int(right, right_ty)) =
+            (&*result, left, right)
+        else {
             return Some(self.refused(refused, range));
         };
-        if left_ty.is_float() || right_ty.is_float() || left_ty.is_pointer_like() || right_ty.is_pointer_like() {
+        if left_ty.is_float()
+            || right_ty.is_float()
+            || left_ty.is_pointer_like()
+            || right_ty.is_pointer_like()
+        {
             return Some(self.refused(refused, range));
         }
         let ty = *ty;
@@ -85,7 +96,13 @@ impl<'a> Lower<'a> {
     }
 
     /// Operands of at most 32 bits: 64 bits hold the exact result.
-    fn by_wider_type(&mut self, op: BinOp, left: ExprId, right: ExprId, ty: IntTy) -> (ExprId, ExprId) {
+    fn by_wider_type(
+        &mut self,
+        op: BinOp,
+        left: ExprId,
+        right: ExprId,
+        ty: IntTy,
+    ) -> (ExprId, ExprId) {
         let signed = op != BinOp::Mul || self.exprs.ty(left).signed || self.exprs.ty(right).signed;
         let wide = IntTy { signed, ..LONG };
         let (left, right) = (self.exprs.cast(left, wide), self.exprs.cast(right, wide));
@@ -111,14 +128,19 @@ impl<'a> Lower<'a> {
                 let minus = self.is_negative(right);
                 let zero = self.exprs.truth_const(op == BinOp::Add);
                 let down = self.exprs.cmp(CmpOp::Eq, minus, zero);
-                let (less, greater) = (self.exprs.cmp(CmpOp::Lt, value, left), self.exprs.cmp(CmpOp::Lt, left, value));
+                let (less, greater) = (
+                    self.exprs.cmp(CmpOp::Lt, value, left),
+                    self.exprs.cmp(CmpOp::Lt, left, value),
+                );
                 self.exprs.ite(down, greater, less)
             }
             (_, signed) => {
                 let (zero, one) = (self.exprs.constant(ty, 0), self.exprs.constant(ty, 1));
                 let minus_one = self.exprs.constant(ty, if signed { -1 } else { 0 });
-                let (is_zero, is_minus_one) =
-                    (self.exprs.cmp(CmpOp::Eq, left, zero), self.exprs.cmp(CmpOp::Eq, left, minus_one));
+                let (is_zero, is_minus_one) = (
+                    self.exprs.cmp(CmpOp::Eq, left, zero),
+                    self.exprs.cmp(CmpOp::Eq, left, minus_one),
+                );
                 let special = self.exprs.or(is_zero, is_minus_one);
                 let divisor = self.exprs.ite(special, one, left);
                 let quotient = self.exprs.binary(BinOp::Div, value, divisor);

@@ -76,8 +76,12 @@ impl<'a> Lower<'a> {
             Expr::Unary(Unary::Deref, arg) => {
                 let value = self.value(*arg);
                 match value {
-                    Val::Int(expr, Type::Pointer(inner)) => Lvalue::new(Place::Memory(expr), (*inner).clone()),
-                    Val::Opaque(Type::Pointer(inner), why) => Lvalue::nowhere(why, (*inner).clone()),
+                    Val::Int(expr, Type::Pointer(inner)) => {
+                        Lvalue::new(Place::Memory(expr), (*inner).clone())
+                    }
+                    Val::Opaque(Type::Pointer(inner), why) => {
+                        Lvalue::nowhere(why, (*inner).clone())
+                    }
                     _ => {
                         self.unsupported("dereference of something that is no pointer", range);
                         Lvalue::nowhere("dereference", Type::INT)
@@ -89,13 +93,16 @@ impl<'a> Lower<'a> {
                 let mut pending = [self.value(*array)];
                 let index = self.sequence(begin, &mut pending, *index, range);
                 let [array] = pending;
-                let (array, index) = if array.pointee().is_some() { (array, index) } else { (index, array) };
+                let (array, index) =
+                    if array.pointee().is_some() { (array, index) } else { (index, array) };
                 match array {
                     Val::Int(base, Type::Pointer(element)) => {
                         let addr = self.element(base, index, &element, false, range);
                         Lvalue::new(Place::Memory(addr), (*element).clone())
                     }
-                    Val::Opaque(Type::Pointer(element), why) => Lvalue::nowhere(why, (*element).clone()),
+                    Val::Opaque(Type::Pointer(element), why) => {
+                        Lvalue::nowhere(why, (*element).clone())
+                    }
                     _ => {
                         self.unsupported("subscript of something that is no array", range);
                         Lvalue::nowhere("subscript", Type::INT)
@@ -105,8 +112,12 @@ impl<'a> Lower<'a> {
             Expr::Member { object, field, arrow } => {
                 let record = if *arrow {
                     match self.value(*object) {
-                        Val::Int(expr, Type::Pointer(inner)) => Lvalue::new(Place::Memory(expr), (*inner).clone()),
-                        Val::Opaque(Type::Pointer(inner), why) => Lvalue::nowhere(why, (*inner).clone()),
+                        Val::Int(expr, Type::Pointer(inner)) => {
+                            Lvalue::new(Place::Memory(expr), (*inner).clone())
+                        }
+                        Val::Opaque(Type::Pointer(inner), why) => {
+                            Lvalue::nowhere(why, (*inner).clone())
+                        }
                         _ => Lvalue::nowhere("member", Type::Void),
                     }
                 } else {
@@ -149,7 +160,9 @@ impl<'a> Lower<'a> {
     fn named(&mut self, name: &str, range: Range) -> Lvalue {
         self.note_reference(name, range);
         match self.lookup(name).cloned() {
-            Some(Binding::Var(var, ty)) => Lvalue::new(Place::Vars(Rc::new([Slot { offset: 0, var }]), 0), ty),
+            Some(Binding::Var(var, ty)) => {
+                Lvalue::new(Place::Vars(Rc::new([Slot { offset: 0, var }]), 0), ty)
+            }
             Some(Binding::Place(place, ty)) => Lvalue::new(place, ty),
             Some(Binding::Opaque(ty)) => {
                 self.sites.opaque_access(self.cur, name);
@@ -189,7 +202,9 @@ impl<'a> Lower<'a> {
     fn find_member(&self, record: usize, name: &str) -> Option<(u64, Type, Option<u32>)> {
         for member in self.records[record].members.as_ref()? {
             match (&member.name, &member.ty) {
-                (Some(found), ty) if found == name => return Some((member.bit, ty.clone(), member.width)),
+                (Some(found), ty) if found == name => {
+                    return Some((member.bit, ty.clone(), member.width));
+                }
                 (None, Type::Record(inner)) => {
                     if let Some((bit, ty, width)) = self.find_member(*inner, name) {
                         return Some((member.bit + bit, ty, width));
@@ -202,7 +217,14 @@ impl<'a> Lower<'a> {
     }
 
     /// The part of an object that begins at a bit.
-    pub(super) fn part(&mut self, whole: &Place, bit: u64, ty: Type, width: Option<u32>, known: bool) -> Lvalue {
+    pub(super) fn part(
+        &mut self,
+        whole: &Place,
+        bit: u64,
+        ty: Type,
+        width: Option<u32>,
+        known: bool,
+    ) -> Lvalue {
         if !known {
             return Lvalue::nowhere("member of a type whose layout is not known", ty);
         }
@@ -210,7 +232,9 @@ impl<'a> Lower<'a> {
         let end = bit + u64::from(width) - 1;
         // On i386 a unit of 64 bits may begin at a multiple of 32.
         let units = [(8u64, 8u64), (16, 16), (32, 32), (64, 64), (64, 32)];
-        let Some((unit, step)) = units.into_iter().find(|(unit, step)| end < bit / step * step + unit) else {
+        let Some((unit, step)) =
+            units.into_iter().find(|(unit, step)| end < bit / step * step + unit)
+        else {
             return Lvalue::nowhere("bit-field across units", ty);
         };
         let place = self.behind(whole, bit / step * step / 8);
@@ -262,18 +286,29 @@ impl<'a> Lower<'a> {
     }
 
     /// The address of an element that many elements behind (or before) another one.
-    pub(super) fn element(&mut self, base: ExprId, index: Val, of: &Type, back: bool, range: Range) -> ExprId {
+    pub(super) fn element(
+        &mut self,
+        base: ExprId,
+        index: Val,
+        of: &Type,
+        back: bool,
+        range: Range,
+    ) -> ExprId {
         let ty = self.machine.size_type();
         let index = self.promoted(index, range);
         let index = self.exprs.cast(index, ty);
         let Some(size) = self.size_of(of) else {
-            self.unsupported(format!("arithmetic with a pointer to a {} of unknown size", of.describe()), range);
+            self.unsupported(
+                format!("arithmetic with a pointer to a {} of unknown size", of.describe()),
+                range,
+            );
             return base;
         };
         if let (Some(index), Some(size)) = (self.exprs.as_const(index), self.exprs.as_const(size)) {
             let bytes = if back { -(index * size) } else { index * size };
             let leaves = self.exprs.as_const(base).is_some_and(|base| {
-                self.object_at(base).is_some_and(|(start, end)| !(start..=end).contains(&(base + bytes)))
+                self.object_at(base)
+                    .is_some_and(|(start, end)| !(start..=end).contains(&(base + bytes)))
             });
             let base = if leaves { self.saved(base, range) } else { base };
             return self.displaced(base, bytes);
@@ -282,7 +317,9 @@ impl<'a> Lower<'a> {
         let op = if back { BinOp::Sub } else { BinOp::Add };
         let addr = match (self.exprs.get(base).kind.clone(), back) {
             // The constant goes to the end, where it can be combined with others.
-            (cfa::ir::ExprKind::Binary(BinOp::Add, left, by), _) if self.exprs.as_const(by).is_some() => {
+            (cfa::ir::ExprKind::Binary(BinOp::Add, left, by), _)
+                if self.exprs.as_const(by).is_some() =>
+            {
                 let sum = self.exprs.binary(op, left, bytes);
                 self.exprs.binary(BinOp::Add, sum, by)
             }
@@ -311,7 +348,8 @@ impl<'a> Lower<'a> {
             }
             // An array in a value that has no address, such as a returned structure: the array alone moves to memory.
             (Type::Array(..), place @ Place::Vars(..), ..) => {
-                let (binding, birth) = self.local_binding("(array)", ty.clone(), true, true, range.0);
+                let (binding, birth) =
+                    self.local_binding("(array)", ty.clone(), true, true, range.0);
                 self.give_birth(&birth, true, range);
                 match binding {
                     Binding::Place(to @ Place::Memory(addr), _) => {
@@ -367,7 +405,13 @@ impl<'a> Lower<'a> {
     }
 
     /// The integer of a type at a place.
-    pub(super) fn load(&mut self, place: &Place, ty: IntTy, float: Option<FloatTy>, range: Range) -> ExprId {
+    pub(super) fn load(
+        &mut self,
+        place: &Place,
+        ty: IntTy,
+        float: Option<FloatTy>,
+        range: Range,
+    ) -> ExprId {
         match place {
             Place::Vars(slots, offset) => {
                 let Some((var, shift)) = self.slot(slots, *offset, ty.bits) else {
@@ -419,14 +463,21 @@ impl<'a> Lower<'a> {
                 let value = self.bounded(value, range);
                 self.emit(Op::Assign { var, value }, range);
             }
-            Place::Memory(addr) => self.emit(Op::Store { addr: *addr, value, region: RegionId::new(0) }, range),
+            Place::Memory(addr) => {
+                self.emit(Op::Store { addr: *addr, value, region: RegionId::new(0) }, range)
+            }
             Place::Nowhere(why) => self.unsupported(&**why, range),
         }
     }
 
     /// The variables that together contain some bytes: each with the lowest bit that is meant of it, the lowest bit of the
     /// whole that it has, and how many they are. None if some bytes are in no variable.
-    fn pieces(&self, slots: &[Slot], offset: u64, bits: u32) -> Option<Vec<(VarId, u32, u32, u32)>> {
+    fn pieces(
+        &self,
+        slots: &[Slot],
+        offset: u64,
+        bits: u32,
+    ) -> Option<Vec<(VarId, u32, u32, u32)>> {
         let mut found = Vec::new();
         let mut done = 0;
         while done < bits {
@@ -506,7 +557,8 @@ impl<'a> Lower<'a> {
             self.put(&lvalue.place, value, range);
             let ty = self.exprs.ty(value);
             let format = lvalue.ty.format();
-            let value = if overwritten { self.load(&lvalue.place, ty, format, range) } else { value };
+            let value =
+                if overwritten { self.load(&lvalue.place, ty, format, range) } else { value };
             return Val::Int(value, lvalue.ty.clone());
         };
         let overwritten = self.is_overwritten(value, &lvalue.place);
@@ -550,13 +602,22 @@ impl<'a> Lower<'a> {
                 let size = self.exprs.constant(self.machine.size_type(), i128::from(size));
                 self.copy_loop(*to, *from, size, align, range);
             }
-            (Place::Nowhere(why), ..) | (_, Place::Nowhere(why), _) => self.unsupported(&**why, range),
+            (Place::Nowhere(why), ..) | (_, Place::Nowhere(why), _) => {
+                self.unsupported(&**why, range)
+            }
             _ => self.unsupported("assignment of a large structure", range),
         }
     }
 
     /// Copies many bytes by a loop; the objects are the same or do not overlap, C11 6.5.16.1.
-    pub(super) fn copy_loop(&mut self, to: ExprId, from: ExprId, size: ExprId, align: u64, range: Range) {
+    pub(super) fn copy_loop(
+        &mut self,
+        to: ExprId,
+        from: ExprId,
+        size: ExprId,
+        align: u64,
+        range: Range,
+    ) {
         let unit = IntTy { bits: (align.clamp(1, 8) * 8) as u32, signed: false };
         self.in_steps(size, u64::from(unit.bits / 8), range, |lower, at| {
             let source = lower.exprs.binary(BinOp::Add, from, at);
@@ -567,7 +628,13 @@ impl<'a> Lower<'a> {
     }
 
     /// Does something at all multiples of a step below a number of bytes.
-    pub(super) fn in_steps(&mut self, size: ExprId, step: u64, range: Range, act: impl FnOnce(&mut Self, ExprId)) {
+    pub(super) fn in_steps(
+        &mut self,
+        size: ExprId,
+        step: u64,
+        range: Range,
+        act: impl FnOnce(&mut Self, ExprId),
+    ) {
         let ty = self.machine.size_type();
         let var = self.temporary(ty);
         let zero = self.exprs.constant(ty, 0);
@@ -605,7 +672,12 @@ impl<'a> Lower<'a> {
     }
 
     /// Variables for the parts of an object.
-    pub(super) fn slots(&mut self, name: &str, parts: &[Leaf], scope: cfa::ir::Scope) -> Rc<[Slot]> {
+    pub(super) fn slots(
+        &mut self,
+        name: &str,
+        parts: &[Leaf],
+        scope: cfa::ir::Scope,
+    ) -> Rc<[Slot]> {
         parts
             .iter()
             .map(|part| {
@@ -633,7 +705,10 @@ impl<'a> Lower<'a> {
     fn string(&mut self, text: &str) -> Lvalue {
         match crate::literals::string(text) {
             Some((units, ty)) => self.string_object(units, ty),
-            None => Lvalue::nowhere("string literal with unknown characters", Type::Array(int(8, true).into(), None)),
+            None => Lvalue::nowhere(
+                "string literal with unknown characters",
+                Type::Array(int(8, true).into(), None),
+            ),
         }
     }
 }

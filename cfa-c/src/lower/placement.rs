@@ -2,10 +2,10 @@
 //! Over-approximates what the program cannot know about addresses: values that depend on the
 //! placement of objects, and the targets of pointers that the environment supplies.
 
+use cfa::MARGIN;
 use cfa::ids::ExprId;
 use cfa::ir::{BinOp, CmpOp, HavocOrigin, IntTy, Op, Scope as VarScope};
 use cfa::location::LineTable;
-use cfa::MARGIN;
 
 use crate::memory::{Dependence, Dependences, Observation, UnknownAccess};
 
@@ -24,7 +24,8 @@ impl Lower<'_> {
         for (assumption, span) in &dependences.assumptions {
             let source = &self.sources[span.file as usize];
             self.assumptions.push(if (span.file as usize) < self.library {
-                let first = LineTable::new(&source.text, self.line_markers).location(&source.name, span.start);
+                let first = LineTable::new(&source.text, self.line_markers)
+                    .location(&source.name, span.start);
                 format!("{assumption} (first at {first})")
             } else {
                 format!("{assumption} (in a library function)")
@@ -40,12 +41,18 @@ impl Lower<'_> {
         });
     }
 
-    fn abstracted(&mut self, dependences: &Dependences, arbitrary: &mut Arbitrary, id: ExprId) -> ExprId {
+    fn abstracted(
+        &mut self,
+        dependences: &Dependences,
+        arbitrary: &mut Arbitrary,
+        id: ExprId,
+    ) -> ExprId {
         if let Some(known) = arbitrary.rewritten.get(&(id, true)) {
             return *known;
         }
         let operands: Vec<ExprId> = self.exprs.operands(id).collect();
-        let mut new: Vec<ExprId> = operands.iter().map(|at| self.abstracted(dependences, arbitrary, *at)).collect();
+        let mut new: Vec<ExprId> =
+            operands.iter().map(|at| self.abstracted(dependences, arbitrary, *at)).collect();
         let mut expr = if new == operands { id } else { self.exprs.with_operands(id, &new) };
         if let Some(dependence) = dependences.exprs.get(&id) {
             match operands.iter().position(|operand| *operand == dependence.address) {
@@ -53,7 +60,14 @@ impl Lower<'_> {
                     new[at] = self.over_approximation(arbitrary, dependence, new[at], new[at]);
                     expr = self.exprs.with_operands(id, &new);
                 }
-                at => expr = self.over_approximation(arbitrary, dependence, expr, at.map_or(expr, |at| new[at])),
+                at => {
+                    expr = self.over_approximation(
+                        arbitrary,
+                        dependence,
+                        expr,
+                        at.map_or(expr, |at| new[at]),
+                    )
+                }
             }
         }
         arbitrary.rewritten.insert((id, true), expr);
@@ -77,9 +91,12 @@ impl Lower<'_> {
                 let truth = self.exprs.truth(value);
                 self.exprs.cast(truth, ty)
             }
-            Observation::Unmodelled(what) => {
-                self.arbitrary_value(arbitrary, "__layout", ty, HavocOrigin::Unmodelled { what: what.into() })
-            }
+            Observation::Unmodelled(what) => self.arbitrary_value(
+                arbitrary,
+                "__layout",
+                ty,
+                HavocOrigin::Unmodelled { what: what.into() },
+            ),
             Observation::Bits(mask) => self.with_arbitrary_bits(arbitrary, exact, mask),
             Observation::RoundedDown { mask, unknown } => {
                 let real = self.with_arbitrary_bits(arbitrary, address, unknown);
@@ -92,11 +109,20 @@ impl Lower<'_> {
             return approximate;
         }
         let highest = self.machine.size_type().max() - MARGIN;
-        let is_address = self.in_interval(address, i128::from(self.machine.first_address() / 2), highest.min(1 << 48));
+        let is_address = self.in_interval(
+            address,
+            i128::from(self.machine.first_address() / 2),
+            highest.min(1 << 48),
+        );
         self.exprs.ite(is_address, approximate, exact)
     }
 
-    fn with_arbitrary_bits(&mut self, arbitrary: &mut Arbitrary, value: ExprId, mask: i128) -> ExprId {
+    fn with_arbitrary_bits(
+        &mut self,
+        arbitrary: &mut Arbitrary,
+        value: ExprId,
+        mask: i128,
+    ) -> ExprId {
         let ty = self.exprs.ty(value);
         let difference = self.arbitrary_value(arbitrary, "__layout", ty, HavocOrigin::Placement);
         let mask = self.exprs.constant(ty, mask);
@@ -109,7 +135,8 @@ impl Lower<'_> {
         let ty = self.machine.size_type();
         let address = self.exprs.cast(address, ty);
         let (low, high) = (self.exprs.constant(ty, low), self.exprs.constant(ty, high));
-        let (above, below) = (self.exprs.cmp(CmpOp::Le, low, address), self.exprs.cmp(CmpOp::Le, address, high));
+        let (above, below) =
+            (self.exprs.cmp(CmpOp::Le, low, address), self.exprs.cmp(CmpOp::Le, address, high));
         self.exprs.and(above, below)
     }
 
@@ -133,7 +160,9 @@ impl Lower<'_> {
         let what = "which object a pointer from outside the program points to".into();
         let havoc = Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } };
         let assume = |truth| Op::Assume { cond, truth };
-        for (from, to, op) in [(src, branch, havoc), (branch, next, assume(true)), (branch, next, assume(false))] {
+        for (from, to, op) in
+            [(src, branch, havoc), (branch, next, assume(true)), (branch, next, assume(false))]
+        {
             self.graph.edge(from, to, op, span);
         }
         self.graph.edges[at].src = next;

@@ -8,7 +8,7 @@ use cfa::ids::ExprId;
 use cfa::ir::{BinOp, CmpOp, IntTy};
 
 use crate::ast::{Binary, Range};
-use crate::library::{Usage};
+use crate::library::Usage;
 use crate::types::{Type, int};
 
 use super::call::Call;
@@ -82,7 +82,8 @@ fn pieces(format: &[u8]) -> Option<Vec<Piece>> {
         };
         let flags = take(b"-0+ #");
         let width = number(take(b"0123456789"))?;
-        let precision = if take(b".").is_empty() { None } else { Some(number(take(b"0123456789"))?) };
+        let precision =
+            if take(b".").is_empty() { None } else { Some(number(take(b"0123456789"))?) };
         let length = take(b"hljztqL");
         let (conversion, behind) = rest.split_first()?;
         rest = behind;
@@ -120,15 +121,24 @@ impl<'a> Lower<'a> {
         self.library_function(if to_stream { "__output" } else { name })?;
         let pieces = pieces(&literal_format(self.ast(), *args.get(at)?)?)?;
         let arguments = pieces.iter().filter(|piece| matches!(piece, Piece::Argument(_))).count();
-        let is_exact = !pieces.iter().any(|piece| matches!(piece, Piece::Argument(Argument { kind: Kind::Any, .. })));
-        if args.len() < at + 1 + arguments || (to_stream && (call.usage == Usage::Discarded || !is_exact)) {
+        let is_exact = !pieces
+            .iter()
+            .any(|piece| matches!(piece, Piece::Argument(Argument { kind: Kind::Any, .. })));
+        if args.len() < at + 1 + arguments
+            || (to_stream && (call.usage == Usage::Discarded || !is_exact))
+        {
             return None;
         }
         let mut values = self.values_except(call, |other| other == at);
         self.call_site(name, range);
         let arguments = values.split_off(at + 1);
-        let (size_type, pointer) = (Type::Int(self.machine.size_type()), Type::Pointer(int(8, true).into()));
-        let to = if to_stream { self.constant(0, pointer) } else { self.convert(values[0].clone(), &pointer, range) };
+        let (size_type, pointer) =
+            (Type::Int(self.machine.size_type()), Type::Pointer(int(8, true).into()));
+        let to = if to_stream {
+            self.constant(0, pointer)
+        } else {
+            self.convert(values[0].clone(), &pointer, range)
+        };
         let size = match name {
             "sprintf" => self.constant(self.machine.size_type().max(), size_type.clone()),
             "snprintf" => self.convert(values[1].clone(), &size_type, range),
@@ -161,7 +171,14 @@ impl<'a> Lower<'a> {
     }
 
     /// Calls a function of the library that writes something behind what has been written; gives the new end.
-    fn print(&mut self, function: &str, target: &Target, end: Val, more: Vec<Val>, range: Range) -> Val {
+    fn print(
+        &mut self,
+        function: &str,
+        target: &Target,
+        end: Val,
+        more: Vec<Val>,
+        range: Range,
+    ) -> Val {
         let Some(func) = self.library_function(function) else {
             return self.refused(format!("call of '{function}'"), range);
         };
@@ -171,19 +188,33 @@ impl<'a> Lower<'a> {
     }
 
     /// Writes an argument; gives the new end.
-    fn print_argument(&mut self, target: &Target, start: Val, how: Argument, value: Val, range: Range) -> Val {
+    fn print_argument(
+        &mut self,
+        target: &Target,
+        start: Val,
+        how: Argument,
+        value: Val,
+        range: Range,
+    ) -> Val {
         let size_type = Type::Int(self.machine.size_type());
         let Argument { kind, width, fill } = how;
-        let width = self.constant(i128::from(if fill == Fill::BlanksBehind { 0 } else { width }), size_type.clone());
+        let width = self.constant(
+            i128::from(if fill == Fill::BlanksBehind { 0 } else { width }),
+            size_type.clone(),
+        );
         let end = match self.printable(kind, &value, range) {
             None => self.print("__print_any", target, start.clone(), Vec::new(), range),
             Some(Printable::Number { amount, negative, name }) => {
-                let fill = self.constant(i128::from(if fill == Fill::Zeros { b'0' } else { b' ' }), int(8, true));
+                let fill = self.constant(
+                    i128::from(if fill == Fill::Zeros { b'0' } else { b' ' }),
+                    int(8, true),
+                );
                 self.print(name, target, start.clone(), vec![amount, negative, width, fill], range)
             }
             Some(Printable::Character(character)) => {
                 let one = self.constant(1, size_type.clone());
-                let end = self.print("__print_blanks", target, start.clone(), vec![width, one], range);
+                let end =
+                    self.print("__print_blanks", target, start.clone(), vec![width, one], range);
                 self.print("__print_character", target, end, vec![character], range)
             }
             Some(Printable::Text(text, most)) => {
@@ -209,8 +240,7 @@ impl<'a> Lower<'a> {
         match kind {
             Kind::Any => None,
             Kind::Text { most } => {
-                let is_text =
-                    matches!(ty, Type::Pointer(of) if of.storage(self.machine).is_some_and(|of| of.bits == 8));
+                let is_text = matches!(ty, Type::Pointer(of) if of.storage(self.machine).is_some_and(|of| of.bits == 8));
                 let most = most.map_or(self.machine.size_type().max(), i128::from);
                 is_text.then(|| Printable::Text(value.clone(), most))
             }
@@ -226,8 +256,11 @@ impl<'a> Lower<'a> {
                 let wide = IntTy { bits: bits.max(32), signed: false };
                 let number = self.exprs.cast(number, IntTy { signed, ..wide });
                 let number = self.saved(number, range);
-                let (amount, negative) =
-                    if signed { self.amount(number) } else { (number, self.exprs.truth_const(false)) };
+                let (amount, negative) = if signed {
+                    self.amount(number)
+                } else {
+                    (number, self.exprs.truth_const(false))
+                };
                 let amount = self.exprs.cast(amount, wide);
                 let name = match (hexadecimal, wide.bits) {
                     (false, 32) => "__print_decimal_4",
@@ -248,7 +281,8 @@ impl<'a> Lower<'a> {
         let ty = self.exprs.ty(number);
         let zero = self.exprs.constant(ty, 0);
         let negative = self.exprs.cmp(CmpOp::Lt, number, zero);
-        let [zero, number] = [zero, number].map(|value| self.exprs.cast(value, IntTy { signed: false, ..ty }));
+        let [zero, number] =
+            [zero, number].map(|value| self.exprs.cast(value, IntTy { signed: false, ..ty }));
         let opposite = self.exprs.binary(BinOp::Sub, zero, number);
         (self.exprs.ite(negative, opposite, number), negative)
     }
@@ -286,16 +320,26 @@ mod tests {
         assert_eq!(of("a%%").unwrap(), [Piece::Character(b'a'), Piece::Character(b'%')]);
         assert_eq!(
             of("%d%05d%-7d").unwrap(),
-            [argument(int, 0, Fill::Blanks), argument(int, 5, Fill::Zeros), argument(int, 7, Fill::BlanksBehind),]
+            [
+                argument(int, 0, Fill::Blanks),
+                argument(int, 5, Fill::Zeros),
+                argument(int, 7, Fill::BlanksBehind),
+            ]
         );
         assert_eq!(of("%lx").unwrap(), [argument(unsigned_long, 0, Fill::Blanks)]);
         assert_eq!(
             of("%.3s%c").unwrap(),
-            [argument(Kind::Text { most: Some(3) }, 0, Fill::Blanks), argument(Kind::Character, 0, Fill::Blanks),]
+            [
+                argument(Kind::Text { most: Some(3) }, 0, Fill::Blanks),
+                argument(Kind::Character, 0, Fill::Blanks),
+            ]
         );
         for format in ["%f", "%+d", "%.3d", "%#x", "%p", "%Lf", "%X", "%o", "%ls"] {
             assert_eq!(of(format).unwrap().len(), 1, "{format}");
-            assert!(matches!(of(format).unwrap()[0], Piece::Argument(Argument { kind: Kind::Any, .. })), "{format}");
+            assert!(
+                matches!(of(format).unwrap()[0], Piece::Argument(Argument { kind: Kind::Any, .. })),
+                "{format}"
+            );
         }
         for format in ["%n", "%*d", "%", "%k", "%2$d", "%m"] {
             assert_eq!(of(format), None, "{format}");

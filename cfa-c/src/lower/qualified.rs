@@ -11,7 +11,12 @@ use super::{Binding, Lower, Val};
 
 impl<'a> Lower<'a> {
     /// Records the qualifiers of a name that is declared in the current scope.
-    pub(super) fn qualify(&mut self, spec: &TypeSpec<'a>, declarator: &Declarator<'a>, init: Option<ExprRef>) {
+    pub(super) fn qualify(
+        &mut self,
+        spec: &TypeSpec<'a>,
+        declarator: &Declarator<'a>,
+        init: Option<ExprRef>,
+    ) {
         let Some((name, _)) = declarator.name() else { return };
         let mut found = self.spec_qualification(spec).derive(declarator);
         if let (TypeSpec::Name("__auto_type"), Some(init)) = (spec.unqualified(), init) {
@@ -21,19 +26,27 @@ impl<'a> Lower<'a> {
     }
 
     fn name_qualification(&self, name: &str) -> Qualification {
-        self.scopes.iter().rev().find_map(|scope| scope.qualifications.get(name)).cloned().unwrap_or_default()
+        self.scopes
+            .iter()
+            .rev()
+            .find_map(|scope| scope.qualifications.get(name))
+            .cloned()
+            .unwrap_or_default()
     }
 
     pub(super) fn spec_qualification(&self, spec: &TypeSpec<'a>) -> Qualification {
         match spec {
             TypeSpec::Name(name) => self.name_qualification(name),
-            TypeSpec::Qualified(spec, qualifiers) => self.spec_qualification(spec).with(*qualifiers),
+            TypeSpec::Qualified(spec, qualifiers) => {
+                self.spec_qualification(spec).with(*qualifiers)
+            }
             TypeSpec::Attributed(spec, _) => self.spec_qualification(spec),
             TypeSpec::TypeofValue(value) => self.qualification(*value),
             TypeSpec::TypeofType(name) => self.type_qualification(name),
-            TypeSpec::Words(_) | TypeSpec::Record { .. } | TypeSpec::Enum { .. } | TypeSpec::Unknown(_) => {
-                Qualification::default()
-            }
+            TypeSpec::Words(_)
+            | TypeSpec::Record { .. }
+            | TypeSpec::Enum { .. }
+            | TypeSpec::Unknown(_) => Qualification::default(),
         }
     }
 
@@ -56,7 +69,9 @@ impl<'a> Lower<'a> {
             Expr::Binary(Binary::Add | Binary::Sub, ..) => {
                 // Sums can be too long for recursion.
                 let (mut first, mut others) = (at, Qualification::default());
-                while let Expr::Binary(Binary::Add | Binary::Sub, left, right) = self.ast().expr(first) {
+                while let Expr::Binary(Binary::Add | Binary::Sub, left, right) =
+                    self.ast().expr(first)
+                {
                     (first, others) = (*left, others.join(&of(right)));
                 }
                 others.join(&of(&first))
@@ -83,12 +98,21 @@ impl<'a> Lower<'a> {
             && let Expr::Member { object, field, arrow } = self.ast().expr(at)
         {
             let whole = self.qualification(*object);
-            let found = self.member_qualification(record, &if *arrow { whole.target() } else { whole }, field);
+            let found = self.member_qualification(
+                record,
+                &if *arrow { whole.target() } else { whole },
+                field,
+            );
             self.qualifications.insert((self.file, at.0), found.unwrap_or_default());
         }
     }
 
-    fn member_qualification(&self, record: &Type, whole: &Qualification, field: &str) -> Option<Qualification> {
+    fn member_qualification(
+        &self,
+        record: &Type,
+        whole: &Qualification,
+        field: &str,
+    ) -> Option<Qualification> {
         let found = self.members(record).iter().find_map(|member| match &member.name {
             Some(name) => (name == field).then(|| member.qualification.clone()),
             None => self.member_qualification(&member.ty, &member.qualification, field),
@@ -108,7 +132,10 @@ impl<'a> Lower<'a> {
     fn has_volatile_member(&self, ty: &Type) -> bool {
         // Without a layout, the structure may illegally contain itself.
         crate::layout::size_align(ty, &self.records, self.machine).is_some()
-            && self.members(ty).iter().any(|m| m.qualification.top().volatile || self.has_volatile_member(&m.ty))
+            && self
+                .members(ty)
+                .iter()
+                .any(|m| m.qualification.top().volatile || self.has_volatile_member(&m.ty))
     }
 
     /// Notes whether the expression that has just been lowered accesses a volatile object. Casting
@@ -118,12 +145,19 @@ impl<'a> Lower<'a> {
             return;
         }
         let own = self.qualification(at);
-        let points_to_volatile = |pointer: &ExprRef| self.qualification(*pointer).target().top().volatile;
+        let points_to_volatile =
+            |pointer: &ExprRef| self.qualification(*pointer).target().top().volatile;
         let accesses = match self.ast().expr(at) {
             _ if matches!(value, Val::Aggregate(_, ty) if self.has_volatile_member(ty)) => true,
-            Expr::Update { target, .. } | Expr::Assign(_, target, _) => self.qualification(*target).top().volatile,
-            Expr::Cast(_, arg) => value.pointee().is_some() && points_to_volatile(arg) && !own.target().top().volatile,
-            Expr::Call(callee, args) => args.iter().any(points_to_volatile) && !self.is_user_function(*callee),
+            Expr::Update { target, .. } | Expr::Assign(_, target, _) => {
+                self.qualification(*target).top().volatile
+            }
+            Expr::Cast(_, arg) => {
+                value.pointee().is_some() && points_to_volatile(arg) && !own.target().top().volatile
+            }
+            Expr::Call(callee, args) => {
+                args.iter().any(points_to_volatile) && !self.is_user_function(*callee)
+            }
             _ => own.top().volatile && !matches!(own, Qualification::Array(_)),
         };
         if accesses && self.unevaluated_at.is_none() {
@@ -144,7 +178,8 @@ impl<'a> Lower<'a> {
     pub(super) fn align_of(&mut self, at: ExprRef, name: &'a TypeName<'a>) -> Val {
         let range = self.expr_range(at);
         let ty = self.unevaluated(|lower| lower.sized_type(name));
-        let Some(found) = alignment(&ty, self.type_qualification(name).top().atomic, &self.records, self.machine)
+        let Some(found) =
+            alignment(&ty, self.type_qualification(name).top().atomic, &self.records, self.machine)
         else {
             return self.refused(format!("alignment of a {}", ty.describe()), range);
         };

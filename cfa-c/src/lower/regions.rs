@@ -13,7 +13,14 @@ impl Lower<'_> {
     /// Divides memory into regions, and takes away stores that nobody can read.
     pub(super) fn divide_memory(&mut self, start: NodeId, main: FuncId) -> Vec<Region> {
         let touches = |op: &Op| {
-            matches!(op, Op::Load { .. } | Op::Store { .. } | Op::Alloc { .. } | Op::Zero { .. } | Op::Free { .. })
+            matches!(
+                op,
+                Op::Load { .. }
+                    | Op::Store { .. }
+                    | Op::Alloc { .. }
+                    | Op::Zero { .. }
+                    | Op::Free { .. }
+            )
         };
         let touched = self.graph.edges.iter().any(|edge| touches(&edge.op));
         let live = self.live(start, main);
@@ -61,7 +68,10 @@ impl Lower<'_> {
         };
         let edge = &mut self.graph.edges[at];
         match &mut edge.op {
-            Op::Load { region, .. } | Op::Store { region, .. } | Op::Alloc { region, .. } | Op::Zero { region, .. } => {
+            Op::Load { region, .. }
+            | Op::Store { region, .. }
+            | Op::Alloc { region, .. }
+            | Op::Zero { region, .. } => {
                 *region = *first;
             }
             _ => unreachable!("only these have regions"),

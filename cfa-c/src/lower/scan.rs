@@ -103,8 +103,10 @@ struct Scan {
 impl Scan {
     /// None for other functions.
     fn of(ast: &Ast<'_>, name: &str, args: &[ExprRef]) -> Option<Scan> {
-        let (known, at) = SCANNING.into_iter().find(|(known, _)| *known == cfa::plain_name(name))?;
-        let text = args.get(at).and_then(|arg| literal_format(ast, *arg)).filter(|text| text.is_ascii());
+        let (known, at) =
+            SCANNING.into_iter().find(|(known, _)| *known == cfa::plain_name(name))?;
+        let text =
+            args.get(at).and_then(|arg| literal_format(ast, *arg)).filter(|text| text.is_ascii());
         let format = text.and_then(|text| format(std::str::from_utf8(&text).ok()?));
         Some(Scan { from_text: known == "sscanf", first: at + 1, format })
     }
@@ -142,9 +144,14 @@ pub(super) fn places_read<'a>(ast: &'a Ast<'a>, name: &str, args: &'a [ExprRef])
 pub(super) fn restricts_characters(asts: &[Ast<'_>]) -> bool {
     asts.iter().any(|ast| {
         let reads_stream = |name: &str| matches!(cfa::plain_name(name), "scanf" | "fscanf");
-        let mentions = ast.exprs.iter().filter(|(expr, _)| matches!(expr, Expr::Ident(name) if reads_stream(name)));
+        let mentions = ast
+            .exprs
+            .iter()
+            .filter(|(expr, _)| matches!(expr, Expr::Ident(name) if reads_stream(name)));
         let scans = ast.calls_by_name().filter_map(|(name, args)| Scan::of(ast, name, args));
-        let free = scans.filter(|scan| !scan.from_text && scan.format.as_ref().is_some_and(|format| !format.restricts));
+        let free = scans.filter(|scan| {
+            !scan.from_text && scan.format.as_ref().is_some_and(|format| !format.restricts)
+        });
         mentions.count() > free.count()
     })
 }
@@ -165,9 +172,11 @@ fn format(text: &str) -> Option<Format> {
             rest = if first == '%' { &rest[1..] } else { rest };
             continue;
         }
-        let (suppressed, behind) = rest.strip_prefix('*').map_or((false, rest), |behind| (true, behind));
+        let (suppressed, behind) =
+            rest.strip_prefix('*').map_or((false, rest), |behind| (true, behind));
         let digits = behind.find(|c: char| !c.is_ascii_digit())?;
-        let width: Option<u32> = if digits == 0 { None } else { Some(behind[..digits].parse().ok()?) };
+        let width: Option<u32> =
+            if digits == 0 { None } else { Some(behind[..digits].parse().ok()?) };
         let behind = &behind[digits..];
         let letters = behind.find(|c: char| !"hljztqL".contains(c))?;
         let (length, behind) = behind.split_at(letters);
@@ -201,13 +210,17 @@ fn format(text: &str) -> Option<Format> {
 
 /// What a conversion stores, `blank` if blanks in front of it are skipped.
 fn stored(kind: char, length: &str, width: Option<u32>, blank: bool) -> Option<Stored> {
-    let number = |suffixes: [&'static str; 5]| Some(Stored::Number(suffixes[Size::of(length.as_bytes())? as usize]));
+    let number = |suffixes: [&'static str; 5]| {
+        Some(Stored::Number(suffixes[Size::of(length.as_bytes())? as usize]))
+    };
     match (kind, length) {
         ('d' | 'i', _) => number(["char", "short", "int", "long", "longlong"]),
         ('u' | 'o' | 'x' | 'X', _) => number(["uchar", "ushort", "uint", "ulong", "ulonglong"]),
         ('e' | 'f' | 'g' | 'a' | 'E' | 'F' | 'G' | 'A', "") => Some(Stored::Number("float")),
         ('e' | 'f' | 'g' | 'a' | 'E' | 'F' | 'G' | 'A', "l") => Some(Stored::Number("double")),
-        ('c', "") if width.is_none_or(|width| width == 1) => Some(Stored::Character { blank: !blank }),
+        ('c', "") if width.is_none_or(|width| width == 1) => {
+            Some(Stored::Character { blank: !blank })
+        }
         ('s', "") if width != Some(0) => Some(Stored::Text { most: width, word: true }),
         ('[', "") if width != Some(0) => Some(Stored::Text { most: width, word: false }),
         _ => None,
@@ -220,8 +233,13 @@ impl<'a> Lower<'a> {
         let Call { name, args, range, .. } = *call;
         let scan = Scan::of(self.ast(), name, args)?;
         let format = scan.format.as_ref()?;
-        let variables = if call.evaluated.is_none() { variables_read(self.ast(), &scan, args) } else { Vec::new() };
-        let is_evaluated = |at: usize| at + 1 != scan.first && variables.iter().all(|(other, _)| *other != at);
+        let variables = if call.evaluated.is_none() {
+            variables_read(self.ast(), &scan, args)
+        } else {
+            Vec::new()
+        };
+        let is_evaluated =
+            |at: usize| at + 1 != scan.first && variables.iter().all(|(other, _)| *other != at);
         let values = self.values_except(call, |at| !is_evaluated(at));
         self.call_site(name, range);
         let begin = self.graph.edges.len();
@@ -250,12 +268,20 @@ impl<'a> Lower<'a> {
             let target = match variables.iter().find(|(other, _)| *other == at) {
                 Some((_, variable)) => Some(self.lvalue(*variable)),
                 None => match &values[at] {
-                    Val::Int(addr, Type::Pointer(of)) => Some(Lvalue::new(Place::Memory(*addr), (**of).clone())),
+                    Val::Int(addr, Type::Pointer(of)) => {
+                        Some(Lvalue::new(Place::Memory(*addr), (**of).clone()))
+                    }
                     _ => None,
                 },
             };
-            if target.and_then(|target| self.store_scanned(name, stored, is_input, &target, range)).is_none() {
-                self.unsupported(format!("call of '{name}' with an argument that does not fit its format"), range);
+            if target
+                .and_then(|target| self.store_scanned(name, stored, is_input, &target, range))
+                .is_none()
+            {
+                self.unsupported(
+                    format!("call of '{name}' with an argument that does not fit its format"),
+                    range,
+                );
             }
         }
         match format.conversions.len() {
@@ -308,7 +334,14 @@ impl<'a> Lower<'a> {
     }
 
     /// Stores what a conversion has read; none if the place is for something of another size or kind.
-    fn store_scanned(&mut self, name: &str, stored: Stored, is_input: bool, to: &Lvalue, range: Range) -> Option<()> {
+    fn store_scanned(
+        &mut self,
+        name: &str,
+        stored: Stored,
+        is_input: bool,
+        to: &Lvalue,
+        range: Range,
+    ) -> Option<()> {
         let suffix = match stored {
             Stored::Number(suffix) => suffix,
             Stored::Character { .. } | Stored::Text { .. } => "char",
@@ -322,7 +355,8 @@ impl<'a> Lower<'a> {
             let Place::Memory(addr) = to.place else { return None };
             let size = self.machine.size_type();
             let most = self.constant(most.map_or(size.max(), i128::from), Type::Int(size));
-            let func = self.library_function(if is_input { "__scan_word" } else { "__scan_text" })?;
+            let func =
+                self.library_function(if is_input { "__scan_word" } else { "__scan_text" })?;
             let text = Val::Int(addr, Type::Pointer(int(8, true).into()));
             self.call_values(func, vec![text, most], range);
             return Some(());
@@ -341,10 +375,14 @@ impl<'a> Lower<'a> {
     /// Whether a character is no blank.
     fn is_visible(&mut self, character: ExprId) -> ExprId {
         let ty = self.exprs.ty(character);
-        let [space, first, last] = [' ', '\t', '\r'].map(|c| self.exprs.constant(ty, i128::from(u32::from(c))));
-        let (before, behind) =
-            (self.exprs.cmp(CmpOp::Lt, character, first), self.exprs.cmp(CmpOp::Lt, last, character));
-        let (outside, other) = (self.exprs.or(before, behind), self.exprs.cmp(CmpOp::Ne, character, space));
+        let [space, first, last] =
+            [' ', '\t', '\r'].map(|c| self.exprs.constant(ty, i128::from(u32::from(c))));
+        let (before, behind) = (
+            self.exprs.cmp(CmpOp::Lt, character, first),
+            self.exprs.cmp(CmpOp::Lt, last, character),
+        );
+        let (outside, other) =
+            (self.exprs.or(before, behind), self.exprs.cmp(CmpOp::Ne, character, space));
         self.exprs.and(outside, other)
     }
 
@@ -367,12 +405,21 @@ mod tests {
     #[test]
     fn conversions_store_what_the_standard_says() {
         let number = |suffix| (Stored::Number(suffix), Any::Always);
-        assert_eq!(read("%d,%hu %lld%%%lf"), [number("int"), number("ushort"), number("longlong"), number("double")]);
+        assert_eq!(
+            read("%d,%hu %lld%%%lf"),
+            [number("int"), number("ushort"), number("longlong"), number("double")]
+        );
         assert_eq!(read("%*d %3d"), [(Stored::Number("int"), Any::Never)]);
         assert_eq!(read("%c"), [(Stored::Character { blank: true }, Any::Alone)]);
-        assert_eq!(read("%d %c"), [number("int"), (Stored::Character { blank: false }, Any::Always)]);
+        assert_eq!(
+            read("%d %c"),
+            [number("int"), (Stored::Character { blank: false }, Any::Always)]
+        );
         assert_eq!(read("%9s"), [(Stored::Text { most: Some(9), word: true }, Any::Always)]);
-        assert_eq!(read("%[^]%d]x%d"), [(Stored::Text { most: None, word: false }, Any::Never), number("int")]);
+        assert_eq!(
+            read("%[^]%d]x%d"),
+            [(Stored::Text { most: None, word: false }, Any::Never), number("int")]
+        );
         assert_eq!(read("%zu%hhx%f"), [number("ulong"), number("uchar"), number("float")]);
         for text in ["%n", "%p", "%Lf", "%2$d", "%ms", "%5c", "%", "%[a", "%l", "%0s"] {
             assert_eq!(format(text), None, "{text}");

@@ -51,9 +51,10 @@ impl<'a> Lower<'a> {
         let (parts, pointer) = match binding {
             Binding::Var(var, ty) => (vec![(*var, "".into())], matches!(ty, Type::Pointer(_))),
             // A union or a structure of bit-fields is one variable without a name for its bits.
-            Binding::Place(Place::Vars(slots, 0), _) => {
-                (slots.iter().filter_map(part).filter(|(_, path)| !path.is_empty()).collect(), false)
-            }
+            Binding::Place(Place::Vars(slots, 0), _) => (
+                slots.iter().filter_map(part).filter(|(_, path)| !path.is_empty()).collect(),
+                false,
+            ),
             _ => (Vec::new(), false),
         };
         let visible = self.span(visible);

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeSet;
 
+use cfa::builder::Finished;
 use cfa::ids::NodeId;
 use cfa::ir::{Op, Span};
 use cfa::sites::{
-    FileFunction, FileVariable, LoopGraph, LoopSite, LoopSites, LoopSyntax, Part, ScalarType, SiteKind, Visible,
-    VisibleStorage,
+    FileFunction, FileVariable, LoopGraph, LoopSite, LoopSites, LoopSyntax, Part, ScalarType,
+    SiteKind, Visible, VisibleStorage,
 };
-use cfa::builder::Finished;
 use rustc_hash::FxHashMap;
 
 use crate::ast::{Declarator, Item, Range, Stmt, StmtRef};
@@ -89,9 +89,15 @@ impl Sites {
             let mut nodes = BTreeSet::new();
             let mut worklist = vec![head];
             while let Some(node) = worklist.pop() {
-                let inside = (first.index()..*end).contains(&raw[&node]) || raw[&node] >= self.first_inserted;
+                let inside = (first.index()..*end).contains(&raw[&node])
+                    || raw[&node] >= self.first_inserted;
                 if inside && Some(node) != exit && nodes.insert(node) {
-                    worklist.extend(graph.nodes[node.index()].leaving.iter().map(|id| graph.edges[id.index()].dst));
+                    worklist.extend(
+                        graph.nodes[node.index()]
+                            .leaving
+                            .iter()
+                            .map(|id| graph.edges[id.index()].dst),
+                    );
                 }
             }
             Some(LoopGraph { head, test: map(header.test)?, body: map(header.start)?, exit, nodes })
@@ -99,9 +105,17 @@ impl Sites {
         for (site, extent) in self.result.sites.iter_mut().zip(&self.extents) {
             site.graph = subgraph(extent);
         }
-        let stores = self.dead_stores.into_iter().filter_map(|(edge, op)| Some((*graph.edge_map.get(&edge)?, op)));
-        let accesses = self.opaque_accesses.into_iter().filter_map(|(node, name)| Some((map(node)?, name)));
-        LoopSites { dead_stores: stores.collect(), opaque_accesses: accesses.collect(), ..self.result }
+        let stores = self
+            .dead_stores
+            .into_iter()
+            .filter_map(|(edge, op)| Some((*graph.edge_map.get(&edge)?, op)));
+        let accesses =
+            self.opaque_accesses.into_iter().filter_map(|(node, name)| Some((map(node)?, name)));
+        LoopSites {
+            dead_stores: stores.collect(),
+            opaque_accesses: accesses.collect(),
+            ..self.result
+        }
     }
 }
 
@@ -184,7 +198,8 @@ impl<'a> Lower<'a> {
         }
         let weak = self.symbols.externals().filter(|(_, symbol)| symbol.weak);
         self.sites.result.weak = weak.map(|(name, _)| name.to_owned()).collect();
-        let slots = self.signatures.iter().filter_map(|signature| signature.ret_parts.as_deref()).flatten();
+        let slots =
+            self.signatures.iter().filter_map(|signature| signature.ret_parts.as_deref()).flatten();
         self.sites.result.return_slots.extend(slots.map(|slot| slot.var));
         let mut declared: FxHashMap<&str, u32> = FxHashMap::default();
         for item in &self.ast().items {
@@ -216,7 +231,8 @@ impl<'a> Lower<'a> {
                     declared,
                     name: (*name).to_owned(),
                     returns,
-                    plain: signature.unspecified || (signature.params.is_empty() && !signature.variadic),
+                    plain: signature.unspecified
+                        || (signature.params.is_empty() && !signature.variadic),
                 });
             }
         }
@@ -227,9 +243,12 @@ impl<'a> Lower<'a> {
     fn visible(&self, name: &str, binding: &Binding) -> Option<Visible> {
         let (storage, ty) = match binding {
             Binding::Var(var, ty) => (VisibleStorage::Vars(vec![(0, *var)]), ty),
-            Binding::Place(Place::Vars(slots, 0), ty) => {
-                (VisibleStorage::Vars(slots.iter().map(|slot: &Slot| (slot.offset, slot.var)).collect()), ty)
-            }
+            Binding::Place(Place::Vars(slots, 0), ty) => (
+                VisibleStorage::Vars(
+                    slots.iter().map(|slot: &Slot| (slot.offset, slot.var)).collect(),
+                ),
+                ty,
+            ),
             Binding::Place(Place::Memory(addr), ty) => {
                 let addr = self.exprs.as_const(*addr).and_then(|addr| u64::try_from(addr).ok());
                 (addr.map_or(VisibleStorage::Elsewhere, VisibleStorage::Object), ty)
@@ -246,7 +265,14 @@ impl<'a> Lower<'a> {
 
     /// Lists the scalar parts of an lvalue that begins at `bit`. Fails if there are too many, if
     /// one cannot be assigned, or if the object is in memory and has padding.
-    fn list_parts(&self, text: &str, ty: &Type, bit: u64, in_memory: bool, parts: &mut Vec<Part>) -> Option<()> {
+    fn list_parts(
+        &self,
+        text: &str,
+        ty: &Type,
+        bit: u64,
+        in_memory: bool,
+        parts: &mut Vec<Part>,
+    ) -> Option<()> {
         let width = |ty: &Type| size_align(ty, &self.records, self.machine)?.0.checked_mul(8);
         match ty {
             Type::Array(element, Some(length)) => {
@@ -254,7 +280,13 @@ impl<'a> Lower<'a> {
                     return None;
                 }
                 for at in 0..*length {
-                    self.list_parts(&format!("{text}[{at}]"), element, bit + at * width(element)?, in_memory, parts)?;
+                    self.list_parts(
+                        &format!("{text}[{at}]"),
+                        element,
+                        bit + at * width(element)?,
+                        in_memory,
+                        parts,
+                    )?;
                 }
             }
             Type::Record(index) => {
@@ -268,10 +300,20 @@ impl<'a> Lower<'a> {
                     match (&member.name, member.width) {
                         (Some(name), Some(width)) => {
                             let bits = bit..bit + u64::from(width);
-                            parts.push(Part { text: format!("{text}.{name}"), ty: scalar(&member.ty)?, bits });
+                            parts.push(Part {
+                                text: format!("{text}.{name}"),
+                                ty: scalar(&member.ty)?,
+                                bits,
+                            });
                         }
                         (Some(name), None) => {
-                            self.list_parts(&format!("{text}.{name}"), &member.ty, bit, in_memory, parts)?;
+                            self.list_parts(
+                                &format!("{text}.{name}"),
+                                &member.ty,
+                                bit,
+                                in_memory,
+                                parts,
+                            )?;
                         }
                         (None, Some(_)) => continue,
                         (None, None) => self.list_parts(text, &member.ty, bit, in_memory, parts)?,
@@ -287,7 +329,11 @@ impl<'a> Lower<'a> {
             }
             // Its byte may be anything there.
             Type::Bool if in_memory => return None,
-            _ => parts.push(Part { text: text.to_owned(), ty: scalar(ty)?, bits: bit..bit + width(ty)? }),
+            _ => parts.push(Part {
+                text: text.to_owned(),
+                ty: scalar(ty)?,
+                bits: bit..bit + width(ty)?,
+            }),
         }
         (parts.len() <= MAX_PARTS).then_some(())
     }

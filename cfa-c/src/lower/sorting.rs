@@ -24,7 +24,11 @@ impl<'a> Lower<'a> {
         if !SORTING.contains(&name) {
             return None;
         }
-        let size = if name == "qsort" { args.get(2).and_then(|size| self.constant_value(*size)) } else { None };
+        let size = if name == "qsort" {
+            args.get(2).and_then(|size| self.constant_value(*size))
+        } else {
+            None
+        };
         let special = size.and_then(|size| self.library_function(&format!("__qsort_{size}")));
         let params = self.signatures[func.index()].params.clone();
         let mut values = self.values(call, &params);
@@ -79,14 +83,23 @@ impl<'a> Lower<'a> {
             namesakes.peek().is_some() && namesakes.all(|func| func.body.is_some())
         };
         let calls_others = || {
-            let of_library =
-                |node: NodeId| self.funcs[self.graph.func(node).index()].span.file as usize >= self.library;
-            let input = |name: &str, node| name.starts_with("__VERIFIER_nondet") && of_library(node);
-            let mut sites = self.calls.iter().filter(|(name, node, _)| inside(*node) && !input(name, *node));
+            let of_library = |node: NodeId| {
+                self.funcs[self.graph.func(node).index()].span.file as usize >= self.library
+            };
+            let input =
+                |name: &str, node| name.starts_with("__VERIFIER_nondet") && of_library(node);
+            let mut sites =
+                self.calls.iter().filter(|(name, node, _)| inside(*node) && !input(name, *node));
             sites.any(|(name, ..)| !has_body(name) || self.links.is_ending(name))
         };
-        let unsupported =
-            || self.graph.edges.iter().any(|edge| matches!(edge.op, Op::Unsupported { .. }) && inside(edge.src));
-        pure && !calls_others() && !self.labels.iter().any(|(_, node)| inside(*node)) && !unsupported()
+        let unsupported = || {
+            self.graph
+                .edges
+                .iter()
+                .any(|edge| matches!(edge.op, Op::Unsupported { .. }) && inside(edge.src))
+        };
+        pure && !calls_others()
+            && !self.labels.iter().any(|(_, node)| inside(*node))
+            && !unsupported()
     }
 }

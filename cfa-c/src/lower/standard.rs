@@ -2,9 +2,9 @@
 //! Calls of the C library: dispatch to the models, results that C specifies only in part, `div`,
 //! the tables of `<ctype.h>`, and exit handlers.
 
+use cfa::Choice;
 use cfa::ids::{ExprId, FuncId, NodeId};
 use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op};
-use cfa::Choice;
 use cfa::{Allocation, Options};
 use rustc_hash::FxHashMap;
 
@@ -22,11 +22,14 @@ use super::{Binding, Init, Lower, Rank, Val, VarScope, heap, math, print, scan};
 const DIVISIONS: [&str; 4] = ["div", "ldiv", "lldiv", "imaxdiv"];
 
 /// Functions of whose result C specifies only the sign.
-const COMPARISONS: [&str; 7] = ["memcmp", "bcmp", "strcmp", "strncmp", "strcasecmp", "strncasecmp", "strcoll"];
+const COMPARISONS: [&str; 7] =
+    ["memcmp", "bcmp", "strcmp", "strncmp", "strcasecmp", "strncasecmp", "strcoll"];
 
 /// The classes of `<ctype.h>`, whose predicates return an unspecified non-zero value for true.
-const CLASSES: [&str; 12] =
-    ["alnum", "alpha", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space", "upper", "xdigit"];
+const CLASSES: [&str; 12] = [
+    "alnum", "alpha", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space",
+    "upper", "xdigit",
+];
 
 /// The state of the lowering that concerns the C library.
 pub(super) struct Libc {
@@ -67,7 +70,9 @@ impl<'a> Lower<'a> {
         let name = self.funcs[func.index()].name.clone();
         let call = &Call { name: &name, ..*call };
         let params = self.signatures[func.index()].params.clone();
-        if call.args.len() < params.len() || (call.usage == Usage::Discarded && names::is_side_effect_free(&name)) {
+        if call.args.len() < params.len()
+            || (call.usage == Usage::Discarded && names::is_side_effect_free(&name))
+        {
             return self.call_external(call);
         }
         if let Some(value) = self.sorting(func, call).or_else(|| self.printing(call)) {
@@ -76,11 +81,18 @@ impl<'a> Lower<'a> {
         let values = self.values(call, &params);
         // The position of the format differs between systems; it is the last named parameter.
         if format_of(&name).is_some() && self.may_count(params.len() - 1, call.args, &values) {
-            return self.refused(format!("call of '{name}' with a format that may store numbers"), call.range);
+            return self.refused(
+                format!("call of '{name}' with a format that may store numbers"),
+                call.range,
+            );
         }
-        names::assumption(&name).into_iter().for_each(|text| self.rely_on(Assumption::Library(text), call.range));
+        names::assumption(&name)
+            .into_iter()
+            .for_each(|text| self.rely_on(Assumption::Library(text), call.range));
         match self.call_values(func, values, call.range) {
-            Val::Int(result, ty) if self.file < self.library => Val::Int(self.unspecified_result(call, result), ty),
+            Val::Int(result, ty) if self.file < self.library => {
+                Val::Int(self.unspecified_result(call, result), ty)
+            }
             value => value,
         }
     }
@@ -91,13 +103,22 @@ impl<'a> Lower<'a> {
             self.call_site(call.name, call.range);
             return Some(Val::Int(addr, Type::Pointer(Type::INT.into())));
         }
-        let models = [Self::intrinsic, Self::allocation, Self::division, Self::math, Self::scanning, Self::printing];
+        let models = [
+            Self::intrinsic,
+            Self::allocation,
+            Self::division,
+            Self::math,
+            Self::scanning,
+            Self::printing,
+        ];
         models.into_iter().find_map(|model| model(self, call))
     }
 
     /// The effects of a library function without a model that is given nothing to write to.
     pub(super) fn unmodelled_effects(&mut self, name: &str, side_effect_free: bool, range: Range) {
-        names::assumption(name).into_iter().for_each(|text| self.rely_on(Assumption::Library(text), range));
+        names::assumption(name)
+            .into_iter()
+            .for_each(|text| self.rely_on(Assumption::Library(text), range));
         self.clobber_errno(range);
         if !side_effect_free {
             self.call_if_linked("__globals_any", Vec::new(), range);
@@ -115,11 +136,13 @@ impl<'a> Lower<'a> {
         }
         let declared = &self.signatures[func.index()];
         let alike = |(a, b): (&Type, &Type)| match (a.decayed(), b.decayed()) {
-            (Type::Pointer(_), Type::Pointer(_)) | (Type::Int(_) | Type::Bool, Type::Int(_) | Type::Bool) => true,
+            (Type::Pointer(_), Type::Pointer(_))
+            | (Type::Int(_) | Type::Bool, Type::Int(_) | Type::Bool) => true,
             (a, b) => a == b,
         };
         let params = declared.unspecified
-            || (declared.params.len() == ty.params.len() && declared.params.iter().zip(&ty.params).all(alike));
+            || (declared.params.len() == ty.params.len()
+                && declared.params.iter().zip(&ty.params).all(alike));
         params && (declared.ret == Type::Void || alike((&declared.ret, &ty.ret)))
     }
 
@@ -142,7 +165,8 @@ impl<'a> Lower<'a> {
             return glibc;
         }
         let [zero, minus_one] = [0, -1].map(|value| self.exprs.constant(IntTy::INT, value));
-        let (negative, non_zero) = (self.exprs.cmp(CmpOp::Lt, glibc, zero), self.exprs.truth(glibc));
+        let (negative, non_zero) =
+            (self.exprs.cmp(CmpOp::Lt, glibc, zero), self.exprs.truth(glibc));
         let sign = self.exprs.ite(negative, minus_one, non_zero);
         let is_builtin = self.implementation_choice(name, &Type::Bool, call.range);
         let is_builtin = self.exprs.truth(is_builtin);
@@ -150,14 +174,25 @@ impl<'a> Lower<'a> {
     }
 
     /// A value of a scalar type that is chosen once per execution and `subject`.
-    pub(super) fn implementation_choice(&mut self, subject: &str, ty: &Type, range: Range) -> ExprId {
+    pub(super) fn implementation_choice(
+        &mut self,
+        subject: &str,
+        ty: &Type,
+        range: Range,
+    ) -> ExprId {
         if let Some(known) = self.libc.choices.get(subject) {
             return *known;
         }
-        let var = self.typed_var(&format!("(variant of {subject})"), ty, VarScope::Global, false).expect("a scalar");
+        let var = self
+            .typed_var(&format!("(variant of {subject})"), ty, VarScope::Global, false)
+            .expect("a scalar");
         self.vars[var.index()].truth = *ty == Type::Bool;
         let origin = HavocOrigin::Nondet { function: Choice::Implementation.function().into() };
-        self.inits.push(Init { ops: vec![Op::Havoc { var, origin }], rank: Rank::Explicit, span: self.span(range) });
+        self.inits.push(Init {
+            ops: vec![Op::Havoc { var, origin }],
+            rank: Rank::Explicit,
+            span: self.span(range),
+        });
         let value = self.exprs.var(var, self.vars[var.index()].ty);
         self.libc.choices.insert(subject.to_owned(), value);
         value
@@ -184,7 +219,8 @@ impl<'a> Lower<'a> {
         match self.externals.get(name) {
             Some(Binding::Func(func)) => {
                 let function = &self.funcs[func.index()];
-                (function.body.is_some() && function.span.file as usize >= self.library).then_some(*func)
+                (function.body.is_some() && function.span.file as usize >= self.library)
+                    .then_some(*func)
             }
             _ => None,
         }
@@ -197,7 +233,8 @@ impl<'a> Lower<'a> {
             return None;
         }
         let signature = self.signatures[func?.index()].clone();
-        let (ret @ Type::Record(_), [Type::Int(_), Type::Int(_)]) = (&signature.ret, signature.params.as_slice())
+        let (ret @ Type::Record(_), [Type::Int(_), Type::Int(_)]) =
+            (&signature.ret, signature.params.as_slice())
         else {
             return None;
         };
@@ -221,13 +258,17 @@ impl<'a> Lower<'a> {
         let Expr::Call(callee, args) = self.ast().expr(*call) else { return None };
         let Expr::Ident(name) = self.ast().expr(*callee) else { return None };
         let function = library::tables().find(|(table, _)| table == name)?.1;
-        let is_declared =
-            matches!(self.lookup(name), Some(Binding::Func(func)) if self.funcs[func.index()].body.is_none());
+        let is_declared = matches!(self.lookup(name), Some(Binding::Func(func)) if self.funcs[func.index()].body.is_none());
         if args.is_empty() && is_declared { self.library_function(function) } else { None }
     }
 
     /// The element of a table of characters; none for other subscripts.
-    pub(super) fn character(&mut self, table: ExprRef, index: &'a ExprRef, range: Range) -> Option<Val> {
+    pub(super) fn character(
+        &mut self,
+        table: ExprRef,
+        index: &'a ExprRef,
+        range: Range,
+    ) -> Option<Val> {
         let func = self.character_table(table)?;
         let params = self.signatures[func.index()].params.clone();
         let values = self.arguments(std::slice::from_ref(index), &params, range);
@@ -243,7 +284,9 @@ impl<'a> Lower<'a> {
     pub(super) fn run_exit_handlers(&mut self, name: &str, range: Range) {
         const RUNNERS: [&str; 2] = ["__run_exit_handlers", "__run_quick_exit_handlers"];
         match cfa::plain_name(name) {
-            "exit" | "pthread_exit" | "thrd_exit" => self.call_if_linked(RUNNERS[0], Vec::new(), range),
+            "exit" | "pthread_exit" | "thrd_exit" => {
+                self.call_if_linked(RUNNERS[0], Vec::new(), range)
+            }
             "quick_exit" => self.call_if_linked(RUNNERS[1], Vec::new(), range),
             _ if ENDING.contains(&name) => {}
             // It may end the process by either function, or by neither.
@@ -253,7 +296,9 @@ impl<'a> Lower<'a> {
                     let what = format!("whether '{name}' runs the exit handlers").into();
                     let runs = self.havoc(HavocOrigin::Unmodelled { what }, &Type::Bool, range);
                     let runs = self.condition(runs, range);
-                    self.when(runs, range, |lower| drop(lower.call_values(func, Vec::new(), range)));
+                    self.when(runs, range, |lower| {
+                        drop(lower.call_values(func, Vec::new(), range))
+                    });
                 }
             }
         }
@@ -266,7 +311,10 @@ impl<'a> Lower<'a> {
         }
         if &*self.cx.name == "main" {
             if self.survey.is_recursive("main", self.file) {
-                self.unsupported("a function at the end of a program whose 'main' is called", range);
+                self.unsupported(
+                    "a function at the end of a program whose 'main' is called",
+                    range,
+                );
             }
             self.run_exit_handlers("exit", range);
         }

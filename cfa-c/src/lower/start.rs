@@ -13,7 +13,8 @@ impl Lower<'_> {
     /// source order, where whatever is zeroed comes first, then arbitrary values for the parameters.
     pub(super) fn initialisation(&mut self, main: FuncId) -> NodeId {
         let entry = self.funcs[main.index()].body.expect("the entry function has a body").entry;
-        let (main_span, params) = (self.funcs[main.index()].span, self.funcs[main.index()].params.clone());
+        let (main_span, params) =
+            (self.funcs[main.index()].span, self.funcs[main.index()].params.clone());
         let mut ops: Vec<(Op, Span)> = self.unseen_code().collect();
         self.initialise_library_globals();
         let mut inits = std::mem::take(&mut self.inits);
@@ -24,7 +25,9 @@ impl Lower<'_> {
         let size_type = self.machine.size_type();
         for (addr, text, character) in std::mem::take(&mut self.memory.texts) {
             for (at, unit) in (0..).zip(text) {
-                let addr = self.exprs.constant(size_type, i128::from(addr) + at * i128::from(character.bits / 8));
+                let addr = self
+                    .exprs
+                    .constant(size_type, i128::from(addr) + at * i128::from(character.bits / 8));
                 let value = self.exprs.constant(character, unit);
                 ops.push((Op::Store { addr, value, region: RegionId::new(0) }, main_span));
             }
@@ -35,7 +38,9 @@ impl Lower<'_> {
             let ty = self.vars[var.index()].ty;
             let op = match (count, self.signatures[main.index()].params.get(at)) {
                 // The arguments: an array of pointers to strings that nothing is known of.
-                (Some(count), Some(Type::Pointer(_))) if &*self.funcs[main.index()].name == "main" => {
+                (Some(count), Some(Type::Pointer(_)))
+                    if &*self.funcs[main.index()].name == "main" =>
+                {
                     let number = self.exprs.cast(count, size_type);
                     let one = self.exprs.constant(size_type, 1);
                     let number = self.exprs.binary(BinOp::Add, number, one);
@@ -93,7 +98,8 @@ impl Lower<'_> {
     /// and somebody looks at it: who does not shall not branch on it.
     fn is_argument_count(&self, main: FuncId) -> bool {
         let (function, signature) = (&self.funcs[main.index()], &self.signatures[main.index()]);
-        if &*function.name != "main" || !matches!(signature.params.first(), Some(Type::Int(IntTy { signed: true, .. })))
+        if &*function.name != "main"
+            || !matches!(signature.params.first(), Some(Type::Int(IntTy { signed: true, .. })))
         {
             return false;
         }
@@ -113,7 +119,8 @@ impl Lower<'_> {
 
     /// Behind the parameter `argv`: that `argv[argc]` is a null pointer, C11 5.1.2.2.1, if somebody uses both.
     fn end_of_arguments(&mut self, main: FuncId, param: usize) -> Option<Op> {
-        let is_vector = matches!(self.signatures[main.index()].params.get(1), Some(Type::Pointer(_)));
+        let is_vector =
+            matches!(self.signatures[main.index()].params.get(1), Some(Type::Pointer(_)));
         if param != 1 || !is_vector || !self.is_argument_count(main) || !self.is_used(main, 1) {
             return None;
         }

@@ -26,7 +26,10 @@ impl<'a> Lower<'a> {
         let range = self.ast().stmt_range(at);
         // Selection and iteration statements are blocks (C17 6.8.4p3, 6.8.5p5).
         let depth = self.scopes.len();
-        if matches!(self.ast().stmt(at), Stmt::If(..) | Stmt::Switch(..) | Stmt::While(..) | Stmt::DoWhile(..)) {
+        if matches!(
+            self.ast().stmt(at),
+            Stmt::If(..) | Stmt::Switch(..) | Stmt::While(..) | Stmt::DoWhile(..)
+        ) {
             self.scopes.push(Scope::of(range));
         }
         match self.ast().stmt(at) {
@@ -68,7 +71,9 @@ impl<'a> Lower<'a> {
                 self.end_site();
                 self.cur = after;
             }
-            Stmt::For { init, cond, step, body } => self.for_loop(*init, *cond, *step, *body, range)?,
+            Stmt::For { init, cond, step, body } => {
+                self.for_loop(*init, *cond, *step, *body, range)?
+            }
             Stmt::Switch(value, body) => self.switch(*value, *body, range)?,
             Stmt::Case(value, stmts) => {
                 self.case(*value, range)?;
@@ -88,11 +93,19 @@ impl<'a> Lower<'a> {
             Stmt::GotoValue(value) => self.goto_value(*value, range),
             Stmt::Break => match self.cx.breaks.last() {
                 Some(node) => self.jump(*node, range),
-                None => return Err((range.0, "break outside of a loop or switch".into(), "remove it".into())),
+                None => {
+                    return Err((
+                        range.0,
+                        "break outside of a loop or switch".into(),
+                        "remove it".into(),
+                    ));
+                }
             },
             Stmt::Continue => match self.cx.continues.last() {
                 Some(node) => self.jump(*node, range),
-                None => return Err((range.0, "continue outside of a loop".into(), "remove it".into())),
+                None => {
+                    return Err((range.0, "continue outside of a loop".into(), "remove it".into()));
+                }
             },
             Stmt::Return(value) => self.return_stmt(*value, range),
             Stmt::Unsupported(what) => self.unsupported(*what, range),
@@ -112,7 +125,12 @@ impl<'a> Lower<'a> {
         self.loop_statements.push(LoopStatement { head: self.cur, span, kind, body, block });
     }
 
-    fn body(&mut self, body: StmtRef, on_break: NodeId, on_continue: NodeId) -> Result<(), Refusal> {
+    fn body(
+        &mut self,
+        body: StmtRef,
+        on_break: NodeId,
+        on_continue: NodeId,
+    ) -> Result<(), Refusal> {
         self.cx.breaks.push(on_break);
         self.cx.continues.push(on_continue);
         let done = self.stmt(body);
@@ -159,7 +177,15 @@ impl<'a> Lower<'a> {
         let (head, start, next, after) = (self.fresh(), self.fresh(), self.fresh(), self.fresh());
         self.flow_to(head, range);
         self.loop_statement(LoopKind::Before, body, range);
-        self.begin_site(Header { kind: SiteKind::For, range, init, body, test: head, start, after });
+        self.begin_site(Header {
+            kind: SiteKind::For,
+            range,
+            init,
+            body,
+            test: head,
+            start,
+            after,
+        });
         match cond {
             Some(cond) => self.branch(cond, start, after),
             None => self.edge(self.cur, start, Op::Skip, range),
@@ -206,7 +232,10 @@ impl<'a> Lower<'a> {
             let cond = match to {
                 None => self.exprs.cmp(CmpOp::Eq, value, label),
                 Some(to) => {
-                    let (from, to) = (self.exprs.cmp(CmpOp::Le, label, value), self.exprs.cmp(CmpOp::Le, value, to));
+                    let (from, to) = (
+                        self.exprs.cmp(CmpOp::Le, label, value),
+                        self.exprs.cmp(CmpOp::Le, value, to),
+                    );
                     self.exprs.and(from, to)
                 }
             };
@@ -242,7 +271,9 @@ impl<'a> Lower<'a> {
         let switch = self.cx.switches.last_mut().expect("checked above");
         match label {
             Some((Some(from), None)) => switch.cases.push((from, None, node, label_range, alive)),
-            Some((Some(from), Some(Some(to)))) => switch.cases.push((from, Some(to), node, label_range, alive)),
+            Some((Some(from), Some(Some(to)))) => {
+                switch.cases.push((from, Some(to), node, label_range, alive))
+            }
             Some(_) => switch.unsupported = true,
             None => switch.default = Some((node, alive)),
         }
@@ -258,7 +289,9 @@ impl<'a> Lower<'a> {
                 self.store(var, value, range);
             }
             (Some(value), None) => self.return_record(value, range),
-            (None, Some(var)) => self.emit(Op::Havoc { var, origin: HavocOrigin::Uninitialised }, range),
+            (None, Some(var)) => {
+                self.emit(Op::Havoc { var, origin: HavocOrigin::Uninitialised }, range)
+            }
             (None, None) => {}
         }
         let exit = self.cx.exit;
@@ -281,7 +314,14 @@ impl<'a> Lower<'a> {
     }
 
     /// A jump; variables whose declarations it passes over have arbitrary values.
-    pub(super) fn jump_into(&mut self, from: NodeId, to: NodeId, alive: Alive, alive_there: Alive, range: Range) {
+    pub(super) fn jump_into(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        alive: Alive,
+        alive_there: Alive,
+        range: Range,
+    ) {
         let before = std::mem::replace(&mut self.cur, from);
         if self.sites.wanted() {
             // The rest of a `goto` does not belong to the loop statements that it leaves.
@@ -298,7 +338,8 @@ impl<'a> Lower<'a> {
     pub(super) fn statement_expression(&mut self, stmts: &[StmtRef]) -> Val {
         let alive = self.cx.alive;
         let range = stmts.first().zip(stmts.last());
-        let range = range.map(|(first, last)| (self.ast().stmt_range(*first).0, self.ast().stmt_range(*last).1));
+        let range = range
+            .map(|(first, last)| (self.ast().stmt_range(*first).0, self.ast().stmt_range(*last).1));
         self.scopes.push(Scope::of(range.unwrap_or_default()));
         let mut value = Val::Void;
         for (at, stmt) in stmts.iter().enumerate() {
@@ -317,7 +358,9 @@ impl<'a> Lower<'a> {
     pub(super) fn last_statement(&mut self, at: StmtRef) -> Val {
         match self.ast().stmt(at) {
             Stmt::Expr(expr) => self.value(*expr),
-            Stmt::Labeled(name, inner) => self.labeled_value(*name, *inner, self.ast().stmt_range(at)),
+            Stmt::Labeled(name, inner) => {
+                self.labeled_value(*name, *inner, self.ast().stmt_range(at))
+            }
             _ => {
                 self.nested_stmt(at);
                 Val::Void

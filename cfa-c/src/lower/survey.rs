@@ -5,8 +5,8 @@
 //! Identifiers are resolved to symbols regardless of block scopes, so a local variable also counts
 //! as the symbol that it shadows: addresses, calls and repetitions are over-approximated.
 
-use cfa::plain_name;
 use cfa::on_cycles;
+use cfa::plain_name;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{Ast, Declarator, Expr, ExprRef, Item, LabelName, Range, Stmt, Unary};
@@ -97,7 +97,9 @@ impl<'a> Survey<'a> {
             // The compiler's `__builtin_memcpy` is the library's `memcpy`.
             let known = direct
                 .into_iter()
-                .flat_map(|name| [symbols.key(file, name), SymbolKey { name: plain_name(name), unit: None }])
+                .flat_map(|name| {
+                    [symbols.key(file, name), SymbolKey { name: plain_name(name), unit: None }]
+                })
                 .find(|key| calls.contains_key(key));
             if let (Some(name), None) = (direct, known) {
                 for place in scan::places_read(ast, name, args) {
@@ -105,8 +107,12 @@ impl<'a> Survey<'a> {
                 }
             }
             let again = within(&self.cycles[file], range.0);
-            let shadowed = caller.zip(direct).is_some_and(|((range, _), name)| locals.contains(&(range.0, name)));
-            if let Some(caller) = caller.and_then(|(_, name)| calls.get_mut(&symbols.key(file, name))) {
+            let shadowed = caller
+                .zip(direct)
+                .is_some_and(|((range, _), name)| locals.contains(&(range.0, name)));
+            if let Some(caller) =
+                caller.and_then(|(_, name)| calls.get_mut(&symbols.key(file, name)))
+            {
                 caller.indirect |= shadowed;
                 match known {
                     Some(name) => caller.callees.push((name, again)),
@@ -135,9 +141,16 @@ impl<'a> Survey<'a> {
     }
 
     /// Finds recursion and repetition.
-    fn judge(&mut self, order: &[SymbolKey<'a>], calls: &FxHashMap<SymbolKey<'a>, Calls<'a>>, entry: SymbolKey<'_>) {
-        let number: FxHashMap<SymbolKey<'a>, usize> = order.iter().enumerate().map(|(at, name)| (*name, at)).collect();
-        let indirect: Vec<usize> = (0..order.len()).filter(|at| self.valued.contains(order[*at].name)).collect();
+    fn judge(
+        &mut self,
+        order: &[SymbolKey<'a>],
+        calls: &FxHashMap<SymbolKey<'a>, Calls<'a>>,
+        entry: SymbolKey<'_>,
+    ) {
+        let number: FxHashMap<SymbolKey<'a>, usize> =
+            order.iter().enumerate().map(|(at, name)| (*name, at)).collect();
+        let indirect: Vec<usize> =
+            (0..order.len()).filter(|at| self.valued.contains(order[*at].name)).collect();
         let mut callees: Vec<Vec<usize>> = Vec::new();
         // How often each function is called, and by whom.
         let mut callers: Vec<(usize, Option<usize>)> = vec![(0, None); order.len()];
@@ -162,7 +175,9 @@ impl<'a> Survey<'a> {
             let mut function = at;
             while order[function] != entry || callers[function].0 > 0 {
                 match callers[function] {
-                    (1, Some(caller)) if !recursive[function] && !self.valued.contains(order[function].name) => {
+                    (1, Some(caller))
+                        if !recursive[function] && !self.valued.contains(order[function].name) =>
+                    {
                         function = caller;
                     }
                     _ => {
@@ -222,12 +237,18 @@ fn locals_of<'a>(ast: &'a Ast<'a>, functions: &[(Range, &'a str)]) -> FxHashSet<
     let mut declarators = Vec::new();
     for item in &ast.items {
         if let Item::Function { declarator, .. } = item {
-            declarators.extend(params_of(declarator).into_iter().flatten().map(|param| &param.declarator));
+            declarators
+                .extend(params_of(declarator).into_iter().flatten().map(|param| &param.declarator));
         }
     }
     for (stmt, _) in &ast.stmts {
         if let Stmt::Decl(decl) = stmt {
-            declarators.extend(decl.items.iter().map(|(declarator, ..)| declarator).filter(|one| !one.is_function()));
+            declarators.extend(
+                decl.items
+                    .iter()
+                    .map(|(declarator, ..)| declarator)
+                    .filter(|one| !one.is_function()),
+            );
         }
     }
     let names = declarators.into_iter().filter_map(Declarator::name);
@@ -276,7 +297,9 @@ fn cycles_of<'a>(ast: &'a Ast<'a>, functions: &[(Range, &'a str)]) -> Vec<Range>
         let label = match stmt {
             Stmt::Goto(name) => labels.get(&(function, *name)).copied(),
             // It may lead to each label of the function.
-            Stmt::GotoValue(_) => labels.iter().filter(|((of, _), _)| *of == function).map(|(_, at)| *at).min(),
+            Stmt::GotoValue(_) => {
+                labels.iter().filter(|((of, _), _)| *of == function).map(|(_, at)| *at).min()
+            }
             _ => None,
         };
         if let Some(label) = label.filter(|label| *label <= range.0) {

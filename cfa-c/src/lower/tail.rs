@@ -11,11 +11,10 @@
 
 use std::collections::BTreeMap;
 
+use cfa::builder::Adjacency;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{AllocKind, Body, ExprKind, Op, Scope as VarScope, Span};
-use cfa::builder::Adjacency;
 use rustc_hash::FxHashSet;
-
 
 use super::Lower;
 
@@ -84,7 +83,9 @@ impl Lower<'_> {
             let edge = &self.graph.edges[*at as usize];
             match edge.op {
                 Op::Skip => {}
-                Op::Assign { var, value } if self.vars[var.index()].scope == VarScope::Local(func) => {
+                Op::Assign { var, value }
+                    if self.vars[var.index()].scope == VarScope::Local(func) =>
+                {
                     match self.exprs.get(value).kind {
                         ExprKind::Var(from) if same.contains(&from) => same.insert(var),
                         _ => return false,
@@ -104,7 +105,9 @@ impl Lower<'_> {
     fn again(&mut self, func: FuncId, call: usize, start: NodeId) {
         let mut end = self.graph.node(func, false);
         let edge = &mut self.graph.edges[call];
-        let Op::Call { args, .. } = std::mem::replace(&mut edge.op, Op::Skip) else { unreachable!("it is a call") };
+        let Op::Call { args, .. } = std::mem::replace(&mut edge.op, Op::Skip) else {
+            unreachable!("it is a call")
+        };
         edge.dst = end;
         let span = edge.span;
         let params = self.funcs[func.index()].params.clone();
@@ -116,7 +119,8 @@ impl Lower<'_> {
             let vars = self.exprs.vars(value);
             before.iter().any(|(var, _)| vars.contains(var))
         };
-        let saved: Vec<usize> = (0..changed.len()).filter(|&at| reads_changed(changed[at].1, &changed[..at])).collect();
+        let saved: Vec<usize> =
+            (0..changed.len()).filter(|&at| reads_changed(changed[at].1, &changed[..at])).collect();
         for at in saved {
             let (param, value) = changed[at];
             let ty = self.vars[param.index()].ty;
@@ -133,7 +137,14 @@ impl Lower<'_> {
     }
 
     /// An assignment behind a node; returns where it ends.
-    fn assigned(&mut self, func: FuncId, src: NodeId, var: VarId, value: ExprId, span: Span) -> NodeId {
+    fn assigned(
+        &mut self,
+        func: FuncId,
+        src: NodeId,
+        var: VarId,
+        value: ExprId,
+        span: Span,
+    ) -> NodeId {
         let next = self.graph.node(func, false);
         self.graph.edge(src, next, Op::Assign { var, value }, span);
         next

@@ -22,8 +22,6 @@ use super::orders::Obstacle;
 use super::place::Place;
 use super::{Lower, Val};
 
-
-
 /// What a choice between orders of evaluation is.
 pub(super) const OPEN_ORDER: &str = "order of evaluation that C leaves open";
 
@@ -103,11 +101,17 @@ impl Effects {
 
     /// Whether it writes something that the other one reads or writes, but for some regions.
     pub(super) fn disturbs(&self, other: &Effects, private: &impl Fn(RegionId) -> bool) -> bool {
-        let touched = |region: &RegionId| other.loads.contains(region) || other.stores.contains(region);
-        let anything = |any: bool, regions: &BTreeSet<RegionId>| any || regions.iter().any(|region| !private(*region));
+        let touched =
+            |region: &RegionId| other.loads.contains(region) || other.stores.contains(region);
+        let anything = |any: bool, regions: &BTreeSet<RegionId>| {
+            any || regions.iter().any(|region| !private(*region))
+        };
         let stores = anything(self.stores_any, &self.stores);
-        let touches = anything(other.loads_any || other.stores_any, &other.loads) || anything(false, &other.stores);
-        self.writes.union(&self.clobbers).any(|var| other.reads.contains(var) || other.writes.contains(var))
+        let touches = anything(other.loads_any || other.stores_any, &other.loads)
+            || anything(false, &other.stores);
+        self.writes
+            .union(&self.clobbers)
+            .any(|var| other.reads.contains(var) || other.writes.contains(var))
             || self.stores.iter().any(|region| !private(*region) && touched(region))
             || (self.stores_any && touches)
             || (stores && (other.loads_any || other.stores_any))
@@ -179,12 +183,18 @@ impl Lower<'_> {
         range: Range,
     ) {
         let (left, right) = (edges.start..middle, middle..edges.end);
-        let among = |found: &[usize], part: &Edges<usize>| found.iter().any(|at| part.start < *at && *at <= part.end);
+        let among = |found: &[usize], part: &Edges<usize>| {
+            found.iter().any(|at| part.start < *at && *at <= part.end)
+        };
         let touches = |part: &Edges<usize>| {
             self.graph.edges[part.clone()].iter().any(|edge| {
                 !matches!(
                     edge.op,
-                    Op::Skip | Op::Assume { .. } | Op::Assign { .. } | Op::Havoc { .. } | Op::Alloc { .. }
+                    Op::Skip
+                        | Op::Assume { .. }
+                        | Op::Assign { .. }
+                        | Op::Havoc { .. }
+                        | Op::Alloc { .. }
                 )
             })
         };
@@ -199,10 +209,13 @@ impl Lower<'_> {
                 })
         };
         let scanned = |one: &Edges<usize>, other: &Edges<usize>, values: &[Val]| {
-            let scans = self.scans.iter().filter(|scan| one.start <= scan.start && scan.end <= one.end);
+            let scans =
+                self.scans.iter().filter(|scan| one.start <= scan.start && scan.end <= one.end);
             scans.into_iter().any(|scan| {
-                let written = self.graph.edges[scan.clone()].iter().filter_map(|edge| edge.op.written());
-                let vars: BTreeSet<VarId> = written.filter(|var| !self.vars[var.index()].temporary).collect();
+                let written =
+                    self.graph.edges[scan.clone()].iter().filter_map(|edge| edge.op.written());
+                let vars: BTreeSet<VarId> =
+                    written.filter(|var| !self.vars[var.index()].temporary).collect();
                 touches(scan) && touches(other) || uses(other, values, &vars)
             })
         };
@@ -225,7 +238,9 @@ impl Lower<'_> {
                     operand.vars.extend(self.exprs.vars(*expr));
                     operand.in_memory = true;
                 }
-                Val::Aggregate(Place::Vars(slots, _), _) => operand.vars.extend(slots.iter().map(|slot| slot.var)),
+                Val::Aggregate(Place::Vars(slots, _), _) => {
+                    operand.vars.extend(slots.iter().map(|slot| slot.var))
+                }
                 Val::Aggregate(Place::Nowhere(_), _) | Val::Opaque(..) | Val::Void => {}
             }
         }
@@ -234,13 +249,20 @@ impl Lower<'_> {
 
     /// Explores all orders where they matter, or makes the evaluations unsupported. Memory has been divided.
     /// `fresh` are accesses of functions to objects that they have made themselves.
-    pub(super) fn settle_open_order(&mut self, regions: &[Region], fresh: &FxHashSet<usize>, live: &[bool]) {
+    pub(super) fn settle_open_order(
+        &mut self,
+        regions: &[Region],
+        fresh: &FxHashSet<usize>,
+        live: &[bool],
+    ) {
         let noted = std::mem::take(&mut self.unsequenced);
         if noted.is_empty() && self.sorts.is_empty() {
             return;
         }
         let mut direct: FxHashMap<FuncId, Effects> = FxHashMap::default();
-        for (at, edge) in self.graph.edges.iter().enumerate().filter(|(at, _)| live.get(*at) != Some(&false)) {
+        for (at, edge) in
+            self.graph.edges.iter().enumerate().filter(|(at, _)| live.get(*at) != Some(&false))
+        {
             let func = self.graph.func(edge.src);
             self.add_effects(direct.entry(func).or_default(), at, fresh.contains(&at));
         }
@@ -344,7 +366,8 @@ impl Lower<'_> {
             own.add(&self.late_effects(operand));
             (own, called)
         };
-        let ((left, left_called), (right, right_called)) = (effects(&found.left), effects(&found.right));
+        let ((left, left_called), (right, right_called)) =
+            (effects(&found.left), effects(&found.right));
         self.conflict((&left, &left_called), (&right, &right_called), known)
     }
 
@@ -364,17 +387,20 @@ impl Lower<'_> {
                     if self.argument_objects.contains(addr) {
                         return true;
                     }
-                    let object = self.memory.objects.binary_search_by_key(addr, |object| object.addr);
+                    let object =
+                        self.memory.objects.binary_search_by_key(addr, |object| object.addr);
                     object.is_ok_and(|at| match self.memory.objects[at].scope {
-                        VarScope::Local(func) => {
-                            [left_called, right_called].iter().any(|called| called.callees.contains(&func))
-                        }
+                        VarScope::Local(func) => [left_called, right_called]
+                            .iter()
+                            .any(|called| called.callees.contains(&func)),
                         VarScope::Global => false,
                     })
                 })
         };
         let disturb = |a: &Effects, b: &Effects| a.disturbs(b, &private) || b.disturbs(a, &private);
-        disturb(left_called, right_called) || disturb(left_called, right) || disturb(left, right_called)
+        disturb(left_called, right_called)
+            || disturb(left_called, right)
+            || disturb(left, right_called)
     }
 
     /// Whether other functions see a variable. The temporary ones that pass structures are read at once.
@@ -388,7 +414,9 @@ impl Lower<'_> {
         for operand in op.operands() {
             match self.exprs.get(operand).kind {
                 ExprKind::Const(_) => {}
-                _ => effects.reads.extend(self.exprs.vars(operand).into_iter().filter(|var| self.is_shared(*var))),
+                _ => effects.reads.extend(
+                    self.exprs.vars(operand).into_iter().filter(|var| self.is_shared(*var)),
+                ),
             }
         }
         effects.writes.extend(op.written().filter(|var| self.is_shared(*var)));

@@ -18,14 +18,26 @@ impl Lower<'_> {
         if *count == 1 { name.into() } else { format!("{name}#{count}").into() }
     }
 
-    pub(super) fn new_var(&mut self, name: &str, ty: IntTy, scope: VarScope, temporary: bool) -> VarId {
+    pub(super) fn new_var(
+        &mut self,
+        name: &str,
+        ty: IntTy,
+        scope: VarScope,
+        temporary: bool,
+    ) -> VarId {
         let name = self.unique_name(name);
         self.vars.push(Var { name, ty, float: None, scope, temporary, truth: false });
         VarId::new(self.vars.len() - 1)
     }
 
     /// A variable for values of a type, if they have a representation.
-    pub(super) fn typed_var(&mut self, name: &str, ty: &Type, scope: VarScope, temporary: bool) -> Option<VarId> {
+    pub(super) fn typed_var(
+        &mut self,
+        name: &str,
+        ty: &Type,
+        scope: VarScope,
+        temporary: bool,
+    ) -> Option<VarId> {
         let storage = ty.storage(self.machine)?;
         let var = self.new_var(name, storage, scope, temporary);
         self.describe(var, ty);
@@ -47,7 +59,8 @@ impl Lower<'_> {
     pub(super) fn temporary(&mut self, ty: IntTy) -> VarId {
         self.cx.temporaries += 1;
         let name = format!("{}::__tmp{}", self.cx.name, self.cx.temporaries);
-        let scope = if self.before_start { VarScope::Global } else { VarScope::Local(self.cx.func) };
+        let scope =
+            if self.before_start { VarScope::Global } else { VarScope::Local(self.cx.func) };
         self.new_var(&name, ty, scope, true)
     }
 }

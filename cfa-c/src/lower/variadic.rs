@@ -103,7 +103,9 @@ impl<'a> Lower<'a> {
         let double = Type::of_format(cfa::ir::FloatTy::F64, self.machine);
         match value {
             Val::Int(expr, Type::Pointer(_)) => (POINTER, self.exprs.cast(expr, CELL)),
-            Val::Int(expr, ty @ Type::Float(..)) => (DOUBLE, self.convert_int(Val::Int(expr, ty), &double, range)),
+            Val::Int(expr, ty @ Type::Float(..)) => {
+                (DOUBLE, self.convert_int(Val::Int(expr, ty), &double, range))
+            }
             Val::Int(expr, ty @ (Type::Int(_) | Type::Bool)) => {
                 let expr = self.promoted(Val::Int(expr, ty), range);
                 let kind = if self.exprs.ty(expr).bits == 32 { INT } else { LONG };
@@ -120,13 +122,19 @@ impl<'a> Lower<'a> {
     fn is_text(&self, addr: ExprId) -> bool {
         let Some(addr) = self.exprs.as_const(addr) else { return false };
         let inside = |object: &cfa::ir::Object| {
-            i128::from(object.addr) <= addr && addr < i128::from(object.addr) + i128::from(object.size)
+            i128::from(object.addr) <= addr
+                && addr < i128::from(object.addr) + i128::from(object.size)
         };
         addr == 0 || self.memory.objects.iter().any(|object| object.constant && inside(object))
     }
 
     /// The value of a call of `va_start`, `va_arg`, `va_copy` or `va_end`.
-    pub(super) fn variable_list(&mut self, name: &str, args: &'a [ExprRef], range: Range) -> Option<Val> {
+    pub(super) fn variable_list(
+        &mut self,
+        name: &str,
+        args: &'a [ExprRef],
+        range: Range,
+    ) -> Option<Val> {
         if is_start(name) {
             let (list, from) = (args.first().and_then(|list| self.list(*list)), self.cx.arguments);
             let (Some(list), Some(from)) = (list, from) else { return None };
@@ -177,7 +185,9 @@ impl<'a> Lower<'a> {
         for value in values {
             if let Val::Int(expr, Type::VaList) = value {
                 match self.exprs.get(*expr).kind {
-                    ExprKind::Var(var) if !self.vars[var.index()].temporary => self.forget_list(var, range),
+                    ExprKind::Var(var) if !self.vars[var.index()].temporary => {
+                        self.forget_list(var, range)
+                    }
                     ExprKind::Const(_) => {}
                     _ => self.unsupported("variable argument list that is computed", range),
                 }
@@ -220,7 +230,11 @@ impl<'a> Lower<'a> {
         let found = self.exprs.binary(BinOp::BitAnd, found, mask);
         let expected = self.exprs.constant(CELL, kind);
         let other = self.exprs.cmp(CmpOp::Ne, found, expected);
-        self.must_not(other, "variable argument of another type than is asked for, or behind the last one", range);
+        self.must_not(
+            other,
+            "variable argument of another type than is asked for, or behind the last one",
+            range,
+        );
         let cell = self.displaced(at, STEP / 2);
         let cell = self.load(&Place::Memory(cell), CELL, ty.format(), range);
         let value = self.displaced(at, STEP);
@@ -238,6 +252,10 @@ impl<'a> Lower<'a> {
         let writable = self.exprs.binary(BinOp::BitAnd, kind, mask);
         let zero = self.exprs.constant(CELL, 0);
         let writable = self.exprs.cmp(CmpOp::Ne, writable, zero);
-        self.must_not(writable, &format!("call of '{name}' with a format that may store numbers"), range);
+        self.must_not(
+            writable,
+            &format!("call of '{name}' with a format that may store numbers"),
+            range,
+        );
     }
 }

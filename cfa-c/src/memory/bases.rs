@@ -6,11 +6,10 @@
 //! is one fixed object, one parameter, or what one edge gives that is passed once in each activation, then they point into
 //! the same object. For two parameters all calls decide.
 
+use cfa::components;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{BinOp, Edge, ExprKind, Function, HavocOrigin, Op, Scope};
-use cfa::components;
 use rustc_hash::{FxHashMap, FxHashSet};
-
 
 use super::Input;
 use super::points_to::PointsTo;
@@ -45,7 +44,11 @@ pub(super) struct Bases {
 }
 
 impl Bases {
-    pub(super) fn new(input: &Input<'_>, edges: &[(usize, &Edge)], found: &mut PointsTo<'_>) -> Self {
+    pub(super) fn new(
+        input: &Input<'_>,
+        edges: &[(usize, &Edge)],
+        found: &mut PointsTo<'_>,
+    ) -> Self {
         let mut bases = Bases {
             parent: (0..input.vars.len()).collect(),
             origins: FxHashMap::default(),
@@ -65,7 +68,9 @@ impl Bases {
             match &edge.op {
                 Op::Assign { var, value } => match base(input, found, *value) {
                     Base::Nothing => {}
-                    Base::Var(from) if is_local(input, from) && is_local(input, *var) => bases.unite(*var, from),
+                    Base::Var(from) if is_local(input, from) && is_local(input, *var) => {
+                        bases.unite(*var, from)
+                    }
                     Base::Object(object) => origins.push((*var, Origin::Object(object), None)),
                     Base::Var(_) | Base::Other => origins.push((*var, of_edge, None)),
                 },
@@ -78,8 +83,11 @@ impl Bases {
                 _ => {}
             }
         }
-        let made: FxHashSet<usize> =
-            edges.iter().filter(|(_, edge)| matches!(edge.op, Op::Alloc { .. })).map(|(at, _)| *at).collect();
+        let made: FxHashSet<usize> = edges
+            .iter()
+            .filter(|(_, edge)| matches!(edge.op, Op::Alloc { .. }))
+            .map(|(at, _)| *at)
+            .collect();
         for (var, origin, edge) in origins {
             let group = bases.group(var);
             if edge.is_none_or(|edge| !made.contains(&edge)) {
@@ -88,7 +96,9 @@ impl Bases {
             bases
                 .origins
                 .entry(group)
-                .and_modify(|known| *known = if *known == origin { origin } else { Origin::Several })
+                .and_modify(|known| {
+                    *known = if *known == origin { origin } else { Origin::Several }
+                })
                 .or_insert(origin);
         }
         bases
@@ -114,10 +124,13 @@ impl Bases {
                 continue;
             }
             match (self.origin(input, one), self.origin(input, other)) {
-                (Some(Origin::Several) | None, _) | (_, Some(Origin::Several) | None) => return false,
+                (Some(Origin::Several) | None, _) | (_, Some(Origin::Several) | None) => {
+                    return false;
+                }
                 (Some(a), Some(b)) if a == b => {}
                 (Some(Origin::Parameter(a)), Some(Origin::Parameter(b))) => {
-                    let (Some((func, first)), Some((other, second))) = (self.params.get(&a), self.params.get(&b))
+                    let (Some((func, first)), Some((other, second))) =
+                        (self.params.get(&a), self.params.get(&b))
                     else {
                         return false;
                     };
@@ -126,7 +139,9 @@ impl Bases {
                     }
                     if assumed.insert((a, b)) {
                         todo.extend(edges.iter().filter_map(|(_, edge)| match &edge.op {
-                            Op::Call { callee, args, .. } if callee == func => Some((args[*first], args[*second])),
+                            Op::Call { callee, args, .. } if callee == func => {
+                                Some((args[*first], args[*second]))
+                            }
                             _ => None,
                         }));
                     }
@@ -146,7 +161,10 @@ impl Bases {
     ) -> FxHashSet<usize> {
         let mut fresh = FxHashSet::default();
         for (at, edge) in edges {
-            let (Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Zero { addr, .. }) = &edge.op else { continue };
+            let (Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Zero { addr, .. }) = &edge.op
+            else {
+                continue;
+            };
             if let Base::Var(var) = base(input, found, *addr)
                 && is_local(input, var)
                 && !self.old.contains(&self.group(var))
@@ -191,21 +209,29 @@ fn base(input: &Input<'_>, found: &mut PointsTo<'_>, mut id: ExprId) -> Base {
             ExprKind::Var(var) => return Base::Var(var),
             ExprKind::Const(0) => return Base::Nothing,
             ExprKind::Const(value) => {
-                let behind = input.objects.partition_point(|object| i128::from(object.addr) <= value);
-                let within =
-                    |object: usize| value <= i128::from(input.objects[object].addr + input.objects[object].size);
-                return behind.checked_sub(1).filter(|at| within(*at)).map_or(Base::Other, Base::Object);
+                let behind =
+                    input.objects.partition_point(|object| i128::from(object.addr) <= value);
+                let within = |object: usize| {
+                    value <= i128::from(input.objects[object].addr + input.objects[object].size)
+                };
+                return behind
+                    .checked_sub(1)
+                    .filter(|at| within(*at))
+                    .map_or(Base::Other, Base::Object);
             }
             ExprKind::Cast(arg)
-                if expr.ty.bits >= input.pointer_bits && input.exprs.ty(arg).bits >= input.pointer_bits =>
+                if expr.ty.bits >= input.pointer_bits
+                    && input.exprs.ty(arg).bits >= input.pointer_bits =>
             {
                 arg
             }
-            ExprKind::Binary(BinOp::Add, left, right) => match (found.pointed(left), found.pointed(right)) {
-                (Some(_), None) => left,
-                (None, Some(_)) => right,
-                _ => return Base::Other,
-            },
+            ExprKind::Binary(BinOp::Add, left, right) => {
+                match (found.pointed(left), found.pointed(right)) {
+                    (Some(_), None) => left,
+                    (None, Some(_)) => right,
+                    _ => return Base::Other,
+                }
+            }
             ExprKind::Binary(BinOp::Sub, left, right) if found.pointed(right).is_none() => left,
             _ => return Base::Other,
         };
@@ -218,7 +244,8 @@ fn base(input: &Input<'_>, found: &mut PointsTo<'_>, mut id: ExprId) -> Base {
 /// with several calls it is said that it may begin again. If a run passes an edge twice, then in one activation, and what is
 /// between closes a cycle; or in two, and then by induction over the calls that lead there.
 pub(super) fn repeated(edges: &[(usize, &Edge)], calls: Option<&[Function]>) -> FxHashSet<usize> {
-    let mut ways: Vec<(NodeId, NodeId)> = edges.iter().map(|(_, edge)| (edge.src, edge.dst)).collect();
+    let mut ways: Vec<(NodeId, NodeId)> =
+        edges.iter().map(|(_, edge)| (edge.src, edge.dst)).collect();
     let mut call_of: FxHashMap<FuncId, Vec<&Edge>> = FxHashMap::default();
     for (_, edge) in edges {
         if let Op::Call { callee, .. } = &edge.op {

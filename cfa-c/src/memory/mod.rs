@@ -14,7 +14,6 @@ use cfa::ids::{ExprId, RegionId};
 use cfa::ir::{Edge, Function, Object, Offsets, Op, Region, Var};
 use rustc_hash::FxHashSet;
 
-
 pub(crate) use placement::{Dependence, Dependences, Observation};
 use points_to::PointsTo;
 
@@ -71,11 +70,18 @@ pub(crate) struct Regions {
 
 /// Divides the memory of a program.
 pub(crate) fn divide(input: &Input<'_>) -> Regions {
-    let edges: Vec<(usize, &Edge)> = input.edges.iter().enumerate().filter(|(at, _)| input.live[*at]).collect();
+    let edges: Vec<(usize, &Edge)> =
+        input.edges.iter().enumerate().filter(|(at, _)| input.live[*at]).collect();
     let mut found = PointsTo::new(input, &edges);
     // The first region takes what belongs to no class: accesses that no defined execution makes, and dead code.
     let mut result = Regions {
-        regions: vec![Region { width: None, zeroed: false, objects: Vec::new(), others: true, offsets: Offsets::ALL }],
+        regions: vec![Region {
+            width: None,
+            zeroed: false,
+            objects: Vec::new(),
+            others: true,
+            offsets: Offsets::ALL,
+        }],
         of_edges: BTreeMap::new(),
         of_objects: vec![RegionId::new(0); input.objects.len()],
         placement: placement::dependences(input, &edges, &mut found),
@@ -83,7 +89,8 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
         unknown: Vec::new(),
     };
     if input.wants_fresh {
-        result.fresh = bases::Bases::new(input, &edges, &mut found).fresh(input, &edges, &mut found);
+        result.fresh =
+            bases::Bases::new(input, &edges, &mut found).fresh(input, &edges, &mut found);
     }
     if found.wild {
         for (at, edge) in &edges {
@@ -149,12 +156,19 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
             Op::Store { addr, value, .. } => {
                 let bits = input.exprs.ty(*value).bits;
                 match accessed(*addr, bits) {
-                    Some((_, false)) if is_fixed(input, *at, *addr, bits) && input.exprs.is_total(*value) => Vec::new(),
+                    Some((_, false))
+                        if is_fixed(input, *at, *addr, bits) && input.exprs.is_total(*value) =>
+                    {
+                        Vec::new()
+                    }
                     found => vec![found.map_or(nowhere, |(region, _)| region)],
                 }
             }
-            Op::Zero { addr, .. } => match found.pointed(*addr).map(|class| of_classes.get(&class)) {
-                Some(Some(ids)) => ids.iter().filter(|(_, loaded)| *loaded).map(|(id, _)| *id).collect(),
+            Op::Zero { addr, .. } => match found.pointed(*addr).map(|class| of_classes.get(&class))
+            {
+                Some(Some(ids)) => {
+                    ids.iter().filter(|(_, loaded)| *loaded).map(|(id, _)| *id).collect()
+                }
                 _ => vec![nowhere],
             },
             _ => continue,
@@ -181,9 +195,11 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
 /// The address intervals that contain the objects of a class and no other fixed object.
 fn intervals(input: &Input<'_>, found: &PointsTo<'_>, class: usize) -> Vec<(u64, u64)> {
     let end = |object: &Object| object.addr + object.size;
-    let members: Vec<usize> = (0..input.objects.len()).filter(|at| found.find(*at) == class).collect();
+    let members: Vec<usize> =
+        (0..input.objects.len()).filter(|at| found.find(*at) == class).collect();
     let runs = members.chunk_by(|a, b| a + 1 == *b);
-    let fixed = runs.map(|run| (input.objects[run[0]].addr, end(&input.objects[run[run.len() - 1]])));
+    let fixed =
+        runs.map(|run| (input.objects[run[0]].addr, end(&input.objects[run[run.len() - 1]])));
     let heap = (input.objects.last().map_or(0, end) + 1, u64::MAX >> (64 - input.pointer_bits));
     found.is_allocated(class).then_some(heap).into_iter().chain(fixed).collect()
 }
@@ -194,7 +210,9 @@ fn is_fixed(input: &Input<'_>, edge: usize, addr: ExprId, bits: u32) -> bool {
     let end = addr + i128::from(bits / 8);
     input.objects.iter().any(|object| {
         let start = i128::from(object.addr);
-        start <= addr && end <= start + i128::from(object.size) && (!object.constant || input.start.contains(&edge))
+        start <= addr
+            && end <= start + i128::from(object.size)
+            && (!object.constant || input.start.contains(&edge))
     })
 }
 
@@ -220,7 +238,10 @@ impl Regions {
     fn undivided(mut self, input: &Input<'_>) -> Self {
         self.regions[0].objects = input.objects.iter().map(|object| object.addr).collect();
         for (at, edge) in input.edges.iter().enumerate() {
-            if matches!(edge.op, Op::Load { .. } | Op::Store { .. } | Op::Alloc { .. } | Op::Zero { .. }) {
+            if matches!(
+                edge.op,
+                Op::Load { .. } | Op::Store { .. } | Op::Alloc { .. } | Op::Zero { .. }
+            ) {
                 self.of_edges.insert(at, vec![RegionId::new(0)]);
             }
         }
@@ -230,17 +251,24 @@ impl Regions {
 
 /// The classes all of whose objects begin as zeros: static ones that are zeroed as wholes before anything is stored, and
 /// allocated ones that are zeroed at once.
-fn zeroed_classes(input: &Input<'_>, edges: &[(usize, &Edge)], found: &mut PointsTo<'_>) -> FxHashSet<usize> {
+fn zeroed_classes(
+    input: &Input<'_>,
+    edges: &[(usize, &Edge)],
+    found: &mut PointsTo<'_>,
+) -> FxHashSet<usize> {
     let mut zeroed: FxHashSet<u64> = FxHashSet::default();
     for at in input.start {
         if let Op::Zero { addr, size, .. } = &input.edges[*at].op
-            && let (Some(addr), Some(size)) = (input.exprs.as_const(*addr), input.exprs.as_const(*size))
+            && let (Some(addr), Some(size)) =
+                (input.exprs.as_const(*addr), input.exprs.as_const(*size))
         {
             zeroed.extend(
                 input
                     .objects
                     .iter()
-                    .filter(|object| i128::from(object.addr) == addr && i128::from(object.size) == size)
+                    .filter(|object| {
+                        i128::from(object.addr) == addr && i128::from(object.size) == size
+                    })
                     .map(|object| object.addr),
             );
         }
@@ -261,9 +289,9 @@ fn zeroed_classes(input: &Input<'_>, edges: &[(usize, &Edge)], found: &mut Point
         .collect();
     for (at, edge) in edges {
         if let (Op::Alloc { var, .. }, Some(class)) = (&edge.op, found.made_by(*at)) {
-            let follows = zeroing
-                .iter()
-                .any(|(src, addr)| *src == edge.dst && input.exprs.get(*addr).kind == cfa::ir::ExprKind::Var(*var));
+            let follows = zeroing.iter().any(|(src, addr)| {
+                *src == edge.dst && input.exprs.get(*addr).kind == cfa::ir::ExprKind::Var(*var)
+            });
             if !follows {
                 other.insert(class);
             }

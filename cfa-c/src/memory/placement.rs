@@ -15,12 +15,9 @@ use cfa::ids::ExprId;
 use cfa::ir::{AllocKind, BinOp, CmpOp, Edge, ExprKind, IntTy, Op, Scope, Span};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-
 use super::Input;
 use super::bases::{Bases, repeated};
 use super::points_to::PointsTo;
-
-
 
 const ORDER: Observation = Observation::Unmodelled("order of addresses of different objects");
 const DISTANCE: Observation = Observation::Unmodelled("distance of different objects");
@@ -83,7 +80,11 @@ pub(crate) struct Dependences {
 }
 
 /// Analyses the reachable edges.
-pub(super) fn dependences(input: &Input<'_>, edges: &[(usize, &Edge)], found: &mut PointsTo<'_>) -> Dependences {
+pub(super) fn dependences(
+    input: &Input<'_>,
+    edges: &[(usize, &Edge)],
+    found: &mut PointsTo<'_>,
+) -> Dependences {
     let members = members(input, edges, found);
     let (seen, result) = Default::default();
     let span = Span { file: 0, start: 0, end: 0 };
@@ -106,7 +107,11 @@ struct Members {
     freed: bool,
 }
 
-fn members(input: &Input<'_>, edges: &[(usize, &Edge)], found: &mut PointsTo<'_>) -> FxHashMap<usize, Members> {
+fn members(
+    input: &Input<'_>,
+    edges: &[(usize, &Edge)],
+    found: &mut PointsTo<'_>,
+) -> FxHashMap<usize, Members> {
     let mut members: FxHashMap<usize, Members> = FxHashMap::default();
     for (at, object) in input.objects.iter().enumerate() {
         let class = members.entry(found.find(at)).or_default();
@@ -200,7 +205,12 @@ impl Finder<'_, '_, '_> {
     }
 
     /// The dependence of `part` on the operand `address`, if that is an address.
-    fn observe(&mut self, address: ExprId, part: ExprId, observation: Observation) -> Option<Dependence> {
+    fn observe(
+        &mut self,
+        address: ExprId,
+        part: ExprId,
+        observation: Observation,
+    ) -> Option<Dependence> {
         if !self.is_address(address) {
             return None;
         }
@@ -214,7 +224,13 @@ impl Finder<'_, '_, '_> {
     }
 
     /// The dependence of the expression `id` on one of its two operands.
-    fn observe_either(&mut self, id: ExprId, left: ExprId, right: ExprId, how: Observation) -> Option<Dependence> {
+    fn observe_either(
+        &mut self,
+        id: ExprId,
+        left: ExprId,
+        right: ExprId,
+        how: Observation,
+    ) -> Option<Dependence> {
         match (self.observe(left, id, how), self.observe(right, id, how)) {
             (Some(first), Some(_)) => Some(Dependence { mixed: false, ..first }),
             (first, second) => first.or(second),
@@ -242,7 +258,12 @@ impl Finder<'_, '_, '_> {
                 if self.is_order(left, right) {
                     // Converted to integers, the addresses of different objects have a defined order.
                     let exposed = self.found.value(left).exposed && self.found.value(right).exposed;
-                    self.observe_either(id, left, right, if exposed { Observation::Bits(1) } else { ORDER })
+                    self.observe_either(
+                        id,
+                        left,
+                        right,
+                        if exposed { Observation::Bits(1) } else { ORDER },
+                    )
                 } else {
                     None
                 }
@@ -251,11 +272,12 @@ impl Finder<'_, '_, '_> {
                 self.fragment(left).or_else(|| self.fragment(right))
             }
             ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right) => self.equality(id, left, right),
-            ExprKind::And(left, right) | ExprKind::Or(left, right) => match (self.fragment(left), self.fragment(right))
-            {
-                (Some(_), Some(_)) => self.observe(left, id, BITS),
-                (first, second) => first.or(second),
-            },
+            ExprKind::And(left, right) | ExprKind::Or(left, right) => {
+                match (self.fragment(left), self.fragment(right)) {
+                    (Some(_), Some(_)) => self.observe(left, id, BITS),
+                    (first, second) => first.or(second),
+                }
+            }
             ExprKind::Not(arg) | ExprKind::Ite(arg, ..) => self.fragment(arg),
             ExprKind::Unary(_, arg) => self.observe_bits(arg),
             ExprKind::Cast(arg) => self.conversion(id, arg),
@@ -276,7 +298,9 @@ impl Finder<'_, '_, '_> {
             (false, true) => self.observe_bits(arg),
             (true, true) if from.bits < to.bits => self.fragment(arg),
             // The real address may have fitted into the narrow type.
-            (true, false) => self.fragment(arg).map(|dependence| Dependence { part: id, ..dependence }),
+            (true, false) => {
+                self.fragment(arg).map(|dependence| Dependence { part: id, ..dependence })
+            }
             // Sign extension copies the highest bit of the address.
             (false, false) if from.signed && from.bits < to.bits => {
                 self.observe(arg, id, Observation::Bits(-1 << from.bits))
@@ -296,13 +320,20 @@ impl Finder<'_, '_, '_> {
             return None;
         }
         let (left, right) = (self.found.value(left), self.found.value(right));
-        for ((one, value), (other, other_value)) in [((a, left), (b, right)), ((b, right), (a, left))] {
-            let (Some(one), Some(other)) = (self.members.get(&one), self.members.get(&other)) else { continue };
+        for ((one, value), (other, other_value)) in
+            [((a, left), (b, right)), ((b, right), (a, left))]
+        {
+            let (Some(one), Some(other)) = (self.members.get(&one), self.members.get(&other))
+            else {
+                continue;
+            };
             // The value of a pointer to a dead local is indeterminate; only an integer keeps it.
-            let reused = (one.freed && other.on_heap) || (value.exposed && one.on_stack && other.on_stack);
+            let reused =
+                (one.freed && other.on_heap) || (value.exposed && one.on_stack && other.on_stack);
             let may_be_end = value.at.is_some_and(|at| {
                 at.modulus() != 0
-                    || (at.residue() > 0 && one.sizes.iter().any(|size| size.is_none_or(|n| at.contains(n))))
+                    || (at.residue() > 0
+                        && one.sizes.iter().any(|size| size.is_none_or(|n| at.contains(n))))
             });
             if reused {
                 self.assume(Assumption::NoReuse);
@@ -315,9 +346,15 @@ impl Finder<'_, '_, '_> {
     }
 
     /// An object may lie at any address that is not marginal.
-    fn equality_with_number(&mut self, id: ExprId, address: ExprId, number: ExprId) -> Option<Dependence> {
+    fn equality_with_number(
+        &mut self,
+        id: ExprId,
+        address: ExprId,
+        number: ExprId,
+    ) -> Option<Dependence> {
         let value = self.found.value(number);
-        let is_marginal = value.at.is_some_and(|at| at.modulus() == 0 && at.residue().abs() <= MARGIN);
+        let is_marginal =
+            value.at.is_some_and(|at| at.modulus() == 0 && at.residue().abs() <= MARGIN);
         if !value.number || is_marginal {
             return None;
         }
@@ -373,31 +410,55 @@ impl Finder<'_, '_, '_> {
         };
         let ty = self.input.exprs.ty(id);
         let aligned = self.aligned_bits(address);
-        let constant = self.input.exprs.as_const(other).map(|value| IntTy { signed: true, ..ty }.wrap(value));
+        let constant =
+            self.input.exprs.as_const(other).map(|value| IntTy { signed: true, ..ty }.wrap(value));
         match (op, constant) {
             (BinOp::Add, _) => None,
             (BinOp::Sub, _) if address == left => None,
-            (BinOp::Shl | BinOp::Shr | BinOp::BitAnd | BinOp::BitOr, _) if self.is_packed(address) => None,
-            (BinOp::BitAnd | BinOp::BitOr | BinOp::BitXor, Some(mask)) if mask & !aligned == 0 => None,
-            (BinOp::BitAnd, Some(mask)) if !mask & !aligned == 0 => None,
-            (BinOp::BitAnd, Some(mask @ -16..0)) => {
-                self.observe(address, id, Observation::RoundedDown { mask: !mask, unknown: !mask & !aligned })
+            (BinOp::Shl | BinOp::Shr | BinOp::BitAnd | BinOp::BitOr, _)
+                if self.is_packed(address) =>
+            {
+                None
             }
-            (BinOp::Rem, Some(by @ 1..)) if address == left && !ty.signed && (aligned + 1) % by == 0 => None,
+            (BinOp::BitAnd | BinOp::BitOr | BinOp::BitXor, Some(mask)) if mask & !aligned == 0 => {
+                None
+            }
+            (BinOp::BitAnd, Some(mask)) if !mask & !aligned == 0 => None,
+            (BinOp::BitAnd, Some(mask @ -16..0)) => self.observe(
+                address,
+                id,
+                Observation::RoundedDown { mask: !mask, unknown: !mask & !aligned },
+            ),
+            (BinOp::Rem, Some(by @ 1..))
+                if address == left && !ty.signed && (aligned + 1) % by == 0 =>
+            {
+                None
+            }
             (BinOp::Sub | BinOp::BitXor, _) => self.observe_bits(address),
             _ => self.observe(address, address, BITS),
         }
     }
 
-    fn two_addresses(&mut self, id: ExprId, op: BinOp, left: ExprId, right: ExprId) -> Option<Dependence> {
+    fn two_addresses(
+        &mut self,
+        id: ExprId,
+        op: BinOp,
+        left: ExprId,
+        right: ExprId,
+    ) -> Option<Dependence> {
         let is_pointer = |id: ExprId| self.input.typing.pointers.contains(&id);
         match op {
             // The offset of pointer arithmetic may be a number that shares storage with addresses.
-            BinOp::Add if self.found.value(right).number || (self.found.value(left).number && !is_pointer(left)) => {
+            BinOp::Add
+                if self.found.value(right).number
+                    || (self.found.value(left).number && !is_pointer(left)) =>
+            {
                 self.assume(Assumption::Representation);
                 None
             }
-            BinOp::Add | BinOp::BitXor => self.observe_either(id, left, right, Observation::Bits(-1)),
+            BinOp::Add | BinOp::BitXor => {
+                self.observe_either(id, left, right, Observation::Bits(-1))
+            }
             BinOp::BitOr if self.is_packed(left) && self.is_packed(right) => None,
             _ => self.observe_either(id, left, right, BITS),
         }
@@ -406,7 +467,8 @@ impl Finder<'_, '_, '_> {
     /// Whether an address is one member of a wider union that is held in a single variable. Shifts
     /// and masks select the members; that they select whole addresses is an assumption.
     fn is_packed(&mut self, address: ExprId) -> bool {
-        let packed = self.input.exprs.ty(address).bits > self.input.pointer_bits && !self.found.value(address).exposed;
+        let packed = self.input.exprs.ty(address).bits > self.input.pointer_bits
+            && !self.found.value(address).exposed;
         if packed {
             self.assume(Assumption::Representation);
         }

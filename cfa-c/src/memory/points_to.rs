@@ -7,12 +7,11 @@
 //! distances modulo its stride: compare Miné, *Field-Sensitive Value Analysis of Embedded C Programs with Union Types and
 //! Pointer Arithmetics*. Everything only grows, or is united, until nothing changes.
 
-use num_integer::gcd;
-use numeric::Congruence;
 use cfa::ids::{ExprId, VarId};
 use cfa::ir::{AllocKind, BinOp, CmpOp, Edge, ExprKind, HavocOrigin, IntTy, Op, Scope, UnOp};
+use num_integer::gcd;
+use numeric::Congruence;
 use rustc_hash::{FxHashMap, FxHashSet};
-
 
 use super::Input;
 
@@ -38,7 +37,14 @@ pub(super) struct Value {
 }
 
 impl Value {
-    const NONE: Value = Value { class: None, at: None, input: false, number: false, exposed: false, unknown: false };
+    const NONE: Value = Value {
+        class: None,
+        at: None,
+        input: false,
+        number: false,
+        exposed: false,
+        unknown: false,
+    };
 
     fn number(at: Congruence) -> Self {
         Value { at: Some(bounded(at)), number: at != Congruence::constant(0), ..Value::NONE }
@@ -134,7 +140,9 @@ impl<'p> PointsTo<'p> {
             }
         }
         for _ in 0..MAX_ROUNDS {
-            if !std::mem::take(&mut analysis.changed) && std::mem::replace(&mut analysis.settled, true) {
+            if !std::mem::take(&mut analysis.changed)
+                && std::mem::replace(&mut analysis.settled, true)
+            {
                 return analysis;
             }
             for (at, edge) in edges {
@@ -194,7 +202,11 @@ impl<'p> PointsTo<'p> {
 
     /// An arbitrary value that the environment supplies for a variable.
     fn input(&self, var: VarId) -> Value {
-        Value { input: true, unknown: self.pointer_vars.contains(&var), ..Value::number(Congruence::TOP) }
+        Value {
+            input: true,
+            unknown: self.pointer_vars.contains(&var),
+            ..Value::number(Congruence::TOP)
+        }
     }
 
     fn edge(&mut self, at: usize, op: &Op) {
@@ -221,13 +233,15 @@ impl<'p> PointsTo<'p> {
             }
             Op::Load { var, addr, .. } => {
                 let bits = self.program.vars[var.index()].ty.bits;
-                let external = self.pointed(*addr).is_some_and(|class| self.classes[class].external);
+                let external =
+                    self.pointed(*addr).is_some_and(|class| self.classes[class].external);
                 if external || self.value(*addr).unknown {
                     self.assign(*var, self.input(*var));
                 }
                 let Some((class, start)) = self.access(*addr, bits / 8) else {
                     // Its address may still be found.
-                    return self.assign(*var, Value { number: false, ..Value::number(Congruence::TOP) });
+                    return self
+                        .assign(*var, Value { number: false, ..Value::number(Congruence::TOP) });
                 };
                 let at = self.locate(class, start);
                 let field = &mut self.classes[class].fields[at];
@@ -250,14 +264,20 @@ impl<'p> PointsTo<'p> {
             }
             Op::Alloc { var, .. } => {
                 let class = Some(self.made[&at]);
-                self.assign(*var, Value { class, at: Some(Congruence::constant(0)), ..Value::NONE });
+                self.assign(
+                    *var,
+                    Value { class, at: Some(Congruence::constant(0)), ..Value::NONE },
+                );
             }
         }
     }
 
     /// A number from outside that is compared with an address may be that address.
     fn compare(&mut self, cond: ExprId) {
-        let ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right) = self.program.exprs.get(cond).kind else { return };
+        let ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right) = self.program.exprs.get(cond).kind
+        else {
+            return;
+        };
         for (one, other) in [(left, right), (right, left)] {
             let address = self.value(other);
             if address.class.is_none() {
@@ -291,7 +311,9 @@ impl<'p> PointsTo<'p> {
         let (at, input) = match (a.class, b.class) {
             (Some(_), None) => (a.at, a.input),
             (None, Some(_)) => (b.at, b.input),
-            _ => (a.at.into_iter().chain(b.at).reduce(|a, b| bounded(a.join(b))), a.input || b.input),
+            _ => {
+                (a.at.into_iter().chain(b.at).reduce(|a, b| bounded(a.join(b))), a.input || b.input)
+            }
         };
         Value {
             class: self.united(a.class, b.class),
@@ -314,7 +336,7 @@ impl<'p> PointsTo<'p> {
             self.classes[a].align = self.classes[a].align.min(from.align);
             self.classes[a].external |= from.external;
             self.set_stride(a, gcd(self.classes[a].stride, from.stride));
-for field in from.fields {
+            for field in from.fields {
                 self.insert(a, field);
             }
         }
@@ -325,9 +347,9 @@ for field in from.fields {
     fn divide(&mut self, class: usize, at: Congruence, bytes: u32) -> i64 {
         let class = self.find(class);
         let at = at.modulo(self.classes[class].stride.into());
-self.set_stride(class, u64::try_from(at.modulus()).expect("offsets are bounded"));
-let start = i64::try_from(at.residue()).expect("offsets are bounded");
-let end = start + i64::from(bytes);
+        self.set_stride(class, u64::try_from(at.modulus()).expect("offsets are bounded"));
+        let start = i64::try_from(at.residue()).expect("offsets are bounded");
+        let end = start + i64::from(bytes);
         self.insert(class, Field { start, end, uniform: true, loaded: false, content: Value::NONE })
     }
 
@@ -355,7 +377,9 @@ let end = start + i64::from(bytes);
         }
         let mut contents = vec![field.content];
         let mut met = None;
-        while let Some(at) = fields.iter().position(|other| other.start < field.end && field.start < other.end) {
+        while let Some(at) =
+            fields.iter().position(|other| other.start < field.end && field.start < other.end)
+        {
             let other = fields.swap_remove(at);
             field.uniform &= other.uniform && (other.start, other.end) == (field.start, field.end);
             field.start = field.start.min(other.start);
@@ -381,7 +405,10 @@ let end = start + i64::from(bytes);
     pub(super) fn locate(&self, class: usize, start: i64) -> usize {
         let Class { stride, fields, .. } = &self.classes[class];
         let start = if *stride == 0 { start } else { start.rem_euclid(*stride as i64) };
-        fields.iter().position(|field| field.start <= start && start < field.end).expect("fields are never taken away")
+        fields
+            .iter()
+            .position(|field| field.start <= start && start < field.end)
+            .expect("fields are never taken away")
     }
 
     /// Lets the deferred values flow into their fields.
@@ -442,12 +469,18 @@ let end = start + i64::from(bytes);
                 let (from, to) = (self.program.exprs.ty(arg), expr.ty);
                 match value.class {
                     // `placement` makes the truncation of an exposed address arbitrary.
-                    Some(_) if to.bits < self.program.pointer_bits => Value { exposed: false, ..value.somewhere() },
+                    Some(_) if to.bits < self.program.pointer_bits => {
+                        Value { exposed: false, ..value.somewhere() }
+                    }
                     Some(_) => value,
                     None => Value { at: value.at.map(|at| converted(at, from, to)), ..value },
                 }
             }
-            ExprKind::Cmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) | ExprKind::FloatCmp(..) => any,
+            ExprKind::Cmp(..)
+            | ExprKind::Not(_)
+            | ExprKind::And(..)
+            | ExprKind::Or(..)
+            | ExprKind::FloatCmp(..) => any,
             ExprKind::Float(_, _, left, right) => {
                 let (a, b) = (self.value(left), self.value(right));
                 Value { class: self.united(a.class, b.class), input: a.input || b.input, ..any }
@@ -461,7 +494,8 @@ let end = start + i64::from(bytes);
 
     /// A constant in the range of an object is its address; between two objects it may belong to either.
     fn constant(&mut self, value: i128, ty: IntTy) -> Value {
-        let number = Value::number(Congruence::constant(IntTy { bits: ty.bits, signed: true }.wrap(value)));
+        let number =
+            Value::number(Congruence::constant(IntTy { bits: ty.bits, signed: true }.wrap(value)));
         if ty.bits < self.program.pointer_bits {
             return number;
         }
@@ -473,10 +507,16 @@ let end = start + i64::from(bytes);
         let object = &objects[at];
         let distance = address - i128::from(object.addr);
         if distance <= i128::from(object.size) {
-            return Value { class: Some(self.find(at)), at: Some(bounded(Congruence::constant(distance))), ..Value::NONE };
+            return Value {
+                class: Some(self.find(at)),
+                at: Some(bounded(Congruence::constant(distance))),
+                ..Value::NONE
+            };
         }
         let is_near = |bound: u64| (address - i128::from(bound)).abs() < 32;
-        if !is_near(object.addr + object.size) && !objects.get(behind).is_some_and(|next| is_near(next.addr)) {
+        if !is_near(object.addr + object.size)
+            && !objects.get(behind).is_some_and(|next| is_near(next.addr))
+        {
             return number;
         }
         let class = self.united(Some(at), Some(behind).filter(|next| *next < objects.len()));
@@ -493,8 +533,16 @@ let end = start + i64::from(bytes);
             (None, Some(_)) => b.number,
             _ => a.number || b.number,
         };
-        let (input, exposed, unknown) = (a.input || b.input, a.exposed || b.exposed, a.unknown || b.unknown);
-        let combined = |at: Congruence| Value { class, at: Some(bounded(at)), input, number, exposed, unknown };
+        let (input, exposed, unknown) =
+            (a.input || b.input, a.exposed || b.exposed, a.unknown || b.unknown);
+        let combined = |at: Congruence| Value {
+            class,
+            at: Some(bounded(at)),
+            input,
+            number,
+            exposed,
+            unknown,
+        };
         let (Some(x), Some(y)) = (a.at, b.at) else { return Value { class, ..Value::NONE } };
         match op {
             BinOp::Add if !both => combined(x + y),
@@ -530,7 +578,8 @@ fn fixed_classes(program: &Input<'_>) -> Vec<Class> {
     for at in program.start {
         if let Op::Store { addr, .. } | Op::Zero { addr, .. } = program.edges[*at].op
             && let Some(addr) = program.exprs.as_const(addr)
-            && let Some(object) = objects.partition_point(|object| i128::from(object.addr) <= addr).checked_sub(1)
+            && let Some(object) =
+                objects.partition_point(|object| i128::from(object.addr) <= addr).checked_sub(1)
         {
             classes[object].external = false;
         }
@@ -540,7 +589,8 @@ fn fixed_classes(program: &Input<'_>) -> Vec<Class> {
 
 /// What is known of a number after a conversion between integer types.
 fn converted(at: Congruence, from: IntTy, to: IntTy) -> Congruence {
-    let keeps = to.bits == from.bits || (to.bits > from.bits && at.modulus() == 0 && (from.signed || at.residue() >= 0));
+    let keeps = to.bits == from.bits
+        || (to.bits > from.bits && at.modulus() == 0 && (from.signed || at.residue() >= 0));
     if keeps {
         return at;
     }
@@ -550,7 +600,11 @@ fn converted(at: Congruence, from: IntTy, to: IntTy) -> Congruence {
 
 /// Weakens a congruence beyond 2^48 to a power of two, which holds despite 64-bit wrap-around.
 fn bounded(at: Congruence) -> Congruence {
-    if at.modulus().max(at.residue().abs()) <= 1 << 48 { at } else { at.modulo(1 << 16).modulo(at.residue()) }
+    if at.modulus().max(at.residue().abs()) <= 1 << 48 {
+        at
+    } else {
+        at.modulo(1 << 16).modulo(at.residue())
+    }
 }
 
 /// Weakens a congruence that is not a singleton to one that holds despite 32-bit wrap-around.

@@ -15,7 +15,8 @@ pub(crate) struct LocalLabels {
 impl Scanner<'_> {
     /// What stands behind blanks and comments, which have been blanked up to here only.
     fn next_byte(&self, from: usize) -> Option<(usize, u8)> {
-        let at = from + self.src[from..].iter().take_while(|byte| byte.is_ascii_whitespace()).count();
+        let at =
+            from + self.src[from..].iter().take_while(|byte| byte.is_ascii_whitespace()).count();
         Some((at, *self.src.get(at)?))
     }
 
@@ -34,20 +35,30 @@ impl Scanner<'_> {
             word @ Token::Word(..) => self.is_word(word, &[b"return", b"goto", b"case"]),
             Token::Start => false,
         };
-        let name = self.next_byte(self.at + 2).is_some_and(|(_, byte)| is_word(byte) && !byte.is_ascii_digit());
+        let name = self
+            .next_byte(self.at + 2)
+            .is_some_and(|(_, byte)| is_word(byte) && !byte.is_ascii_digit());
         self.peek(1) == b'&' && expected && name
     }
 
     /// `__label__ a, b;`
     pub(super) fn local_labels(&mut self, start: usize, end: usize) -> Result<(), Refusal> {
         let Some(length) = self.src[end..].iter().position(|byte| *byte == b';') else {
-            return Self::refuse(start, "labels of a block that do not end", "is the file complete?");
+            return Self::refuse(
+                start,
+                "labels of a block that do not end",
+                "is the file complete?",
+            );
         };
         let text = String::from_utf8_lossy(&self.src[end..end + length]).into_owned();
         let names: Vec<String> = text.split(',').map(|name| name.trim().to_owned()).collect();
         let plain = names.iter().all(|name| !name.is_empty() && name.bytes().all(is_word));
         let Some(open) = self.open.last().filter(|open| open.bracket == b'{' && plain) else {
-            return Self::refuse(start, "labels of a block in an unexpected place", "this is not standard C");
+            return Self::refuse(
+                start,
+                "labels of a block in an unexpected place",
+                "this is not standard C",
+            );
         };
         self.labels.push(LocalLabels { start: Self::offset(open.at), end: u32::MAX, names });
         self.blank(start, end + length + 1);
@@ -58,6 +69,9 @@ impl Scanner<'_> {
     /// A block ends here that began somewhere.
     pub(super) fn block_ends(&mut self, open: usize) {
         let (start, end) = (Self::offset(open), Self::offset(self.at));
-        self.labels.iter_mut().filter(|labels| labels.start == start).for_each(|labels| labels.end = end);
+        self.labels
+            .iter_mut()
+            .filter(|labels| labels.start == start)
+            .for_each(|labels| labels.end = end);
     }
 }

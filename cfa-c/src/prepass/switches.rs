@@ -20,7 +20,8 @@ pub(super) fn put_braces(base: &[u8], places: &[usize], edits: &mut Edits) {
         let reader = Reader { base };
         let word = reader.word(*at);
         let behind = at + word.len();
-        let body = if matches!(word, b"do" | b"else") { Some(behind) } else { reader.brackets(behind) };
+        let body =
+            if matches!(word, b"do" | b"else") { Some(behind) } else { reader.brackets(behind) };
         let Some(start) = body.map(|at| reader.skip_space(at)) else { continue };
         let is_label = matches!(reader.word(start), b"case" | b"default");
         if base.get(start) == Some(&b'{') || (word != b"switch" && !is_label) {
@@ -113,7 +114,11 @@ impl Reader<'_> {
             b"" => self.behind(at, b';'),
             _ => {
                 let colon = self.skip_space(behind);
-                if self.base.get(colon) == Some(&b':') { next(colon + 1) } else { self.behind(at, b';') }
+                if self.base.get(colon) == Some(&b':') {
+                    next(colon + 1)
+                } else {
+                    self.behind(at, b';')
+                }
             }
         }
     }

@@ -97,8 +97,13 @@ impl<'a> Symbols<'a> {
     /// # Errors
     ///
     /// Conflicting definitions or declarations, and a missing or ambiguous entry function.
-    pub(crate) fn resolve(sources: &'a [Source], asts: &[Ast<'a>], options: &Options) -> Result<Self, LoadError> {
-        let symbols = Self::link(sources, asts, &options.entry).map_err(|found| found.error(sources, options))?;
+    pub(crate) fn resolve(
+        sources: &'a [Source],
+        asts: &[Ast<'a>],
+        options: &Options,
+    ) -> Result<Self, LoadError> {
+        let symbols = Self::link(sources, asts, &options.entry)
+            .map_err(|found| found.error(sources, options))?;
         if symbols.entry.is_none() {
             return Err(LoadError::NoEntry(options.entry.clone()));
         }
@@ -110,7 +115,10 @@ impl<'a> Symbols<'a> {
             .zip(asts)
             .map(|(file, ast)| unit::read(file, ast, &sources[file as usize].text))
             .collect::<Result<_, _>>()?;
-        let mut all = Symbols { used: asts.iter().map(|ast| identifiers(ast).collect()).collect(), ..Self::default() };
+        let mut all = Symbols {
+            used: asts.iter().map(|ast| identifiers(ast).collect()).collect(),
+            ..Self::default()
+        };
         let entries = || units.iter().flatten();
         // Definitions come first, because they decide what the other declarations refer to.
         for (name, entry) in entries().filter(|(_, entry)| entry.definition.is_some()) {
@@ -125,7 +133,9 @@ impl<'a> Symbols<'a> {
         // The assembler binds references to a local label before the link editor sees them.
         for (name, entry) in entries().filter(|(_, entry)| entry.linkage == Linkage::Internal) {
             let file = entry.span.file as usize;
-            if let Some(label) = entry.label.filter(|label| units[file].get(label).is_none_or(|e| e.label.is_none())) {
+            if let Some(label) =
+                entry.label.filter(|label| units[file].get(label).is_none_or(|e| e.label.is_none()))
+            {
                 all.keys.insert((file, label), SymbolKey { name, unit: Some(file) });
             }
         }
@@ -146,7 +156,9 @@ impl<'a> Symbols<'a> {
             (Linkage::Internal, _) => SymbolKey { name, unit: Some(file) },
             // System headers redirect library functions to variants of themselves, such as
             // `__isoc99_scanf`. Their models go by the identifier.
-            (_, Some(label)) if definition.is_some() || self.defines(label) || self.defines(name) => {
+            (_, Some(label))
+                if definition.is_some() || self.defines(label) || self.defines(name) =>
+            {
                 SymbolKey { name: label, unit: None }
             }
             _ => SymbolKey { name, unit: None },
@@ -165,9 +177,14 @@ impl<'a> Symbols<'a> {
         match definition {
             Some(new) if old.strength == Strength::Strong && new.strength == Strength::Strong => {
                 let tentative = !is_function && (old.body.is_none() || new.body.is_none());
-                return conflict(if tentative { ConflictKind::Tentative } else { ConflictKind::Definition }, new.span);
+                return conflict(
+                    if tentative { ConflictKind::Tentative } else { ConflictKind::Definition },
+                    new.span,
+                );
             }
-            _ if symbol.is_function != is_function && (definition.is_some() || self.used[file].contains(name)) => {
+            _ if symbol.is_function != is_function
+                && (definition.is_some() || self.used[file].contains(name)) =>
+            {
                 return conflict(ConflictKind::Kind, entry.span);
             }
             Some(new) if new.strength > old.strength => symbol.definition = definition,
@@ -186,20 +203,28 @@ impl<'a> Symbols<'a> {
         asts: &[Ast<'a>],
     ) -> bool {
         let (file, name) = (inline.span.file as usize, inline.identifier);
-        let Some(external) = self.external(entry.label.unwrap_or(name)).and_then(|symbol| symbol.definition) else {
+        let Some(external) =
+            self.external(entry.label.unwrap_or(name)).and_then(|symbol| symbol.definition)
+        else {
             return true;
         };
         // The address of the function is that of the external definition.
         let calls = || asts[file].calls_by_name().filter(|(callee, _)| *callee == name).count();
-        if entry.always_inline && calls() == identifiers(&asts[file]).filter(|used| *used == name).count() {
+        if entry.always_inline
+            && calls() == identifiers(&asts[file]).filter(|used| *used == name).count()
+        {
             return true;
         }
         // Equal text behaves equally unless it involves state or functions that are local to a unit.
         let is_local = |word: &str| {
             word == "static"
-                || [file, external.span.file as usize].iter().any(|&unit| self.key(unit, word).unit.is_some())
+                || [file, external.span.file as usize]
+                    .iter()
+                    .any(|&unit| self.key(unit, word).unit.is_some())
         };
-        let mut words = inline.lines(sources).flat_map(|line| line.split(|c: char| !c.is_alphanumeric() && c != '_'));
+        let mut words = inline
+            .lines(sources)
+            .flat_map(|line| line.split(|c: char| !c.is_alphanumeric() && c != '_'));
         if inline.lines(sources).ne(external.lines(sources)) || words.any(is_local) {
             self.divergent.insert((file, name));
         }
@@ -213,7 +238,9 @@ impl<'a> Symbols<'a> {
             found.definition.filter(|definition| found.is_function && definition.alias.is_none())
         };
         let mut internal = (0..self.units.len()).filter_map(|unit| defined(Some(unit)));
-        match defined(None).map_or_else(|| (internal.next(), internal.next()), |external| (Some(external), None)) {
+        match defined(None)
+            .map_or_else(|| (internal.next(), internal.next()), |external| (Some(external), None))
+        {
             (Some(first), Some(second)) => Err(Conflict {
                 name: first.identifier,
                 kind: ConflictKind::Entry,
@@ -251,7 +278,10 @@ impl<'a> Symbols<'a> {
 
     /// All symbols with external linkage, in a deterministic order.
     pub(crate) fn externals(&self) -> impl Iterator<Item = (&'a str, &Symbol<'a>)> {
-        self.symbols.iter().filter(|(key, _)| key.unit.is_none()).map(|(key, symbol)| (key.name, symbol))
+        self.symbols
+            .iter()
+            .filter(|(key, _)| key.unit.is_none())
+            .map(|(key, symbol)| (key.name, symbol))
     }
 
     /// Whether the program defines the external symbol of this name.
@@ -272,7 +302,10 @@ impl<'a> Symbols<'a> {
     /// Whether every unit that may refer to an external symbol declares it weak.
     pub(crate) fn has_only_weak_references(&self, name: &str) -> bool {
         self.units.iter().zip(&self.used).all(|(unit, used)| {
-            !used.contains(name) || unit.get(name).is_some_and(|entry| entry.weak || entry.linkage == Linkage::Internal)
+            !used.contains(name)
+                || unit
+                    .get(name)
+                    .is_some_and(|entry| entry.weak || entry.linkage == Linkage::Internal)
         })
     }
 
@@ -283,7 +316,9 @@ impl<'a> Symbols<'a> {
 }
 
 fn identifiers<'a>(ast: &Ast<'a>) -> impl Iterator<Item = &'a str> {
-    ast.exprs.iter().filter_map(|(expr, _)| if let Expr::Ident(name) = expr { Some(*name) } else { None })
+    ast.exprs
+        .iter()
+        .filter_map(|(expr, _)| if let Expr::Ident(name) = expr { Some(*name) } else { None })
 }
 
 impl Definition<'_> {
@@ -315,9 +350,10 @@ impl Conflict<'_> {
                 format!("the linkage of '{name}' conflicts with its declaration at {first}"),
                 "make both declarations 'static', or neither",
             ),
-            ConflictKind::Kind => {
-                (format!("'{name}' is both a function and an object, defined at {first}"), "rename one of them")
-            }
+            ConflictKind::Kind => (
+                format!("'{name}' is both a function and an object, defined at {first}"),
+                "rename one of them",
+            ),
         };
         LoadError::Link { at, problem, advice }
     }

@@ -47,27 +47,40 @@ impl Declaration<'_> {
     }
 
     fn alias(&self) -> Option<Range> {
-        self.links.iter().find_map(|link| if let Link::Alias(target) = link { Some(*target) } else { None })
+        self.links
+            .iter()
+            .find_map(|link| if let Link::Alias(target) = link { Some(*target) } else { None })
     }
 
     fn label(&self) -> Option<Range> {
-        self.links.iter().find_map(|link| if let Link::Label(label) = link { Some(*label) } else { None })
+        self.links
+            .iter()
+            .find_map(|link| if let Link::Label(label) = link { Some(*label) } else { None })
     }
 }
 
 /// Builds the symbol table of the unit with index `file`.
-pub(super) fn read<'a>(file: u32, ast: &Ast<'a>, source: &'a str) -> Result<Unit<'a>, Conflict<'a>> {
+pub(super) fn read<'a>(
+    file: u32,
+    ast: &Ast<'a>,
+    source: &'a str,
+) -> Result<Unit<'a>, Conflict<'a>> {
     let pragmas = ast.links.iter().filter_map(|(_, link)| match link {
         Link::PragmaWeak(name) => Some(&**name),
         _ => None,
     });
     let weak: FxHashSet<&str> = pragmas.collect();
-    let entry = |(name, all): (&'a str, Vec<_>)| Ok((name, combine(name, &all, weak.contains(name), source)?));
+    let entry = |(name, all): (&'a str, Vec<_>)| {
+        Ok((name, combine(name, &all, weak.contains(name), source)?))
+    };
     declarations(file, ast).into_iter().map(entry).collect()
 }
 
 /// The declarations with linkage by identifier: those at file scope, then those in blocks.
-fn declarations<'a, 't>(file: u32, ast: &'t Ast<'a>) -> IndexMap<&'a str, Vec<Declaration<'t>>, FxBuildHasher> {
+fn declarations<'a, 't>(
+    file: u32,
+    ast: &'t Ast<'a>,
+) -> IndexMap<&'a str, Vec<Declaration<'t>>, FxBuildHasher> {
     let mut found: IndexMap<_, Vec<_>, _> = IndexMap::default();
     let mut types = FunctionTypes { ast, indirections: IndexMap::default() };
     let mut add = |storage, spec, declarator: &Declarator<'a>, body, file_scope| {
@@ -77,10 +90,19 @@ fn declarations<'a, 't>(file: u32, ast: &'t Ast<'a>) -> IndexMap<&'a str, Vec<De
             types.indirections.extend(indirections.map(|count| (name, count)));
         }
         let is_function = indirections == Some(0);
-        if storage != Storage::Typedef && (file_scope || declarator.is_function() || storage == Storage::Extern) {
+        if storage != Storage::Typedef
+            && (file_scope || declarator.is_function() || storage == Storage::Extern)
+        {
             let links = ast.annotations.get(&start).map_or(&[][..], Vec::as_slice);
             let span = Span { file, start, end };
-            found.entry(name).or_default().push(Declaration { span, storage, is_function, file_scope, body, links });
+            found.entry(name).or_default().push(Declaration {
+                span,
+                storage,
+                is_function,
+                file_scope,
+                body,
+                links,
+            });
         }
     };
     for item in &ast.items {
@@ -91,14 +113,22 @@ fn declarations<'a, 't>(file: u32, ast: &'t Ast<'a>) -> IndexMap<&'a str, Vec<De
             }
             Item::Decl(decl) => {
                 for (declarator, init, _) in &decl.items {
-                    add(decl.storage, &decl.spec, declarator, init.map(|init| ast.expr_range(init)), true);
+                    add(
+                        decl.storage,
+                        &decl.spec,
+                        declarator,
+                        init.map(|init| ast.expr_range(init)),
+                        true,
+                    );
                 }
             }
         }
     }
     for (stmt, _) in &ast.stmts {
         if let Stmt::Decl(decl) = stmt {
-            decl.items.iter().for_each(|(declarator, ..)| add(decl.storage, &decl.spec, declarator, None, false));
+            decl.items.iter().for_each(|(declarator, ..)| {
+                add(decl.storage, &decl.spec, declarator, None, false)
+            });
         }
     }
     found
@@ -135,13 +165,22 @@ fn combine<'a>(
             None if any(Link::Common) => Strength::Common,
             _ => Strength::Strong,
         };
-        Definition { identifier: name, span: one.span, strength, body: one.body, alias: one.alias().map(text) }
+        Definition {
+            identifier: name,
+            span: one.span,
+            strength,
+            body: one.body,
+            alias: one.alias().map(text),
+        }
     };
-    let explicit: Vec<_> = at_file_scope().filter(|one| one.body.is_some() || one.alias().is_some()).collect();
-    let plain_inline = |one: &Declaration<'_>| one.has(&Link::Inline) && one.storage == Storage::None;
+    let explicit: Vec<_> =
+        at_file_scope().filter(|one| one.body.is_some() || one.alias().is_some()).collect();
+    let plain_inline =
+        |one: &Declaration<'_>| one.has(&Link::Inline) && one.storage == Storage::None;
     let inline = explicit.first().filter(|first| match any(Link::GnuInline) {
         true => {
-            let emitted = explicit.len() == 1 && (internal.is_some() || at_file_scope().any(plain_inline));
+            let emitted =
+                explicit.len() == 1 && (internal.is_some() || at_file_scope().any(plain_inline));
             first.has(&Link::Inline) && first.storage == Storage::Extern && !emitted
         }
         false => is_function && explicit.len() == 1 && at_file_scope().all(plain_inline),
@@ -175,7 +214,9 @@ impl FunctionTypes<'_> {
     fn of_spec(&self, spec: &TypeSpec<'_>) -> Option<u32> {
         match spec.unqualified() {
             TypeSpec::Name(name) => self.indirections.get(*name).copied(),
-            TypeSpec::TypeofType(name) => self.of_declarator(self.of_spec(&name.spec), &name.declarator),
+            TypeSpec::TypeofType(name) => {
+                self.of_declarator(self.of_spec(&name.spec), &name.declarator)
+            }
             TypeSpec::TypeofValue(value) => self.of_expr(self.ast.expr(*value)),
             _ => None,
         }
@@ -196,7 +237,9 @@ impl FunctionTypes<'_> {
             (base, declarator) = match declarator {
                 Declarator::Name(..) | Declarator::Abstract => return base,
                 Declarator::Function(inner, ..) => (Some(0), &**inner),
-                Declarator::Pointer(inner, ..) | Declarator::Array(inner, _) => (base.map(|n| n + 1), &**inner),
+                Declarator::Pointer(inner, ..) | Declarator::Array(inner, _) => {
+                    (base.map(|n| n + 1), &**inner)
+                }
             };
         }
     }

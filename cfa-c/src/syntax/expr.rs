@@ -36,7 +36,9 @@ impl<'a> Builder<'a, '_> {
         for node in spine.into_iter().rev() {
             let right = self.expr(self.required(node, "right")?)?;
             let operator = self.required(node, "operator")?;
-            let Some(op) = binary_operator(operator.kind()) else { return self.refuse(operator, "an operator") };
+            let Some(op) = binary_operator(operator.kind()) else {
+                return self.refuse(operator, "an operator");
+            };
             if op == Binary::Or && self.is_range(operator) {
                 return self.refuse(operator, "a range of cases that is not plain");
             }
@@ -124,7 +126,8 @@ impl<'a> Builder<'a, '_> {
             }
             "conditional_expression" => {
                 let cond = self.condition(node)?;
-                let yes = node.child_by_field("consequence").map(|yes| self.expr(yes)).transpose()?;
+                let yes =
+                    node.child_by_field("consequence").map(|yes| self.expr(yes)).transpose()?;
                 Expr::Cond(cond, yes, self.expr(self.required(node, "alternative")?)?)
             }
             "call_expression" => {
@@ -146,7 +149,9 @@ impl<'a> Builder<'a, '_> {
                 Some(ty) => Expr::SizeofType(self.type_name(ty)?.into()),
                 None => Expr::SizeofValue(self.expr(self.required(node, "value")?)?),
             },
-            "alignof_expression" => Expr::AlignofType(self.type_name(self.required(node, "type")?)?.into()),
+            "alignof_expression" => {
+                Expr::AlignofType(self.type_name(self.required(node, "type")?)?.into())
+            }
             "subscript_expression" => {
                 let array = self.expr(self.required(node, "argument")?)?;
                 let index = self.expr(self.required(node, "index")?)?;
@@ -156,7 +161,11 @@ impl<'a> Builder<'a, '_> {
                 let object = self.expr(self.required(node, "argument")?)?;
                 let field = self.name(self.required(node, "field")?);
                 let arrow = self.required(node, "operator")?.kind() == "->";
-                return Ok(self.postfix(object, range, |object| Expr::Member { object, field, arrow }));
+                return Ok(self.postfix(object, range, |object| Expr::Member {
+                    object,
+                    field,
+                    arrow,
+                }));
             }
             "compound_statement" => Expr::Block(self.stmts(&children(node))?),
             "compound_literal_expression" => {
@@ -164,9 +173,12 @@ impl<'a> Builder<'a, '_> {
                 Expr::Compound(ty.into(), self.initializer(self.required(node, "value")?)?)
             }
             "gnu_asm_expression" => {
-                let none =
-                    |field| node.child_by_field(field).is_none_or(|operands| operands.first_named_child().is_none());
-                let code = node.child_by_field("assembly_code").map_or("", |code| self.source_of(code));
+                let none = |field| {
+                    node.child_by_field(field)
+                        .is_none_or(|operands| operands.first_named_child().is_none())
+                };
+                let code =
+                    node.child_by_field("assembly_code").map_or("", |code| self.source_of(code));
                 let changes = !does_nothing(code) || self.source_of(node).contains("goto");
                 let barrier = !changes && none("output_operands") && none("input_operands");
                 if barrier { Expr::Number("0") } else { Expr::Other("inline assembly") }
@@ -186,7 +198,9 @@ impl<'a> Builder<'a, '_> {
     /// `offsetof(T, a.b[1])`, which arrives as a call with `sizeof(T)` as its first argument.
     fn offset_of_part(&mut self, call: Node<'_>) -> Result<Option<Expr<'a>>, Refusal> {
         let callee = self.required(call, "function")?;
-        if callee.kind() != "identifier" || !matches!(self.name(callee), "offsetof" | "__builtin_offsetof") {
+        if callee.kind() != "identifier"
+            || !matches!(self.name(callee), "offsetof" | "__builtin_offsetof")
+        {
             return Ok(None);
         }
         let args = children(self.required(call, "arguments")?);
@@ -202,17 +216,28 @@ impl<'a> Builder<'a, '_> {
     }
 
     fn update(&mut self, node: Node<'_>) -> Result<ExprRef, Refusal> {
-        let (operator, argument) = (self.required(node, "operator")?, self.required(node, "argument")?);
-        let (increment, prefix) = (operator.kind() == "++", operator.start_byte() < argument.start_byte());
+        let (operator, argument) =
+            (self.required(node, "operator")?, self.required(node, "argument")?);
+        let (increment, prefix) =
+            (operator.kind() == "++", operator.start_byte() < argument.start_byte());
         let operand = self.expr(argument)?;
         let update = |target| Expr::Update { increment, prefix, target };
         let range = self.range(node);
-        Ok(if prefix { self.push_expr(update(operand), range) } else { self.postfix(operand, range, update) })
+        Ok(if prefix {
+            self.push_expr(update(operand), range)
+        } else {
+            self.postfix(operand, range, update)
+        })
     }
 
     /// Applies a postfix operator below the unparenthesised prefix operators of its operand, since
     /// tree-sitter-c reads `*p++[1]` as `((*p)++)[1]`.
-    fn postfix(&mut self, operand: ExprRef, range: Range, apply: impl FnOnce(ExprRef) -> Expr<'a>) -> ExprRef {
+    fn postfix(
+        &mut self,
+        operand: ExprRef,
+        range: Range,
+        apply: impl FnOnce(ExprRef) -> Expr<'a>,
+    ) -> ExprRef {
         let mut outer = self.ast.expr(operand).clone();
         match &mut outer {
             Expr::Unary(_, inner)
@@ -221,7 +246,11 @@ impl<'a> Builder<'a, '_> {
             | Expr::Update { prefix: true, target: inner, .. }
                 if !self.parenthesised.contains_key(&operand.0) =>
             {
-                let start = self.parenthesised.get(&inner.0).copied().unwrap_or(self.ast.expr_range(*inner).0);
+                let start = self
+                    .parenthesised
+                    .get(&inner.0)
+                    .copied()
+                    .unwrap_or(self.ast.expr_range(*inner).0);
                 *inner = self.postfix(*inner, (start, range.1), apply);
                 self.ast.exprs[operand.0 as usize] = (outer, range);
                 operand
@@ -234,7 +263,8 @@ impl<'a> Builder<'a, '_> {
 /// Whether assembly has no instructions but those that wait, or are barriers for the processor.
 fn does_nothing(code: &str) -> bool {
     let Some((units, IntTy { bits: 8, .. })) = literals::string(code) else { return false };
-    let text: String = units.into_iter().map(|unit| u8::try_from(unit).map_or('?', char::from)).collect();
+    let text: String =
+        units.into_iter().map(|unit| u8::try_from(unit).map_or('?', char::from)).collect();
     let nothing = ["", "nop", "rep", "pause", "mfence", "lfence", "sfence"];
     text.split([';', '\n']).all(|part| nothing.contains(&part.trim()))
 }

@@ -5,7 +5,9 @@
 mod expr;
 mod types;
 
-use crate::ast::{Ast, Decl, Expr, ExprRef, Item, LabelName, Param, Range, Stmt, StmtRef, Storage, TypeSpec};
+use crate::ast::{
+    Ast, Decl, Expr, ExprRef, Item, LabelName, Param, Range, Stmt, StmtRef, Storage, TypeSpec,
+};
 use crate::attributes::LayoutAttribute;
 use crate::links::Link;
 use crate::parse::Parsed;
@@ -29,7 +31,9 @@ pub(crate) fn build<'a>(parsed: &Parsed<'_>, source: &'a str) -> Result<Ast<'a>,
         let root = fragment.tree.root();
         for statement in root.named_children() {
             if let Some(operand) = statement.first_named_child() {
-                let spec = builder.typeof_spec(operand).unwrap_or(TypeSpec::Unknown("value of a typeof type"));
+                let spec = builder
+                    .typeof_spec(operand)
+                    .unwrap_or(TypeSpec::Unknown("value of a typeof type"));
                 found.push((builder.range(statement).0, spec));
             }
         }
@@ -67,7 +71,12 @@ fn children<'t>(node: Node<'t>) -> Vec<Node<'t>> {
 }
 
 impl<'a, 'p> Builder<'a, 'p> {
-    fn new(ast: Ast<'a>, typeofs: FxHashMap<u32, TypeSpec<'a>>, parsed: &'p Parsed<'_>, source: &'a str) -> Self {
+    fn new(
+        ast: Ast<'a>,
+        typeofs: FxHashMap<u32, TypeSpec<'a>>,
+        parsed: &'p Parsed<'_>,
+        source: &'a str,
+    ) -> Self {
         let (layout, packs, labels) = (&parsed.layout_attributes, &parsed.packs, &parsed.labels);
         Builder {
             ast,
@@ -90,10 +99,9 @@ impl<'a, 'p> Builder<'a, 'p> {
     /// The label that a name means at its place: that of the innermost block that has one, or of the function.
     fn label(&self, node: Node<'_>) -> LabelName<'a> {
         let (name, at) = (self.name(node), self.range(node).0);
-        let own = self
-            .labels
-            .iter()
-            .filter(|labels| labels.start < at && at < labels.end && labels.names.iter().any(|other| other == name));
+        let own = self.labels.iter().filter(|labels| {
+            labels.start < at && at < labels.end && labels.names.iter().any(|other| other == name)
+        });
         (name, own.map(|labels| labels.start).max().unwrap_or(0))
     }
 
@@ -140,7 +148,8 @@ impl<'a, 'p> Builder<'a, 'p> {
                 self.ast.items.push(Item::Decl(decl));
             }
             "struct_specifier" | "union_specifier" | "enum_specifier" => {
-                let decl = Decl { storage: Storage::None, spec: self.type_spec(node)?, items: Vec::new() };
+                let decl =
+                    Decl { storage: Storage::None, spec: self.type_spec(node)?, items: Vec::new() };
                 self.ast.items.push(Item::Decl(decl));
             }
             "function_definition" => {
@@ -176,9 +185,10 @@ impl<'a, 'p> Builder<'a, 'p> {
             },
             "declaration" => Stmt::Decl(self.declaration(node)?.into()),
             "type_definition" => Stmt::Decl(self.typedef(node)?.into()),
-            "struct_specifier" | "union_specifier" | "enum_specifier" => {
-                Stmt::Decl(Decl { storage: Storage::None, spec: self.type_spec(node)?, items: Vec::new() }.into())
-            }
+            "struct_specifier" | "union_specifier" | "enum_specifier" => Stmt::Decl(
+                Decl { storage: Storage::None, spec: self.type_spec(node)?, items: Vec::new() }
+                    .into(),
+            ),
             "if_statement" => self.if_chain(node)?,
             "while_statement" => {
                 let cond = self.condition(node)?;
@@ -213,7 +223,9 @@ impl<'a, 'p> Builder<'a, 'p> {
                 let value = node.first_named_child().map(|value| self.expr(value)).transpose()?;
                 match value {
                     // `goto *p;` has been written as `return p;`.
-                    Some(value) if self.source_of(node).starts_with("goto") => Stmt::GotoValue(value),
+                    Some(value) if self.source_of(node).starts_with("goto") => {
+                        Stmt::GotoValue(value)
+                    }
                     value => Stmt::Return(value),
                 }
             }
@@ -232,8 +244,12 @@ impl<'a, 'p> Builder<'a, 'p> {
         loop {
             let cond = self.condition(at)?;
             arms.push((cond, self.stmt(self.required(at, "consequence")?)?));
-            let Some(otherwise) = at.child_by_field("alternative") else { return Ok(Stmt::If(arms, None)) };
-            let Some(inner) = otherwise.first_named_child() else { return self.refuse(otherwise, "an empty else") };
+            let Some(otherwise) = at.child_by_field("alternative") else {
+                return Ok(Stmt::If(arms, None));
+            };
+            let Some(inner) = otherwise.first_named_child() else {
+                return self.refuse(otherwise, "an empty else");
+            };
             if inner.kind() != "if_statement" {
                 return Ok(Stmt::If(arms, Some(self.stmt(inner)?)));
             }

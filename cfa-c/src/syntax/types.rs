@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Declarations, types, declarators and initialisers.
 
-use crate::ast::{Decl, Declarator, Designator, Expr, ExprRef, Field, InitItem, Param, Storage, TypeName, TypeSpec};
+use crate::ast::{
+    Decl, Declarator, Designator, Expr, ExprRef, Field, InitItem, Param, Storage, TypeName,
+    TypeSpec,
+};
 use crate::attributes::LayoutAttribute;
 use crate::links::{self, Link};
 use crate::prepass::Refusal;
@@ -12,7 +15,10 @@ use super::{Builder, children};
 
 impl<'a> Builder<'a, '_> {
     /// Storage class and type of a declaration-like node.
-    pub(super) fn specifiers(&mut self, node: Node<'_>) -> Result<(Storage, TypeSpec<'a>), Refusal> {
+    pub(super) fn specifiers(
+        &mut self,
+        node: Node<'_>,
+    ) -> Result<(Storage, TypeSpec<'a>), Refusal> {
         let mut storage = Storage::None;
         let mut auto = false;
         for child in children(node) {
@@ -37,29 +43,42 @@ impl<'a> Builder<'a, '_> {
         if node.kind() == "field_declaration" {
             return Ok((storage, spec));
         }
-        let all =
-            self.own(node, self.layout).into_iter().fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
+        let all = self
+            .own(node, self.layout)
+            .into_iter()
+            .fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
         // The alignment of an object is not that of its type, and `packed` belongs to structures and members.
         let aligned = all.aligned.filter(|_| node.kind() == "type_definition");
         let all = LayoutAttribute { packed: false, aligned, ..all };
-        let spec = attributed(spec, all, node.kind() != "function_definition" && has_plain_declarator(node));
+        let spec = attributed(
+            spec,
+            all,
+            node.kind() != "function_definition" && has_plain_declarator(node),
+        );
         Ok((storage, spec))
     }
 
     /// The qualifiers of a declaration, type name or pointer declarator.
     fn qualifiers(&self, node: Node<'_>) -> Qualifiers {
-        let has = |word| qualifier_nodes(node).flat_map(Node::children).any(|keyword| keyword.kind() == word);
+        let has = |word| {
+            qualifier_nodes(node).flat_map(Node::children).any(|keyword| keyword.kind() == word)
+        };
         Qualifiers { volatile: has("volatile"), atomic: has("_Atomic") }
     }
 
     fn qualified(&self, spec: TypeSpec<'a>, node: Node<'_>) -> TypeSpec<'a> {
         let qualifiers = self.qualifiers(node);
-        if qualifiers == Qualifiers::default() { spec } else { TypeSpec::Qualified(spec.into(), qualifiers) }
+        if qualifiers == Qualifiers::default() {
+            spec
+        } else {
+            TypeSpec::Qualified(spec.into(), qualifiers)
+        }
     }
 
     /// The operands of the alignment specifiers of a declaration (C17 6.7.5).
     fn alignas(&mut self, node: Node<'_>) -> Result<Vec<ExprRef>, Refusal> {
-        let operands = qualifier_nodes(node).filter_map(|qualifier| qualifier.first_named_child()?.first_named_child());
+        let operands = qualifier_nodes(node)
+            .filter_map(|qualifier| qualifier.first_named_child()?.first_named_child());
         let value = |operand: Node<'_>| {
             if operand.kind() != "type_descriptor" {
                 return self.expr(operand);
@@ -72,7 +91,11 @@ impl<'a> Builder<'a, '_> {
 
     /// Attaches the annotations of a declaration to its declarators. Those among the specifiers
     /// apply to all declarators (GCC manual, "Attribute Syntax").
-    pub(super) fn annotate<'d>(&mut self, node: Node<'_>, declarators: impl IntoIterator<Item = &'d Declarator<'d>>) {
+    pub(super) fn annotate<'d>(
+        &mut self,
+        node: Node<'_>,
+        declarators: impl IntoIterator<Item = &'d Declarator<'d>>,
+    ) {
         let mut own = self.own(node, self.links);
         let mut commas = Vec::new();
         for child in node.children() {
@@ -86,8 +109,13 @@ impl<'a> Builder<'a, '_> {
         }
         // The pre-pass leaves the assembler labels of block-scope functions in the tree.
         for outer in node.children_by_field("declarator") {
-            let nested = std::iter::successors(Some(outer), |inner| inner.child_by_field("declarator"));
-            for label in nested.flat_map(Node::children).chain([outer]).filter(|n| n.kind() == "gnu_asm_expression") {
+            let nested =
+                std::iter::successors(Some(outer), |inner| inner.child_by_field("declarator"));
+            for label in nested
+                .flat_map(Node::children)
+                .chain([outer])
+                .filter(|n| n.kind() == "gnu_asm_expression")
+            {
                 let (start, end) = self.range(label);
                 own.extend(links::read(self.source, &[(start as usize, end as usize)]));
             }
@@ -95,7 +123,9 @@ impl<'a> Builder<'a, '_> {
         let first = node.child_by_field("declarator").map_or(0, |first| self.range(first).0);
         let position = |at: u32| commas.partition_point(|comma| *comma < at);
         for (_, (name, _)) in declarators.into_iter().filter_map(Declarator::name) {
-            for (_, link) in own.iter().filter(|(at, _)| *at < first || position(*at) == position(name)) {
+            for (_, link) in
+                own.iter().filter(|(at, _)| *at < first || position(*at) == position(name))
+            {
                 self.ast.annotations.entry(name).or_default().push(link.clone());
             }
         }
@@ -125,7 +155,9 @@ impl<'a> Builder<'a, '_> {
                         others.push((self.range(child).0, self.behind(child)));
                     }
                 }
-                "parameter_list" | "compound_statement" | "type_descriptor" => others.push(self.range(child)),
+                "parameter_list" | "compound_statement" | "type_descriptor" => {
+                    others.push(self.range(child))
+                }
                 "init_declarator" => {
                     todo.extend(child.child_by_field("declarator"));
                     others.extend(child.child_by_field("value").map(|value| self.range(value)));
@@ -133,12 +165,18 @@ impl<'a> Builder<'a, '_> {
                 _ => todo.extend(children(child)),
             }
         }
-        inside.into_iter().filter(|(at, _)| others.iter().all(|(start, end)| at < start || end <= at)).collect()
+        inside
+            .into_iter()
+            .filter(|(at, _)| others.iter().all(|(start, end)| at < start || end <= at))
+            .collect()
     }
 
     /// The offset of what follows a node.
     fn behind(&self, node: Node<'_>) -> u32 {
-        let blanks = self.text.bytes[node.end_byte()..].iter().take_while(|byte| byte.is_ascii_whitespace()).count();
+        let blanks = self.text.bytes[node.end_byte()..]
+            .iter()
+            .take_while(|byte| byte.is_ascii_whitespace())
+            .count();
         self.text.original(node.end_byte() + blanks)
     }
 
@@ -148,7 +186,9 @@ impl<'a> Builder<'a, '_> {
         let (open, next) = (self.range(body).0, self.behind(node));
         let first = self.layout.partition_point(|(at, _)| *at < start);
         let near = self.layout[first..].iter().take_while(|(at, _)| *at < next);
-        near.filter(|(at, _)| *at < open || *at >= end).map(|(_, one)| *one).reduce(LayoutAttribute::and)
+        near.filter(|(at, _)| *at < open || *at >= end)
+            .map(|(_, one)| *one)
+            .reduce(LayoutAttribute::and)
     }
 
     pub(super) fn declaration(&mut self, node: Node<'_>) -> Result<Decl<'a>, Refusal> {
@@ -176,7 +216,9 @@ impl<'a> Builder<'a, '_> {
         for child in children(node) {
             if child.kind() == "declaration" {
                 let Decl { spec, items, .. } = self.declaration(child)?;
-                let params = items.into_iter().map(|(declarator, ..)| Param { spec: spec.clone(), declarator });
+                let params = items
+                    .into_iter()
+                    .map(|(declarator, ..)| Param { spec: spec.clone(), declarator });
                 self.old_style.extend(params);
             }
         }
@@ -187,13 +229,17 @@ impl<'a> Builder<'a, '_> {
     /// which gives the same value.
     fn old_style_param(&mut self, node: Node<'_>) -> Result<Param<'a>, Refusal> {
         let name = self.name(node);
-        let declared = self.old_style.iter().find(|param| param.declarator.name().is_some_and(|(n, _)| n == name));
+        let declared = self
+            .old_style
+            .iter()
+            .find(|param| param.declarator.name().is_some_and(|(n, _)| n == name));
         match declared {
             Some(param) => Ok(param.clone()),
             None if self.old_style.is_empty() => self.refuse(node, "a parameter without a type"),
-            None => {
-                Ok(Param { spec: TypeSpec::Words(vec!["int"]), declarator: Declarator::Name(name, self.range(node)) })
-            }
+            None => Ok(Param {
+                spec: TypeSpec::Words(vec!["int"]),
+                declarator: Declarator::Name(name, self.range(node)),
+            }),
         }
     }
 
@@ -224,15 +270,22 @@ impl<'a> Builder<'a, '_> {
                     return Ok(TypeSpec::Words(vec!["int"]));
                 }
                 if name == "_Atomic" {
-                    let spec =
-                        self.typeofs.get(&range.0).cloned().unwrap_or(TypeSpec::Unknown("value of an atomic type"));
-                    return Ok(TypeSpec::Qualified(spec.into(), Qualifiers { atomic: true, volatile: false }));
+                    let spec = self
+                        .typeofs
+                        .get(&range.0)
+                        .cloned()
+                        .unwrap_or(TypeSpec::Unknown("value of an atomic type"));
+                    return Ok(TypeSpec::Qualified(
+                        spec.into(),
+                        Qualifiers { atomic: true, volatile: false },
+                    ));
                 }
                 if matches!(name, "typeof" | "__typeof" | "__typeof__") {
                     let known = self.typeofs.get(&range.0).cloned();
                     return Ok(known.unwrap_or(TypeSpec::Unknown("value of a typeof type")));
                 }
-                let is_keyword = matches!(name, "char" | "int" | "float" | "double" | "void" | "_Bool");
+                let is_keyword =
+                    matches!(name, "char" | "int" | "float" | "double" | "void" | "_Bool");
                 if is_keyword { TypeSpec::Words(vec![name]) } else { TypeSpec::Name(name) }
             }
             "sized_type_specifier" => {
@@ -240,7 +293,9 @@ impl<'a> Builder<'a, '_> {
                 for child in node.children() {
                     match child.kind() {
                         "type_qualifier" => {}
-                        "primitive_type" if self.range(child).0 == self.range(child).1 => words.push("int"),
+                        "primitive_type" if self.range(child).0 == self.range(child).1 => {
+                            words.push("int")
+                        }
                         "primitive_type" => words.push(self.name(child)),
                         "signed" => words.push("signed"),
                         "unsigned" => words.push("unsigned"),
@@ -255,7 +310,13 @@ impl<'a> Builder<'a, '_> {
                 let tag = node.child_by_field("name").map(|name| self.name(name));
                 let union = node.kind() == "union_specifier";
                 let Some(body) = node.child_by_field("body") else {
-                    return Ok(TypeSpec::Record { union, tag, fields: None, pack: None, align: None });
+                    return Ok(TypeSpec::Record {
+                        union,
+                        tag,
+                        fields: None,
+                        pack: None,
+                        align: None,
+                    });
                 };
                 let fields = self.fields(body)?;
                 // gcc lays a record out at its closing brace.
@@ -266,7 +327,8 @@ impl<'a> Builder<'a, '_> {
                 let aligned = own.aligned.is_some() || fields.iter().any(Field::is_aligned);
                 // What compilers make of both is not clear.
                 let unclear = limit == Some(0) || (limit.is_some() && aligned);
-                let spec = TypeSpec::Record { union, tag, fields: Some(fields), pack, align: own.aligned };
+                let spec =
+                    TypeSpec::Record { union, tag, fields: Some(fields), pack, align: own.aligned };
                 if unclear || own.other || own.mode.is_some() { layout_changed(spec) } else { spec }
             }
             "enum_specifier" => {
@@ -281,7 +343,10 @@ impl<'a> Builder<'a, '_> {
                     let mut found = Vec::new();
                     for item in children(body) {
                         let name = self.name(self.required(item, "name")?);
-                        let value = item.child_by_field("value").map(|value| self.expr(value)).transpose()?;
+                        let value = item
+                            .child_by_field("value")
+                            .map(|value| self.expr(value))
+                            .transpose()?;
                         found.push((name, value));
                     }
                     items = Some(found);
@@ -327,8 +392,8 @@ impl<'a> Builder<'a, '_> {
                     Some(last) => {
                         // Among the parts of a declarator it is about some part of the type.
                         let within = at < starts[last].1;
-                        attributes[last] =
-                            attributes[last].and(LayoutAttribute { other: found.other || within, ..found });
+                        attributes[last] = attributes[last]
+                            .and(LayoutAttribute { other: found.other || within, ..found });
                     }
                     None => attributes.iter_mut().for_each(|one| *one = one.and(found)),
                 }
@@ -344,7 +409,13 @@ impl<'a> Builder<'a, '_> {
                 _ if mode => TypeSpec::Unknown(CHANGED),
                 _ => spec,
             };
-            fields.push(Field { spec, declarators, attributes, alignas: self.alignas(node)?, plain });
+            fields.push(Field {
+                spec,
+                declarators,
+                attributes,
+                alignas: self.alignas(node)?,
+                plain,
+            });
         }
         Ok(fields)
     }
@@ -355,11 +426,13 @@ impl<'a> Builder<'a, '_> {
             None => Ok(Box::new(Declarator::Abstract)),
         };
         Ok(match node.kind() {
-            "identifier" | "type_identifier" | "field_identifier" | "primitive_type" => match self.range(node) {
-                // The name of an unnamed bit-field.
-                (start, end) if start == end => Declarator::Abstract,
-                range => Declarator::Name(self.name(node), range),
-            },
+            "identifier" | "type_identifier" | "field_identifier" | "primitive_type" => {
+                match self.range(node) {
+                    // The name of an unnamed bit-field.
+                    (start, end) if start == end => Declarator::Abstract,
+                    range => Declarator::Name(self.name(node), range),
+                }
+            }
             "pointer_declarator" | "abstract_pointer_declarator" => {
                 Declarator::Pointer(inner(self)?, self.qualifiers(node))
             }
@@ -388,10 +461,12 @@ impl<'a> Builder<'a, '_> {
                 }
                 Declarator::Function(inner(self)?, params, variadic)
             }
-            "parenthesized_declarator" | "abstract_parenthesized_declarator" => match children(node).last() {
-                Some(inner) => self.declarator(*inner)?,
-                None => return self.refuse(node, "empty parentheses"),
-            },
+            "parenthesized_declarator" | "abstract_parenthesized_declarator" => {
+                match children(node).last() {
+                    Some(inner) => self.declarator(*inner)?,
+                    None => return self.refuse(node, "empty parentheses"),
+                }
+            }
             _ => return self.refuse(node, "an unexpected declarator"),
         })
     }
@@ -399,9 +474,12 @@ impl<'a> Builder<'a, '_> {
     pub(super) fn type_name(&mut self, node: Node<'_>) -> Result<TypeName<'a>, Refusal> {
         let spec = self.type_spec(self.required(node, "type")?)?;
         let spec = self.qualified(spec, node);
-        let all =
-            self.own(node, self.layout).into_iter().fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
-        let spec = attributed(spec, LayoutAttribute { packed: false, ..all }, has_plain_declarator(node));
+        let all = self
+            .own(node, self.layout)
+            .into_iter()
+            .fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
+        let spec =
+            attributed(spec, LayoutAttribute { packed: false, ..all }, has_plain_declarator(node));
         let declarator = match node.child_by_field("declarator") {
             Some(declarator) => self.declarator(declarator)?,
             None => Declarator::Abstract,
@@ -446,7 +524,11 @@ impl<'a> Builder<'a, '_> {
     }
 
     /// The path of an `offsetof`, which arrives as a member, in source order.
-    pub(super) fn offset_path(&mut self, node: Node<'_>, path: &mut Vec<Designator<'a>>) -> Result<(), Refusal> {
+    pub(super) fn offset_path(
+        &mut self,
+        node: Node<'_>,
+        path: &mut Vec<Designator<'a>>,
+    ) -> Result<(), Refusal> {
         match node.kind() {
             "field_identifier" | "identifier" => path.push(Designator::Field(self.name(node))),
             "field_expression" => {
@@ -466,7 +548,10 @@ impl<'a> Builder<'a, '_> {
 
 /// The qualifiers and alignment specifiers of a node, including those within `long const long`.
 fn qualifier_nodes(node: Node<'_>) -> impl Iterator<Item = Node<'_>> {
-    let inner = node.children().filter(|child| child.kind() == "sized_type_specifier").flat_map(Node::children);
+    let inner = node
+        .children()
+        .filter(|child| child.kind() == "sized_type_specifier")
+        .flat_map(Node::children);
     node.children().chain(inner).filter(|child| child.kind() == "type_qualifier")
 }
 
@@ -494,7 +579,10 @@ fn has_plain_declarator(node: Node<'_>) -> bool {
         {
             declarator = inner;
         }
-        matches!(declarator.kind(), "identifier" | "type_identifier" | "field_identifier" | "primitive_type")
+        matches!(
+            declarator.kind(),
+            "identifier" | "type_identifier" | "field_identifier" | "primitive_type"
+        )
     });
     plain && declarators.next().is_none()
 }
@@ -508,7 +596,9 @@ fn layout_changed(spec: TypeSpec<'_>) -> TypeSpec<'_> {
             }
             TypeSpec::Record { union, tag, fields: Some(fields), pack, align }
         }
-        TypeSpec::Qualified(spec, qualifiers) => TypeSpec::Qualified(layout_changed(*spec).into(), qualifiers),
+        TypeSpec::Qualified(spec, qualifiers) => {
+            TypeSpec::Qualified(layout_changed(*spec).into(), qualifiers)
+        }
         _ => TypeSpec::Unknown(CHANGED),
     }
 }

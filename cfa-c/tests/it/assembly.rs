@@ -4,7 +4,9 @@
 use cfa::Op;
 
 fn unsupported(assembly: &str) -> usize {
-    let program = crate::load(&format!("int main(void) {{ int x = 1, y = 2; {assembly}; L: return x + y; }}"));
+    let program = crate::load(&format!(
+        "int main(void) {{ int x = 1, y = 2; {assembly}; L: return x + y; }}"
+    ));
     program.edges.iter().filter(|edge| matches!(edge.op, Op::Unsupported { .. })).count()
 }
 
@@ -31,10 +33,14 @@ fn what_does_nothing() {
 
 #[test]
 fn macros_of_the_compiler() {
-    for text in ["int x = __LINE__;", "f(&x, __ATOMIC_SEQ_CST);", "#define N 1", "long m = __LONG_MAX__;"] {
+    for text in
+        ["int x = __LINE__;", "f(&x, __ATOMIC_SEQ_CST);", "#define N 1", "long m = __LONG_MAX__;"]
+    {
         assert!(cfa_c::needs_preprocessor(text), "{text}");
     }
-    for text in ["# 1 \"a.c\"", "const char *f = __func__;", "#pragma pack(1)", "int __line__, LINE__;"] {
+    for text in
+        ["# 1 \"a.c\"", "const char *f = __func__;", "#pragma pack(1)", "int __line__, LINE__;"]
+    {
         assert!(!cfa_c::needs_preprocessor(text), "{text}");
     }
 }

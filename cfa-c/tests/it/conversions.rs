@@ -84,7 +84,8 @@ const TABLE: &[(&str, i128, i128)] = &[
 ];
 
 fn value(expr: &str, machine: MachineModel) -> Option<i128> {
-    let program = try_load(&format!("long long g = ({expr}); int main(void) {{ }}"), machine).expect("it loads");
+    let program = try_load(&format!("long long g = ({expr}); int main(void) {{ }}"), machine)
+        .expect("it loads");
     let edge = program.edge(program.node(program.entry).leaving[0]);
     match edge.op {
         Op::Assign { value, .. } => program.exprs.as_const(value),
@@ -133,6 +134,8 @@ fn typedefs_of_the_file_come_first() {
         "typedef signed char size_t; typedef long int8_t; long long g = sizeof(size_t) * 100 + sizeof(int8_t);
         int main(void) { }";
     let program = try_load(program, MachineModel::Lp64).expect("it loads");
-    let Op::Assign { value, .. } = program.edge(program.node(program.entry).leaving[0]).op else { panic!("no value") };
+    let Op::Assign { value, .. } = program.edge(program.node(program.entry).leaving[0]).op else {
+        panic!("no value")
+    };
     assert_eq!(program.exprs.as_const(value), Some(108));
 }

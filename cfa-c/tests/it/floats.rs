@@ -64,16 +64,34 @@ fn functions_of_the_library() {
     let table = [
         ("fabs(-2.5) == 2.5 && floor(-2.5) == -3 && round(-2.5) == -3 && rint(-2.5) == -2", 1),
         ("roundf(0.49999997f) == 0 && sqrt(2) * sqrt(2) != 2 && lround(-0.5) == -1", 1),
-        ("fmin(0.0 / 0.0, 1) == 1 && fmax(1, 0.0 / 0.0) == 1 && fmax(1, 2) == 2 && fmin(1, -2) == -2", 1),
+        (
+            "fmin(0.0 / 0.0, 1) == 1 && fmax(1, 0.0 / 0.0) == 1 && fmax(1, 2) == 2 && fmin(1, -2) == -2",
+            1,
+        ),
         ("fdim(3, 1) == 2 && fdim(1, 3) == 0 && fdim(0.0 / 0.0, 1) != fdim(0.0 / 0.0, 1)", 1),
         ("copysign(1, -0.0) == -1 && __builtin_signbit(-0.0) && !__builtin_signbit(0.0f)", 1),
-        ("__builtin_isnan(__builtin_nan(\"\")) && !(__builtin_nan(\"\") == __builtin_nan(\"\"))", 1),
-        ("__builtin_isinf_sign(-__builtin_inf()) + 2 * isinf(__builtin_huge_valf()) + 4 * isfinite(1e308 * 10)", 1),
+        (
+            "__builtin_isnan(__builtin_nan(\"\")) && !(__builtin_nan(\"\") == __builtin_nan(\"\"))",
+            1,
+        ),
+        (
+            "__builtin_isinf_sign(-__builtin_inf()) + 2 * isinf(__builtin_huge_valf()) + 4 * isfinite(1e308 * 10)",
+            1,
+        ),
         ("finite(1.5f) + 2 * __finite(-1e999) + 4 * finite(0.0 / 0.0) + 8 * __finitef(3e38f)", 9),
         ("__builtin_fpclassify(1, 2, 3, 4, 5, 1e-310) * 10 + fpclassify(1e-310)", 43),
-        ("fpclassify(0.0 / 0.0) + 10 * fpclassify(-1e999) + 100 * fpclassify(-0.0) + 1000 * fpclassify(1.f)", 4210),
-        ("isnormal(1e-39f) + 2 * isnormal(1e-39) + 4 * isunordered(1.0, 0.0 / 0.0) + 8 * isless(1, 2.0)", 14),
-        ("(0.1f == 0.1) + 2 * (0.1f + 0.2f == 0.3f) + 4 * (0.1 + 0.2 == 0.3) + 8 * ((float)16777217 == 16777216)", 10),
+        (
+            "fpclassify(0.0 / 0.0) + 10 * fpclassify(-1e999) + 100 * fpclassify(-0.0) + 1000 * fpclassify(1.f)",
+            4210,
+        ),
+        (
+            "isnormal(1e-39f) + 2 * isnormal(1e-39) + 4 * isunordered(1.0, 0.0 / 0.0) + 8 * isless(1, 2.0)",
+            14,
+        ),
+        (
+            "(0.1f == 0.1) + 2 * (0.1f + 0.2f == 0.3f) + 4 * (0.1 + 0.2 == 0.3) + 8 * ((float)16777217 == 16777216)",
+            10,
+        ),
     ];
     for (expr, expected) in table {
         assert_eq!(value(expr), expected, "{expr}");
@@ -125,7 +143,11 @@ fn open_nans(statements: &str) -> usize {
            struct pair p, q; union bits b; {statements}; return x; }}"
     );
     let program = crate::try_load(&text, MachineModel::Lp64).expect("it loads");
-    program.edges.iter().filter(|edge| matches!(edge.op, Op::Havoc { origin: HavocOrigin::NanBits, .. })).count()
+    program
+        .edges
+        .iter()
+        .filter(|edge| matches!(edge.op, Op::Havoc { origin: HavocOrigin::NanBits, .. }))
+        .count()
 }
 
 #[test]

@@ -173,8 +173,7 @@ fn initialisers_and_sizes_that_are_refused() {
         ),
     ] {
         let program = load(text);
-        let refused =
-            |edge: &cfa::Edge| matches!(&edge.op, Op::Unsupported { construct: found } if **found == *construct);
+        let refused = |edge: &cfa::Edge| matches!(&edge.op, Op::Unsupported { construct: found } if **found == *construct);
         assert!(program.edges.iter().any(refused), "{text}");
     }
     let text = "int f(int n, int a[n], int b[n][n + 1]) { return sizeof b[0]; } int main(void) { int a[9]; return f(3, a, 0); }";
@@ -322,7 +321,10 @@ fn missing_returns() {
 fn several_files_share_external_names() {
     let source = |name: &str, text: &str| cfa::Source { name: name.into(), text: text.into() };
     let sources = [
-        source("a.c", "extern int n; static int s = 1; int f(int); int main(void) { s = f(n); return s; }"),
+        source(
+            "a.c",
+            "extern int n; static int s = 1; int f(int); int main(void) { s = f(n); return s; }",
+        ),
         source("b.c", "int n = 7; static int s = 2; int f(int a) { return a + s; }"),
     ];
     let program = cfa_c::load(&sources, &cfa::Options::default()).expect("it loads");
@@ -471,13 +473,37 @@ fn last_calls_of_itself_are_loops() {
 fn calls_of_itself_that_are_no_loops() {
     let table = [
         (0, "unsigned f(unsigned a) { if (*q) return f(a - 1); return 0; }", "a loop"),
-        (0, "unsigned f(unsigned a) { double d = a; if (d > 1.0) return f(a - 1); return 0; }", "another loop"),
-        (1, "unsigned f(unsigned a) { if (a) return f(a - 1); return 0; }", "integers in variables only"),
-        (1, "unsigned f(unsigned a) { if (*q) f(a - 1); return 0; }", "a value is returned that is not the call's"),
+        (
+            0,
+            "unsigned f(unsigned a) { double d = a; if (d > 1.0) return f(a - 1); return 0; }",
+            "another loop",
+        ),
+        (
+            1,
+            "unsigned f(unsigned a) { if (a) return f(a - 1); return 0; }",
+            "integers in variables only",
+        ),
+        (
+            1,
+            "unsigned f(unsigned a) { if (*q) f(a - 1); return 0; }",
+            "a value is returned that is not the call's",
+        ),
         (1, "unsigned f(unsigned a) { if (*q) f(a - 1); }", "nothing is returned"),
-        (1, "char f(unsigned a) { if (*q) return (signed char)f(a - 1) + 1; return 0; }", "it is changed"),
-        (2, "unsigned f(unsigned a) { if (*q) return f(f(a - 1)); return 0; }", "an inner call remains"),
-        (1, "unsigned f(unsigned a) { q = &a; if (*q) return f(a - 1); return *q; }", "the parameter has an address"),
+        (
+            1,
+            "char f(unsigned a) { if (*q) return (signed char)f(a - 1) + 1; return 0; }",
+            "it is changed",
+        ),
+        (
+            2,
+            "unsigned f(unsigned a) { if (*q) return f(f(a - 1)); return 0; }",
+            "an inner call remains",
+        ),
+        (
+            1,
+            "unsigned f(unsigned a) { q = &a; if (*q) return f(a - 1); return *q; }",
+            "the parameter has an address",
+        ),
         (
             1,
             "unsigned f(unsigned a) { unsigned x; if (a == 8) q = &x; if (a) return f(a - 1); return *q; }",
@@ -499,8 +525,14 @@ fn calls_of_itself_that_are_no_loops() {
         let program = load(&format!(
             "extern unsigned u(void); unsigned x; unsigned *q = &x; {text} int main(void) {{ f(u()); return 0; }}"
         ));
-        let own = |edge: &&cfa::ir::Edge| *program.funcs[program.node(edge.src).func.index()].name == *"f";
-        let calls = program.edges.iter().filter(own).filter(|edge| matches!(edge.op, cfa::ir::Op::Call { .. }));
+        let own = |edge: &&cfa::ir::Edge| {
+            *program.funcs[program.node(edge.src).func.index()].name == *"f"
+        };
+        let calls = program
+            .edges
+            .iter()
+            .filter(own)
+            .filter(|edge| matches!(edge.op, cfa::ir::Op::Call { .. }));
         assert_eq!(calls.count(), expected, "{why}: {text}");
     }
 }

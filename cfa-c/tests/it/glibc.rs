@@ -13,8 +13,8 @@ use std::path::Path;
 use std::process::Command;
 use std::rc::Rc;
 
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, NanSign, Setup, Storage};
 use cfa::{Allocation, HavocOrigin, IntTy, MachineModel, Op, Options, Program, Property, Source};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage};
 
 /// The number of runs without progress after which the search gives up.
 const RUNS: usize = 3000;
@@ -30,20 +30,29 @@ fn every_model_has_the_behaviours_of_glibc() {
     let mut untested = cfa_c::modelled_functions();
     let mut failures = 0;
     let files = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/libc")).unwrap();
-    for file in files.map(|entry| entry.unwrap().path()).filter(|file| file.extension().unwrap() == "c") {
+    for file in
+        files.map(|entry| entry.unwrap().path()).filter(|file| file.extension().unwrap() == "c")
+    {
         cc(&file, &["-DNATIVE", "-fno-builtin", "-lm", "-o", executable.to_str().unwrap()]);
         let text = fs::read_to_string(&file).unwrap();
-        let cases = (1..).zip(text.lines()).filter(|(_, line)| line.trim_start().starts_with("CASE"));
-        let traces: Vec<_> = cases.map(|(line, _)| (line, native_trace(&executable, line))).collect();
+        let cases =
+            (1..).zip(text.lines()).filter(|(_, line)| line.trim_start().starts_with("CASE"));
+        let traces: Vec<_> =
+            cases.map(|(line, _)| (line, native_trace(&executable, line))).collect();
         for variant in ["-DDIRECT", "-DINDIRECT"] {
             let program = model(&file, variant);
             for (name, ..) in program.calls.iter().filter(|(.., span)| program.is_users(*span)) {
                 let table = name.replace("_of", "_loc");
-                untested.retain(|model| ![name, cfa::plain_name(name), &table].contains(&model.as_str()));
+                untested.retain(|model| {
+                    ![name, cfa::plain_name(name), &table].contains(&model.as_str())
+                });
             }
-            let targets =
-                program.targets(&Property { calls: vec!["reach_error".into()], ..Property::default_errors() });
-            let setup = Setup { nans: Some(NanSign::Positive), ..Setup::new(&targets, Storage::Inputs) };
+            let targets = program.targets(&Property {
+                calls: vec!["reach_error".into()],
+                ..Property::default_errors()
+            });
+            let setup =
+                Setup { nans: Some(NanSign::Positive), ..Setup::new(&targets, Storage::Inputs) };
             let code = Code::new(&program, &setup).unwrap();
             let mut machine = Interpreter::new(Rc::new(code), 1 << 28);
             for (line, trace) in &traces {
@@ -59,30 +68,42 @@ fn every_model_has_the_behaviours_of_glibc() {
 }
 
 fn cc(file: &Path, arguments: &[&str]) -> String {
-    let output = Command::new("cc").args(["-w", "-std=gnu11"]).arg(file).args(arguments).output().unwrap();
+    let output =
+        Command::new("cc").args(["-w", "-std=gnu11"]).arg(file).args(arguments).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap()
 }
 
 fn native_trace(executable: &Path, case: i128) -> Vec<i128> {
     let mut command = Command::new(executable);
-    command.arg(case.to_string()).env("TZ", "EST5EDT,M3.2.0,M11.1.0").current_dir(executable.parent().unwrap());
+    command
+        .arg(case.to_string())
+        .env("TZ", "EST5EDT,M3.2.0,M11.1.0")
+        .current_dir(executable.parent().unwrap());
     let messages = command.output().unwrap().stderr;
     let messages = String::from_utf8_lossy(&messages);
-    let trace: Vec<_> = messages.lines().filter_map(|line| line.strip_prefix("seen ")?.parse().ok()).collect();
+    let trace: Vec<_> =
+        messages.lines().filter_map(|line| line.strip_prefix("seen ")?.parse().ok()).collect();
     assert!(!trace.is_empty(), "case {case} observes nothing");
     trace
 }
 
 /// The program with the models, in which the values that they over-approximate are inputs.
 fn model(file: &Path, variant: &str) -> Program {
-    let source = Source { name: file.display().to_string(), text: cc(file, &["-E", "-P", variant]) };
-    let options = Options { machine: MachineModel::Lp64, allocation: Allocation::MayFail, ..Options::default() };
+    let source =
+        Source { name: file.display().to_string(), text: cc(file, &["-E", "-P", variant]) };
+    let options = Options {
+        machine: MachineModel::Lp64,
+        allocation: Allocation::MayFail,
+        ..Options::default()
+    };
     let mut program = cfa_c::load(&[source], &options).unwrap();
     for edge in &mut program.edges {
         if let Op::Havoc { origin, .. } = &mut edge.op
             && let HavocOrigin::Unmodelled { what } = origin
-            && ["result of", "choice of", "value that the C library"].iter().any(|kind| what.starts_with(kind))
+            && ["result of", "choice of", "value that the C library"]
+                .iter()
+                .any(|kind| what.starts_with(kind))
         {
             *origin = HavocOrigin::Nondet { function: what.clone() };
         }
@@ -91,14 +112,26 @@ fn model(file: &Path, variant: &str) -> Program {
 }
 
 /// Best-first search over sequences of choices, which prefers those that match more of the trace.
-fn reproduce(program: &Program, machine: &mut Interpreter, case: i128, trace: &[i128]) -> Result<(), String> {
+fn reproduce(
+    program: &Program,
+    machine: &mut Interpreter,
+    case: i128,
+    trace: &[i128],
+) -> Result<(), String> {
     let mut queue = BinaryHeap::from([(0, Reverse(0), Vec::new())]);
     let mut furthest = (0, None);
     let mut stalled = 0;
     while stalled < RUNS
         && let Some((_, _, choices)) = queue.pop()
     {
-        let mut oracle = Oracle { program, case, trace, seen: 0, choices: &choices, candidates: BTreeSet::new() };
+        let mut oracle = Oracle {
+            program,
+            case,
+            trace,
+            seen: 0,
+            choices: &choices,
+            candidates: BTreeSet::new(),
+        };
         machine.reset();
         let end = machine.run(&mut oracle, 1 << 22);
         if oracle.seen == trace.len() && matches!(end, Some(End::Returned | End::Halted(_))) {
@@ -112,7 +145,10 @@ fn reproduce(program: &Program, machine: &mut Interpreter, case: i128, trace: &[
         }
     }
     let (seen, end) = furthest;
-    Err(format!("no run gets past observation {seen} (last: {:?}): {end:?}", &trace[seen.saturating_sub(5)..seen]))
+    Err(format!(
+        "no run gets past observation {seen} (last: {:?}): {end:?}",
+        &trace[seen.saturating_sub(5)..seen]
+    ))
 }
 
 /// Supplies the case, glibc's trace and a sequence of choices; then proposes values for the next one.
@@ -127,12 +163,16 @@ struct Oracle<'a> {
 
 impl Inputs for Oracle<'_> {
     fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128> {
-        let Op::Havoc { var, origin: HavocOrigin::Nondet { function } } = &self.program.edge(asked.edge).op else {
+        let Op::Havoc { var, origin: HavocOrigin::Nondet { function } } =
+            &self.program.edge(asked.edge).op
+        else {
             return Some(0);
         };
         match (&**function, self.choices) {
             ("__VERIFIER_nondet_case", _) => Some(self.case),
-            ("__VERIFIER_nondet_observed", _) => self.trace.get(self.seen).copied().inspect(|_| self.seen += 1),
+            ("__VERIFIER_nondet_observed", _) => {
+                self.trace.get(self.seen).copied().inspect(|_| self.seen += 1)
+            }
             // The values of glibc's functions, as opposed to those of GCC's builtins.
             (name, _) if name == cfa::Choice::Implementation.function() => Some(0),
             (name, _) if name.ends_with("'errno'") => {

@@ -27,7 +27,8 @@ fn unknown_functions_return_anything() {
     let text = "int f(int); void g(char *); int main(void) { char c; return f(1) + f(2) + (g(\"text\"), 1); }";
     let program = with(text, UndefinedFunctions::Havoc);
     assert_eq!(unsupported(&program), [""; 0]);
-    let names: Vec<_> = program.assumptions.iter().map(|text| text.split(',').next().unwrap()).collect();
+    let names: Vec<_> =
+        program.assumptions.iter().map(|text| text.split(',').next().unwrap()).collect();
     assert_eq!(names, ["'f'", "'g'"]);
     assert_eq!(unsupported(&with(text, UndefinedFunctions::Error)).len(), 3);
 }
@@ -36,10 +37,12 @@ fn unknown_functions_return_anything() {
 fn unknown_functions_may_write_through_pointers() {
     let text = "void g(char *); int main(void) { char c; g(&c); return 0; }";
     assert!(
-        unsupported(&with(text, UndefinedFunctions::Havoc)).contains(&"call of 'g', which has no body".to_string())
+        unsupported(&with(text, UndefinedFunctions::Havoc))
+            .contains(&"call of 'g', which has no body".to_string())
     );
     assert!(
-        !unsupported(&with(text, UndefinedFunctions::Skip)).contains(&"call of 'g', which has no body".to_string())
+        !unsupported(&with(text, UndefinedFunctions::Skip))
+            .contains(&"call of 'g', which has no body".to_string())
     );
 }
 
@@ -52,7 +55,9 @@ fn addresses_are_passed_as_numbers_too() {
         ("f((long)\"text\")", 0),
         ("f((unsigned long)0)", 0),
     ] {
-        let text = format!("void f(long); void g(void) {{}} int main(void) {{ int x = 0; {call}; return x; }}");
+        let text = format!(
+            "void f(long); void g(void) {{}} int main(void) {{ int x = 0; {call}; return x; }}"
+        );
         assert_eq!(unsupported(&load(&text)).len(), count, "{call}");
     }
 }
@@ -105,17 +110,22 @@ fn functions_that_differ_between_systems() {
 /// A run that passes what is not followed is no counterexample: `sprintf` writes one text only.
 #[test]
 fn what_is_not_followed_has_no_value() {
-    let program =
-        load("int sprintf(char *, const char *, ...); int main(void) { char b[9]; return sprintf(b, \"%f\", 0.5); }");
-    let written = |edge: &&cfa::Edge| &*program.func(program.node(edge.src).func).name == "__print_any";
+    let program = load(
+        "int sprintf(char *, const char *, ...); int main(void) { char b[9]; return sprintf(b, \"%f\", 0.5); }",
+    );
+    let written =
+        |edge: &&cfa::Edge| &*program.func(program.node(edge.src).func).name == "__print_any";
     let origins = program.edges.iter().filter(written).filter_map(|edge| match &edge.op {
         Op::Havoc { origin: HavocOrigin::Unmodelled { what }, .. } => Some(what.to_string()),
-        Op::Havoc { origin: HavocOrigin::Nondet { function }, .. } => panic!("an input of {function}"),
+        Op::Havoc { origin: HavocOrigin::Nondet { function }, .. } => {
+            panic!("an input of {function}")
+        }
         _ => None,
     });
     assert_eq!(origins.collect::<Vec<_>>(), ["result of 'sprintf'", "result of 'sprintf'"]);
     let program = load("long lrand48(void); int main(void) { return lrand48() == 6; }");
-    let unmodelled = |op: &Op| matches!(op, Op::Havoc { origin: HavocOrigin::Unmodelled { .. }, .. });
+    let unmodelled =
+        |op: &Op| matches!(op, Op::Havoc { origin: HavocOrigin::Unmodelled { .. }, .. });
     assert!(program.edges.iter().any(|edge| unmodelled(&edge.op)));
 }
 
@@ -144,7 +154,10 @@ fn what_formats_read() {
     // The library's functions for words, which are there with each of these functions.
     let others = |found: &mut Vec<String>, names: &[&str]| {
         for name in names {
-            let at = found.iter().position(|found| found == name).unwrap_or_else(|| panic!("{name} in {found:?}"));
+            let at = found
+                .iter()
+                .position(|found| found == name)
+                .unwrap_or_else(|| panic!("{name} in {found:?}"));
             found.remove(at);
         }
     };
@@ -154,7 +167,10 @@ fn what_formats_read() {
         ("return __isoc99_fscanf(in, \"%lf\", &d);", vec!["bool", "bool", "double"]),
         ("scanf(\"%c\", &c); return getchar();", vec!["bool", "bool", "char", "uchar"]),
         ("return scanf(\" %c\", &c);", vec!["bool", "char"]),
-        ("return scanf(\"%d%c\", &x, &c);", vec!["bool", "bool", "bool", "int", "result of 'scanf'"]),
+        (
+            "return scanf(\"%d%c\", &x, &c);",
+            vec!["bool", "bool", "bool", "int", "result of 'scanf'"],
+        ),
         (
             "scanf(\"%d\", &x); return getchar();",
             vec!["bool", "bool", "int", "result of 'getchar'", "result of 'getchar'"],
@@ -169,7 +185,10 @@ fn what_formats_read() {
             vec!["bool", "bool", "call of 'scanf' with an argument that does not fit its format"],
         ),
         ("return scanf(\"%d\");", vec!["call of 'scanf' with too few arguments"]),
-        ("return scanf(\"%n\", &x);", vec!["call of 'scanf' of the C library, which is not modelled"]),
+        (
+            "return scanf(\"%n\", &x);",
+            vec!["call of 'scanf' of the C library, which is not modelled"],
+        ),
         ("return scanf(b, &x);", vec!["call of 'scanf' of the C library, which is not modelled"]),
     ] {
         let mut found = origins(main);
@@ -201,8 +220,13 @@ fn variables_that_are_read_by_formats() {
 #[test]
 fn orders_of_reading_by_formats() {
     let refused = |main: &str| {
-        let text = format!("int scanf(const char *, ...); int *p, a[3], k; int main(void) {{ int x = 5, y; {main} }}");
-        unsupported(&load(&text)).iter().filter(|what| what.starts_with("operands that change")).count()
+        let text = format!(
+            "int scanf(const char *, ...); int *p, a[3], k; int main(void) {{ int x = 5, y; {main} }}"
+        );
+        unsupported(&load(&text))
+            .iter()
+            .filter(|what| what.starts_with("operands that change"))
+            .count()
     };
     for main in [
         "return (x > 7) & (scanf(\"%d\", &x) == 1);",
@@ -243,8 +267,9 @@ fn library_functions_have_definitions() {
 
 #[test]
 fn the_program_comes_first() {
-    let program =
-        load("int isdigit(int c) { return 7; } int abs(int, int); int main(void) { return isdigit(1) + abs(1, 2); }");
+    let program = load(
+        "int isdigit(int c) { return 7; } int abs(int, int); int main(void) { return isdigit(1) + abs(1, 2); }",
+    );
     // `abs` is declared as another function.
     assert!(!has_body(&program, "abs"));
     let own = program.funcs.iter().filter(|f| &*f.name == "isdigit" && f.body.is_some());
@@ -268,7 +293,9 @@ fn comparisons_that_do_more() {
             int main(void) {{ int x[3] = {{3, 1, 2}}; qsort(x, 3, sizeof *x, compare); return x[0]; }}"
         );
         let program = crate::try_load(&text, cfa::MachineModel::Lp64).unwrap();
-        let refused = unsupported(&program).into_iter().filter(|what| what.starts_with("'qsort' with a comparison"));
+        let refused = unsupported(&program)
+            .into_iter()
+            .filter(|what| what.starts_with("'qsort' with a comparison"));
         assert_eq!(refused.count(), count, "{compare}");
     }
 }
@@ -281,7 +308,9 @@ fn names_of_the_library_in_programs() {
          int main(void) { *__errno_location() = 0; return __errno_any() - g; }",
     );
     let is_choice = |op: &Op| match op {
-        Op::Havoc { origin: HavocOrigin::Unmodelled { what }, .. } => what.starts_with("order of evaluation"),
+        Op::Havoc { origin: HavocOrigin::Unmodelled { what }, .. } => {
+            what.starts_with("order of evaluation")
+        }
         _ => false,
     };
     assert_eq!(program.edges.iter().filter(|edge| is_choice(&edge.op)).count(), 1);

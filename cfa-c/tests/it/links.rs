@@ -33,7 +33,9 @@ fn reachable(program: &Program) -> BTreeSet<NodeId> {
                 Op::Call { callee, .. } => program.func(callee).body.map(|body| body.entry),
                 _ => None,
             };
-            open.extend([Some(edge.dst), body].into_iter().flatten().filter(|node| seen.insert(*node)));
+            open.extend(
+                [Some(edge.dst), body].into_iter().flatten().filter(|node| seen.insert(*node)),
+            );
         }
     }
     seen

@@ -41,7 +41,8 @@ fn load(text: &str) -> Program {
 /// Compares the dump without locations.
 fn check(text: &str, expect: Expect) {
     let dump = load(text).dump();
-    let lines: Vec<&str> = dump.lines().map(|line| line.split("   //").next().unwrap_or(line)).collect();
+    let lines: Vec<&str> =
+        dump.lines().map(|line| line.split("   //").next().unwrap_or(line)).collect();
     expect.assert_eq(&(lines.join("\n") + "\n"));
 }
 

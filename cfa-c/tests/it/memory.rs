@@ -31,10 +31,19 @@ impl Run<'_> {
         let range = start..start + u64::from(bits / 8);
         for byte in range.clone() {
             let other = *self.regions.entry(byte).or_insert(region);
-            assert_eq!(other, region, "byte {byte} is accessed through two regions\n{}", self.program.dump());
+            assert_eq!(
+                other,
+                region,
+                "byte {byte} is accessed through two regions\n{}",
+                self.program.dump()
+            );
         }
         if let Some(width) = self.program.region(region).width {
-            assert!(width == bits && start % u64::from(width / 8) == 0, "{start} is no cell\n{}", self.program.dump());
+            assert!(
+                width == bits && start % u64::from(width / 8) == 0,
+                "{start} is no cell\n{}",
+                self.program.dump()
+            );
         }
         range
     }
@@ -69,14 +78,19 @@ impl Run<'_> {
             Op::Load { var, addr, region } => {
                 let ty = program.var(*var).ty;
                 let range = self.access(*addr, ty.bits, *region);
-                let value =
-                    range.rev().fold(0, |value, at| value << 8 | i128::from(*self.bytes.get(&at).unwrap_or(&0)));
+                let value = range.rev().fold(0, |value, at| {
+                    value << 8 | i128::from(*self.bytes.get(&at).unwrap_or(&0))
+                });
                 self.vars.insert(*var, ty.wrap(value));
             }
             Op::Store { addr, value, region } => {
                 let bits = program.exprs.ty(*value).bits;
                 let value = self.value(*value);
-                for (at, byte) in self.access(*addr, bits, *region).enumerate().map(|(i, at)| (at, value >> (8 * i))) {
+                for (at, byte) in self
+                    .access(*addr, bits, *region)
+                    .enumerate()
+                    .map(|(i, at)| (at, value >> (8 * i)))
+                {
                     self.bytes.insert(at, (byte & 255) as u8);
                 }
             }
@@ -114,8 +128,13 @@ impl Run<'_> {
 fn observed(text: &str, machine: MachineModel) -> u64 {
     let program = crate::try_load(text, machine).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let next = program.heap_start();
-    let mut run =
-        Run { program: &program, vars: BTreeMap::new(), bytes: BTreeMap::new(), regions: BTreeMap::new(), next };
+    let mut run = Run {
+        program: &program,
+        vars: BTreeMap::new(),
+        bytes: BTreeMap::new(),
+        regions: BTreeMap::new(),
+        next,
+    };
     let body = program.func(program.main).body.expect("main has a body");
     run.function(program.entry, body.exit);
     let var = program.vars.iter().position(|var| &*var.name == "observed").expect("it is declared");
@@ -256,8 +275,14 @@ fn programs_with_memory_compute_what_compiled_ones_do() {
 
 /// The widths of the regions that an object lies in.
 fn widths(program: &Program, object: &str) -> Vec<Option<u32>> {
-    let object = program.objects.iter().find(|other| &*other.name == object).expect("it is declared");
-    program.regions.iter().filter(|region| region.objects.contains(&object.addr)).map(|region| region.width).collect()
+    let object =
+        program.objects.iter().find(|other| &*other.name == object).expect("it is declared");
+    program
+        .regions
+        .iter()
+        .filter(|region| region.objects.contains(&object.addr))
+        .map(|region| region.width)
+        .collect()
 }
 
 #[test]
@@ -271,7 +296,10 @@ int main(void) { at = 1; base = h; set(7); at = 2; base = h + 1; set(8); mix(get
     );
     for machine in [MachineModel::Ilp32, MachineModel::Lp64] {
         let program = crate::try_load(&text, machine).expect("it can be read");
-        assert_eq!((widths(&program, "g"), widths(&program, "h")), (vec![Some(32)], vec![Some(16)]));
+        assert_eq!(
+            (widths(&program, "g"), widths(&program, "h")),
+            (vec![Some(32)], vec![Some(16)])
+        );
         assert_eq!(observed(&text, machine), 16 * 31 + 7);
     }
 }
@@ -294,7 +322,8 @@ void make(struct buffer *b) { b->count = 9; b->bytes = malloc(9); b->bytes[0] = 
     for (machine, pointer) in [(MachineModel::Ilp32, 32), (MachineModel::Lp64, 64)] {
         let program = crate::try_load(text, machine).expect("it can be read");
         assert_eq!(widths(&program, "b"), [Some(pointer), Some(32)]);
-        let foreign = text.replace("malloc(9)", "other()").replace("int main", "char *other(void); int main");
+        let foreign =
+            text.replace("malloc(9)", "other()").replace("int main", "char *other(void); int main");
         let program = crate::try_load(&foreign, machine).expect("it can be read");
         assert_eq!(widths(&program, "b"), [None]);
     }

@@ -64,7 +64,9 @@ fn text(tree: &Tree) -> String {
         Tree::Number(number) => number.to_string(),
         Tree::Read(name) => (*name).to_string(),
         Tree::Call(name @ ("store" | "load"), _) => format!("{name}(a)"),
-        Tree::Call(name, args) => format!("{name}({})", args.iter().map(text).collect::<Vec<_>>().join(", ")),
+        Tree::Call(name, args) => {
+            format!("{name}({})", args.iter().map(text).collect::<Vec<_>>().join(", "))
+        }
         Tree::Binary(op, left, right) => format!("({} {op} {})", text(left), text(right)),
         Tree::Comma(left, right) => format!("({}, {})", text(left), text(right)),
     }
@@ -141,7 +143,13 @@ fn happen(event: &Event, state: &mut State, done: &[Option<i64>]) -> i64 {
 }
 
 /// All results of the events from here on.
-fn take_all(value: &Value, events: &[Event], state: State, done: &mut Vec<Option<i64>>, found: &mut BTreeSet<i128>) {
+fn take_all(
+    value: &Value,
+    events: &[Event],
+    state: State,
+    done: &mut Vec<Option<i64>>,
+    found: &mut BTreeSet<i128>,
+) {
     if done.iter().all(Option::is_some) {
         let result = compute(value, done) * 10_000 + state.g * 100 + state.h * 10 + state.a;
         found.insert(i128::from(result));

@@ -9,7 +9,8 @@ use crate::check;
 fn check_models(text: &str, narrow: Expect, wide: Expect) {
     check(text, narrow);
     let dump = crate::try_load(text, cfa::MachineModel::Lp64).expect("it loads").dump();
-    let lines: Vec<&str> = dump.lines().map(|line| line.split("   //").next().unwrap_or(line)).collect();
+    let lines: Vec<&str> =
+        dump.lines().map(|line| line.split("   //").next().unwrap_or(line)).collect();
     wide.assert_eq(&(lines.join("\n") + "\n"));
 }
 

@@ -7,7 +7,8 @@ use crate::{load, try_load};
 
 /// The value that `main` returns after straight-line code over constants.
 fn result(text: &str) -> i128 {
-    let program = try_load(text, MachineModel::Ilp32).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let program =
+        try_load(text, MachineModel::Ilp32).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let mut values = std::collections::BTreeMap::new();
     let mut node = program.entry;
     while let Some(edge) = program.node(node).leaving.first() {
@@ -20,7 +21,9 @@ fn result(text: &str) -> i128 {
                 let value = eval(*value, &values);
                 values.insert(*var, value);
             }
-            Op::Assume { cond, .. } if eval(*cond, &values) == 0 => edge = program.edge(program.node(node).leaving[1]),
+            Op::Assume { cond, .. } if eval(*cond, &values) == 0 => {
+                edge = program.edge(program.node(node).leaving[1])
+            }
             Op::Havoc { var, .. } => {
                 values.insert(*var, 0);
             }
@@ -84,7 +87,11 @@ fn calls_and_subscripts_in_parentheses() {
     let program = load(
         "int f(int a, int b) { return a + b; } int main(void) { int c = 6, d = 3; c = (f(1, 2)) & (c)*d; return c; }",
     );
-    assert!(program.dump().contains("main::c = main::__tmp1 & main::c * main::d"), "{}", program.dump());
+    assert!(
+        program.dump().contains("main::c = main::__tmp1 & main::c * main::d"),
+        "{}",
+        program.dump()
+    );
 }
 
 #[test]
@@ -120,8 +127,7 @@ fn postfix_binds_tighter_than_unary() {
 
 #[test]
 fn statements_that_look_like_declarations() {
-    let text =
-        "typedef int T; int main(void) { int a = 2, b = 3; a * b; T (c); c = 4; T (*fp)(int); T d = a * c; return d; }";
+    let text = "typedef int T; int main(void) { int a = 2, b = 3; a * b; T (c); c = 4; T (*fp)(int); T d = a * c; return d; }";
     assert_eq!(result(&text.replace("T (c);", "T (c) = 0;")), 8);
 }
 
@@ -146,9 +152,11 @@ fn a_line_continues() {
 
 #[test]
 fn spans_survive_longer_texts() {
-    let program =
-        load("typedef char S;\nint main(void) {\n  int x = sizeof(S) + sizeof(S);\n  x = x + 1;\n  return x;\n}\n");
-    let places: Vec<String> = program.edges.iter().map(|edge| program.location(edge.span).to_string()).collect();
+    let program = load(
+        "typedef char S;\nint main(void) {\n  int x = sizeof(S) + sizeof(S);\n  x = x + 1;\n  return x;\n}\n",
+    );
+    let places: Vec<String> =
+        program.edges.iter().map(|edge| program.location(edge.span).to_string()).collect();
     assert_eq!(places, ["t.c:3:7", "t.c:4:3", "t.c:5:3"]);
     assert_eq!(program.text(program.edges[1].span), "x = x + 1");
 }
@@ -179,58 +187,104 @@ fn records_are_packed() {
     ];
     for text in unknown {
         let program = load(text);
-        assert!(program.edges.iter().any(|edge| matches!(edge.op, Op::Unsupported { .. })), "{text}");
+        assert!(
+            program.edges.iter().any(|edge| matches!(edge.op, Op::Unsupported { .. })),
+            "{text}"
+        );
     }
 }
 
 #[test]
 fn names_of_types_have_scopes() {
-    let body = |statements: &str| result(&format!("typedef int big; int main(void) {{ {statements} }}"));
+    let body =
+        |statements: &str| result(&format!("typedef int big; int main(void) {{ {statements} }}"));
     // A cast, and a difference.
     assert_eq!(body("return (big)-1;"), -1);
     assert_eq!(body("int big = 5; return (big)-1;"), 4);
     assert_eq!(body("int x = 3; { int big = 5; x = (big)-1; } return x + (big)-1;"), 3);
     assert_eq!(body("int x = 3; { enum { big = 5 }; x = (big)-1; } return x + (big)-1;"), 3);
     assert_eq!(body("unsigned big; big = 7; int y = 2; { big * y; } return big * y;"), 14);
-    assert_eq!(result("void f(void) { typedef int T; } int main(void) { int T = 5; return (T)-1; }"), 4);
-    assert_eq!(result("typedef int T; int f(int T) { return (T)-1; } int main(void) { T x = (T)-2; return x; }"), -2);
-    assert_eq!(result("typedef int T; struct T { T T; }; int main(void) { struct T T = { 4 }; return T.T; }"), 4);
+    assert_eq!(
+        result("void f(void) { typedef int T; } int main(void) { int T = 5; return (T)-1; }"),
+        4
+    );
+    assert_eq!(
+        result(
+            "typedef int T; int f(int T) { return (T)-1; } int main(void) { T x = (T)-2; return x; }"
+        ),
+        -2
+    );
+    assert_eq!(
+        result(
+            "typedef int T; struct T { T T; }; int main(void) { struct T T = { 4 }; return T.T; }"
+        ),
+        4
+    );
 }
 
 #[test]
 fn what_the_grammar_does_not_know() {
     assert_eq!(result("main() { return 3; }"), 3);
     assert_eq!(result("static int s; main(n) int n; { return s + 3; }"), 3);
-    assert_eq!(result("struct s { int : 3, a : 4, : 0; int b : 5; }; int main(void) { return sizeof(struct s); }"), 8);
+    assert_eq!(
+        result(
+            "struct s { int : 3, a : 4, : 0; int b : 5; }; int main(void) { return sizeof(struct s); }"
+        ),
+        8
+    );
     assert_eq!(expr("sizeof(typeof(a + 1LL)) + sizeof(typeof(byte[3]))"), 11);
     assert_eq!(expr("({ typeof(((big *)0)->c) m = a; (typeof(m))-m; })"), -7);
-    assert_eq!(result("int main(void) { int x = 4; __asm__ volatile(\"\" : : : \"memory\"); return x; }"), 4);
-    assert_eq!(result("int main(void) { switch (4) { l: case 3 ... 5: return 1; case 9: return 2; } return 3; }"), 1);
+    assert_eq!(
+        result("int main(void) { int x = 4; __asm__ volatile(\"\" : : : \"memory\"); return x; }"),
+        4
+    );
+    assert_eq!(
+        result(
+            "int main(void) { switch (4) { l: case 3 ... 5: return 1; case 9: return 2; } return 3; }"
+        ),
+        1
+    );
 }
 
 #[test]
 fn switches_without_braces() {
-    let body =
-        |statements: &str| result(&format!("int main(void) {{ int x = 1, y = 3, s = 0; {statements} return s; }}"));
+    let body = |statements: &str| {
+        result(&format!("int main(void) {{ int x = 1, y = 3, s = 0; {statements} return s; }}"))
+    };
     assert_eq!(body("switch (x) while (y) { case 1: s += y; y--; }"), 6);
     assert_eq!(body("switch (x) case 1: s = 4; s++;"), 5);
     assert_eq!(body("switch (x + 1) case 1: s = 4; s++;"), 1);
     assert_eq!(body("switch (x) do { default: s++; } while (s < 4); s += 10;"), 14);
     assert_eq!(body("switch (x) if (s) { case 1: s++; } else case 2: s += 7;"), 1);
     assert_eq!(body("switch (x + 1) if (s) { case 1: s++; } else case 2: s += 7;"), 7);
-    assert_eq!(body("switch (x) for (; y; y--) if (y == 2) case 0: s += 5; else default: s++; s += 100;"), 107);
+    assert_eq!(
+        body("switch (x) for (; y; y--) if (y == 2) case 0: s += 5; else default: s++; s += 100;"),
+        107
+    );
     assert_eq!(body("switch (x) switch (y) { case 1: s = 1; default: s += 2; }"), 0);
     assert_eq!(body("switch (x) case 1: switch (y) case 3: s = 9; s++;"), 10);
-    assert_eq!(body("char c = 59; switch (c) while (y--) { case ';': case '}': s += sizeof \";})\"; }"), 16);
+    assert_eq!(
+        body("char c = 59; switch (c) while (y--) { case ';': case '}': s += sizeof \";})\"; }"),
+        16
+    );
     // Case labels as branches.
     assert_eq!(body("switch (y) { case 0: while (s < 3) case 3: case 4: s++; s += 20; }"), 23);
-    assert_eq!(body("switch (y) { case 0: if (x) case 2: if (s) default: s += 5; else s++; s += 20; }"), 25);
+    assert_eq!(
+        body("switch (y) { case 0: if (x) case 2: if (s) default: s += 5; else s++; s += 20; }"),
+        25
+    );
     assert_eq!(body("switch (x) { case 0: while (s < 3) case 1: s++; s += 20; }"), 23);
-    assert_eq!(body("switch (x) { case 0: for (; s < 3;) if (s) case 1: s += 2; else default: s++; }"), 4);
+    assert_eq!(
+        body("switch (x) { case 0: for (; s < 3;) if (s) case 1: s += 2; else default: s++; }"),
+        4
+    );
     assert_eq!(body("switch (x) { case 1: if (y == 3) case 2: s = 3; s += 4; }"), 7);
     assert_eq!(body("switch (x + 1) { case 1: if (y == 0) case 2: s = 3; s += 4; }"), 7);
     assert_eq!(body("switch (x) { case 1: if (y == 0) case 2: s = 3; s += 4; }"), 4);
-    assert_eq!(body("switch (y) { case 0: do case 3: if (s) s += 3; else s++; while (s < 3); s *= 2; }"), 8);
+    assert_eq!(
+        body("switch (y) { case 0: do case 3: if (s) s += 3; else s++; while (s < 3); s *= 2; }"),
+        8
+    );
 }
 
 #[test]
@@ -240,9 +294,11 @@ fn alignment() {
         struct C { char c; int alignas(2 * 4) x; }; int main(void) { static _Alignas(64) char d;
             return sizeof(struct A) + 100 * sizeof(struct B) + 10000 * sizeof(struct C); }";
     assert_eq!(result(text), 8 + 3200 + 160_000);
-    for text in
-        ["_Alignas(double) char c = 3;", "static alignas(sizeof(int)) const int c = 3;", "const _Alignas(0) int c = 3;"]
-    {
+    for text in [
+        "_Alignas(double) char c = 3;",
+        "static alignas(sizeof(int)) const int c = 3;",
+        "const _Alignas(0) int c = 3;",
+    ] {
         let text = format!("int main(void) {{ {text} return c; }}");
         assert_eq!(result(&text), 3, "{text}");
         let text = format!("{text} int main(void) {{ return c; }}");
@@ -258,7 +314,8 @@ fn what_compilers_disagree_on_is_not_supported() {
         "struct s { unsigned long long w : 40; } s;
          int main(void) { s.w = 3; return (s.w << 30) > 0; }",
     );
-    let unsupported = |op: &Op| matches!(op, Op::Unsupported { construct } if construct.contains("bit-field"));
+    let unsupported =
+        |op: &Op| matches!(op, Op::Unsupported { construct } if construct.contains("bit-field"));
     assert!(program.edges.iter().any(|edge| unsupported(&edge.op)));
 }
 
@@ -285,7 +342,9 @@ fn typedefs_without_a_name_declare_their_types() {
         12
     );
     assert_eq!(
-        result("int main(void) { typedef enum { a = 3 }; typedef union U { int x; }; return a + sizeof(union U); }"),
+        result(
+            "int main(void) { typedef enum { a = 3 }; typedef union U { int x; }; return a + sizeof(union U); }"
+        ),
         7
     );
 }

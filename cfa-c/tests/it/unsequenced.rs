@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Setup, Storage};
 use cfa::{HavocOrigin, IntTy, MachineModel, Op, Program, Property, VarId};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 
 const GLOBALS: &str = "typedef unsigned long U; int nondet_int(void); void *malloc(U); void free(void *);
     struct node { struct node *next; int data; } *list, nodes[2]; int g, h, a[4], *p = &g; int (*fp)(int); const int k = 3;

@@ -3,8 +3,8 @@
 
 use std::rc::Rc;
 
-use cfa_interp::{Code, End, Interpreter, NoInputs, Setup, Storage};
 use cfa::{Op, Property};
+use cfa_interp::{Code, End, Interpreter, NoInputs, Setup, Storage};
 
 /// How the only run ends: with 0, or the unsupported construct.
 fn run(body: &str) -> String {
@@ -42,11 +42,20 @@ fn run(body: &str) -> String {
 
 #[test]
 fn arguments_of_the_types_that_are_asked_for() {
-    for body in ["return sum(0)", "return sum(2, 1, (char)2)", "return sum(1, 2u, 3.0, text)", "return real(1, 2.0f)"] {
+    for body in [
+        "return sum(0)",
+        "return sum(2, 1, (char)2)",
+        "return sum(1, 2u, 3.0, text)",
+        "return real(1, 2.0f)",
+    ] {
         assert_eq!(run(body), "returned", "{body}");
     }
     // The result of `vprintf` is not modelled, but nothing depends on it.
-    for body in ["return print(\"x\")", "return print(\"x\", 1, \"s\", 2.0)", "return print(text, k, (char *)0)"] {
+    for body in [
+        "return print(\"x\")",
+        "return print(\"x\", 1, \"s\", 2.0)",
+        "return print(text, k, (char *)0)",
+    ] {
         assert_eq!(run(body), "returned", "{body}");
     }
 }
@@ -54,17 +63,27 @@ fn arguments_of_the_types_that_are_asked_for() {
 #[test]
 fn other_arguments() {
     let other = "variable argument of another type than is asked for, or behind the last one";
-    for body in ["return sum(1)", "return sum(2, 1)", "return sum(1, 1LL)", "return sum(1, 1.0)", "return sum(1, text)"]
-    {
+    for body in [
+        "return sum(1)",
+        "return sum(2, 1)",
+        "return sum(1, 1LL)",
+        "return sum(1, 1.0)",
+        "return sum(1, text)",
+    ] {
         assert_eq!(run(body), other, "{body}");
     }
     for body in ["return real(1, 1)", "return sum(1, 1.0L)", "return ((int (*)(int))sum)(1)"] {
         assert_eq!(run(body), other, "{body}");
     }
-    for body in ["return again(2, 1, 2)", "return ended(1, 1)", "va_list ap; return __builtin_va_arg(ap, int)"] {
+    for body in [
+        "return again(2, 1, 2)",
+        "return ended(1, 1)",
+        "va_list ap; return __builtin_va_arg(ap, int)",
+    ] {
         assert_eq!(run(body), "variable argument list without a start", "{body}");
     }
-    let order = "operands that change what others use, in an order of evaluation that C leaves open";
+    let order =
+        "operands that change what others use, in an order of evaluation that C leaves open";
     assert_eq!(run("return both(2, 1, 2)"), order);
     assert_eq!(run("return narrow(1, 1)"), "variable argument that is of another kind");
     let counts = "call of 'vprintf' with a format that may store numbers";

@@ -3,8 +3,8 @@
 
 use std::rc::Rc;
 
-use cfa_interp::{Code, End, Interpreter, NoInputs, Setup, Storage};
 use cfa::{MachineModel, Program, Property, VarId};
+use cfa_interp::{Code, End, Interpreter, NoInputs, Setup, Storage};
 use proptest::prelude::*;
 
 use crate::try_load;
@@ -28,7 +28,8 @@ fn seen(program: &Program, machine: &Interpreter, end: End) -> (End, u64, Vec<Op
 
 /// Runs a program at once, and in little steps; answers how many pauses the steps made.
 fn both(text: &str) -> u64 {
-    let program = try_load(text, MachineModel::Lp64).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let program =
+        try_load(text, MachineModel::Lp64).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let mut slow = machine(&program);
     let mut pauses = 0;
     let end = loop {
@@ -69,7 +70,8 @@ fn condition() -> impl Strategy<Value = String> {
     prop_oneof![
         (var(), op.clone(), number()).prop_map(|(v, op, n)| format!("{v} {op} {n}")),
         (var(), op.clone(), var()).prop_map(|(v, op, w)| format!("{v} {op} {w}")),
-        (var(), 2u32..8, op.clone(), 0u32..4).prop_map(|(v, m, op, n)| format!("{v} % {m} {op} {n}")),
+        (var(), 2u32..8, op.clone(), 0u32..4)
+            .prop_map(|(v, m, op, n)| format!("{v} % {m} {op} {n}")),
         (var(), 0u32..20, op, 0u32..4).prop_map(|(v, m, op, n)| format!("({v} & {m}) {op} {n}")),
     ]
 }
@@ -105,15 +107,18 @@ fn statement() -> impl Strategy<Value = String> {
 
 fn program() -> impl Strategy<Value = String> {
     let initial = prop::collection::vec(number(), VARS.len());
-    (initial, prop::collection::vec(statement(), 1..5), 5000u32..70_000).prop_map(|(initial, body, limit)| {
-        let pairs = VARS.iter().zip(initial);
-        let vars: String = pairs.map(|((ty, name), value)| format!("{ty} {name} = {value};\n")).collect();
-        format!(
-            "static long add(long x, int y) {{ return x + y; }}\n{vars}int n = 0;
+    (initial, prop::collection::vec(statement(), 1..5), 5000u32..70_000).prop_map(
+        |(initial, body, limit)| {
+            let pairs = VARS.iter().zip(initial);
+            let vars: String =
+                pairs.map(|((ty, name), value)| format!("{ty} {name} = {value};\n")).collect();
+            format!(
+                "static long add(long x, int y) {{ return x + y; }}\n{vars}int n = 0;
             int main(void) {{ while (n < {limit}) {{ n++; {} }} return 0; }}",
-            body.join("\n")
-        )
-    })
+                body.join("\n")
+            )
+        },
+    )
 }
 
 proptest! {
@@ -138,8 +143,12 @@ fn long_loops_take_no_time() {
         "long i = 0; while (i != 900000000000000) { i = next(i); } if (i % 3) return 1;",
     ];
     for body in loops {
-        let text = format!("static long next(long x) {{ return x + 3; }}\nint main(void) {{ {body} reach_error(); }}");
-        let program = try_load(&format!("extern void reach_error(void);\n{text}"), MachineModel::Lp64).unwrap();
+        let text = format!(
+            "static long next(long x) {{ return x + 3; }}\nint main(void) {{ {body} reach_error(); }}"
+        );
+        let program =
+            try_load(&format!("extern void reach_error(void);\n{text}"), MachineModel::Lp64)
+                .unwrap();
         let end = machine(&program).run(&mut NoInputs, 100_000_000);
         assert!(matches!(end, Some(End::Target(_))), "{body}: {end:?}");
     }
@@ -148,7 +157,8 @@ fn long_loops_take_no_time() {
 #[test]
 fn great_leaps() {
     // The product changes by almost 2^127.
-    let body = "long product = a * least; sum ^= product; a = a < 0 ? 0x7fffffffffffffff : least; i++;";
+    let body =
+        "long product = a * least; sum ^= product; a = a < 0 ? 0x7fffffffffffffff : least; i++;";
     both(&format!(
         "unsigned long sum = 0; int main(void) {{ long least = -0x7fffffffffffffff - 1, a = least; int i = 0;
         while (i < 30000) {{ {body} }} return 0; }}"

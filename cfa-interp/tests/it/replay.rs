@@ -2,9 +2,9 @@
 //! The replay of counterexamples on small C programs. A walk through the automaton makes the steps; which branches it
 //! takes and which inputs it gives is up to each test.
 
-use cfa_interp::{ReplayError, replay};
 use cfa::ir::Op;
 use cfa::{NodeId, Options, Program, Source};
+use cfa_interp::{ReplayError, replay};
 use cpa_core::{Counterexample, Step};
 use expect_test::{Expect, expect};
 

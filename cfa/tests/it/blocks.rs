@@ -33,13 +33,17 @@ fn flow(program: &Program) -> Vec<(NodeId, NodeId)> {
 fn borders(program: &Program, inside: &BTreeSet<NodeId>) -> (BTreeSet<NodeId>, BTreeSet<NodeId>) {
     let flow = flow(program);
     let is_in = |node: &NodeId| {
-        flow.iter().any(|(from, to)| to == node && !inside.contains(from)) || !flow.iter().any(|(_, to)| to == node)
+        flow.iter().any(|(from, to)| to == node && !inside.contains(from))
+            || !flow.iter().any(|(_, to)| to == node)
     };
     let is_out = |node: &NodeId| {
         flow.iter().any(|(from, to)| from == node && !inside.contains(to))
             || !flow.iter().any(|(from, _)| from == node)
     };
-    (inside.iter().copied().filter(is_in).collect(), inside.iter().copied().filter(is_out).collect())
+    (
+        inside.iter().copied().filter(is_in).collect(),
+        inside.iter().copied().filter(is_out).collect(),
+    )
 }
 
 /// Figure 1: three nested blocks, each with one entry and one exit location.
@@ -51,9 +55,12 @@ fn the_blocks_of_figure_1() {
     assert_eq!(blocks.ids().count(), 3);
     let function = |name: &str| blocks.of_function(program.find_func(name).unwrap()).unwrap();
     let inner = |head: &NodeId| blocks.of_head(*head);
-    let (main, f, body) = (function("main"), function("f"), program.loops.heads.iter().find_map(inner).unwrap());
+    let (main, f, body) =
+        (function("main"), function("f"), program.loops.heads.iter().find_map(inner).unwrap());
     let locations = |id| blocks.locations(&program, id);
-    assert!(locations(f).is_subset(&locations(body)) && locations(body).is_subset(&locations(main)));
+    assert!(
+        locations(f).is_subset(&locations(body)) && locations(body).is_subset(&locations(main))
+    );
     for id in [main, f, body] {
         let (entries, exits) = borders(&program, &locations(id));
         assert_eq!(entries, BTreeSet::from([blocks.get(id).entry]), "In({id})");
@@ -73,10 +80,14 @@ fn variables_of_blocks() {
     let (program, blocks) = blocks(text, 100);
     assert_eq!(blocks.ids().count(), 2, "the recursive function is a block whatever its size is");
     let block = blocks.get(blocks.of_function(program.find_func("f").unwrap()).unwrap());
-    let var = |name: &str| VarId::new(program.vars.iter().position(|var| &*var.name == name).unwrap());
+    let var =
+        |name: &str| VarId::new(program.vars.iter().position(|var| &*var.name == name).unwrap());
     let sees = ["g", "h", "f::x", "f::y", "main::a"].map(|name| block.sees(&program, var(name)));
     assert_eq!(sees, [true, false, true, false, false]);
-    let decides = ["g", "h", "f::x", "f::y", "main::a"].map(|name| block.decides(&program, var(name)));
+    let decides =
+        ["g", "h", "f::x", "f::y", "main::a"].map(|name| block.decides(&program, var(name)));
     assert_eq!(decides, [true, false, true, true, false]);
-    assert!(block.recursive && block.writes.contains(&var("g")) && !block.writes.contains(&var("h")));
+    assert!(
+        block.recursive && block.writes.contains(&var("g")) && !block.writes.contains(&var("h"))
+    );
 }

@@ -20,7 +20,8 @@ enum Tree {
 }
 
 fn ty() -> impl Strategy<Value = IntTy> {
-    (prop::sample::select(vec![8u32, 16, 32, 64]), any::<bool>()).prop_map(|(bits, signed)| IntTy { bits, signed })
+    (prop::sample::select(vec![8u32, 16, 32, 64]), any::<bool>())
+        .prop_map(|(bits, signed)| IntTy { bits, signed })
 }
 
 fn number() -> impl Strategy<Value = i128> {
@@ -87,11 +88,17 @@ impl Build<'_> {
             }
             Tree::Binary(op, a, b) => {
                 let ((a, x), (b, y), ty) = self.pair(a, b);
-                (self.exprs.binary(*op, a, b), x.and_then(|x| y.and_then(|y| binary_value(*op, ty, x, y))))
+                (
+                    self.exprs.binary(*op, a, b),
+                    x.and_then(|x| y.and_then(|y| binary_value(*op, ty, x, y))),
+                )
             }
             Tree::Cmp(op, a, b) => {
                 let ((a, x), (b, y), _) = self.pair(a, b);
-                (self.exprs.cmp(*op, a, b), x.and_then(|x| y.map(|y| i128::from(cmp_value(*op, x, y)))))
+                (
+                    self.exprs.cmp(*op, a, b),
+                    x.and_then(|x| y.map(|y| i128::from(cmp_value(*op, x, y)))),
+                )
             }
             Tree::Not(a) => {
                 let (a, value) = self.build(a);
@@ -99,11 +106,17 @@ impl Build<'_> {
             }
             Tree::And(a, b) => {
                 let ((a, x), (b, y)) = (self.build(a), self.build(b));
-                (self.exprs.and(a, b), x.and_then(|x| if x == 0 { Ok(0) } else { y.map(|y| i128::from(y != 0)) }))
+                (
+                    self.exprs.and(a, b),
+                    x.and_then(|x| if x == 0 { Ok(0) } else { y.map(|y| i128::from(y != 0)) }),
+                )
             }
             Tree::Or(a, b) => {
                 let ((a, x), (b, y)) = (self.build(a), self.build(b));
-                (self.exprs.or(a, b), x.and_then(|x| if x != 0 { Ok(1) } else { y.map(|y| i128::from(y != 0)) }))
+                (
+                    self.exprs.or(a, b),
+                    x.and_then(|x| if x != 0 { Ok(1) } else { y.map(|y| i128::from(y != 0)) }),
+                )
             }
             Tree::Ite(c, a, b) => {
                 let (c, value) = self.build(c);

@@ -15,7 +15,9 @@ fn values_are_current_when_they_are_read_or_were_written_last() {
     let current = Current::at(&program, heads.iter().copied());
     let known = |head: NodeId| -> String {
         let vars = (0..program.vars.len()).map(VarId::new);
-        let named = vars.filter(|&var| current.contains(head, var)).map(|var| program.var(var).name.to_string());
+        let named = vars
+            .filter(|&var| current.contains(head, var))
+            .map(|var| program.var(var).name.to_string());
         named
             .filter_map(|name| name.strip_prefix("main::").map(str::to_string))
             .filter(|name| name.len() == 1)

@@ -15,7 +15,12 @@ fn inner_declarations_hide_outer_ones() {
         let at = u32::try_from(text.find(mark).unwrap()).unwrap();
         let found = program.names_at(0, at);
         let shown = found.iter().map(|(var, name)| {
-            format!("{}={}{}", program.var(*var).name, name.text, if name.pointer { "*" } else { "" })
+            format!(
+                "{}={}{}",
+                program.var(*var).name,
+                name.text,
+                if name.pointer { "*" } else { "" }
+            )
         });
         shown.collect::<Vec<_>>().join(" ")
     };

@@ -28,7 +28,10 @@ fn only_the_path_is_left() {
     assert_eq!(restricted.nodes.len(), program.nodes.len() + 1);
     assert_eq!(restricted.loops.heads, program.loops.heads);
     let dead = restricted.edge(seven).dst;
-    assert!(restricted.node(dead).leaving.is_empty() && !restricted.leading_to(&targets).contains(&dead));
+    assert!(
+        restricted.node(dead).leaving.is_empty()
+            && !restricted.leading_to(&targets).contains(&dead)
+    );
     // Nothing is changed when all edges are on the path; nothing but the entry is left when none is.
     let whole = program.path_program(&program.edge_ids().collect());
     assert_eq!(whole.nodes.len(), program.nodes.len());

@@ -18,12 +18,15 @@ fn branches_and_what_they_decide() {
     let found = Postdominators::new(&program);
     let at = |text: &str| {
         let is = |id: &cfa::EdgeId| program.text(program.edge(*id).span) == text;
-        let edge = program.edge_ids().find(|id| matches!(program.edge(*id).op, Op::Assign { .. }) && is(id));
+        let edge = program
+            .edge_ids()
+            .find(|id| matches!(program.edge(*id).op, Op::Assign { .. }) && is(id));
         program.edge(edge.unwrap_or_else(|| panic!("{text}"))).src
     };
     let branches = |text: &str| {
         let nodes = found.deciding[at(text).index()].iter();
-        let texts = nodes.map(|&node| program.text(program.edge(program.node(node).leaving[0]).span));
+        let texts =
+            nodes.map(|&node| program.text(program.edge(program.node(node).leaving[0]).span));
         texts.collect::<Vec<_>>()
     };
     assert_eq!(branches("x = 10"), ["nondet() == 1"]);

@@ -14,7 +14,9 @@ fn leads(text: &str) -> (bool, usize, usize) {
 
 #[test]
 fn a_function_that_is_never_called_does_not_matter() {
-    let (entry, ..) = leads("void reach_error(void); void f(void) { reach_error(); } int main(void) { return 0; }");
+    let (entry, ..) = leads(
+        "void reach_error(void); void f(void) { reach_error(); } int main(void) { return 0; }",
+    );
     assert!(!entry);
 }
 
@@ -40,12 +42,19 @@ fn calls_within_what_is_not_supported_lead_anywhere() {
         "int x = _Generic(1, int: f());",
         "int x = _Generic(1, int: (f) /* there */ (), default: 1);",
     ] {
-        assert!(leads(&format!("{head} int main(void) {{ {statement}; return 0; }}")).0, "{statement}");
+        assert!(
+            leads(&format!("{head} int main(void) {{ {statement}; return 0; }}")).0,
+            "{statement}"
+        );
     }
-    for statement in
-        ["__asm__ volatile (\"nop\" : : \"r\" (1) : \"memory\");", "long double d = 1; int x = d * 2 > 1"]
-    {
-        assert!(!leads(&format!("{head} int main(void) {{ {statement}; return 0; }}")).0, "{statement}");
+    for statement in [
+        "__asm__ volatile (\"nop\" : : \"r\" (1) : \"memory\");",
+        "long double d = 1; int x = d * 2 > 1",
+    ] {
+        assert!(
+            !leads(&format!("{head} int main(void) {{ {statement}; return 0; }}")).0,
+            "{statement}"
+        );
     }
 }
 

@@ -89,7 +89,8 @@ fn blocks_of_a_loop_without_inner_loops_are_one_edge_to_itself() {
 #[test]
 fn sequences_of_branches_do_not_grow_in_print() {
     let branches = "if (x) x = x + y; else x = x - y; ".repeat(100);
-    let (program, summarized) = summarized(&format!("int main(void) {{ int x, y; {branches} while (x) x = 1; }}"));
+    let (program, summarized) =
+        summarized(&format!("int main(void) {{ int x, y; {branches} while (x) x = 1; }}"));
     let dump = summarized.dump(&program);
     assert!(dump.len() < 40_000, "{}", dump.len());
 }
@@ -102,13 +103,16 @@ fn what_is_left_are_abstraction_locations_and_where_blocks_meet() {
         for file in std::fs::read_dir(folder).expect("the folder is there") {
             let path = file.expect("a file").path();
             let text = std::fs::read_to_string(&path).unwrap_or_default();
-            if path.extension().is_none_or(|ending| ending != "c") || cfa_c::needs_preprocessor(&text) {
+            if path.extension().is_none_or(|ending| ending != "c")
+                || cfa_c::needs_preprocessor(&text)
+            {
                 continue;
             }
             let (program, summarized) = summarized(&text);
             let locations = abstraction_locations(&program);
             for node in summarized.leaving.keys() {
-                let sources = summarized.leaving.values().filter(|edges| edges.contains_key(node)).count();
+                let sources =
+                    summarized.leaving.values().filter(|edges| edges.contains_key(node)).count();
                 assert!(locations.contains(node) || sources > 1, "{node} in {path:?}");
             }
             let reached = summarized.nodes();

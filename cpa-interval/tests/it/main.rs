@@ -9,8 +9,8 @@ use std::fmt::Write;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Random, Setup, Storage};
 use cfa::{IntTy, Options, Program, Property, Source};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
 use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
     CallstackCpa, Composite, Cx, Engine, Exploration, LocationCpa, Remerge, ReversePostOrder,

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Random, Setup, Storage};
 use cfa::{ExprKind, IntTy, Options, Program, Property, Source, VarId};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
 use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
     CallstackCpa, Composite, Cx, Exploration, LocationCpa, Remerge, ReversePostOrder, Status, Step,
@@ -105,7 +105,7 @@ fn concrete_runs_are_contained() {
             let tracked = (round % 2 == 1).then(|| Rc::new(some));
             let mut states = vec![transfer.top()];
             for (index, &one) in machine.steps().iter().enumerate() {
-                let step = Step::from(one);
+                let step = one;
                 states =
                     states.iter().flat_map(|state| transfer.post(state, step, &tracked)).collect();
                 assert!(!states.is_empty(), "step {index}, {step}, is not contained");

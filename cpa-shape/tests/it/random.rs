@@ -4,8 +4,8 @@
 use std::fmt::Write;
 use std::rc::Rc;
 
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Random, Setup, Storage};
 use cfa::{IntTy, Property};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
 use cpa_shape::ShapeOptions;
 
 use super::{Explored, explore_with, program};

@@ -6,8 +6,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::IntTy;
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter as Concrete, Random, Setup, Storage};
-use cfa::Step;
+use cfa_interp::{
+    Code, End, InputRequest, Inputs, Interpreter as Concrete, Random, Setup, Storage,
+};
 use cpa_core::Step;
 use cpa_value::{SlotSet, Tracked, ValueState, ValueTransfer};
 
@@ -73,7 +74,7 @@ fn follow(transfer: &ValueTransfer, moves: &[Step], run: &Concrete, tracked: Tra
     let program = transfer.program();
     let mut state = ValueState::default();
     for (index, &one) in moves.iter().enumerate() {
-        let step = Step::from(one);
+        let step = one;
         let full = transfer.post(&state, step, tracked);
         state = full.unwrap_or_else(|| panic!("step {index}, {step}, is not contained"));
     }

@@ -15,11 +15,15 @@ fn blanked(source: &str) -> String {
     let mut at = 0;
     let mut line_start = true;
     while at < bytes.len() {
-        let end_of = |text: &[u8], at: usize| at + text.iter().position(|byte| *byte == b'\n').unwrap_or(text.len());
+        let end_of = |text: &[u8], at: usize| {
+            at + text.iter().position(|byte| *byte == b'\n').unwrap_or(text.len())
+        };
         let end = match bytes[at] {
             b'/' if bytes.get(at + 1) == Some(&b'/') => end_of(&bytes[at..], at),
             b'#' if line_start => end_of(&bytes[at..], at),
-            b'/' if bytes.get(at + 1) == Some(&b'*') => at + 2 + source[at + 2..].find("*/").expect("it ends") + 2,
+            b'/' if bytes.get(at + 1) == Some(&b'*') => {
+                at + 2 + source[at + 2..].find("*/").expect("it ends") + 2
+            }
             quote @ (b'"' | b'\'') => {
                 at += 1;
                 while bytes[at] != quote {
@@ -44,7 +48,8 @@ fn blanked(source: &str) -> String {
 fn difference(source: &str) -> Result<Option<(String, String)>, String> {
     let text = blanked(source);
     let config = lang_c::driver::Config::with_gcc();
-    let parsed = lang_c::driver::parse_preprocessed(&config, text.clone()).map_err(|error| error.to_string())?;
+    let parsed = lang_c::driver::parse_preprocessed(&config, text.clone())
+        .map_err(|error| error.to_string())?;
     let other = notation::Writer { text: &text }.unit(&parsed.unit);
     let own = cfa_c::syntax(&Source { name: "t.c".into(), text: text.clone() });
     let own = own.unwrap_or_else(|error| panic!("only lang-c reads it: {error}\n{source}"));
@@ -101,40 +106,68 @@ fn programs_of_a_collection() {
     let mut different = Vec::new();
     while let Some(path) = todo.pop() {
         if path.is_dir() {
-            todo.extend(std::fs::read_dir(&path).expect("the folder is readable").map(|entry| entry.unwrap().path()));
+            todo.extend(
+                std::fs::read_dir(&path)
+                    .expect("the folder is readable")
+                    .map(|entry| entry.unwrap().path()),
+            );
         } else if path.extension().is_some_and(|extension| extension == "c" || extension == "i") {
-            let text = String::from_utf8_lossy(&std::fs::read(&path).expect("files are readable")).into_owned();
+            let text = String::from_utf8_lossy(&std::fs::read(&path).expect("files are readable"))
+                .into_owned();
             if cfa_c::syntax(&Source { name: String::new(), text: text.clone() }).is_err() {
                 continue;
             }
             match difference(&text) {
                 Ok(None) => compared += 1,
-                Ok(Some((own, other))) => different.push(format!("{}\n  {own}\n  {other}", path.display())),
+                Ok(Some((own, other))) => {
+                    different.push(format!("{}\n  {own}\n  {other}", path.display()))
+                }
                 Err(_) => unread += 1,
             }
         }
     }
-    assert!(different.is_empty(), "{compared} equal, {unread} not read by lang-c\n{}", different.join("\n"));
+    assert!(
+        different.is_empty(),
+        "{compared} equal, {unread} not read by lang-c\n{}",
+        different.join("\n")
+    );
 }
 
 /// Expressions dense in parentheses and casts; `T` and `byte` are types, all other names are not.
 fn expression() -> impl Strategy<Value = String> {
     let leaf = prop_oneof![
-        prop::sample::select(vec!["a", "b", "p", "1", "-1", "0x1u", "'c'", "f(a)", "a[1]", "s.x", "q->x", "1.5f"])
-            .prop_map(str::to_owned),
-        prop::sample::select(vec!["sizeof(T)", "sizeof(a)", "sizeof (byte)", "sizeof a", "(T)a", "f()", "++a", "--*p"])
-            .prop_map(str::to_owned),
+        prop::sample::select(vec![
+            "a", "b", "p", "1", "-1", "0x1u", "'c'", "f(a)", "a[1]", "s.x", "q->x", "1.5f"
+        ])
+        .prop_map(str::to_owned),
+        prop::sample::select(vec![
+            "sizeof(T)",
+            "sizeof(a)",
+            "sizeof (byte)",
+            "sizeof a",
+            "(T)a",
+            "f()",
+            "++a",
+            "--*p"
+        ])
+        .prop_map(str::to_owned),
     ];
     leaf.prop_recursive(5, 40, 3, |inner| {
-        let binary = vec!["+", "-", "*", "/", "%", "<<", ">>", "<", ">=", "==", "!=", "&", "|", "^", "&&", "||", ","];
-        let unary = vec!["-", "+", "!", "~", "*", "&", "sizeof ", "(T)", "(byte *)", "(T (*)(int))"];
+        let binary = vec![
+            "+", "-", "*", "/", "%", "<<", ">>", "<", ">=", "==", "!=", "&", "|", "^", "&&", "||",
+            ",",
+        ];
+        let unary =
+            vec!["-", "+", "!", "~", "*", "&", "sizeof ", "(T)", "(byte *)", "(T (*)(int))"];
         prop_oneof![
-            (inner.clone(), prop::sample::select(binary), inner.clone()).prop_map(|(a, op, b)| format!("{a}{op} {b}")),
+            (inner.clone(), prop::sample::select(binary), inner.clone())
+                .prop_map(|(a, op, b)| format!("{a}{op} {b}")),
             inner.clone().prop_map(|a| format!("({a})")),
             (prop::sample::select(unary), inner.clone()).prop_map(|(op, a)| format!("{op} {a}")),
             (inner.clone(), prop::sample::select(vec!["++", "--", "[b]", ".x", "->x", "(a, b)"]))
                 .prop_map(|(a, op)| format!("({a}){op}")),
-            (inner.clone(), inner.clone(), inner.clone()).prop_map(|(a, b, c)| format!("(({a})? {b} : ({c}))")),
+            (inner.clone(), inner.clone(), inner.clone())
+                .prop_map(|(a, b, c)| format!("(({a})? {b} : ({c}))")),
             (inner.clone(), inner).prop_map(|(a, b)| format!("(a = {a}, b += {b})")),
         ]
     })

@@ -2,10 +2,11 @@
 //! The tree of `lang-c` in the notation of [`cfa_c::syntax`].
 
 use lang_c::ast::{
-    ArraySize, BinaryOperator, BlockItem, Declaration, DeclarationSpecifier, Declarator, DeclaratorKind,
-    DerivedDeclarator, Designator, Ellipsis, EnumType, Expression, ExternalDeclaration, ForInitializer, Initializer,
-    InitializerListItem, Label, MemberOperator, OffsetMember, ParameterDeclaration, SpecifierQualifier, Statement,
-    StorageClassSpecifier, StructDeclaration, StructKind, StructType, TranslationUnit, TypeName, TypeOf, TypeSpecifier,
+    ArraySize, BinaryOperator, BlockItem, Declaration, DeclarationSpecifier, Declarator,
+    DeclaratorKind, DerivedDeclarator, Designator, Ellipsis, EnumType, Expression,
+    ExternalDeclaration, ForInitializer, Initializer, InitializerListItem, Label, MemberOperator,
+    OffsetMember, ParameterDeclaration, SpecifierQualifier, Statement, StorageClassSpecifier,
+    StructDeclaration, StructKind, StructType, TranslationUnit, TypeName, TypeOf, TypeSpecifier,
     UnaryOperator,
 };
 use lang_c::span::{Node, Span};
@@ -26,11 +27,17 @@ impl Writer<'_> {
                 for decl in &function.declarations {
                     let (_, spec) = self.specifiers(&decl.node.specifiers);
                     old.extend(
-                        decl.node.declarators.iter().map(|d| self.declared(spec.clone(), &d.node.declarator.node, &[])),
+                        decl.node
+                            .declarators
+                            .iter()
+                            .map(|d| self.declared(spec.clone(), &d.node.declarator.node, &[])),
                     );
                 }
                 let (name, ty) = self.declared(spec, &function.declarator.node, &old);
-                Some(format!("{storage}{name}: {ty} {}", self.stmt(&function.statement.node).join(" ")))
+                Some(format!(
+                    "{storage}{name}: {ty} {}",
+                    self.stmt(&function.statement.node).join(" ")
+                ))
             }
         };
         unit.0.iter().filter_map(item).collect()
@@ -110,7 +117,9 @@ impl Writer<'_> {
                             None => (String::new(), base.clone()),
                         };
                         let width = &declarator.node.bit_width;
-                        let width = width.as_ref().map_or(String::new(), |width| format!(" : {}", self.expr(width)));
+                        let width = width
+                            .as_ref()
+                            .map_or(String::new(), |width| format!(" : {}", self.expr(width)));
                         format!(" {name}: {ty}{width};")
                     });
                     format!("{base}{} ", declarators.collect::<String>())
@@ -123,7 +132,8 @@ impl Writer<'_> {
 
     fn enumeration(&self, ty: &EnumType) -> String {
         let items = ty.enumerators.iter().map(|item| {
-            let value = item.node.expression.as_ref().map_or(String::new(), |value| self.expr(value));
+            let value =
+                item.node.expression.as_ref().map_or(String::new(), |value| self.expr(value));
             format!("{}={value} ", item.node.identifier.node.name)
         });
         let tag = ty.identifier.as_ref().map_or("", |tag| &tag.node.name);
@@ -139,8 +149,15 @@ impl Writer<'_> {
     }
 
     /// Name and type; `old` are the declarations of parameters in the old style.
-    fn declared(&self, mut base: String, declarator: &Declarator, old: &[(String, String)]) -> (String, String) {
-        let is_pointer = |derived: &&Node<DerivedDeclarator>| matches!(derived.node, DerivedDeclarator::Pointer(_));
+    fn declared(
+        &self,
+        mut base: String,
+        declarator: &Declarator,
+        old: &[(String, String)],
+    ) -> (String, String) {
+        let is_pointer = |derived: &&Node<DerivedDeclarator>| {
+            matches!(derived.node, DerivedDeclarator::Pointer(_))
+        };
         for _ in declarator.derived.iter().filter(is_pointer) {
             base = format!("*({base})");
         }
@@ -150,19 +167,23 @@ impl Writer<'_> {
                 DerivedDeclarator::Array(array) => {
                     let size = match &array.node.size {
                         ArraySize::Unknown | ArraySize::VariableUnknown => String::new(),
-                        ArraySize::VariableExpression(size) | ArraySize::StaticExpression(size) => self.expr(size),
+                        ArraySize::VariableExpression(size) | ArraySize::StaticExpression(size) => {
+                            self.expr(size)
+                        }
                     };
                     base = format!("[{size}]({base})");
                 }
                 DerivedDeclarator::Function(function) => {
-                    let params = function.node.parameters.iter().map(|param| self.param(&param.node));
+                    let params =
+                        function.node.parameters.iter().map(|param| self.param(&param.node));
                     let more = if function.node.ellipsis == Ellipsis::Some { "..." } else { "" };
                     base = format!("fn({}{more})({base})", params.collect::<String>());
                 }
                 DerivedDeclarator::KRFunction(names) => {
                     let params = names.iter().map(|name| {
                         let name = &name.node.name;
-                        let ty = old.iter().find(|(other, _)| other == name).map_or("int", |(_, ty)| ty);
+                        let ty =
+                            old.iter().find(|(other, _)| other == name).map_or("int", |(_, ty)| ty);
                         format!("{name}: {ty}, ")
                     });
                     base = format!("fn({})({base})", params.collect::<String>());
@@ -190,7 +211,9 @@ impl Writer<'_> {
         let items = decl.declarators.iter().map(|item| {
             let (name, ty) = self.declared(spec.clone(), &item.node.declarator.node, &[]);
             let init = &item.node.initializer;
-            let init = init.as_ref().map_or(String::new(), |init| format!(" = {}", self.initializer(&init.node)));
+            let init = init
+                .as_ref()
+                .map_or(String::new(), |init| format!(" = {}", self.initializer(&init.node)));
             format!(" {name}: {ty}{init};")
         });
         format!("{storage}{spec}{}", items.collect::<String>())
@@ -212,7 +235,11 @@ impl Writer<'_> {
                     format!("[{}...{}]", self.expr(&range.node.from), self.expr(&range.node.to))
                 }
             });
-            format!("{}={}, ", path.collect::<String>(), self.initializer(&item.node.initializer.node))
+            format!(
+                "{}={}, ",
+                path.collect::<String>(),
+                self.initializer(&item.node.initializer.node)
+            )
         });
         format!("{{{}}}", item.collect::<String>())
     }
@@ -239,9 +266,15 @@ impl Writer<'_> {
             Statement::Labeled(labeled) => {
                 let label = match &labeled.node.label.node {
                     Label::Identifier(name) => format!("{}:", name.node.name),
-                    Label::Case(value) => format!("case {} {}:", self.expr(value), self.expr(value)),
+                    Label::Case(value) => {
+                        format!("case {} {}:", self.expr(value), self.expr(value))
+                    }
                     Label::CaseRange(range) => {
-                        format!("case {} {}:", self.expr(&range.node.low), self.expr(&range.node.high))
+                        format!(
+                            "case {} {}:",
+                            self.expr(&range.node.low),
+                            self.expr(&range.node.high)
+                        )
                     }
                     Label::Default => "case  :".to_owned(),
                 };
@@ -250,7 +283,9 @@ impl Writer<'_> {
                     Label::Case(value) => format!("case {} :", self.expr(value)),
                     _ => label,
                 };
-                return std::iter::once(label).chain(self.stmt(&labeled.node.statement.node)).collect();
+                return std::iter::once(label)
+                    .chain(self.stmt(&labeled.node.statement.node))
+                    .collect();
             }
             Statement::Compound(items) => self.block(items),
             Statement::Expression(None) => ";".to_owned(),
@@ -258,17 +293,34 @@ impl Writer<'_> {
             Statement::If(branch) => {
                 let branch = &branch.node;
                 let otherwise = branch.else_statement.as_ref();
-                let otherwise = otherwise.map_or(String::new(), |stmt| format!(" else {}", self.one(stmt)));
-                format!("if {} {}{otherwise}", self.expr(&branch.condition), self.one(&branch.then_statement))
+                let otherwise =
+                    otherwise.map_or(String::new(), |stmt| format!(" else {}", self.one(stmt)));
+                format!(
+                    "if {} {}{otherwise}",
+                    self.expr(&branch.condition),
+                    self.one(&branch.then_statement)
+                )
             }
             Statement::Switch(switch) => {
-                format!("switch {} {}", self.expr(&switch.node.expression), self.one(&switch.node.statement))
+                format!(
+                    "switch {} {}",
+                    self.expr(&switch.node.expression),
+                    self.one(&switch.node.statement)
+                )
             }
             Statement::While(stmt) => {
-                format!("while {} {}", self.expr(&stmt.node.expression), self.one(&stmt.node.statement))
+                format!(
+                    "while {} {}",
+                    self.expr(&stmt.node.expression),
+                    self.one(&stmt.node.statement)
+                )
             }
             Statement::DoWhile(stmt) => {
-                format!("do {} while {}", self.one(&stmt.node.statement), self.expr(&stmt.node.expression))
+                format!(
+                    "do {} while {}",
+                    self.one(&stmt.node.statement),
+                    self.expr(&stmt.node.expression)
+                )
             }
             Statement::For(stmt) => {
                 let init = match &stmt.node.initializer.node {
@@ -276,7 +328,8 @@ impl Writer<'_> {
                     ForInitializer::Expression(expr) => format!("{};", self.expr(expr)),
                     ForInitializer::Declaration(decl) => self.decl(&decl.node),
                 };
-                let (cond, step) = (self.optional(&stmt.node.condition), self.optional(&stmt.node.step));
+                let (cond, step) =
+                    (self.optional(&stmt.node.condition), self.optional(&stmt.node.step));
                 format!("for {init} {cond}; {step}; {}", self.one(&stmt.node.statement))
             }
             Statement::Goto(name) => format!("goto {};", name.node.name),
@@ -297,17 +350,28 @@ impl Writer<'_> {
             Expression::Constant(constant) => self.slice(constant.span),
             Expression::StringLiteral(text) => self.slice(text.span).split_whitespace().collect(),
             Expression::Member(member) => {
-                let operator = if member.node.operator.node == MemberOperator::Indirect { "->" } else { "." };
-                format!("({}){operator}{}", self.expr(&member.node.expression), member.node.identifier.node.name)
+                let operator =
+                    if member.node.operator.node == MemberOperator::Indirect { "->" } else { "." };
+                format!(
+                    "({}){operator}{}",
+                    self.expr(&member.node.expression),
+                    member.node.identifier.node.name
+                )
             }
             Expression::Call(call) => {
-                format!("Call({}: {})", self.expr(&call.node.callee), self.exprs(&call.node.arguments))
+                format!(
+                    "Call({}: {})",
+                    self.expr(&call.node.callee),
+                    self.exprs(&call.node.arguments)
+                )
             }
             Expression::CompoundLiteral(literal) => {
                 let list = self.list(&literal.node.initializer_list);
                 format!("Compound({}, {list})", self.type_name(&literal.node.type_name.node))
             }
-            Expression::SizeOfTy(name) => format!("SizeofType({})", self.type_name(&name.node.0.node)),
+            Expression::SizeOfTy(name) => {
+                format!("SizeofType({})", self.type_name(&name.node.0.node))
+            }
             Expression::SizeOfVal(value) => format!("Sizeof({})", self.expr(&value.node.0)),
             Expression::AlignOf(name) => format!("Alignof({})", self.type_name(&name.node.0.node)),
             Expression::UnaryOperator(unary) => {
@@ -327,7 +391,11 @@ impl Writer<'_> {
                 }
             }
             Expression::Cast(cast) => {
-                format!("Cast({}, {})", self.type_name(&cast.node.type_name.node), self.expr(&cast.node.expression))
+                format!(
+                    "Cast({}, {})",
+                    self.type_name(&cast.node.type_name.node),
+                    self.expr(&cast.node.expression)
+                )
             }
             Expression::BinaryOperator(binary) => {
                 let (left, right) = (self.expr(&binary.node.lhs), self.expr(&binary.node.rhs));
@@ -336,14 +404,17 @@ impl Writer<'_> {
             }
             Expression::Conditional(cond) => {
                 let cond = &cond.node;
-                let (yes, no) = (self.expr(&cond.then_expression), self.expr(&cond.else_expression));
+                let (yes, no) =
+                    (self.expr(&cond.then_expression), self.expr(&cond.else_expression));
                 format!("Cond({}, {yes}, {no})", self.expr(&cond.condition))
             }
             Expression::Comma(parts) => format!("Comma({})", self.exprs(parts)),
             Expression::OffsetOf(offset) => {
                 let designator = &offset.node.designator.node;
                 let members = designator.members.iter().map(|member| match &member.node {
-                    OffsetMember::Member(name) | OffsetMember::IndirectMember(name) => format!(".{}", name.node.name),
+                    OffsetMember::Member(name) | OffsetMember::IndirectMember(name) => {
+                        format!(".{}", name.node.name)
+                    }
                     OffsetMember::Index(index) => format!("[{}]", self.expr(index)),
                 });
                 let path = format!(".{}{}", designator.base.node.name, members.collect::<String>());
