@@ -138,7 +138,8 @@ fn unsupported(program: &Program) -> Vec<String> {
             match &edge.op {
                 // Stands behind each chain of comparisons, where no pointer of a defined program leads.
                 Op::Unsupported { construct }
-                    if &**construct == "call through a pointer to no function of its type" => {}
+                    if &**construct
+                        == "call through an invalid or incompatible function pointer" => {}
                 Op::Unsupported { construct } => {
                     found.push(format!("{} at {}", construct, program.location(edge.span)))
                 }

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The syntax tree of a C file, in arenas. Parentheses are gone, number tokens have no sign, else-if chains and comma
-//! lists are flat, and names are slices of the source.
+//! The arena-allocated abstract syntax tree of a translation unit. Parentheses are dropped, numeric
+//! literals are unsigned, else-if chains and comma lists are flattened, and identifiers borrow from
+//! the source.
 
 use rustc_hash::FxHashMap;
 
+use crate::annotations::Annotation;
 use crate::attributes::LayoutAttribute;
-use crate::links::Link;
 use crate::qualifiers::Qualifiers;
 
-/// Position of an expression in [`Ast::exprs`].
+/// Index of an expression in [`Ast::exprs`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ExprRef(pub(crate) u32);
 
-/// Position of a statement in [`Ast::stmts`].
+/// Index of a statement in [`Ast::stmts`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct StmtRef(pub(crate) u32);
 
-/// Start and end in the source.
+/// A half-open range of byte offsets in the source.
 pub(crate) type Range = (u32, u32);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -53,7 +54,7 @@ pub(crate) enum Binary {
 
 #[derive(Clone, Debug)]
 pub(crate) enum Expr<'a> {
-    /// A number without sign.
+    /// A numeric literal, without a sign.
     Number(&'a str),
     Char(&'a str),
     Str(&'a str),
@@ -94,7 +95,7 @@ pub(crate) enum Expr<'a> {
     Other(&'static str),
 }
 
-/// One initialiser of a list, for the part that its designators name.
+/// An item of an initialiser list, with its designators.
 #[derive(Clone, Debug)]
 pub(crate) struct InitItem<'a> {
     pub(crate) path: Vec<Designator<'a>>,
@@ -120,20 +121,20 @@ pub(crate) struct TypeName<'a> {
 pub(crate) enum TypeSpec<'a> {
     /// Keywords such as `unsigned long`, in source order.
     Words(Vec<&'a str>),
-    /// A typedef name, or one that the language or the compiler knows.
+    /// A typedef name or a builtin type name.
     Name(&'a str),
     Record {
         union: bool,
         tag: Option<&'a str>,
         fields: Option<Vec<Field<'a>>>,
-        /// The greatest alignment of a member in bytes, if it is limited.
+        /// The maximum member alignment in bytes, if any.
         pack: Option<u64>,
-        /// The least alignment of the whole in bytes that an attribute asks for.
+        /// The minimum alignment of the record in bytes, as set by an attribute.
         align: Option<u64>,
     },
     /// A type with `volatile` or `_Atomic`.
     Qualified(Box<TypeSpec<'a>>, Qualifiers),
-    /// A type whose attribute says how wide or how aligned its values are.
+    /// A type with a width or alignment attribute.
     Attributed(Box<TypeSpec<'a>>, LayoutAttribute),
     Enum {
         tag: Option<&'a str>,
@@ -145,7 +146,7 @@ pub(crate) enum TypeSpec<'a> {
     TypeofValue(ExprRef),
     /// `typeof` of a type.
     TypeofType(Box<TypeName<'a>>),
-    /// A type whose size or layout is not known here.
+    /// A type of unknown size or layout.
     Unknown(&'static str),
 }
 
@@ -160,7 +161,7 @@ pub(crate) struct Field<'a> {
     pub(crate) spec: TypeSpec<'a>,
     /// Declarators with the widths of bit-fields; a field without one is an anonymous record.
     pub(crate) declarators: Vec<(Declarator<'a>, Option<ExprRef>)>,
-    /// What attributes say about the members, which are as many as declarators, or one.
+    /// The layout attributes of each declarator; a single entry if there is no declarator.
     pub(crate) attributes: Vec<LayoutAttribute>,
     /// The operands of `_Alignas`; a type `T` appears as `_Alignof(T)`.
     pub(crate) alignas: Vec<ExprRef>,
@@ -169,7 +170,7 @@ pub(crate) struct Field<'a> {
 }
 
 impl Field<'_> {
-    /// Whether an attribute asks for an alignment of a member.
+    /// Whether a member has an explicit alignment.
     pub(crate) fn is_aligned(&self) -> bool {
         !self.alignas.is_empty()
             || self.attributes.iter().any(|attribute| attribute.aligned.is_some())
@@ -208,7 +209,7 @@ impl<'a> Declarator<'a> {
         }
     }
 
-    /// Whether a function is declared, and not a pointer to one or an array.
+    /// Whether this declares a function, as opposed to a function pointer or an array.
     pub(crate) fn is_function(&self) -> bool {
         match self {
             Declarator::Name(..) | Declarator::Abstract => false,
@@ -242,10 +243,10 @@ pub(crate) struct Decl<'a> {
     pub(crate) items: Vec<(Declarator<'a>, Option<ExprRef>, Range)>,
 }
 
-/// The constant of a case label; of a range `a ... b` both ends.
+/// The constant of a case label, or both bounds of a case range `a ... b`.
 pub(crate) type CaseLabel = (ExprRef, Option<ExprRef>);
 
-/// A label, and where the block starts that has it for itself; 0 if it is one of the whole function.
+/// A label and the offset of the block that it is local to; 0 for function scope.
 pub(crate) type LabelName<'a> = (&'a str, u32);
 
 #[derive(Clone, Debug)]
@@ -292,14 +293,14 @@ pub(crate) enum Item<'a> {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ast<'a> {
     pub(crate) exprs: Vec<(Expr<'a>, Range)>,
-    /// Where the static assertions are.
+    /// The source ranges of static assertions.
     pub(crate) static_asserts: Vec<Range>,
     pub(crate) stmts: Vec<(Stmt<'a>, Range)>,
     pub(crate) items: Vec<Item<'a>>,
-    /// What attributes and labels say about symbols, and where.
-    pub(crate) links: Vec<(u32, Link)>,
+    /// The symbol annotations, by offset.
+    pub(crate) links: Vec<(u32, Annotation)>,
     /// The annotations of declarators, by the offset of the declared name.
-    pub(crate) annotations: FxHashMap<u32, Vec<Link>>,
+    pub(crate) annotations: FxHashMap<u32, Vec<Annotation>>,
 }
 
 impl<'a> Ast<'a> {
@@ -307,7 +308,7 @@ impl<'a> Ast<'a> {
         &self.exprs[at.0 as usize].0
     }
 
-    /// The calls of functions by their names, with their arguments.
+    /// The callee names and arguments of all direct calls.
     pub(crate) fn calls_by_name(&self) -> impl Iterator<Item = (&'a str, &[ExprRef])> {
         self.exprs.iter().filter_map(|(expr, _)| match expr {
             Expr::Call(callee, args) => match self.expr(*callee) {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What attributes say about the size and layout of types: `packed`, `aligned(n)`, `mode(m)`.
+//! Parsing of the GNU layout attributes `packed`, `aligned(n)` and `mode(m)`.
 
-/// What `__attribute__((..))` says about the layout of a type, a member or an object.
+/// The layout attributes of a type, member or object.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub(crate) struct LayoutAttribute {
     pub(crate) packed: bool,
-    /// The least alignment in bytes.
+    /// The minimum alignment in bytes.
     pub(crate) aligned: Option<u64>,
     /// The machine mode of an integer.
     pub(crate) mode: Option<Mode>,
-    /// Whether it says something that is not followed.
+    /// Whether an unsupported layout attribute is present.
     pub(crate) other: bool,
 }
 
@@ -21,15 +21,15 @@ pub(crate) enum Mode {
     Word,
 }
 
-/// Attributes that change types in ways that are not followed.
+/// Unsupported attributes that change a type.
 const OTHERS: [&str; 5] =
     ["copy", "vector_size", "transparent_union", "scalar_storage_order", "warn_if_not_aligned"];
 
-/// What `aligned` says without a number on i386 and x86-64.
+/// The alignment of a bare `aligned` on i386 and x86-64, in bytes.
 const GREATEST: u64 = 16;
 
 impl LayoutAttribute {
-    /// Reads what stands in the parentheses of `__attribute__`, with them; none if it says nothing about layout.
+    /// Parses the parenthesised operand of `__attribute__`; `None` if it does not affect layout.
     pub(crate) fn read(text: &str) -> Option<LayoutAttribute> {
         let mut found = LayoutAttribute::default();
         let inside = text
@@ -69,7 +69,7 @@ impl LayoutAttribute {
         (found != LayoutAttribute::default()).then_some(found)
     }
 
-    /// What two attributes say together.
+    /// Combines two attributes.
     pub(crate) fn and(self, other: LayoutAttribute) -> LayoutAttribute {
         // Compilers take the last one.
         let contradict = (self.mode.is_some() && other.mode.is_some())
@@ -83,7 +83,7 @@ impl LayoutAttribute {
     }
 }
 
-/// The attributes of a list, which commas separate.
+/// Splits a comma-separated attribute list.
 fn parts(text: &str) -> Vec<&str> {
     let (mut found, mut start, mut open, mut quoted) = (Vec::new(), 0, 0u32, false);
     let mut escaped = false;
@@ -106,7 +106,7 @@ fn parts(text: &str) -> Vec<&str> {
     found
 }
 
-/// The value of a constant expression of numbers, parentheses, `*`, `+`, `-` and `<<`; none for everything else.
+/// Evaluates an expression of literals, parentheses, `*`, `+`, `-` and `<<`; `None` otherwise.
 fn constant(text: &str) -> Option<u64> {
     let mut at = 0;
     let value = sum(text.as_bytes(), &mut at, 0)?;
@@ -118,7 +118,7 @@ fn blanks(text: &[u8], at: &mut usize) {
     *at += text[*at..].iter().take_while(|byte| byte.is_ascii_whitespace()).count();
 }
 
-/// A chain of operators that bind at least as closely as a level: 0 is `<<`, 1 are `+` and `-`, 2 is `*`.
+/// Precedence climbing: `level` 0 is `<<`, 1 is `+` and `-`, 2 is `*`.
 fn sum(text: &[u8], at: &mut usize, level: u32) -> Option<u64> {
     if level == 3 {
         return operand(text, at);
@@ -142,7 +142,7 @@ fn sum(text: &[u8], at: &mut usize, level: u32) -> Option<u64> {
             b'-' => value.checked_sub(right)?,
             _ => value.checked_mul(right)?,
         };
-        // Larger numbers would be computed in some type.
+        // Larger values would depend on the type of the expression.
         if value >= 1 << 31 {
             return None;
         }

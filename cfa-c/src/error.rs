@@ -1,34 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Why a program cannot be loaded.
+//! Front-end errors.
 
 use cfa::Source;
 use cfa::location::{LineTable, Location};
 use thiserror::Error;
 
-/// Why a program cannot be loaded.
+/// An error that prevents a program from being loaded.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum LoadError {
-    /// The text is not C as this front end reads it.
+    /// The source is malformed or uses unsupported syntax.
     #[error("{at}: {construct}; {advice}")]
     Syntax {
-        /// The place.
+        /// The source location.
         at: Location,
-        /// What is there.
+        /// The offending construct.
         construct: String,
-        /// What to do about it.
+        /// A suggested fix.
         advice: String,
     },
     /// Two declarations of a symbol conflict.
     #[error("{at}: {problem}; {advice}")]
-    Link {
+    Annotation {
         /// The location of the second declaration.
         at: Location,
         /// The conflict, with the location of the first declaration.
         problem: String,
-        /// What to do about it.
+        /// A suggested fix.
         advice: &'static str,
     },
-    /// The program has no function of the name of the entry function.
+    /// The entry function is not defined.
     #[error("there is no function '{0}' with a body; pass all source files of the program")]
     NoEntry(String),
     /// A source file is too long.
@@ -36,14 +36,22 @@ pub enum LoadError {
     TooLong(String),
 }
 
-/// A text that cannot be read, at an offset.
-pub(crate) fn syntax_error(
-    source: &Source,
-    line_markers: bool,
+/// A syntax error whose byte offset is not yet resolved to a source location.
+#[derive(Debug)]
+pub(crate) struct ParseError {
     at: u32,
-    construct: String,
+    pub(crate) construct: String,
     advice: String,
-) -> LoadError {
-    let at = LineTable::new(&source.text, line_markers).location(&source.name, at);
-    LoadError::Syntax { at, construct, advice }
+}
+
+impl ParseError {
+    pub(crate) fn new(at: u32, construct: impl Into<String>, advice: impl Into<String>) -> Self {
+        Self { at, construct: construct.into(), advice: advice.into() }
+    }
+
+    /// Resolves the offset in `source`, optionally honouring line markers.
+    pub(crate) fn locate(self, source: &Source, line_markers: bool) -> LoadError {
+        let at = LineTable::new(&source.text, line_markers).location(&source.name, self.at);
+        LoadError::Syntax { at, construct: self.construct, advice: self.advice }
+    }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Names of the grammar's nodes and fields as numbers, looked up once per text and not once per node.
+//! Cached ids of the node kinds and fields of tree-sitter-c.
 
 use rustc_hash::FxHashMap;
 use tree_sitter::Language;
@@ -10,7 +10,7 @@ pub(crate) struct Grammar {
     fields: FxHashMap<&'static str, u8>,
 }
 
-/// All fields that are asked for.
+/// The fields that the front end queries.
 const FIELDS: [&str; 29] = [
     "alternative",
     "argument",
@@ -67,18 +67,18 @@ impl Grammar {
         Self { language, kinds, fields }
     }
 
-    /// What the grammar calls a kind of nodes.
+    /// The name of a node kind.
     pub(crate) fn kind(&self, id: u16) -> &str {
-        // The kinds of errors lie outside of the table.
+        // Error nodes have ids outside the table.
         self.kinds.get(usize::from(id)).map_or("ERROR", |kind| kind)
     }
 
-    /// The names of all kinds of nodes, by their numbers.
+    /// The names of all node kinds, ordered by id.
     pub(crate) fn kinds(&self) -> impl Iterator<Item = &str> {
         self.kinds.iter().map(|kind| &**kind)
     }
 
-    /// The number of a field, which is one of the list.
+    /// The id of a field, which must be in [`FIELDS`].
     pub(crate) fn field(&self, name: &str) -> u8 {
         self.fields[name]
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Sizes, alignments and the layout of structures and unions, by the rules of the System V ABI for i386 and x86-64
-//! (section 3.1 of both supplements), including bit-fields. Attributes that change a layout make it unknown.
+//! Sizes, alignments and the layout of structures and unions, by the rules of the System V ABI for
+//! i386 and x86-64 (section 3.1 of both supplements), including bit-fields. Unsupported attributes
+//! make a layout unknown.
 
 use cfa::MachineModel;
 use cfa::ir::{FloatTy, IntTy};
@@ -12,9 +13,9 @@ use crate::types::Type;
 #[derive(Clone, Debug)]
 pub(crate) struct Record {
     pub(crate) union: bool,
-    /// None while the type is incomplete.
+    /// `None` while the type is incomplete.
     pub(crate) members: Option<Vec<Member>>,
-    /// None while the type is incomplete, and if the layout is not known.
+    /// `None` while the type is incomplete, and if the layout is unknown.
     pub(crate) layout: Option<Layout>,
 }
 
@@ -26,11 +27,11 @@ pub(crate) struct Member {
     pub(crate) qualification: Qualification,
     /// The width of a bit-field.
     pub(crate) width: Option<u32>,
-    /// Where it begins, in bits from the start of the record; 0 if the layout is not known.
+    /// The offset in bits from the start of the record; 0 if the layout is unknown.
     pub(crate) bit: u64,
-    /// Whether an attribute asks for the least alignment.
+    /// Whether the member has the `packed` attribute.
     pub(crate) packed: bool,
-    /// The least alignment in bytes that an attribute asks for.
+    /// The minimum alignment in bytes, as set by an attribute.
     pub(crate) aligned: Option<u64>,
 }
 
@@ -47,9 +48,9 @@ pub(crate) struct Layout {
 /// within structures.
 #[derive(Clone, Copy)]
 pub(crate) struct Alignment {
-    /// That of a member: `_Alignof`.
+    /// The alignment as a member: `_Alignof`.
     pub(crate) required: u64,
-    /// That of a complete object: `__alignof__`.
+    /// The alignment as a complete object: `__alignof__`.
     pub(crate) preferred: u64,
 }
 
@@ -88,16 +89,17 @@ fn has_scalar_mode(ty: &Type, records: &[Record]) -> bool {
 /// A scalar part of a type: a member, an array element, or the bytes of a small union.
 #[derive(Clone, Debug)]
 pub(crate) struct Leaf {
-    /// In bytes from the start.
+    /// The offset in bytes.
     pub(crate) offset: u64,
     pub(crate) ty: IntTy,
     pub(crate) float: Option<FloatTy>,
-    /// How it is written behind the name of the object: `.next`, `[2]`.
+    /// The access path relative to the object: `.next`, `[2]`.
     pub(crate) path: String,
 }
 
-/// The layout of a record, whose members get their positions; none if it is not known. `pack` limits the alignment of the
-/// members, in bytes, unless they ask for a greater one, and `least` is that of the whole.
+/// Assigns member offsets and returns the layout of a record, if known. `pack` caps the alignment
+/// of members without an explicit one; `least` is the record's minimum alignment. Both are in
+/// bytes.
 pub(crate) fn lay_out(
     members: &mut [Member],
     union: bool,
@@ -175,7 +177,7 @@ pub(crate) fn lay_out(
     })
 }
 
-/// Size and alignment in bytes; none if not known or not constant.
+/// Size and alignment in bytes; `None` if unknown or not constant.
 pub(crate) fn size_align(
     ty: &Type,
     records: &[Record],
@@ -201,18 +203,18 @@ pub(crate) fn size_align(
             let layout = records[*index].layout?;
             (layout.size, layout.align)
         }
-        // A machine has more in it.
+        // A real `va_list` is larger than its model.
         Type::Vla(..) | Type::VaList | Type::Unknown(_) => return None,
     })
 }
 
-/// Whether the bytes of a record are looked at as a whole, because its parts overlap or are not whole bytes.
+/// Whether a record is treated as raw bytes because it has overlapping members or bit-fields.
 fn is_blob(record: &Record) -> bool {
     let members = record.members.as_deref().unwrap_or(&[]);
     record.union || members.iter().any(|member| member.width.is_some())
 }
 
-/// Whether a type has an array in it.
+/// Whether a type contains an array.
 fn has_array(ty: &Type, records: &[Record]) -> bool {
     match ty {
         Type::Array(..) | Type::Vla(..) => true,
@@ -226,8 +228,8 @@ fn has_array(ty: &Type, records: &[Record]) -> bool {
     }
 }
 
-/// The parts of a type from front to back, which are all its bytes but padding; none if there are more than `limit` or
-/// some part has no representation.
+/// The scalar leaves of a type in address order, covering everything but padding. Returns `None` if
+/// there are more than `limit` or one is opaque.
 pub(crate) fn leaves(
     ty: &Type,
     records: &[Record],
@@ -239,7 +241,8 @@ pub(crate) fn leaves(
     Some(found)
 }
 
-/// The leaves of a record that can be held in one variable each: it has no arrays, and what overlaps is small.
+/// The leaves of a record that is eligible for scalar replacement: it has no arrays and only small
+/// unions.
 pub(crate) fn split(ty: &Type, records: &[Record], machine: MachineModel) -> Option<Vec<Leaf>> {
     if !matches!(ty, Type::Record(_)) || has_array(ty, records) || !small_blobs(ty, records) {
         return None;

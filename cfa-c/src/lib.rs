@@ -1,23 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
-//! C programs as typed control-flow automata.
+//! The C front end: parses, links and lowers preprocessed C to control-flow automata.
 //!
-//! [`load`] reads preprocessed C: the pre-pass (`prepass`), tree-sitter and the repair of its trees (`grammar`, `parse`, `repair`),
-//! the syntax tree (`syntax`, `ast`), symbol resolution (`symbols`),
-//! definitions of library functions (`library`), and the lowering (`lower`). The result is a [`Program`], whose invariants are in
-//! [`cfa::ir`] and are checked by [`verify::verify`].
+//! ```
+//! let text = "int twice(int x) { return 2 * x; } int main(void) { return twice(21); }";
+//! let source = cfa::Source { name: "twice.c".into(), text: text.into() };
+//! let program = cfa_c::load(&[source], &cfa::Options::default())?;
+//! assert!(program.find_func("twice").is_some());
+//! # Ok::<(), cfa_c::LoadError>(())
+//! ```
+//!
+//! The resulting [`Program`] satisfies the invariants of [`cfa::ir`], which debug builds check.
+//!
+//! # Modules
+//!
+//! | Modules | Role |
+//! |---|---|
+//! | `prepass`, `text` | rewriting of GNU and legacy syntax, with an offset map |
+//! | `attributes`, `annotations` | attributes and pragmas that affect layout or symbols |
+//! | `parse`, `grammar`, `tree` | tree-sitter driver and a compact copy of its tree |
+//! | `repair` | resolution of the typedef-name ambiguity |
+//! | `syntax`, `ast`, `prefix_notation` | AST construction, definition and printing |
+//! | `types`, `qualifiers`, `layout`, `literals` | C types, System V layout, constants |
+//! | `static_assertions` | static assertions about the data model |
+//! | `symbols` | linkage and ELF symbol resolution |
+//! | `library` | libc models written in C |
+//! | `lower` | translation to CFA edges, builtins, evaluation order, tail recursion |
+//! | `memory` | points-to analysis, memory regions, dependence on object placement |
+//! | `error` | diagnostics |
 
+mod annotations;
 mod ast;
 mod attributes;
 mod error;
 mod grammar;
 mod layout;
 mod library;
-mod links;
 mod literals;
 mod lower;
 mod memory;
-mod notation;
 mod parse;
+mod prefix_notation;
 mod prepass;
 mod qualifiers;
 mod repair;
@@ -33,15 +55,17 @@ use cfa::{Options, Program, Source, verify};
 pub use error::LoadError;
 pub use library::{modelled_functions, reading_functions};
 
-/// Whether a text has directives that only a preprocessor understands.
+/// Whether `text` contains directives or predefined macros that require preprocessing.
 pub fn needs_preprocessor(text: &str) -> bool {
     let directive = |line: &str| {
-        line.trim_start().strip_prefix('#').map(|rest| prepass::is_harmless(rest.trim_start()))
+        line.trim_start()
+            .strip_prefix('#')
+            .map(|rest| prepass::is_passive_directive(rest.trim_start()))
     };
     text.lines().any(|line| directive(line) == Some(false)) || has_predefined_macro(text)
 }
 
-/// Whether a text may use a macro that the compiler defines, such as `__LINE__`.
+/// Whether `text` may use a predefined macro such as `__LINE__`.
 fn has_predefined_macro(text: &str) -> bool {
     const PARTS: [&str; 12] = [
         "_Pragma",
@@ -60,11 +84,15 @@ fn has_predefined_macro(text: &str) -> bool {
     PARTS.iter().any(|part| text.contains(part))
 }
 
-/// The syntax tree of a file in a prefix notation, one line for each declaration and function: `Mul(a, Cast(int, b))`.
+/// Prints the syntax tree of a file in prefix notation, such as `Mul(a, Cast(int, b))`, with one
+/// line per top-level item.
+///
+/// # Errors
+///
+/// [`LoadError::Syntax`] if the file does not parse.
 pub fn syntax(source: &Source) -> Result<Vec<String>, LoadError> {
-    let refuse =
-        |(at, construct, advice)| error::syntax_error(source, false, at, construct, advice);
-    Ok(notation::write(&read(&source.text, &grammar::Grammar::new()).map_err(refuse)?))
+    let ast = read(&source.text, &grammar::Grammar::new());
+    Ok(prefix_notation::write(&ast.map_err(|error| error.locate(source, false))?))
 }
 
 /// Like [`syntax`], with a placeholder for each statement in `holes` (byte ranges). Returns `None`
@@ -78,17 +106,23 @@ pub fn syntax_around(text: &str, holes: &[std::ops::Range<usize>]) -> Option<Vec
             .find(|(_, (start, end))| *hole == (*start as usize..*end as usize))?;
         *stmt = ast::Stmt::Unsupported("<hole>");
     }
-    Some(notation::write(&ast))
+    Some(prefix_notation::write(&ast))
 }
 
-fn read<'a>(text: &'a str, grammar: &grammar::Grammar) -> Result<ast::Ast<'a>, prepass::Refusal> {
+fn read<'a>(text: &'a str, grammar: &grammar::Grammar) -> Result<ast::Ast<'a>, error::ParseError> {
     let tree = parse::parse(text, grammar)?;
     let mut ast = syntax::build(&tree, text)?;
     library::forget_inline_copies(&mut ast, text);
     Ok(ast)
 }
 
-/// Reads a program.
+/// Parses, links and lowers preprocessed translation units, given in link order.
+///
+/// # Errors
+///
+/// Fails on syntax errors, false static assertions, conflicting symbols, a missing entry function,
+/// and files of 2 GiB or more. A construct that parses but is not modelled is not an error: it
+/// becomes an [`Unsupported`](cfa::ir::Op::Unsupported) edge.
 pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
     let grammar = grammar::Grammar::new();
     let mut parsed = Vec::new();
@@ -96,10 +130,8 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
         if source.text.len() >= 1 << 31 {
             return Err(LoadError::TooLong(source.name.clone()));
         }
-        let refuse = |(at, construct, advice)| {
-            error::syntax_error(source, options.line_markers, at, construct, advice)
-        };
-        let ast = read(&source.text, &grammar).map_err(refuse)?;
+        let ast = read(&source.text, &grammar)
+            .map_err(|error| error.locate(source, options.line_markers))?;
         ast.static_asserts
             .iter()
             .try_for_each(|range| static_assertions::check(source, *range, options))?;

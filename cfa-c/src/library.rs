@@ -2,8 +2,9 @@
 //! Models of the C library that are written in C, and their selection for a program.
 //!
 //! There is one file per header. Definitions are separated by blank lines and contain none; `BYTES`
-//! and `BITS` instantiate a definition for each size of integers. Models follow glibc on x86 and may
-//! call the intrinsics of `lower/intrinsic`. Each one needs a differential test in `tests/libc`.
+//! and `BITS` instantiate a definition for each size of integers. Models follow glibc on x86 and
+//! may call the intrinsics of `lower/intrinsic`. Each one needs a differential test in
+//! `tests/libc`.
 
 pub(crate) mod names;
 mod usage;
@@ -16,7 +17,7 @@ use cfa::{Program, Source};
 use rustc_hash::FxHashSet;
 
 use crate::ast::{Ast, Decl, Expr, Item, Stmt, Storage};
-use crate::lower::standard::lowered_models;
+use crate::lower::libc::lowered_models;
 use crate::symbols::Symbols;
 
 pub(crate) use usage::{Usage, usages};
@@ -65,7 +66,7 @@ const NEEDS: &[(&str, &[&str])] = &[
     ("__ctype_toupper_loc", &["__ctype_toupper_of"]),
 ];
 
-/// What writes the pieces of formats.
+/// The helpers that implement `printf` conversions.
 const PRINTING: [&str; 9] = [
     "__print_character",
     "__print_blanks",
@@ -78,7 +79,7 @@ const PRINTING: [&str; 9] = [
     "__print_hexadecimal_8",
 ];
 
-/// The functions that give tables of characters, and those that give their elements.
+/// glibc's `<ctype.h>` table accessors, each with the model that computes an entry.
 pub(crate) fn tables() -> impl Iterator<Item = (&'static str, &'static str)> {
     NEEDS
         .iter()
@@ -87,7 +88,7 @@ pub(crate) fn tables() -> impl Iterator<Item = (&'static str, &'static str)> {
         .map(|(name, needed)| (name, needed[0]))
 }
 
-/// The definitions, one for each size of integers of those that are the same for all.
+/// All definitions, with generic ones instantiated for each integer size.
 static CHUNKS: LazyLock<Vec<String>> = LazyLock::new(|| {
     let chunks = TEXTS.iter().flat_map(|text| text.split("\n\n")).map(str::trim);
     let of_size = |chunk: &str, bytes: u32| {
@@ -101,8 +102,8 @@ static CHUNKS: LazyLock<Vec<String>> = LazyLock::new(|| {
         .collect()
 });
 
-/// The definitions by name. Functions that differ from system to system have several; the first one counts whose type is
-/// like the declared one.
+/// The definitions by name. A system-dependent function has several; the first whose type matches
+/// the declaration is used.
 fn definitions() -> BTreeMap<&'static str, Vec<&'static str>> {
     let mut found: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for chunk in CHUNKS.iter() {
@@ -113,7 +114,7 @@ fn definitions() -> BTreeMap<&'static str, Vec<&'static str>> {
     found
 }
 
-/// The name of the function that a piece of text defines.
+/// The name of the function that `chunk` defines.
 fn defined_name(chunk: &str) -> Option<&str> {
     let head = chunk.lines().find(|line| !line.starts_with("//"))?.split_once('(')?.0;
     head.rsplit(is_separator).next().filter(|name| !name.is_empty())
@@ -140,8 +141,8 @@ pub fn modelled_functions() -> BTreeSet<String> {
         .collect()
 }
 
-/// The external functions whose models a file may need: those that it calls or takes the address of,
-/// except where a call has no effect and its result is discarded.
+/// The external functions whose models a file may need: those that it calls or takes the address
+/// of, except where a call has no effect and its result is discarded.
 fn referenced<'a>(ast: &Ast<'a>) -> Vec<&'a str> {
     let global = ast
         .items
@@ -172,7 +173,7 @@ fn referenced<'a>(ast: &Ast<'a>) -> Vec<&'a str> {
     needed.collect()
 }
 
-/// Makes declarations of definitions in headers that only tell the compiler how to inline functions that are known here.
+/// Reduces the inline-only header definitions of modelled functions to declarations.
 pub(crate) fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
     if !source.contains("gnu_inline") {
         return;
@@ -182,7 +183,7 @@ pub(crate) fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
         let Item::Function { storage, spec, declarator, body, range } = item else { continue };
         let Some((name, name_range)) = declarator.name() else { continue };
         let body = ast.stmts[body.0 as usize].1;
-        // Attributes may stand before the range of the definition, behind the end of what comes before it.
+        // Attributes may lie between the previous item and the range of the definition.
         let from = source[..name_range.0 as usize].rfind([';', '}']).map_or(0, |at| at + 1);
         let head = &source[from..name_range.0 as usize];
         let copy = *storage == Storage::Extern && head.contains("gnu_inline");
@@ -194,7 +195,7 @@ pub(crate) fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
     }
 }
 
-/// What a program calls to get to a function of the library that stands for another one.
+/// The name by which a program refers to a model.
 pub(crate) fn called_name(name: &str) -> &str {
     match name {
         "__print_any" => "sprintf",
@@ -204,7 +205,7 @@ pub(crate) fn called_name(name: &str) -> &str {
     }
 }
 
-/// A source file with the functions that the program calls and does not define; none if there are no such functions.
+/// A translation unit with the models that the program needs, if any.
 pub(crate) fn source(asts: &[Ast<'_>], symbols: &Symbols<'_>) -> Option<Source> {
     let mut called: BTreeSet<&str> = BTreeSet::new();
     for (file, ast) in asts.iter().enumerate() {
@@ -242,14 +243,14 @@ pub(crate) fn source(asts: &[Ast<'_>], symbols: &Symbols<'_>) -> Option<Source> 
     Some(Source { name: FILE.to_owned(), text: renamed.collect() })
 }
 
-/// The declaration of what a text defines.
+/// The prototype of a definition.
 fn declaration(text: &str) -> String {
     let text = &text
         [text.lines().take_while(|line| line.starts_with("//")).map(|line| line.len() + 1).sum()..];
     format!("{};\n", text.split_once('{').map_or(text, |(head, _)| head).trim_end())
 }
 
-/// Definitions after their declarations, so that the order does not matter.
+/// Prepends prototypes to the definitions, so that their order does not matter.
 fn declared_first(texts: &[&str]) -> String {
     texts
         .iter()

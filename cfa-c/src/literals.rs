@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Values and types of number and character constants, C11 6.4.4.
+//! Values and types of numeric, character and string literals (C11 6.4.4, 6.4.5).
 
 use cfa::MachineModel;
 use cfa::ir::{FloatTy, IntTy};
 
 use crate::types::{Type, int};
 
-/// A number constant: an integer with its type, or a floating-point number with its bits, which a `long double` does not
-/// have. None if it is neither.
+/// A numeric literal: an integer, or the bits of a floating-point value (absent for `long double`).
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) enum Number {
     Int(i128, IntTy),
@@ -57,8 +56,8 @@ pub(crate) fn number(text: &str, machine: MachineModel) -> Option<Number> {
             return Some(Number::Int(value, other));
         }
     }
-    // gcc takes a decimal constant that is too large for `long long` as unsigned if it fits into 64 bits (with a
-    // warning); on 64-bit machines it has __int128, which is not modelled.
+    // gcc takes a decimal constant that is too large for `long long` as unsigned if it fits into 64
+    // bits (with a warning); on 64-bit machines it has __int128, which is not modelled.
     None
 }
 
@@ -81,13 +80,13 @@ fn float(digits: &str, hex: bool, machine: MachineModel) -> Option<Number> {
     Some(Number::Float(format.map(|_| bits), ty))
 }
 
-/// The text if it has digits only where C has them; Rust reads more, such as `inf`.
+/// Validates a decimal literal; Rust's parser accepts more than C, such as `inf`.
 fn decimal(text: &str) -> Option<&str> {
     let plain = text.bytes().all(|c| c.is_ascii_digit() || matches!(c, b'.' | b'e' | b'+' | b'-'));
     (plain && text.starts_with(|c: char| c.is_ascii_digit() || c == '.')).then_some(text)
 }
 
-/// The bits of the number nearest to a hexadecimal constant without prefix and suffix, ties to even.
+/// The bits of a hexadecimal literal without prefix and suffix, rounded to nearest, ties to even.
 fn hex_float(text: &str, format: FloatTy) -> Option<i128> {
     let (digits, exponent) = text.split_once('p')?;
     let mut exponent = exponent.parse::<i64>().ok()?.clamp(-100_000, 100_000);
@@ -110,7 +109,7 @@ fn hex_float(text: &str, format: FloatTy) -> Option<i128> {
     if !any {
         return None;
     }
-    // Precision, and the exponent of the last bit of the least number.
+    // The precision, and the exponent of the smallest subnormal.
     let (precision, least, infinity) = match format {
         FloatTy::F32 => (24, -149, 0x7f80_0000),
         FloatTy::F64 => (53, -1074, 0x7ff0_0000_0000_0000),
@@ -131,12 +130,12 @@ fn hex_float(text: &str, format: FloatTy) -> Option<i128> {
             kept + u128::from(rest > half || (rest == half && kept & 1 == 1))
         }
     };
-    // The leading bit of the mantissa adds one to the field of the exponent, and so does a carry.
+    // The leading bit of the significand increments the exponent field, as does a carry.
     let field = i128::from(last - least) << (precision - 1);
     Some((field + i128::try_from(rounded).ok()?).min(infinity))
 }
 
-/// The value of a character constant, of type `int`, and for wide ones of the type of the prefix.
+/// The value and type of a character constant: `int`, unless it has an encoding prefix.
 pub(crate) fn character(text: &str) -> Option<(i128, Type)> {
     let text = spliced(text);
     let open = text.find('\'')?;
@@ -161,7 +160,7 @@ pub(crate) fn character(text: &str) -> Option<(i128, Type)> {
         },
         // A plain character constant has the value of a `char` converted to `int`.
         ([unit], false) => IntTy { bits: 8, signed: true }.wrap(*unit),
-        // gcc puts the characters of a constant such as 'ab' next to each other.
+        // gcc concatenates the bytes of a multi-character constant such as 'ab'.
         (units, false) if units.len() <= 4 && !units.is_empty() => {
             IntTy::INT.wrap(units.iter().fold(0, |value, unit| value * 256 + (unit & 255)))
         }
@@ -170,7 +169,7 @@ pub(crate) fn character(text: &str) -> Option<(i128, Type)> {
     Some((value, ty))
 }
 
-/// Value and length of the escape sequence behind a backslash.
+/// Value and length of the escape sequence after a backslash.
 fn escape(text: &[u8]) -> Option<(i128, usize)> {
     let simple = |value: i128| Some((value, 1));
     match text.first()? {
@@ -198,8 +197,8 @@ fn escape(text: &[u8]) -> Option<(i128, usize)> {
     }
 }
 
-/// The characters of a (possibly concatenated) string literal without the final zero, as numbers of a type. None if it has
-/// parts of different kinds, or an escape sequence that is not known.
+/// The code units and element type of a possibly concatenated string literal, without the
+/// terminator. Returns `None` for mixed encodings and unknown escape sequences.
 pub(crate) fn string(text: &str) -> Option<(Vec<i128>, IntTy)> {
     let text = spliced(text);
     let mut parts = Vec::new();
@@ -238,7 +237,7 @@ pub(crate) fn string(text: &str) -> Option<(Vec<i128>, IntTy)> {
     Some((units.into_iter().map(|unit| ty.wrap(unit)).collect(), ty))
 }
 
-/// The text without line splices, C11 5.1.1.2.
+/// The text without line splices (C11 5.1.1.2).
 fn spliced(text: &str) -> std::borrow::Cow<'_, str> {
     if text.contains("\\\n") || text.contains("\\\r\n") {
         return text.replace("\\\r\n", "").replace("\\\n", "").into();
@@ -246,7 +245,7 @@ fn spliced(text: &str) -> std::borrow::Cow<'_, str> {
     text.into()
 }
 
-/// The number of bytes in front of the quote that ends a string.
+/// The offset of the closing quote.
 pub(crate) fn end_of_string(text: &str) -> Option<usize> {
     let mut escaped = false;
     for (at, byte) in text.bytes().enumerate() {
@@ -260,7 +259,7 @@ pub(crate) fn end_of_string(text: &str) -> Option<usize> {
     None
 }
 
-/// The characters between quotes as numbers with so many bits: those of 8 bits are in UTF-8, those of 16 in UTF-16.
+/// Encodes the body of a literal as code units of width `bits`: UTF-8, UTF-16 or UTF-32.
 fn characters(text: &str, bits: u32) -> Option<Vec<i128>> {
     let mut units = Vec::new();
     let add = |units: &mut Vec<i128>, c: char| match bits {
@@ -292,7 +291,7 @@ fn characters(text: &str, bits: u32) -> Option<Vec<i128>> {
             }
             _ => escape(rest)?,
         };
-        // Larger numbers are not valid.
+        // The escape must fit into one code unit.
         if value >= 1 << bits {
             return None;
         }
@@ -371,7 +370,7 @@ mod tests {
             ("1e400", i128::from(f64::INFINITY.to_bits())),
             ("4.9e-324", 1),
             ("16777217.0f", i128::from(16_777_216f32.to_bits())),
-            // Above the middle of two floats by less than a double can tell: rounding twice would give the lower one.
+            // Just above the midpoint of two floats: double rounding would round down.
             ("1.00000005960464478f", i128::from(1.000_000_1f32.to_bits())),
             ("0x1p3", i128::from(8f64.to_bits())),
             ("0x1.8p-1", i128::from(0.75f64.to_bits())),

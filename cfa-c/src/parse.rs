@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-//! From a source text to a tree-sitter tree that contradicts nothing the text declares.
+//! The parser driver: reparses until the tree-sitter tree is consistent with the typedefs in scope.
 
 use tree_sitter::Parser;
 
+use crate::annotations::Annotation;
 use crate::attributes::LayoutAttribute;
+use crate::error::ParseError;
 use crate::grammar::Grammar;
-use crate::links::Link;
-use crate::prepass::{self, LocalLabels, Refusal};
+use crate::prepass::{self, LocalLabels};
 use crate::repair;
 use crate::text::Text;
 use crate::tree::Tree;
 
-/// How deep constructs may be nested; a bound for the recursion of the lowering.
+/// The maximum nesting depth, which bounds recursion in the lowering.
 pub(crate) const NESTING_LIMIT: u32 = 1000;
 
-/// Rounds of repair after which a text is refused. Real programs need two.
-const ROUNDS: u32 = 12;
+/// The maximum number of repair iterations. Real programs need two.
+const MAX_ITERATIONS: u32 = 12;
 
 /// A parsed source file.
 pub(crate) struct Parsed<'g> {
@@ -23,30 +24,30 @@ pub(crate) struct Parsed<'g> {
     pub(crate) text: Text,
     pub(crate) layout_attributes: Vec<(u32, LayoutAttribute)>,
     pub(crate) packs: Vec<(u32, Option<u64>)>,
-    pub(crate) links: Vec<(u32, Link)>,
-    /// Where the static assertions are.
+    pub(crate) links: Vec<(u32, Annotation)>,
+    /// The source ranges of static assertions.
     pub(crate) static_asserts: Vec<(u32, u32)>,
     pub(crate) labels: Vec<LocalLabels>,
-    /// What stands in `typeof(..)`: the operands of `sizeof` at the same places.
+    /// The operands of `typeof`, parsed as operands of `sizeof` at the same offsets.
     pub(crate) typeofs: Option<Box<Parsed<'g>>>,
 }
 
-pub(crate) fn parse<'g>(source: &str, grammar: &'g Grammar) -> Result<Parsed<'g>, Refusal> {
+pub(crate) fn parse<'g>(source: &str, grammar: &'g Grammar) -> Result<Parsed<'g>, ParseError> {
     parse_with(source, &[], grammar, 0)
 }
 
-/// Parses a text with names of types that it does not declare itself. `depth` is that of `typeof` in `typeof`.
+/// Parses a source with predeclared typedef names. `depth` is the nesting depth of `typeof`.
 fn parse_with<'s, 'g>(
     source: &'s str,
     known: &[&'s str],
     grammar: &'g Grammar,
     depth: u32,
-) -> Result<Parsed<'g>, Refusal> {
+) -> Result<Parsed<'g>, ParseError> {
     let prepass = prepass::scan(source)?;
     let mut edits = prepass.edits;
     let mut parser = Parser::new();
     parser.set_language(&grammar.language).expect("the grammar fits this tree-sitter");
-    for _ in 0..ROUNDS {
+    for _ in 0..MAX_ITERATIONS {
         let text = Text::new(&prepass.base, &edits);
         let tree =
             Tree::new(&parser.parse(&text.bytes, None).expect("no cancellation is set"), grammar);
@@ -62,7 +63,7 @@ fn parse_with<'s, 'g>(
                 static_asserts,
                 ..
             } = prepass;
-            // Without them the types are unknown, which matters only where a value of such a type is used.
+            // On failure the types stay unknown, which matters only if such a value is used.
             let inner = fragments(source, &typeofs).filter(|_| depth < 8);
             let typeofs = inner
                 .and_then(|inner| parse_with(&inner, &names, grammar, depth + 1).ok())
@@ -79,15 +80,15 @@ fn parse_with<'s, 'g>(
             });
         }
     }
-    Err((
+    Err(ParseError::new(
         0,
-        "a text that stays ambiguous after repair".into(),
-        "simplify parentheses around names".into(),
+        "an unresolved ambiguity between types and expressions",
+        "simplify parentheses around names",
     ))
 }
 
-/// A text of the same length in which `typeof(..)` has become `sizeof(..);` and everything else is blank. Both take an
-/// expression or a type.
+/// Rewrites `typeof(..)` to `sizeof(..);` and blanks everything else, preserving offsets. Both
+/// operators accept an expression or a type.
 fn fragments(source: &str, typeofs: &[(usize, usize, usize)]) -> Option<String> {
     if typeofs.is_empty() {
         return None;

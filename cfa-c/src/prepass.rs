@@ -1,24 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The token scan before parsing: blanks what tree-sitter-c cannot read and what has no meaning here.
+//! A lexical pre-pass that rewrites GNU and legacy C into the subset that tree-sitter-c parses.
 //!
-//! Blanked in place, so offsets stay: comments, line markers and pragmas, `__attribute__((..))`, `__extension__`,
-//! qualifiers in GNU spelling, `_Complex`, asm labels of declarations, static assertions. Rewritten: `typeof(..)` to `int`, `_Bool`
-//! to `bool`, `(T)` to `(int)`, `case 1 ... 5` to `case 1 || 5`; the syntax tree reads the true text in the source. Inserted:
-//! an empty statement between a label and `}`, names of unnamed bit-fields, `int` in declarations without a type, `sizeof`
-//! around types that are arguments, braces around bodies of `switch` and around case labels that are branches.
+//! Blanked in place, preserving offsets: comments, line markers and pragmas, `__attribute__((..))`,
+//! `__extension__`, qualifiers in GNU spelling, `_Complex`, asm labels of declarations, static
+//! assertions. Rewritten: `typeof(..)` to `int`, `_Bool` to `bool`, `(T)` to `(int)`,
+//! `case 1 ... 5` to `case 1 || 5`; the syntax tree reads the original text from the source.
+//! Inserted: an empty statement between a label and `}`, names of unnamed bit-fields, `int` in
+//! declarations without a type, `sizeof` around types that are arguments, braces around bodies of
+//! `switch` and around case labels that are branches.
 
+mod keywords;
 mod labels;
 mod switches;
 
 use rustc_hash::FxHashSet;
 
+use crate::annotations::{self, Annotation};
 use crate::attributes::LayoutAttribute;
-use crate::links::{self, Link};
-use crate::text::{Edits, without_comments};
+use crate::error::ParseError;
+use crate::text::Edits;
 
 pub(crate) use labels::LocalLabels;
 
-/// What the scan found.
+/// The result of the pre-pass.
 pub(crate) struct Prepass {
     /// The text with the same offsets as the source.
     pub(crate) base: Vec<u8>,
@@ -26,22 +30,19 @@ pub(crate) struct Prepass {
     pub(crate) edits: Edits,
     /// Attributes that change the size or layout of types, by their offsets.
     pub(crate) layout_attributes: Vec<(u32, LayoutAttribute)>,
-    /// The limits for the alignment of members that `#pragma pack` sets, in bytes, and where; 0 if it cannot be read.
+    /// The alignment limits of `#pragma pack` in bytes, by offset; 0 for an unparsable pragma.
     pub(crate) packs: Vec<(u32, Option<u64>)>,
-    /// Where the `typeof` are that have been rewritten, and where their parentheses open and close.
+    /// The offsets of each rewritten `typeof` and of its parentheses.
     pub(crate) typeofs: Vec<(usize, usize, usize)>,
-    /// What attributes and labels of declarations say about symbols, and where.
-    pub(crate) links: Vec<(u32, Link)>,
-    /// Where the static assertions are.
+    /// The symbol annotations, by offset.
+    pub(crate) links: Vec<(u32, Annotation)>,
+    /// The source ranges of static assertions.
     pub(crate) static_asserts: Vec<(u32, u32)>,
-    /// Labels that blocks have for themselves.
+    /// The `__label__` declarations.
     pub(crate) labels: Vec<LocalLabels>,
 }
 
-/// Why the scan failed: offset, construct, advice.
-pub(crate) type Refusal = (u32, String, String);
-
-pub(crate) fn scan(source: &str) -> Result<Prepass, Refusal> {
+pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
     let mut scanner = Scanner {
         src: source.as_bytes(),
         base: source.as_bytes().to_vec(),
@@ -74,28 +75,28 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, Refusal> {
         static_asserts,
         ..
     } = scanner;
-    let links = links::read(source, &attributes);
+    let links = annotations::read(source, &attributes);
     Ok(Prepass { base, edits, layout_attributes, packs, typeofs, links, labels, static_asserts })
 }
 
 #[derive(Clone, Copy, PartialEq)]
 enum Token {
-    /// What stands before a declaration outside of functions.
+    /// The start of a file-scope declaration.
     Start,
     Word(usize, usize),
     Other(u8, usize),
 }
 
-/// A bracket that is open.
+/// An unclosed bracket.
 #[derive(Clone, Copy)]
-struct Open {
+struct OpenBracket {
     bracket: u8,
     at: usize,
-    what: Inside,
+    what: BracketContext,
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Inside {
+enum BracketContext {
     Body,
     Record,
     Other,
@@ -107,23 +108,23 @@ struct Scanner<'s> {
     edits: Edits,
     layout_attributes: Vec<(u32, LayoutAttribute)>,
     packs: Vec<(u32, Option<u64>)>,
-    /// The limits before each `push`.
+    /// The stack of `#pragma pack(push)`.
     pushed: Vec<Option<u64>>,
     static_asserts: Vec<(u32, u32)>,
     at: usize,
     typeofs: Vec<(usize, usize, usize)>,
-    /// Attributes, labels of declarations and pragmas.
+    /// The ranges of attributes, assembler labels and pragmas.
     attributes: Vec<(usize, usize)>,
     labels: Vec<LocalLabels>,
-    /// Where statements begin that have others within.
+    /// The offsets of statements that have a substatement.
     with_body: Vec<usize>,
     /// The names that plain typedefs have declared so far, anywhere.
     typedefs: FxHashSet<Vec<u8>>,
-    /// How many brackets were open at the `typedef` that is being read.
+    /// The bracket depth of the current `typedef`.
     typedef_at: Option<usize>,
-    /// The brackets that are open.
-    open: Vec<Open>,
-    /// The last tokens: the latest one, and the two before.
+    /// The stack of unclosed brackets.
+    open: Vec<OpenBracket>,
+    /// The lookbehind of three tokens, most recent first.
     previous: Token,
     before: [Token; 2],
 }
@@ -132,15 +133,16 @@ fn directive_name(text: &str) -> &str {
     text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').next().unwrap_or("")
 }
 
-/// Whether a directive, without its `#`, says nothing that matters, or is a pragma or line marker.
-pub(crate) fn is_harmless(text: &str) -> bool {
+/// Whether a directive, given without its `#`, needs no preprocessor: a pragma, line marker or
+/// no-op.
+pub(crate) fn is_passive_directive(text: &str) -> bool {
     let name = directive_name(text);
     matches!(name, "line" | "pragma" | "ident" | "sccs")
         || name.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Behind the string or character constant that begins at `start`; none if it does not end in its line.
-pub(crate) fn behind_literal(text: &[u8], start: usize) -> Option<usize> {
+/// The end of the string or character literal at `start`; `None` if it is unterminated on its line.
+pub(crate) fn literal_end(text: &[u8], start: usize) -> Option<usize> {
     let quote = text[start];
     let mut at = start + 1;
     loop {
@@ -175,11 +177,11 @@ impl Scanner<'_> {
         self.base[start..start + text.len()].copy_from_slice(text);
     }
 
-    fn refuse<T>(at: usize, construct: &str, advice: &str) -> Result<T, Refusal> {
-        Err((Self::offset(at), construct.to_owned(), advice.to_owned()))
+    fn reject<T>(at: usize, construct: &str, advice: &str) -> Result<T, ParseError> {
+        Err(ParseError::new(Self::offset(at), construct, advice))
     }
 
-    fn run(&mut self) -> Result<(), Refusal> {
+    fn run(&mut self) -> Result<(), ParseError> {
         let mut line_start = true;
         while self.at < self.src.len() {
             let byte = self.src[self.at];
@@ -204,7 +206,7 @@ impl Scanner<'_> {
                     self.at += 1;
                     continue;
                 }
-                0 => return Self::refuse(self.at, "a zero byte", "this is not a C source text"),
+                0 => return Self::reject(self.at, "a zero byte", "this is not a C source text"),
                 b'/' if matches!(self.peek(1), b'/' | b'*') => {
                     self.comment()?;
                     continue;
@@ -225,13 +227,13 @@ impl Scanner<'_> {
         match self.open.last() {
             Some(open) => {
                 let construct = format!("'{}' is never closed", char::from(open.bracket));
-                Self::refuse(open.at, &construct, "is the file complete?")
+                Self::reject(open.at, &construct, "is the file complete?")
             }
             None => Ok(()),
         }
     }
 
-    fn comment(&mut self) -> Result<(), Refusal> {
+    fn comment(&mut self) -> Result<(), ParseError> {
         let start = self.at;
         if self.peek(1) == b'/' {
             while self.at < self.src.len() && self.src[self.at] != b'\n' {
@@ -249,11 +251,7 @@ impl Scanner<'_> {
             self.at += 2;
             while !(self.peek(0) == b'*' && self.peek(1) == b'/') {
                 if self.at >= self.src.len() {
-                    return Self::refuse(
-                        start,
-                        "a comment that does not end",
-                        "is the file complete?",
-                    );
+                    return Self::reject(start, "an unterminated comment", "is the file complete?");
                 }
                 self.at += 1;
             }
@@ -263,7 +261,7 @@ impl Scanner<'_> {
         Ok(())
     }
 
-    fn directive(&mut self) -> Result<(), Refusal> {
+    fn directive(&mut self) -> Result<(), ParseError> {
         let start = self.at;
         let mut end = start;
         while end < self.src.len() && self.src[end] != b'\n' {
@@ -273,8 +271,8 @@ impl Scanner<'_> {
         let end = end.min(self.src.len());
         let text = String::from_utf8_lossy(&self.src[start + 1..end]);
         let name = directive_name(text.trim_start());
-        if !is_harmless(text.trim_start()) {
-            return Self::refuse(
+        if !is_passive_directive(text.trim_start()) {
+            return Self::reject(
                 start,
                 &format!("the preprocessor directive '#{name}'"),
                 "preprocess the program first, for example with 'gcc -E -P'",
@@ -295,12 +293,12 @@ impl Scanner<'_> {
 
     /// The limit after a `#pragma pack`.
     fn pack(&mut self, text: &str) -> Option<u64> {
-        let unreadable = Some(0);
+        let site = Some(0);
         let now = self.packs.last().and_then(|(_, limit)| *limit);
-        let Some((_, inside)) = text.split_once("pack") else { return unreadable };
+        let Some((_, inside)) = text.split_once("pack") else { return site };
         let Some(inside) = inside.trim().strip_prefix('(').and_then(|rest| rest.split(')').next())
         else {
-            return unreadable;
+            return site;
         };
         let mut limit = now;
         for word in inside.split(',').map(str::trim) {
@@ -312,24 +310,24 @@ impl Scanner<'_> {
                 }
                 ("pop", _) => self.pushed.pop().unwrap_or(now),
                 (_, Ok(number @ (1 | 2 | 4 | 8 | 16))) => Some(number),
-                _ => return unreadable,
+                _ => return site,
             };
         }
         limit
     }
 
-    fn literal(&mut self, quote: u8) -> Result<(), Refusal> {
+    fn literal(&mut self, quote: u8) -> Result<(), ParseError> {
         let start = self.at;
         self.at = self.end_of_literal(start, quote)?;
         self.push(Token::Other(quote, start));
         Ok(())
     }
 
-    fn end_of_literal(&self, start: usize, quote: u8) -> Result<usize, Refusal> {
+    fn end_of_literal(&self, start: usize, quote: u8) -> Result<usize, ParseError> {
         let what = if quote == b'"' { "a string" } else { "a character constant" };
-        let refusal =
-            || Self::refuse(start, &format!("{what} that does not end"), "is the file complete?");
-        behind_literal(self.src, start).map_or_else(refusal, Ok)
+        let error =
+            || Self::reject(start, &format!("{what} that does not end"), "is the file complete?");
+        literal_end(self.src, start).map_or_else(error, Ok)
     }
 
     fn number(&mut self) {
@@ -360,12 +358,12 @@ impl Scanner<'_> {
         matches!(token, Token::Word(start, end) if words.contains(&&self.src[start..end]) || words.contains(&self.base[start..end].trim_ascii_end()))
     }
 
-    fn punctuation(&mut self, byte: u8) -> Result<(), Refusal> {
+    fn punctuation(&mut self, byte: u8) -> Result<(), ParseError> {
         let mut token = Token::Other(byte, self.at);
         match byte {
             b'(' | b'[' | b'{' => {
-                let what = if byte == b'{' { self.inside() } else { Inside::Other };
-                self.open.push(Open { bracket: byte, at: self.at, what });
+                let what = if byte == b'{' { self.inside() } else { BracketContext::Other };
+                self.open.push(OpenBracket { bracket: byte, at: self.at, what });
             }
             b')' | b']' | b'}' => {
                 let wanted = match byte {
@@ -376,8 +374,8 @@ impl Scanner<'_> {
                 let closed = self.open.pop();
                 if closed.map(|open| open.bracket) != Some(wanted) {
                     let construct =
-                        format!("'{}' without the bracket that it closes", char::from(byte));
-                    return Self::refuse(self.at, &construct, "this is not complete C");
+                        format!("'{}' without a matching opening bracket", char::from(byte));
+                    return Self::reject(self.at, &construct, "this is not complete C");
                 }
                 if byte == b')' {
                     self.type_in_parentheses();
@@ -385,7 +383,9 @@ impl Scanner<'_> {
                 if byte == b'}' && !self.labels.is_empty() {
                     self.block_ends(closed.map_or(0, |open| open.at));
                 }
-                if self.open.is_empty() && closed.is_some_and(|open| open.what == Inside::Body) {
+                if self.open.is_empty()
+                    && closed.is_some_and(|open| open.what == BracketContext::Body)
+                {
                     token = Token::Start;
                 }
             }
@@ -406,7 +406,7 @@ impl Scanner<'_> {
             }
             b'.' if self.src[self.at..].starts_with(b"...") => {
                 if self.open.last().is_some_and(|open| open.bracket == b'{') {
-                    // A range of cases; nothing else is written so between braces.
+                    // Directly within braces, `...` can only be a case range.
                     self.overwrite(self.at, self.at + 3, b"||");
                 }
                 self.at += 2;
@@ -414,11 +414,7 @@ impl Scanner<'_> {
             b'+' | b'-' | b'*' | b'/' | b'%' | b'=' | b'<' | b'>' | b'!' | b'&' | b'|' | b'^'
             | b'~' | b'?' | b':' | b'.' => {}
             _ => {
-                return Self::refuse(
-                    self.at,
-                    "a character that C does not use here",
-                    "this is not C source text",
-                );
+                return Self::reject(self.at, "a stray character", "this is not C source text");
             }
         }
         if byte == b'}'
@@ -432,23 +428,23 @@ impl Scanner<'_> {
         Ok(())
     }
 
-    /// What the brace is for that opens here.
-    fn inside(&self) -> Inside {
+    /// Classifies the opening brace at the cursor.
+    fn inside(&self) -> BracketContext {
         let record: [&[u8]; 2] = [b"struct", b"union"];
         match self.previous {
-            Token::Other(b')', _) | Token::Start => Inside::Body,
+            Token::Other(b')', _) | Token::Start => BracketContext::Body,
             word @ Token::Word(..)
                 if self.is_word(word, &record) || self.is_word(self.before[0], &record) =>
             {
-                Inside::Record
+                BracketContext::Record
             }
-            _ => Inside::Other,
+            _ => BracketContext::Other,
         }
     }
 
-    /// Whether the colon here is that of a bit-field without a name, which the grammar does not know.
+    /// Whether the colon at the cursor starts an unnamed bit-field, which the grammar lacks.
     fn is_unnamed_bit_field(&self) -> bool {
-        if self.open.last().is_none_or(|open| open.what != Inside::Record) {
+        if self.open.last().is_none_or(|open| open.what != BracketContext::Record) {
             return false;
         }
         let words: [&[u8]; 10] = [
@@ -477,7 +473,7 @@ impl Scanner<'_> {
         }
     }
 
-    /// The name before a comma or semicolon of a typedef.
+    /// Records the name declared by a typedef, at a comma or semicolon.
     fn typedef_name(&mut self) {
         if self.typedef_at == Some(self.open.len())
             && let Token::Word(start, end) = self.previous
@@ -493,8 +489,8 @@ impl Scanner<'_> {
         }
     }
 
-    /// `(T)` with the name of a type is written as `(int)`, which the parser does not take for an expression. Where the
-    /// name is that of something else, the check takes this back.
+    /// Rewrites `(T)` to `(int)` for a typedef name, so that it cannot parse as an expression.
+    /// `repair` retracts the edit where the name is shadowed.
     fn type_in_parentheses(&mut self) {
         let [Token::Other(b'(', _), before] = self.before else { return };
         let Token::Word(start, end) = self.previous else { return };
@@ -510,243 +506,5 @@ impl Scanner<'_> {
 
     fn offset(at: usize) -> u32 {
         u32::try_from(at).expect("checked by the caller")
-    }
-
-    /// The end of the parenthesised text that starts behind `from` and blanks, or nothing if there is no parenthesis.
-    fn group(&self, from: usize) -> Result<Option<usize>, Refusal> {
-        let mut at = from;
-        while self.src.get(at).is_some_and(u8::is_ascii_whitespace) {
-            at += 1;
-        }
-        if self.src.get(at) != Some(&b'(') {
-            return Ok(None);
-        }
-        let mut open = 0u32;
-        loop {
-            match self.src.get(at) {
-                None => {
-                    return Self::refuse(
-                        from,
-                        "a parenthesis that is not closed",
-                        "is the file complete?",
-                    );
-                }
-                Some(b'(') => open += 1,
-                Some(b')') if open == 1 => return Ok(Some(at + 1)),
-                Some(b')') => open -= 1,
-                Some(quote @ (b'"' | b'\'')) => {
-                    at = self.end_of_literal(at, *quote)?;
-                    continue;
-                }
-                Some(_) => {}
-            }
-            at += 1;
-        }
-    }
-
-    fn word(&mut self) -> Result<(), Refusal> {
-        let start = self.at;
-        while is_word(self.peek(0)) {
-            self.at += 1;
-        }
-        let end = self.at;
-        let src = self.src;
-        match &src[start..end] {
-            b"__attribute__" | b"__attribute" => {
-                if let Some(close) = self.group(end)? {
-                    if let Some(found) =
-                        LayoutAttribute::read(&without_comments(&self.src[end..close]))
-                    {
-                        self.layout_attributes.push((Self::offset(start), found));
-                    }
-                    self.blank(start, close);
-                    self.attributes.push((start, close));
-                    self.at = close;
-                }
-                return Ok(());
-            }
-            b"__volatile" | b"__volatile__" => self.overwrite(start, end, b"volatile"),
-            b"__extension__" | b"__const" | b"__const__" | b"__restrict" | b"__restrict__"
-            | b"restrict" | b"_Thread_local" => {
-                self.blank(start, end);
-                return Ok(());
-            }
-            // Complex numbers have no representation, like other types that an attribute changes.
-            b"_Complex" | b"__complex__" | b"__complex" => {
-                let other = LayoutAttribute { other: true, ..LayoutAttribute::default() };
-                self.layout_attributes.push((Self::offset(start), other));
-                self.blank(start, end);
-                return Ok(());
-            }
-            b"_Noreturn" => {
-                self.blank(start, end);
-                self.attributes.push((start, end));
-                return Ok(());
-            }
-            b"__signed" | b"__signed__" => self.overwrite(start, end, b"signed"),
-            b"_Bool" => self.overwrite(start, end, b"bool"),
-            b"__builtin_offsetof" | b"offsetof" if self.names_part_of_member(end)? => {
-                self.types_as_arguments(start, end)?;
-            }
-            b"__builtin_offsetof" => self.overwrite(start, end, b"offsetof"),
-            // Values of this type have no representation anyway.
-            b"__int128"
-                if self.is_word(self.previous, &[b"unsigned", b"signed", b"__signed__"]) =>
-            {
-                if let Token::Word(start, end) = self.previous {
-                    self.blank(start, end);
-                }
-            }
-            word if switches::has_body(word) => self.with_body.push(start),
-            b"goto" => self.computed_goto(start, end),
-            b"__label__" => return self.local_labels(start, end),
-            b"typedef" => self.typedef_at = Some(self.open.len()),
-            // Without a declarator, the specifier `_Atomic(T)` means the same as the qualifier.
-            b"_Atomic" if self.unwrap_words(end)? => {}
-            b"typeof" | b"__typeof" | b"__typeof__" | b"_Atomic" => {
-                if let Some(close) = self.group(end)? {
-                    self.typeofs.push((start, end, close));
-                    self.overwrite(start, close, b"int");
-                    self.at = close;
-                }
-            }
-            b"_Static_assert" => {
-                if let Some(mut close) = self.group(end)? {
-                    while self.src.get(close).is_some_and(u8::is_ascii_whitespace) {
-                        close += 1;
-                    }
-                    if self.src.get(close) == Some(&b';') {
-                        self.static_asserts.push((Self::offset(start), Self::offset(close)));
-                        self.blank(start, close + 1);
-                        self.at = close + 1;
-                        return Ok(());
-                    }
-                }
-            }
-            b"__builtin_va_arg" | b"__builtin_types_compatible_p" => {
-                self.types_as_arguments(start, end)?
-            }
-            b"asm" | b"__asm" | b"__asm__" if self.is_asm_label() => {
-                if let Some(close) = self.group(end)? {
-                    self.blank(start, close);
-                    self.attributes.push((start, close));
-                    self.at = close;
-                }
-                return Ok(());
-            }
-            b"asm" | b"__asm" | b"__asm__" | b"_Alignas" | b"alignas" => {}
-            _ if (self.previous == Token::Start && self.is_function_without_type(end)?)
-                || self.lacks_type(start, end)? =>
-            {
-                let at = Self::offset(start);
-                self.edits.replace(at, at, "int ");
-            }
-            _ => {}
-        }
-        self.push(Token::Word(start, end));
-        Ok(())
-    }
-
-    /// Removes the parentheses after `from` if they contain only words; returns whether it did.
-    fn unwrap_words(&mut self, from: usize) -> Result<bool, Refusal> {
-        let Some(close) = self.group(from)? else { return Ok(false) };
-        let open = close - self.src[from..close].trim_ascii_start().len();
-        let plain = self.src[open + 1..close - 1]
-            .iter()
-            .all(|byte| is_word(*byte) || byte.is_ascii_whitespace());
-        if plain {
-            self.blank(open, open + 1);
-            self.blank(close - 1, close);
-        }
-        Ok(plain)
-    }
-
-    /// Whether a name is declared by a storage class or qualifier without a type: `static x = 1;`.
-    fn lacks_type(&self, start: usize, end: usize) -> Result<bool, Refusal> {
-        let words: [&[u8]; 7] =
-            [b"static", b"const", b"volatile", b"extern", b"register", b"auto", b"inline"];
-        let within = self.open.last().is_none_or(|open| open.what == Inside::Body);
-        let name = &self.src[start..end];
-        if !within
-            || !self.is_word(self.previous, &words)
-            || words.contains(&name)
-            || self.typedefs.contains(name)
-        {
-            return Ok(false);
-        }
-        // Two words at the most, with nothing of a declaration in front of them.
-        let first =
-            if self.is_word(self.before[0], &words) { self.before[1] } else { self.before[0] };
-        let behind_parameters = matches!(first, Token::Other(b')', _)) && self.open.is_empty();
-        if !behind_parameters && !matches!(first, Token::Start | Token::Other(b';' | b'{', _)) {
-            return Ok(false);
-        }
-        let next = self.src[end..].iter().find(|byte| !byte.is_ascii_whitespace());
-        Ok(match next {
-            Some(b'=' | b';' | b',' | b'[') => true,
-            Some(b'(') => self.is_function_without_type(end)?,
-            _ => false,
-        })
-    }
-
-    /// Whether a name outside of functions is that of a function that is defined without a type.
-    fn is_function_without_type(&self, end: usize) -> Result<bool, Refusal> {
-        let next = self.src[end..].iter().find(|byte| !byte.is_ascii_whitespace());
-        if !self.open.is_empty() || next != Some(&b'(') {
-            return Ok(false);
-        }
-        let Some(close) = self.group(end)? else { return Ok(false) };
-        let mut next = self.src[close..].iter().skip_while(|byte| byte.is_ascii_whitespace());
-        // What follows is the body, or the type of a parameter.
-        Ok(next.next().is_some_and(|byte| *byte == b'{' || (is_word(*byte) && *byte != b'_')))
-    }
-
-    /// The types among the arguments of a compiler's function.
-    fn types_as_arguments(&mut self, start: usize, end: usize) -> Result<(), Refusal> {
-        let Some(close) = self.group(end)? else { return Ok(()) };
-        let open =
-            end + self.src[end..].iter().take_while(|byte| byte.is_ascii_whitespace()).count();
-        let mut depth = 0u32;
-        let mut comma = None;
-        for at in open..close {
-            match self.src[at] {
-                b'(' | b'[' | b'{' => depth += 1,
-                b')' | b']' | b'}' => depth -= 1,
-                b',' if depth == 1 => comma = comma.or(Some(at)),
-                _ => {}
-            }
-        }
-        let Some(comma) = comma else { return Ok(()) };
-        let mut wrap = |from: usize, to: usize| {
-            self.edits.replace(Self::offset(from), Self::offset(from), "sizeof(");
-            self.edits.replace(Self::offset(to), Self::offset(to), ")");
-        };
-        let name = &self.src[start..end];
-        if name != b"__builtin_va_arg" {
-            wrap(open + 1, comma);
-        }
-        if !name.ends_with(b"offsetof") {
-            wrap(comma + 1, close - 1);
-        }
-        Ok(())
-    }
-
-    /// Whether the member in an `offsetof` is a member of a member or an element, which the grammar does not know.
-    fn names_part_of_member(&self, end: usize) -> Result<bool, Refusal> {
-        let Some(close) = self.group(end)? else { return Ok(false) };
-        let Some(comma) = self.src[end..close].iter().rposition(|byte| *byte == b',') else {
-            return Ok(false);
-        };
-        Ok(self.src[end + comma..close].iter().any(|byte| matches!(byte, b'.' | b'[')))
-    }
-
-    /// Whether an `asm` here is the label of a declaration and not a statement.
-    fn is_asm_label(&self) -> bool {
-        match self.previous {
-            Token::Word(start, end) => !matches!(&self.src[start..end], b"else" | b"do"),
-            Token::Other(b')', _) => self.open.iter().all(|open| open.bracket != b'{'),
-            Token::Other(b']', _) => true,
-            Token::Other(..) | Token::Start => false,
-        }
     }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Type qualifiers (C17 6.7.3). They do not affect values, so they are kept apart from `Type`:
-//! `_Atomic` affects alignment, and `volatile` the reported assumptions.
+//! Type qualifiers (C17 6.7.3). They do not affect values, so they are stored separately from
+//! `Type`: `_Atomic` affects alignment, and `volatile` the reported assumptions.
 
 use std::rc::Rc;
 

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The contradiction check: compares the tree with the typedef names of the text and edits the text where
-//! tree-sitter-c, which does not know them, took a type for an expression or the other way round.
+//! Resolves the typedef-name ambiguity. tree-sitter-c has no symbol table and may parse a type as
+//! an expression or vice versa; this pass detects such misparses and disambiguates the text.
 //!
-//! Each rule either records an edit, after which the text is parsed again, or refuses the file. Names of types have
-//! scopes, C11 6.2.1; only those that are types somewhere are followed.
+//! Each rule either records an edit, which triggers a reparse, or rejects the file. Scopes (C11
+//! 6.2.1) are tracked only for identifiers that are typedef names somewhere.
 
 use rustc_hash::FxHashMap;
 
+use crate::error::ParseError;
 use crate::grammar::Grammar;
 use crate::parse::NESTING_LIMIT;
-use crate::prepass::Refusal;
 use crate::text::{Edits, Text, identifier_at};
-use crate::tree::{Node, Tree, Unreadable};
+use crate::tree::{ErrorSite, Node, Tree};
 
-/// Type names that the compiler knows without a declaration.
+/// Builtin type names.
 pub(crate) const BUILTIN_TYPES: [&str; 14] = [
     "__builtin_va_list",
     "__int128",
@@ -31,7 +31,7 @@ pub(crate) const BUILTIN_TYPES: [&str; 14] = [
     "__fp16",
 ];
 
-/// What has to be looked at in a node.
+/// The check that applies to a node kind.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Role {
     Plain,
@@ -87,16 +87,16 @@ impl Role {
         }
     }
 
-    /// Whether declarations within are not seen outside.
+    /// Whether the node opens a scope.
     fn is_scope(self) -> bool {
         matches!(self, Role::Compound | Role::For | Role::Function | Role::Parameters)
     }
 }
 
-/// The names that are those of types at the end of the file scope.
+/// The typedef names visible at the end of the file.
 pub(crate) type TypeNames<'s> = Vec<&'s str>;
 
-/// Looks for contradictions; `known` are names of types that the text does not declare.
+/// Checks a tree for misparses; `known` holds predeclared typedef names.
 pub(crate) fn check<'s>(
     tree: &Tree<'_>,
     text: &Text,
@@ -104,7 +104,7 @@ pub(crate) fn check<'s>(
     known: &[&'s str],
     grammar: &Grammar,
     edits: &mut Edits,
-) -> Result<TypeNames<'s>, Refusal> {
+) -> Result<TypeNames<'s>, ParseError> {
     let mut checker = Checker {
         text,
         source,
@@ -114,19 +114,19 @@ pub(crate) fn check<'s>(
         fragments: !known.is_empty(),
         roles: grammar.kinds().map(Role::of).collect(),
         ancestors: Vec::new(),
-        refusal: None,
+        error: None,
     };
     let before = checker.edits.changes();
     checker.run(tree)?;
     if checker.edits.changes() > before {
-        // What else is wrong may be a consequence of what is repaired now.
+        // Other errors may be consequences of the misparses just repaired.
         return Ok(Vec::new());
     }
-    match checker.refusal {
-        Some(refusal) => Err(refusal),
+    match checker.error {
+        Some(error) => Err(error),
         None => {
-            if let Some(unreadable) = &tree.unreadable {
-                return checker.syntax_error(unreadable);
+            if let Some(site) = &tree.site {
+                return checker.syntax_error(site);
             }
             let mut names: Vec<&str> = checker.typedefs.into_keys().collect();
             names.sort_unstable();
@@ -135,11 +135,11 @@ pub(crate) fn check<'s>(
     }
 }
 
-/// A node above the current one.
+/// An ancestor of the current node.
 struct Ancestor<'t> {
     node: Node<'t>,
     role: Role,
-    /// Its depth, without what is flat.
+    /// The nesting depth, not counting flattened chains.
     nesting: u32,
     /// The length of [`Checker::undo`] before it.
     mark: usize,
@@ -149,26 +149,26 @@ struct Checker<'c, 's, 't> {
     text: &'c Text,
     source: &'s str,
     edits: &'c mut Edits,
-    /// Whether the names that are types somewhere are types here.
+    /// Whether each tracked identifier is a typedef name in the current scope.
     typedefs: FxHashMap<&'s str, bool>,
-    /// What the declarations of the scopes have changed.
+    /// The undo log for leaving scopes.
     undo: Vec<(&'s str, Option<bool>)>,
     /// Whether the text is made of operands of `sizeof` in place of declarations.
     fragments: bool,
     roles: Vec<Role>,
     ancestors: Vec<Ancestor<'t>>,
-    /// The first contradiction without repair.
-    refusal: Option<Refusal>,
+    /// The first error that cannot be repaired.
+    error: Option<ParseError>,
 }
 
 impl<'s, 't> Checker<'_, 's, 't> {
-    fn run(&mut self, tree: &'t Tree<'t>) -> Result<(), Refusal> {
+    fn run(&mut self, tree: &'t Tree<'t>) -> Result<(), ParseError> {
         for node in tree.all() {
             self.leave_ancestors(|above| !above.contains(node));
             let role = self.roles.get(usize::from(node.kind_id())).copied().unwrap_or(Role::Plain);
             let nesting = self.nesting(role, node);
             if nesting > NESTING_LIMIT {
-                return self.refuse(
+                return self.reject(
                     node,
                     format!("code nested more than {NESTING_LIMIT} levels deep"),
                     "split the expression or statement",
@@ -177,9 +177,9 @@ impl<'s, 't> Checker<'_, 's, 't> {
             let mark = self.undo.len();
             if (role != Role::Plain || self.ancestors.len() == 1)
                 && node.is_named()
-                && let Err(refusal) = self.check_node(node, role)
+                && let Err(error) = self.check_node(node, role)
             {
-                self.refusal.get_or_insert(refusal);
+                self.error.get_or_insert(error);
             }
             self.ancestors.push(Ancestor { node, role, nesting, mark });
         }
@@ -187,7 +187,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
         Ok(())
     }
 
-    /// Leaves the innermost nodes that are as wanted.
+    /// Pops ancestors while they satisfy `wanted`.
     fn leave_ancestors(&mut self, wanted: impl Fn(Node<'t>) -> bool) {
         while let Some(above) = self.ancestors.pop_if(|above| wanted(above.node)) {
             if above.role.is_scope() && !(above.role == Role::Parameters && self.is_of_definition())
@@ -197,7 +197,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
         }
     }
 
-    /// Takes back what declarations have changed.
+    /// Rolls the undo log back to `mark`.
     fn leave(&mut self, mark: usize) {
         for (name, before) in self.undo.drain(mark..).rev() {
             match before {
@@ -207,8 +207,8 @@ impl<'s, 't> Checker<'_, 's, 't> {
         }
     }
 
-    /// Whether the parameters that are at hand, whose ancestors are known, are those of a function with a body, and so
-    /// belong to its scope.
+    /// Whether the current parameter list belongs to a function definition, and so to the body's
+    /// scope.
     fn is_of_definition(&self) -> bool {
         let mut above = self.ancestors.iter().rev();
         let direct = above.next().is_some_and(|declarator| {
@@ -229,7 +229,8 @@ impl<'s, 't> Checker<'_, 's, 't> {
         self.undo.push((name, before));
     }
 
-    /// Depth of a node without what the lowering handles iteratively: else-if chains, left operands, comma chains.
+    /// Depth of a node excluding the constructs that the lowering handles iteratively: else-if
+    /// chains, left operands, comma chains.
     fn nesting(&self, role: Role, node: Node<'t>) -> u32 {
         let Some(parent) = self.ancestors.last() else { return 0 };
         let flat = match (parent.role, role) {
@@ -256,7 +257,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
         self.text.original(node.end_byte())
     }
 
-    /// Where the parenthesis of a cast closes.
+    /// The offset of the closing parenthesis of a cast.
     fn closing(&self, cast: Node<'_>) -> u32 {
         let close = cast.children().find(|child| child.kind() == ")");
         self.start(close.expect("casts have a closing parenthesis"))
@@ -270,42 +271,41 @@ impl<'s, 't> Checker<'_, 's, 't> {
         self.typedefs.get(self.name(node)) == Some(&true)
     }
 
-    fn refuse<T>(&self, node: Node<'_>, construct: String, advice: &str) -> Result<T, Refusal> {
-        Err((self.start(node), construct, advice.to_owned()))
+    fn reject<T>(&self, node: Node<'_>, construct: String, advice: &str) -> Result<T, ParseError> {
+        Err(ParseError::new(self.start(node), construct, advice))
     }
 
-    fn syntax_error<T>(&self, unreadable: &Unreadable) -> Result<T, Refusal> {
-        let construct = match &unreadable.missing {
+    fn syntax_error<T>(&self, site: &ErrorSite) -> Result<T, ParseError> {
+        let construct = match &site.missing {
             Some(kind) => format!("syntax error, '{kind}' is missing"),
             None => {
-                let text =
-                    String::from_utf8_lossy(&self.text.bytes[unreadable.start..unreadable.end]);
+                let text = String::from_utf8_lossy(&self.text.bytes[site.start..site.end]);
                 let near: String = text.split_whitespace().take(6).collect::<Vec<_>>().join(" ");
                 let near: String = near.chars().take(40).collect();
                 format!("syntax error near '{near}'")
             }
         };
-        Err((
-            self.text.original(unreadable.start),
+        Err(ParseError::new(
+            self.text.original(site.start),
             construct,
-            "the text must be complete, preprocessed C".into(),
+            "the text must be complete, preprocessed C",
         ))
     }
 
-    /// Replaces a range; an edit that is there already, or was taken back, did not help, so the place is refused.
-    fn edit(&mut self, node: Node<'_>, start: u32, end: u32, with: &str) -> Result<(), Refusal> {
+    /// Replaces a range. Repeating an existing or retracted edit makes no progress and is an error.
+    fn edit(&mut self, node: Node<'_>, start: u32, end: u32, with: &str) -> Result<(), ParseError> {
         if self.edits.replace(start, end, with) {
             return Ok(());
         }
         let name = self.name(node).to_owned();
-        self.refuse(
+        self.reject(
             node,
             format!("an ambiguous use of '{name}'"),
             "write it with fewer or more parentheses",
         )
     }
 
-    fn check_node(&mut self, node: Node<'t>, role: Role) -> Result<(), Refusal> {
+    fn check_node(&mut self, node: Node<'t>, role: Role) -> Result<(), ParseError> {
         match role {
             Role::Typedef => return self.collect_typedefs(node),
             Role::Identifier if self.is_typedef(node) => return self.typedef_as_identifier(node),
@@ -314,7 +314,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
             Role::Sizeof => return self.cast_below_sizeof(node),
             Role::Macro => {
                 let name = self.name(node).to_owned();
-                return self.refuse(
+                return self.reject(
                     node,
                     format!("'{name}(..)' in place of a type"),
                     "preprocess the program first",
@@ -327,26 +327,26 @@ impl<'s, 't> Checker<'_, 's, 't> {
                     .find(|c| matches!(c.kind(), "identifier" | "call_expression"))
                 {
                     let name = self.name(extra).to_owned();
-                    return self.refuse(
+                    return self.reject(
                         extra,
-                        format!("'{name}' behind the parameters of a function"),
+                        format!("'{name}' after the parameters of a function"),
                         "remove it or preprocess the program first",
                     );
                 }
             }
             Role::Function if self.ancestors.len() > 1 => {
-                return self.refuse(node, "a nested function".into(), "move it to the file scope");
+                return self.reject(node, "a nested function".into(), "move it to the file scope");
             }
             Role::ExpressionStatement if self.ancestors.len() == 1 => {
-                let harmless = node.first_named_child().is_none_or(|child| match child.kind() {
+                let ignorable = node.first_named_child().is_none_or(|child| match child.kind() {
                     "sizeof_expression" => self.fragments,
                     "call_expression" => {
                         matches!(self.name(child), "_Static_assert" | "static_assert")
                     }
                     _ => false,
                 });
-                if !harmless {
-                    return self.refuse(
+                if !ignorable {
+                    return self.reject(
                         node,
                         "a statement outside of a function".into(),
                         "is a macro not expanded?",
@@ -355,17 +355,17 @@ impl<'s, 't> Checker<'_, 's, 't> {
             }
             Role::Case => return self.case_as_branch(node),
             Role::Foreign => {
-                return self.refuse(
+                return self.reject(
                     node,
                     format!("'{}', which is not standard C", self.name(node)),
                     "rewrite it",
                 );
             }
             Role::Linkage => {
-                return self.refuse(node, "a linkage specification".into(), "this is C++");
+                return self.reject(node, "a linkage specification".into(), "this is C++");
             }
             Role::Compound if self.parent().is_some_and(|p| p.kind() == "argument_list") => {
-                return self.refuse(
+                return self.reject(
                     node,
                     "a block as an argument".into(),
                     "preprocess the program first",
@@ -386,7 +386,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
                 ) =>
             {
                 let kind = node.kind().replace('_', " ");
-                return self.refuse(
+                return self.reject(
                     node,
                     format!("a {kind} outside of a function"),
                     "is a brace missing?",
@@ -397,8 +397,8 @@ impl<'s, 't> Checker<'_, 's, 't> {
         Ok(())
     }
 
-    /// A definition without a name declares what its type does: `typedef enum { a, b };`.
-    fn collect_typedefs(&mut self, node: Node<'t>) -> Result<(), Refusal> {
+    /// Records the names of a typedef. It may declare only enumerators: `typedef enum { a, b };`.
+    fn collect_typedefs(&mut self, node: Node<'t>) -> Result<(), ParseError> {
         let declarators: Vec<_> = node.children_by_field("declarator").collect();
         for mut declarator in declarators {
             while let Some(inner) = inner_declarator(declarator) {
@@ -414,7 +414,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
         Ok(())
     }
 
-    fn typedef_as_identifier(&mut self, node: Node<'t>) -> Result<(), Refusal> {
+    fn typedef_as_identifier(&mut self, node: Node<'t>) -> Result<(), ParseError> {
         let Some(parent) = self.parent() else { return Ok(()) };
         let kind = parent.kind();
         let in_declarator = kind.ends_with("_declarator") || kind.ends_with("declaration");
@@ -422,7 +422,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
             || in_declarator
                 && (node.is_in_field("declarator") || kind == "parenthesized_declarator")
         {
-            // `int f(int (T))` has a parameter of function type, C11 6.7.6.3.
+            // `int f(int (T))` has a parameter of function type (C11 6.7.6.3).
             let is_parameter = kind == "parenthesized_declarator"
                 && self.grandparent().is_some_and(|above| above.kind() == "parameter_declaration");
             if !is_parameter {
@@ -432,7 +432,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
         }
         if in_declarator {
             let name = self.name(node).to_owned();
-            return self.refuse(
+            return self.reject(
                 node,
                 format!("'{name}' is declared here, but it is also the name of a type"),
                 "rename one of them",
@@ -449,15 +449,15 @@ impl<'s, 't> Checker<'_, 's, 't> {
         self.edit(node, start, start + u32::try_from(length).expect("identifiers are short"), "int")
     }
 
-    /// `(T)` has been written as `(int)` before parsing; that was wrong if `T` is the name of something else here.
+    /// Retracts the pre-pass's rewrite of `(T)` to `(int)` if `T` is shadowed here.
     fn type_in_parentheses(&mut self, node: Node<'t>) {
         if !self.is_typedef(node) {
             self.edits.retract(self.start(node));
         }
     }
 
-    /// A type name that is not one: an expression was taken for a type.
-    fn type_name(&mut self, node: Node<'t>) -> Result<(), Refusal> {
+    /// Repairs an expression that was misparsed as a type name.
+    fn type_name(&mut self, node: Node<'t>) -> Result<(), ParseError> {
         let Some(parent) = self.parent() else { return Ok(()) };
         let is_tag =
             matches!(parent.kind(), "struct_specifier" | "union_specifier" | "enum_specifier");
@@ -492,8 +492,8 @@ impl<'s, 't> Checker<'_, 's, 't> {
                 return self.edit(node, start, start, "+");
             }
             if is_cast {
-                // The parentheses are around a name, a subscript or a call and can go away; the operator behind them
-                // becomes binary.
+                // Parentheses around a name, subscript or call are redundant; removing them makes
+                // the next operator binary.
                 let (open, close) = (self.start(above), self.closing(above));
                 self.edit(node, open, open + 1, " ")?;
                 return self.edit(node, close, close + 1, " ");
@@ -510,19 +510,19 @@ impl<'s, 't> Checker<'_, 's, 't> {
                 .is_some_and(|d| d.kind() == "pointer_declarator")
             && self.grandparent().is_some_and(|above| above.kind() != "translation_unit");
         if is_statement && self.errors_allow_statement(parent) {
-            // `a * b;` is an expression statement; a sign makes that plain.
+            // A unary sign forces `a * b;` to parse as an expression.
             return self.edit(node, start, start, "+");
         }
-        self.refuse(
+        self.reject(
             node,
             format!("'{name}' is not the name of a type"),
             "declare it, or pass the preprocessed program",
         )
     }
 
-    /// A name in place of a parameter, which is not that of a type: `int (x)` has been taken for a function, or the parameter
-    /// of a definition has no type. Whether that is so.
-    fn repairs_parameter(&mut self, parameter: Node<'t>) -> Result<bool, Refusal> {
+    /// Handles a non-type name in parameter position: `int (x)` misparsed as a function, or an
+    /// untyped parameter of a definition. Returns whether either case applies.
+    fn repairs_parameter(&mut self, parameter: Node<'t>) -> Result<bool, ParseError> {
         let [.., owner, list, _] = self.ancestors.as_slice() else { return Ok(false) };
         let (owner, list) = (owner.node, list.node);
         if parameter.named_children().count() != 1 {
@@ -558,7 +558,8 @@ impl<'s, 't> Checker<'_, 's, 't> {
         Ok(false)
     }
 
-    /// Whether all declarators of a would-be declaration `a * b` are plain names, so that it reads as an expression.
+    /// Whether all declarators of a would-be declaration `a * b` are plain names, so that it reads
+    /// as an expression.
     fn errors_allow_statement(&self, declaration: Node<'t>) -> bool {
         declaration.named_children().count() == 2
             && declaration
@@ -567,8 +568,9 @@ impl<'s, 't> Checker<'_, 's, 't> {
                 .is_some_and(|d| d.kind() == "identifier")
     }
 
-    /// `sizeof(int)+1` read as `sizeof((int)(+1))`: a cast is never the operand of `sizeof` without parentheses.
-    fn cast_below_sizeof(&mut self, node: Node<'t>) -> Result<(), Refusal> {
+    /// `sizeof(int)+1` read as `sizeof((int)(+1))`: a cast is never the operand of `sizeof` without
+    /// parentheses.
+    fn cast_below_sizeof(&mut self, node: Node<'t>) -> Result<(), ParseError> {
         let Some(cast) =
             node.child_by_field("value").filter(|value| value.kind() == "cast_expression")
         else {
@@ -580,8 +582,9 @@ impl<'s, 't> Checker<'_, 's, 't> {
         self.edit(node, close + 1, close + 1, ")")
     }
 
-    /// A case label as an unbraced branch: tree-sitter puts all statements up to the next label below the branch.
-    fn case_as_branch(&mut self, node: Node<'t>) -> Result<(), Refusal> {
+    /// A case label as an unbraced branch: tree-sitter puts all statements up to the next label
+    /// below the branch.
+    fn case_as_branch(&mut self, node: Node<'t>) -> Result<(), ParseError> {
         let Some(parent) = self.parent() else { return Ok(()) };
         let branch = matches!(
             parent.kind(),
@@ -597,17 +600,17 @@ impl<'s, 't> Checker<'_, 's, 't> {
             return self.edit(node, start, start, "; ");
         }
         if branch || nested {
-            return self.refuse(
+            return self.reject(
                 node,
-                "a case label as an unbraced branch or behind a label".into(),
-                "put braces around",
+                "a case label as an unbraced branch or after a label".into(),
+                "add braces",
             );
         }
         Ok(())
     }
 }
 
-/// The declarator that is modified by this one.
+/// The directly nested declarator.
 fn inner_declarator(declarator: Node<'_>) -> Option<Node<'_>> {
     if declarator.kind() == "parenthesized_declarator" {
         return declarator.named_children().last();

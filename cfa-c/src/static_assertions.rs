@@ -7,7 +7,7 @@
 use cfa::{Options, Source};
 
 use crate::ast::Range;
-use crate::error::{LoadError, syntax_error};
+use crate::error::{LoadError, ParseError};
 
 const KEYWORDS: [&str; 10] =
     ["sizeof", "void", "char", "short", "int", "long", "signed", "unsigned", "float", "double"];
@@ -39,6 +39,6 @@ pub(crate) fn check(
         return Ok(());
     }
     let construct = format!("the static assertion '{cond}' fails for {}", options.machine);
-    let advice = "choose the program's data model with --32 or --64".to_owned();
-    Err(syntax_error(source, options.line_markers, start, construct, advice))
+    let advice = "choose the program's data model with --32 or --64";
+    Err(ParseError::new(start, construct, advice).locate(source, options.line_markers))
 }

@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The text that is parsed: the source with edits, and the way back from its offsets to those of the source.
+//! Source edits, and the mapping from edited offsets back to source offsets.
 
 use std::collections::BTreeMap;
 
 use rustc_hash::FxHashSet;
 
-/// Replacements in a source text, which do not overlap.
+/// A set of non-overlapping replacements.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Edits {
     by_start: BTreeMap<(u32, u32), (u32, String)>,
-    /// Replacements that were taken back.
+    /// The offsets of retracted replacements.
     retracted: FxHashSet<u32>,
 }
 
 impl Edits {
-    /// Replaces the bytes from `start` to before `end`, or inserts if there are none; false if this place has been
-    /// edited in the same way before.
+    /// Replaces `start..end`, which may be empty. Returns `false` if the edit was made before.
     pub(crate) fn replace(&mut self, start: u32, end: u32, text: &str) -> bool {
-        // Insertions at a place come before the replacement of what follows.
+        // An insertion precedes a replacement at the same offset.
         let key = (start, u32::from(end > start));
         if self.by_start.contains_key(&key) || (key.1 == 1 && self.retracted.contains(&start)) {
             return false;
@@ -26,17 +25,17 @@ impl Edits {
         true
     }
 
-    /// Closes a brace behind what ends at `at`, also if others are closed there.
+    /// Inserts a closing brace at `at`, in addition to any already inserted there.
     pub(crate) fn close_brace(&mut self, at: u32) {
         self.by_start.entry((at, 0)).or_insert_with(|| (at, String::new())).1.insert_str(0, " }");
     }
 
-    /// Takes back the replacement of what starts at `start`, for good; whether there is one.
+    /// Permanently retracts the replacement at `start`; returns whether there was one.
     pub(crate) fn retract(&mut self, start: u32) -> bool {
         self.by_start.remove(&(start, 1)).is_some() && self.retracted.insert(start)
     }
 
-    /// Number of edits that were made; it grows with every change.
+    /// A counter that increases with every change.
     pub(crate) fn changes(&self) -> usize {
         self.by_start.len() + 2 * self.retracted.len()
     }
@@ -46,7 +45,7 @@ impl Edits {
 #[derive(Clone, Debug)]
 pub(crate) struct Text {
     pub(crate) bytes: Vec<u8>,
-    /// Pieces of the edited text: where they start in it, where in the source, and how many source bytes they stand for.
+    /// The segments of the edited text: edited offset, source offset, source length.
     pieces: Vec<(u32, u32, u32)>,
     shifted: bool,
 }
@@ -80,7 +79,7 @@ impl Text {
         Self { bytes, pieces, shifted }
     }
 
-    /// The offset in the source of an offset in the edited text.
+    /// Maps an edited offset to a source offset.
     pub(crate) fn original(&self, at: usize) -> u32 {
         let at = offset(at);
         if !self.shifted {
@@ -96,7 +95,7 @@ fn offset(at: usize) -> u32 {
     u32::try_from(at).expect("sources are shorter than 4 GiB")
 }
 
-/// The identifier at the start of `text`.
+/// The identifier at offset `at`.
 pub(crate) fn identifier_at(text: &str, at: u32) -> &str {
     let rest = &text.as_bytes()[at as usize..];
     let length =
@@ -114,7 +113,7 @@ pub(crate) fn without_comments(text: &[u8]) -> String {
         let (end, blank) = match text[at..] {
             [b'/', b'*', ..] => (find(b"*/").map(|end| end + 2), true),
             [b'/', b'/', ..] | [b'\n', b'#', ..] => (find(b"\n"), true),
-            [b'"' | b'\'', ..] => (crate::prepass::behind_literal(text, at), false),
+            [b'"' | b'\'', ..] => (crate::prepass::literal_end(text, at), false),
             _ => (Some(at + 1), text[at] == b'\\'),
         };
         let end = end.unwrap_or(text.len());

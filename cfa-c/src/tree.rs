@@ -1,37 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A compact copy of a tree-sitter tree: its nodes in the order of the text, which is much faster to walk and smaller.
+//! A compact pre-order copy of a tree-sitter tree, which is smaller and faster to traverse.
 
 use tree_sitter::TreeCursor;
 
 use crate::grammar::Grammar;
 
-/// The kind of what tree-sitter could not read.
+/// The kind of error nodes.
 const ERROR: u16 = u16::MAX;
 
-/// What is stored of a node.
-struct Raw {
+/// The stored data of a node.
+struct NodeData {
     kind: u16,
-    /// The field of the parent that it is in, 0 if in none.
+    /// The field id within the parent; 0 if none.
     field: u8,
     named: bool,
     start: u32,
     end: u32,
-    /// The position behind the node and all below it.
+    /// The index after this node's subtree.
     next: u32,
 }
 
-/// The first place that tree-sitter could not read.
-pub(crate) struct Unreadable {
+/// The first syntax error that tree-sitter reports.
+pub(crate) struct ErrorSite {
     pub(crate) start: usize,
     pub(crate) end: usize,
-    /// What is missing there, if that is all.
+    /// The missing token, if that is the error.
     pub(crate) missing: Option<String>,
 }
 
 pub(crate) struct Tree<'g> {
     grammar: &'g Grammar,
-    nodes: Vec<Raw>,
-    pub(crate) unreadable: Option<Unreadable>,
+    nodes: Vec<NodeData>,
+    pub(crate) site: Option<ErrorSite>,
 }
 
 /// A node of a [`Tree`].
@@ -50,7 +50,7 @@ impl PartialEq for Node<'_> {
 impl<'g> Tree<'g> {
     pub(crate) fn new(tree: &tree_sitter::Tree, grammar: &'g Grammar) -> Self {
         let root = tree.root_node();
-        let mut nodes: Vec<Raw> = Vec::with_capacity(root.descendant_count());
+        let mut nodes: Vec<NodeData> = Vec::with_capacity(root.descendant_count());
         let mut open = Vec::new();
         let mut cursor = root.walk();
         'all: loop {
@@ -68,19 +68,19 @@ impl<'g> Tree<'g> {
                 nodes[parent].next = position(nodes.len());
             }
         }
-        // Those without children end right behind themselves.
+        // The subtree of a leaf ends at the next index.
         for (at, node) in nodes.iter_mut().enumerate() {
             node.next = node.next.max(position(at + 1));
         }
-        let unreadable = root.has_error().then(|| first_error(root));
-        Tree { grammar, nodes, unreadable }
+        let site = root.has_error().then(|| first_error(root));
+        Tree { grammar, nodes, site }
     }
 
     pub(crate) fn root(&self) -> Node<'_> {
         Node { tree: self, at: 0 }
     }
 
-    /// All nodes, each before those below it.
+    /// All nodes in pre-order.
     pub(crate) fn all(&self) -> impl Iterator<Item = Node<'_>> {
         (0..position(self.nodes.len())).map(|at| Node { tree: self, at })
     }
@@ -90,17 +90,17 @@ fn position(at: usize) -> u32 {
     u32::try_from(at).expect("fewer nodes than bytes, but for a few")
 }
 
-fn raw(cursor: &TreeCursor<'_>) -> Raw {
+fn raw(cursor: &TreeCursor<'_>) -> NodeData {
     let node = cursor.node();
     let field = cursor
         .field_id()
         .map_or(0, |field| u8::try_from(field.get()).expect("the grammar has few fields"));
     let (start, end) = (position(node.start_byte()), position(node.end_byte()));
-    Raw { kind: node.kind_id(), field, named: node.is_named(), start, end, next: 0 }
+    NodeData { kind: node.kind_id(), field, named: node.is_named(), start, end, next: 0 }
 }
 
-/// The first place in a tree with errors that tree-sitter could not read.
-fn first_error(root: tree_sitter::Node<'_>) -> Unreadable {
+/// Locates the first error in a tree that has one.
+fn first_error(root: tree_sitter::Node<'_>) -> ErrorSite {
     let mut node = root;
     loop {
         let mut cursor = node.walk();
@@ -115,14 +115,14 @@ fn first_error(root: tree_sitter::Node<'_>) -> Unreadable {
             }
             _ => {
                 let missing = node.is_missing().then(|| node.kind().to_owned());
-                return Unreadable { start: node.start_byte(), end: node.end_byte(), missing };
+                return ErrorSite { start: node.start_byte(), end: node.end_byte(), missing };
             }
         }
     }
 }
 
 impl<'t> Node<'t> {
-    fn raw(self) -> &'t Raw {
+    fn raw(self) -> &'t NodeData {
         &self.tree.nodes[self.at as usize]
     }
 
@@ -130,7 +130,7 @@ impl<'t> Node<'t> {
         self.raw().kind
     }
 
-    /// What the grammar calls the node.
+    /// The name of the node's kind.
     pub(crate) fn kind(self) -> &'t str {
         self.tree.grammar.kind(self.raw().kind)
     }
@@ -156,7 +156,7 @@ impl<'t> Node<'t> {
         self.raw().field == self.tree.grammar.field(field)
     }
 
-    /// Whether `other` is below this node.
+    /// Whether `other` is a descendant of this node.
     pub(crate) fn contains(self, other: Node<'_>) -> bool {
         self.at < other.at && other.at < self.raw().next
     }
@@ -178,7 +178,7 @@ impl<'t> Node<'t> {
         self.named_children().next()
     }
 
-    /// The children in a field, which is one of the grammar's list.
+    /// The children in a field, which must be known to [`Grammar`].
     pub(crate) fn children_by_field(self, field: &str) -> impl Iterator<Item = Node<'t>> {
         let field = self.tree.grammar.field(field);
         self.children().filter(move |child| child.raw().field == field)

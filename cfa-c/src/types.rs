@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! C types and the conversions of C11 6.3.1 on the two machine models.
+//! C types and conversions (C11 6.3.1) for ILP32 and LP64.
 //!
-//! Scalars have values in the automaton, where a pointer is an unsigned integer of its width and a floating-point number
-//! the unsigned integer of its bits. The layout of the other types is in `layout`.
+//! The CFA represents pointers and floating-point values as unsigned integers of the same width.
+//! Aggregates are laid out by `layout`.
 
 use std::rc::Rc;
 
@@ -19,12 +19,12 @@ pub(crate) enum Type {
     /// A floating-point type with its size and alignment.
     Float(u64, u64),
     Pointer(Rc<Type>),
-    /// An array; without a length if the length is not given.
+    /// An array, with its length if complete.
     Array(Rc<Type>, Option<u64>),
-    /// An array of variable length; the expression has the type of `sizeof` and reads a variable that is written only
-    /// where the type is declared.
+    /// An array of variable length; the expression has the type of `sizeof` and reads a variable
+    /// that is written only where the type is declared.
     Vla(Rc<Type>, ExprId),
-    /// Position in the table of structures and unions.
+    /// Index in the table of structures and unions.
     Record(usize),
     Function(Rc<FunctionType>),
     /// `va_list`: the address of the next variable argument in the array of its call.
@@ -37,7 +37,7 @@ pub(crate) enum Type {
 pub(crate) struct FunctionType {
     pub(crate) ret: Type,
     pub(crate) params: Vec<Type>,
-    /// Whether the parameters are not given: `f()`.
+    /// Whether the function has no prototype: `f()`.
     pub(crate) unspecified: bool,
     pub(crate) variadic: bool,
 }
@@ -61,7 +61,7 @@ impl Type {
         }
     }
 
-    /// The type after the conversion of arrays and functions to pointers, C11 6.3.2.1.
+    /// The type after the conversion of arrays and functions to pointers (C11 6.3.2.1).
     pub(crate) fn decayed(&self) -> Type {
         match self {
             Type::Array(element, _) | Type::Vla(element, _) => Type::Pointer(element.clone()),
@@ -91,7 +91,7 @@ impl Type {
         }
     }
 
-    /// The type of a format.
+    /// The C type of a floating-point format.
     pub(crate) fn of_format(format: FloatTy, machine: MachineModel) -> Type {
         match (format, machine) {
             (FloatTy::F32, _) => Type::Float(4, 4),
@@ -100,7 +100,7 @@ impl Type {
         }
     }
 
-    /// Whether the type has sizes that are not constant.
+    /// Whether the type is derived from a variable-length array.
     pub(crate) fn is_variably_modified(&self) -> bool {
         match self {
             Type::Vla(..) => true,
@@ -113,7 +113,7 @@ impl Type {
         matches!(self, Type::Pointer(_) | Type::Array(..) | Type::Vla(..) | Type::Function(_))
     }
 
-    /// What a value of the type is called in a message.
+    /// Describes the type for diagnostics.
     pub(crate) fn describe(&self) -> &'static str {
         match self {
             Type::Void => "void value",
@@ -130,13 +130,13 @@ impl Type {
     }
 }
 
-/// The integer promotions, C11 6.3.1.1.
+/// The integer promotions (C11 6.3.1.1).
 pub(crate) fn promote(ty: IntTy) -> IntTy {
     if ty.bits < 32 { IntTy::INT } else { ty }
 }
 
-/// The common type of the usual arithmetic conversions, C11 6.3.1.8. Types of equal width and signedness, such as
-/// `long` and `long long` on LP64, behave alike, so ranks are widths.
+/// The common type of the usual arithmetic conversions (C11 6.3.1.8). Types of equal width and
+/// signedness, such as `long` and `long long` on LP64, behave alike, so ranks are widths.
 pub(crate) fn common(left: IntTy, right: IntTy) -> IntTy {
     let (left, right) = (promote(left), promote(right));
     if left.bits == right.bits {
@@ -186,7 +186,7 @@ pub(crate) fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type
     Some(int(bits, signed))
 }
 
-/// Types that the grammar or the compiler knows by name; a typedef of the file comes first.
+/// Builtin type names, which a typedef may override.
 pub(crate) fn named_type(name: &str, machine: MachineModel) -> Option<Type> {
     let long = machine.long_bits();
     Some(match name {

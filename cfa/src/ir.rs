@@ -420,7 +420,7 @@ pub struct Function {
 
 /// What the verifier says of operands whose order matters; they stand on the edges behind.
 pub const ORDER_MATTERS: &str =
-    "operands that change what others use, in an order of evaluation that C leaves open";
+    "operands that change what others use, in an unspecified order of evaluation";
 
 /// The suffix of the message for an unsupported call of the C library.
 pub const NO_MODEL: &str = " of the C library, which is not modelled";

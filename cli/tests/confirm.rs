@@ -100,7 +100,7 @@ fn verdicts_hold_for_all_orders_of_evaluation() {
     ] {
         let lines = given(name, statements, &["--preset", "bmc-incremental"]);
         assert!(lines.contains("Verification result: UNKNOWN"), "{name}: {lines}");
-        assert!(lines.contains("order of evaluation that C leaves open"), "{name}: {lines}");
+        assert!(lines.contains("unspecified order of evaluation"), "{name}: {lines}");
         // Where it is: at the statement.
         assert!(lines.contains(".c:4:22:"), "{name}: {lines}");
     }

@@ -69,7 +69,7 @@ fn inputs_that_are_no_programs_get_one_clear_error() {
         ("words.c", b"This is a letter to my aunt.", "'This' is not the name of a type"),
         ("latin.c", b"int main(void) { return \xe4; }", "syntax error"),
         ("line.c", line.as_bytes(), "syntax error"),
-        ("junk.c", b"int main(void) { return \x01; }", "a character that C does not use here"),
+        ("junk.c", b"int main(void) { return \x01; }", "a stray character"),
     ];
     for (name, text, message) in table {
         let output = verify(&[], &[&folder.file(name, text)]);

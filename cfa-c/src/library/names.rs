@@ -67,7 +67,7 @@ pub(crate) fn assumption(name: &str) -> Option<&'static str> {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Initial {
     Value(i128),
-    /// The address of a stream of its own.
+    /// The address of a distinct stream.
     Stream,
     Unmodelled,
 }

@@ -35,7 +35,8 @@ impl Lower<'_> {
             self.cur = failed;
         }
         self.call_site(FAILURE, range);
-        // The assertions of verifiers do not abort, which matters under a property that ignores them.
+        // The assertions of verifiers do not abort, which matters under a property that ignores
+        // them.
         if kind == AssertionFunction::Conditional && name != "assert" {
             self.flow_to(after, range);
         }

@@ -35,7 +35,7 @@ impl fmt::Display for Assumption {
             Self::NoModel(name) => write!(
                 f,
                 "'{name}' of the C library, which is not modelled, returns, changes only variables of the library, \
-                 and calls nothing of the program"
+                 and does not call back"
             ),
             Self::GlibcResult(name) => {
                 write!(f, "'{name}' returns the values that it has with GCC and glibc; C allows others")
@@ -53,7 +53,7 @@ impl fmt::Display for Assumption {
 /// A construct that relies on an assumption.
 pub(super) struct Reliance {
     assumption: Assumption,
-    /// Where it is evaluated; none for file scope and static initialisers.
+    /// Where it is evaluated; `None` for file scope and static initialisers.
     node: Option<NodeId>,
     span: Span,
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The compiler's functions for atomic access, `__sync_*` and `__atomic_*`: in a program without threads they read and write.
+//! The `__sync_*` and `__atomic_*` builtins, which are plain accesses in a sequential program.
 
 use cfa::ids::ExprId;
 use cfa::ir::{BinOp, CmpOp, IntTy, Op, UnOp};
@@ -7,35 +7,35 @@ use cfa::ir::{BinOp, CmpOp, IntTy, Op, UnOp};
 use crate::ast::{ExprRef, Range};
 use crate::types::{Type, int, promote};
 
-use super::place::{Lvalue, Place};
+use super::lvalue::{Lvalue, Place};
 use super::{Lower, Val};
 
-/// What a function does with the old value and its argument.
+/// The operator of a read-modify-write operation.
 #[derive(Clone, Copy)]
 enum Update {
     Plain(BinOp),
     Nand,
 }
 
-/// An operation on an object.
+/// An atomic operation.
 enum Access {
-    /// The new value is computed from the old one; which of the two is the result.
+    /// Read-modify-write; the flag selects whether the old or the new value is returned.
     Update(Update, bool),
-    /// `new = f(&object, new)`.
+    /// `old = f(&object, new)`.
     Exchange,
-    /// The same with pointers to both values.
+    /// An exchange with both values passed by pointer.
     ExchangeBy,
     Load,
     LoadBy,
     Store,
     StoreBy,
-    /// Stores 0 and 1.
+    /// Stores 0.
     Clear,
     Set,
-    /// Compares with a value; the result is the old value or whether it was equal.
+    /// Compare-and-swap; the flag selects whether the old value or the success is returned.
     Swap(bool),
-    /// Compares with what a pointer leads to, which gets the old value otherwise. The new value is the argument, or
-    /// a pointer leads to it.
+    /// Compare-exchange, which updates `*expected` on failure; the flag selects whether the desired
+    /// value is passed by pointer.
     SwapBy(bool),
     Nothing,
 }
@@ -52,7 +52,7 @@ fn update(name: &str) -> Option<Update> {
     })
 }
 
-/// The access that a function makes, and the least number of its arguments.
+/// The operation of a builtin and its minimum number of arguments.
 fn known(name: &str) -> Option<(Access, usize)> {
     if let Some(name) = name.strip_prefix("__sync_") {
         return Some(match name {
@@ -90,7 +90,7 @@ fn known(name: &str) -> Option<(Access, usize)> {
 }
 
 impl<'a> Lower<'a> {
-    /// The value of a call, if it is one of these functions.
+    /// Lowers a call of an atomic builtin; `None` for other functions.
     pub(super) fn atomic(&mut self, name: &str, args: &'a [ExprRef], range: Range) -> Option<Val> {
         let (access, least) = known(name)?;
         let values = self.arguments(args, &[], range);
@@ -99,7 +99,7 @@ impl<'a> Lower<'a> {
             if args.len() < least { None } else { self.access(name, &access, values, range) };
         self.atomic_writes.push(self.graph.edges.len());
         Some(done.unwrap_or_else(|| {
-            self.refused(format!("call of '{name}' with operands of these types"), range)
+            self.unsupported_value(format!("call of '{name}' with operands of these types"), range)
         }))
     }
 
@@ -113,7 +113,7 @@ impl<'a> Lower<'a> {
         if matches!(access, Access::Nothing) {
             return Some(Val::Void);
         }
-        let mut object = self.object_behind(values.first()?)?;
+        let mut object = self.dereferenced(values.first()?)?;
         let byte = matches!(name, "__atomic_test_and_set" | "__atomic_clear");
         if byte {
             object.ty = int(8, false);
@@ -204,8 +204,8 @@ impl<'a> Lower<'a> {
         })
     }
 
-    /// Writes the new value if the old one is as expected, and otherwise the old one to the other object, if there is one.
-    /// The result is the old value, and whether they were equal. It never fails for no reason, as on x86.
+    /// Strong compare-and-swap, as on x86. On failure the old value is written to the second
+    /// object, if any. Returns the old value and the success flag.
     fn swap(
         &mut self,
         object: &Lvalue,
@@ -248,8 +248,8 @@ impl<'a> Lower<'a> {
         self.exprs.cast(new, ty)
     }
 
-    /// The object that a pointer leads to.
-    fn object_behind(&self, value: &Val) -> Option<Lvalue> {
+    /// Dereferences a pointer.
+    fn dereferenced(&self, value: &Val) -> Option<Lvalue> {
         match value {
             Val::Int(addr, Type::Pointer(inner)) => {
                 Some(Lvalue::new(Place::Memory(*addr), (**inner).clone()))
@@ -258,14 +258,14 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The same for one of a type.
+    /// Dereferences a pointer to an object of type `ty`.
     fn object_of(&self, ty: &Type, value: &Val) -> Option<Lvalue> {
-        let found = self.object_behind(value)?;
+        let found = self.dereferenced(value)?;
         (found.ty.storage(self.machine) == ty.storage(self.machine))
             .then_some(Lvalue { ty: ty.clone(), ..found })
     }
 
-    /// What an object holds now.
+    /// Reads the current value of an object.
     fn current(&mut self, object: &Lvalue, range: Range) -> Val {
         match self.rvalue(object.clone(), range) {
             Val::Int(expr, ty) => Val::Int(self.saved_as(expr, &ty, range), ty),

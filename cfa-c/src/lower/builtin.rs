@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Functions of the compiler about types and constants, whose arguments are not evaluated.
+//! Compile-time builtins, whose arguments are not evaluated.
 
 use crate::ast::{Expr, ExprRef, Range};
 use crate::types::Type;
@@ -7,7 +7,7 @@ use crate::types::Type;
 use super::{Lower, Val};
 
 impl<'a> Lower<'a> {
-    /// The value of such a function; none for other names.
+    /// Evaluates a compile-time builtin; `None` for other functions.
     pub(super) fn compile_time(
         &mut self,
         name: &str,
@@ -18,7 +18,7 @@ impl<'a> Lower<'a> {
             ("__builtin_choose_expr", [cond, yes, no]) => match self.constant_value(*cond) {
                 Some(0) => self.value(*no),
                 Some(_) => self.value(*yes),
-                None => self.refused(format!("call of '{name}'"), range),
+                None => self.unsupported_value(format!("call of '{name}'"), range),
             },
             ("__builtin_constant_p", [arg]) => {
                 let known = i128::from(
@@ -30,7 +30,7 @@ impl<'a> Lower<'a> {
             ("__builtin_types_compatible_p", [left, right]) => {
                 self.compatible(*left, *right, range)
             }
-            // How much compilers know depends on how much they optimise.
+            // The result depends on the optimisation level.
             ("__builtin_object_size" | "__builtin_dynamic_object_size", [_, _]) => {
                 let ty = Type::Int(self.machine.size_type());
                 self.unmodelled(name, &ty, range)
@@ -39,7 +39,8 @@ impl<'a> Lower<'a> {
         })
     }
 
-    /// The operand that a `__builtin_choose_expr` selects; any other expression is returned as it is.
+    /// The operand that a `__builtin_choose_expr` selects; any other expression is returned as it
+    /// is.
     pub(super) fn chosen(&mut self, at: ExprRef) -> ExprRef {
         if let Expr::Call(callee, args) = self.ast().expr(at)
             && let (Expr::Ident("__builtin_choose_expr"), [cond, yes, no]) =
@@ -51,8 +52,8 @@ impl<'a> Lower<'a> {
         at
     }
 
-    /// `__builtin_types_compatible_p`, whose types arrive below `sizeof`. Types that only look alike here, such as `int`
-    /// and `long` on a 32-bit machine, are not told apart.
+    /// `__builtin_types_compatible_p`, whose operands the pre-pass wraps in `sizeof`. Types with
+    /// the same representation, such as `int` and `long` on ILP32, cannot be distinguished.
     fn compatible(&mut self, left: ExprRef, right: ExprRef, range: Range) -> Val {
         let mut of = |at| match self.ast().expr(at) {
             Expr::SizeofType(name) => {
@@ -79,7 +80,7 @@ impl<'a> Lower<'a> {
         };
         match answer {
             Some(answer) => self.constant(i128::from(answer), Type::INT),
-            None => self.refused("call of '__builtin_types_compatible_p'".into(), range),
+            None => self.unsupported_value("call of '__builtin_types_compatible_p'".into(), range),
         }
     }
 }

@@ -17,12 +17,12 @@ use crate::types::{FunctionType, Type, int};
 
 use super::expr::opaque;
 use super::format::format_of;
-use super::place::{Lvalue, Place, Slot};
-use super::unsequenced::{Begin, Between};
+use super::lvalue::{Lvalue, Place, Slot};
+use super::unsequenced::{OperandBoundary, OperandStart};
 use super::{Binding, Lower, Val};
 
-/// Functions without a body whose call ends the execution.
-pub(super) const ENDING: [&str; 14] = [
+/// Bodyless functions that terminate the execution.
+pub(super) const NORETURN: [&str; 14] = [
     "abort",
     "exit",
     "_exit",
@@ -52,8 +52,8 @@ pub(super) struct Call<'c, 'a> {
     pub(super) range: Range,
 }
 
-/// What stands behind the comparisons of a call through a pointer.
-const NO_FUNCTION: &str = "call through a pointer to no function of its type";
+/// The unsupported construct reported when an indirect call matches no candidate.
+const NO_FUNCTION: &str = "call through an invalid or incompatible function pointer";
 
 impl<'a> Lower<'a> {
     pub(super) fn call(&mut self, callee: ExprRef, args: &'a [ExprRef], range: Range) -> Val {
@@ -80,7 +80,7 @@ impl<'a> Lower<'a> {
                 },
             };
             if let Some(why) = func.and_then(|_| self.links.alias(self.file, name)) {
-                return self.refused(format!("call of {why}"), range);
+                return self.unsupported_value(format!("call of {why}"), range);
             }
             self.note_reference(name, range);
             let call = |func| Call { name, func, args, evaluated: None, usage, range };
@@ -94,20 +94,20 @@ impl<'a> Lower<'a> {
         match self.value(callee) {
             Val::Int(pointer, Type::Pointer(inner)) => match &*inner {
                 Type::Function(ty) => self.call_pointer(begin, pointer, ty, args, usage, range),
-                _ => self.refused("call of something that is no function".into(), range),
+                _ => self.unsupported_value("call of a non-function".into(), range),
             },
             _ => {
                 self.arguments(args, &[], range);
-                self.refused("call of something that is no function".into(), range)
+                self.unsupported_value("call of a non-function".into(), range)
             }
         }
     }
 
-    /// A call through a pointer: a chain of comparisons with the functions that it may point to.
-    /// The evaluation of the pointer began at `begin`.
+    /// Lowers an indirect call to a case split over the candidate callees. Evaluation of the
+    /// pointer started at `begin`.
     fn call_pointer(
         &mut self,
-        begin: Begin,
+        begin: OperandStart,
         pointer: ExprId,
         ty: &FunctionType,
         args: &'a [ExprRef],
@@ -120,7 +120,7 @@ impl<'a> Lower<'a> {
         };
         let callee = Val::Int(pointer, Type::Pointer(Type::Void.into()));
         let middle = self.graph.edges.len();
-        let between = Between { left_end: self.cur, right_start: self.cur, right: None };
+        let between = OperandBoundary { left_end: self.cur, right_start: self.cur, right: None };
         let values = self.arguments(args, &ty.params, range);
         self.unsequenced(begin, middle, (&[callee], &values), &between, range);
         let result = match &ty.ret {
@@ -133,7 +133,8 @@ impl<'a> Lower<'a> {
         let after = self.fresh();
         for at in 0..self.funcs.len() {
             let func = FuncId::new(at);
-            if !self.survey.is_valued(&self.funcs[at].name) || !self.may_be(func, ty, values.len())
+            if !self.preanalysis.is_function_taken(&self.funcs[at].name)
+                || !self.is_candidate(func, ty, values.len())
             {
                 continue;
             }
@@ -159,7 +160,7 @@ impl<'a> Lower<'a> {
                 (Val::Aggregate(from, _), Some(place)) => self.copy(place, &from, &ty.ret, range),
                 (value @ Val::Int(..), Some(place)) => {
                     let value = self.convert_int(value, &ty.ret, range);
-                    self.put(place, value, range);
+                    self.store_at(place, value, range);
                 }
                 _ => {}
             }
@@ -176,8 +177,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether a function can be called through a pointer of a type: their values are passed in the same way.
-    fn may_be(&self, func: FuncId, ty: &FunctionType, args: usize) -> bool {
+    /// Whether the calling convention of `func` is compatible with the pointer's function type.
+    fn is_candidate(&self, func: FuncId, ty: &FunctionType, args: usize) -> bool {
         let signature = &self.signatures[func.index()];
         let alike = |a: &Type, b: &Type| match (a.storage(self.machine), b.storage(self.machine)) {
             (Some(a), Some(b)) => a.bits == b.bits,
@@ -202,7 +203,7 @@ impl<'a> Lower<'a> {
         }
         let asserts = AssertionFunction::called(name, call.args.len()).is_some();
         if asserts
-            || self.links.is_ending(name)
+            || self.links.is_noreturn(name)
             || names::is_function(name)
             || name == super::globals::ERRNO_LOCATION
         {
@@ -213,7 +214,7 @@ impl<'a> Lower<'a> {
         Val::Void
     }
 
-    /// The function with a body that is meant by a declared name: itself, or for a compiler's name that of the library.
+    /// Resolves a name to a defined function; a builtin resolves to its library counterpart.
     fn with_body(&self, name: &str, func: FuncId) -> Option<FuncId> {
         let plain = match self.externals.get(cfa::plain_name(name)) {
             Some(Binding::Func(plain)) => *plain,
@@ -222,7 +223,8 @@ impl<'a> Lower<'a> {
         [func, plain].into_iter().find(|func| self.funcs[func.index()].body.is_some())
     }
 
-    /// Evaluates arguments from left to right; those with a known parameter are converted to its type.
+    /// Evaluates arguments from left to right; those with a known parameter are converted to its
+    /// type.
     pub(super) fn arguments(
         &mut self,
         args: &'a [ExprRef],
@@ -258,7 +260,7 @@ impl<'a> Lower<'a> {
         values
     }
 
-    /// The node where a call happens next.
+    /// Records a call site and returns its node.
     pub(super) fn call_site(&mut self, name: &str, range: Range) -> NodeId {
         let node = self.graph.node(self.cx.func, true);
         self.flow_to(node, range);
@@ -280,7 +282,8 @@ impl<'a> Lower<'a> {
         let signature = self.signatures[func.index()].clone();
         let name = self.funcs[func.index()].name.clone();
         if values.len() < signature.params.len() {
-            return self.refused(format!("call of '{name}' with too few arguments"), range);
+            return self
+                .unsupported_value(format!("call of '{name}' with too few arguments"), range);
         }
         let mut passed = Vec::new();
         let lists = values.clone();
@@ -295,7 +298,7 @@ impl<'a> Lower<'a> {
                     if self.interchangeable(&from_ty, ty) && !slots.is_empty() =>
                 {
                     for slot in slots.iter() {
-                        let place = self.behind(&from, slot.offset);
+                        let place = self.offset_place(&from, slot.offset);
                         let (ty, float) =
                             (self.vars[slot.var.index()].ty, self.vars[slot.var.index()].float);
                         passed.push(self.load(&place, ty, float, range));
@@ -303,8 +306,10 @@ impl<'a> Lower<'a> {
                 }
                 _ if slots.is_empty() && !matches!(ty, Type::Record(_)) => {}
                 _ => {
-                    return self
-                        .refused(format!("argument of '{name}' that is a large structure"), range);
+                    return self.unsupported_value(
+                        format!("argument of '{name}' that is a large structure"),
+                        range,
+                    );
                 }
             }
         }
@@ -355,7 +360,7 @@ impl<'a> Lower<'a> {
             if let Some(value) = self.variable_list(name, args, range) {
                 return value;
             }
-            return self.refused(format!("call of '{name}'"), range);
+            return self.unsupported_value(format!("call of '{name}'"), range);
         }
         if let Some(value) =
             self.overflow(name, args, range).or_else(|| self.atomic(name, args, range))
@@ -368,7 +373,7 @@ impl<'a> Lower<'a> {
         let nondet =
             name.strip_prefix("__VERIFIER_nondet_").or_else(|| name.strip_prefix("nondet_"));
         let asserts = AssertionFunction::called(name, args.len()).is_some();
-        let ends = self.links.is_ending(name) && !names::has_global_effects(name);
+        let ends = self.links.is_noreturn(name) && !names::has_global_effects(name);
         if nondet.is_some() || asserts || ends || is_side_effect_free(name) {
             return self.call_without_values(call, nondet);
         }
@@ -377,10 +382,10 @@ impl<'a> Lower<'a> {
         self.undefined(call, &values)
     }
 
-    /// A call of a function that does not look at its arguments.
+    /// Lowers a call of a function that ignores its arguments.
     fn call_without_values(&mut self, call: &Call<'_, 'a>, nondet: Option<&str>) -> Val {
         let Call { name, func, args, range, .. } = *call;
-        // Texts need not be in memory.
+        // String literals need no storage here.
         let is_text = |arg: &ExprRef| match self.ast().expr(*arg) {
             Expr::Str(_) => true,
             Expr::Ident(name) => name.starts_with("__") && self.lookup(name).is_none(),
@@ -393,7 +398,7 @@ impl<'a> Lower<'a> {
             return value;
         }
         self.call_site(name, range);
-        if self.links.is_ending(name) {
+        if self.links.is_noreturn(name) {
             self.run_exit_handlers(name, range);
             self.cur = self.fresh();
             return match func.map(|func| self.signatures[func.index()].ret.clone()) {
@@ -452,9 +457,9 @@ impl<'a> Lower<'a> {
             }
             _ => None,
         });
-        let harmless = list.is_some()
+        let side_effect_free = list.is_some()
             || (is_side_effect_free(name)
-                && !format_of(name).is_some_and(|at| self.may_count(at, args, values)));
+                && !format_of(name).is_some_and(|at| self.may_use_percent_n(at, args, values)));
         if let Some(list) = list {
             self.printed_list(name, list, range);
         }
@@ -463,7 +468,8 @@ impl<'a> Lower<'a> {
             args.iter().zip(values).any(|(arg, value)| self.may_be_written(*arg, value));
         may_write |= args.iter().any(|arg| self.is_address(*arg));
         may_write |= name.starts_with("__") || names::has_global_effects(name);
-        let meaning = if harmless { UndefinedFunctions::Skip } else { self.undefined_functions };
+        let meaning =
+            if side_effect_free { UndefinedFunctions::Skip } else { self.undefined_functions };
         let supported = match meaning {
             UndefinedFunctions::Error => false,
             UndefinedFunctions::Havoc => !may_write,
@@ -475,8 +481,8 @@ impl<'a> Lower<'a> {
                 range,
             );
         } else if in_library {
-            self.unmodelled_effects(name, harmless, range);
-        } else if !harmless {
+            self.unmodelled_effects(name, side_effect_free, range);
+        } else if !side_effect_free {
             self.undefined.insert(name.to_owned());
             self.clobber_errno(range);
         }
@@ -502,7 +508,7 @@ impl<'a> Lower<'a> {
         self.read(var, &ret)
     }
 
-    /// Whether an argument is a pointer that was converted to something else.
+    /// Whether an argument is a pointer cast to a non-pointer type.
     fn is_address(&mut self, arg: ExprRef) -> bool {
         let mut inner = arg;
         while let Expr::Cast(_, below) = self.ast().expr(inner) {
@@ -512,7 +518,7 @@ impl<'a> Lower<'a> {
         inner != arg && !literal && matches!(self.type_of(inner).decayed(), Type::Pointer(_))
     }
 
-    /// Whether an argument may give a function access to something that it could change.
+    /// Whether an argument may give the callee access to writable memory.
     pub(super) fn may_be_written(&self, arg: ExprRef, value: &Val) -> bool {
         match value {
             _ if matches!(self.ast().expr(arg), Expr::Str(_)) => false,
@@ -554,7 +560,7 @@ impl<'a> Lower<'a> {
         Val::Int(self.exprs.var(var, storage), ty)
     }
 
-    /// The value that a function of truth values returned in a variable.
+    /// The Boolean result held in `var`.
     pub(super) fn truth_of(&mut self, var: VarId, ty: Type) -> Val {
         self.vars[var.index()].truth = true;
         let value = self.exprs.var(var, self.vars[var.index()].ty);
@@ -563,7 +569,7 @@ impl<'a> Lower<'a> {
         Val::Int(self.exprs.cast(truth, storage), ty)
     }
 
-    /// The truth of an argument as the function sees it: a declared parameter may be narrower than the argument.
+    /// The truth value of an argument after conversion to its possibly narrower parameter type.
     fn truth_argument(&mut self, func: Option<FuncId>, arg: ExprRef, range: Range) -> ExprId {
         let mut value = self.value(arg);
         let param = func.and_then(|func| self.signatures[func.index()].params.first().cloned());

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The function that is being lowered: its labels, loops, switches, and the objects that are alive.
+//! Per-function lowering state (labels, loops, switches, live objects) and feedback between passes.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use rustc_hash::FxHashMap;
 use crate::ast::{LabelName, Range};
 use crate::types::Type;
 
-use super::object::Birth;
+use super::object::LifetimeStart;
 
 pub(super) struct Label {
     pub(super) node: NodeId,
@@ -18,12 +18,12 @@ pub(super) struct Label {
     pub(super) defined: Option<Alive>,
 }
 
-/// The local variables that are alive: position in [`Cx::declarations`], 0 for none.
+/// The set of locals in scope, as an index into [`Cx::declarations`]; 0 if empty.
 pub(super) type Alive = u32;
 
 #[derive(Default)]
 pub(super) struct Switch {
-    /// The constants, or the ends of ranges.
+    /// The case constants or ranges, with their targets.
     pub(super) cases: Vec<(ExprId, Option<ExprId>, NodeId, Range, Alive)>,
     pub(super) default: Option<(NodeId, Alive)>,
     pub(super) ty: Option<Type>,
@@ -33,12 +33,12 @@ pub(super) struct Switch {
 /// The function that is being lowered.
 pub(super) struct Cx<'a> {
     pub(super) func: FuncId,
-    /// Where its definition starts in the file.
+    /// The source offset of the definition.
     pub(super) start: u32,
     pub(super) name: Arc<str>,
     pub(super) ret: Type,
     pub(super) ret_var: Option<VarId>,
-    /// The hidden parameter for variable arguments, if they can be read.
+    /// The hidden parameter for variadic arguments, if they can be read.
     pub(super) arguments: Option<VarId>,
     pub(super) exit: NodeId,
     pub(super) labels: FxHashMap<LabelName<'a>, Label>,
@@ -46,14 +46,14 @@ pub(super) struct Cx<'a> {
     pub(super) continues: Vec<NodeId>,
     pub(super) switches: Vec<Switch>,
     pub(super) temporaries: u32,
-    /// A tree of declarations: the one before in the same or an outer block, the depth, and how the object is born.
-    pub(super) declarations: Vec<(Alive, u32, Rc<Birth>)>,
+    /// A parent-pointer tree of declarations: predecessor in scope, depth and lifetime start.
+    pub(super) declarations: Vec<(Alive, u32, Rc<LifetimeStart>)>,
     pub(super) alive: Alive,
-    /// Jumps to labels: from where, whereto, with which variables alive.
+    /// Pending gotos: source node, target label, locals in scope.
     pub(super) gotos: Vec<(NodeId, LabelName<'a>, Alive, Range)>,
     /// The labels whose addresses are taken, with the addresses.
     pub(super) label_addresses: Vec<(LabelName<'a>, ExprId)>,
-    /// Jumps to values: from where, to what, with which variables alive.
+    /// Pending computed gotos: source node, target address, locals in scope.
     pub(super) computed_gotos: Vec<(NodeId, ExprId, Alive, Range)>,
 }
 
@@ -78,7 +78,7 @@ impl Cx<'_> {
             continues: Vec::new(),
             switches: Vec::new(),
             temporaries: 0,
-            declarations: vec![(0, 0, Birth::Nothing.into())],
+            declarations: vec![(0, 0, LifetimeStart::Nothing.into())],
             alive: 0,
             gotos: Vec::new(),
             label_addresses: Vec::new(),
@@ -86,23 +86,23 @@ impl Cx<'_> {
         }
     }
 
-    /// One more object is alive.
-    pub(super) fn declared(&mut self, birth: Birth) -> Alive {
+    /// Adds an object to the locals in scope.
+    pub(super) fn declared(&mut self, lifetime: LifetimeStart) -> Alive {
         let depth = self.declarations[self.alive as usize].1 + 1;
-        self.declarations.push((self.alive, depth, birth.into()));
+        self.declarations.push((self.alive, depth, lifetime.into()));
         u32::try_from(self.declarations.len() - 1).expect("fewer declarations than bytes")
     }
 
-    /// The objects that come to life by a jump without their declaration being reached.
-    pub(super) fn bypassed(&self, mut from: Alive, mut to: Alive) -> Vec<Rc<Birth>> {
+    /// The objects whose declarations a jump bypasses while entering their scope.
+    pub(super) fn bypassed(&self, mut from: Alive, mut to: Alive) -> Vec<Rc<LifetimeStart>> {
         let mut found = Vec::new();
         while from != to {
-            let ((from_up, from_depth, _), (to_up, to_depth, birth)) =
+            let ((from_up, from_depth, _), (to_up, to_depth, lifetime)) =
                 (&self.declarations[from as usize], &self.declarations[to as usize]);
             if from_depth > to_depth {
                 from = *from_up;
             } else {
-                found.push(birth.clone());
+                found.push(lifetime.clone());
                 to = *to_up;
             }
         }
@@ -115,8 +115,8 @@ impl Cx<'_> {
 pub(super) struct Feedback {
     /// The types of the enumerations that are used before their definitions and are not `unsigned`.
     pub(super) forward_enums: FxHashMap<*const u8, Type>,
-    /// The operands, by file and expression, that are read into temporaries where they are evaluated,
-    /// because the order of evaluation matters.
+    /// The operands, by file and expression, that are read into temporaries where they are
+    /// evaluated, because the order of evaluation matters.
     pub(super) early: rustc_hash::FxHashSet<(usize, u32)>,
     /// Whether all objects with external linkage lie in memory, because the program dereferences a
     /// pointer from the environment, which may point to any of them.
@@ -124,7 +124,7 @@ pub(super) struct Feedback {
 }
 
 impl Feedback {
-    /// Takes over the requests of a pass; returns whether another pass is needed.
+    /// Merges the requests of a pass; returns whether another pass is needed.
     pub(super) fn adopt(&mut self, wanted: Feedback) -> bool {
         if self.forward_enums.is_empty() && !wanted.forward_enums.is_empty() {
             self.forward_enums = wanted.forward_enums;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Branching: conditions with `&&`, `||` and `!` become control flow, conditions on edges have a canonical form.
+//! Lowering of conditions: `&&`, `||` and `!` become branches with canonical assume edges.
 
 use cfa::exprs::canonical;
 use cfa::ids::{ExprId, NodeId};
@@ -10,7 +10,7 @@ use crate::ast::{Binary, Expr, ExprRef, Range, Unary};
 use super::Lower;
 
 impl<'a> Lower<'a> {
-    /// Goes to `yes` when the condition is true and to `no` when it is false. Afterwards the current place is gone.
+    /// Branches to `yes` or `no`. Invalidates the current node.
     pub(super) fn branch(&mut self, cond: ExprRef, yes: NodeId, no: NodeId) {
         match self.ast().expr(cond) {
             Expr::Unary(Unary::Not, arg) => self.branch(*arg, no, yes),
@@ -83,14 +83,14 @@ impl<'a> Lower<'a> {
         self.branch(operand, yes, no);
     }
 
-    /// Goes on only if a condition holds.
+    /// Continues only if `cond` holds.
     pub(super) fn only_if(&mut self, cond: ExprId, range: Range) {
         let (yes, no) = (self.fresh(), self.fresh());
         self.assume(cond, yes, no, range);
         self.cur = yes;
     }
 
-    /// The two edges for a condition, or one edge if it is constant. Afterwards the current place is gone.
+    /// Emits both assume edges, or one edge if `cond` is constant. Invalidates the current node.
     pub(super) fn assume(&mut self, cond: ExprId, yes: NodeId, no: NodeId, range: Range) {
         let (cond, truth) = canonical(&self.exprs, cond);
         let (yes, no) = if truth { (yes, no) } else { (no, yes) };

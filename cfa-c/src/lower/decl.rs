@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Declarations and the types they mean.
+//! Lowering of declarations and resolution of their types.
 
 use cfa::ids::ExprId;
 use cfa::ir::{HavocOrigin, IntTy, Op, Scope as VarScope};
@@ -12,7 +12,7 @@ use crate::attributes::{LayoutAttribute, Mode};
 use crate::layout::{Member, Record, lay_out, size_align};
 use crate::types::{FunctionType, Type, keyword_type, named_type};
 
-use super::place::{Place, Slot};
+use super::lvalue::{Place, Slot};
 use super::{Binding, Init, Lower, Rank, Scope, Tag, Val};
 
 impl<'a> Lower<'a> {
@@ -33,11 +33,11 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The type that the specifiers of a declaration mean.
+    /// The type denoted by the specifiers of a declaration.
     fn declared_type(&mut self, decl: &'a Decl<'a>) -> Type {
         match (decl.spec.unqualified(), decl.items.as_slice()) {
             (TypeSpec::Name("__auto_type"), [(_, Some(init), _)]) => self.type_of(*init).decayed(),
-            // Without a type it is `int`, and since C23 that of the value.
+            // A bare `auto` is implicit `int`, but infers the type since C23.
             (TypeSpec::Name("auto"), [(_, Some(init), _)])
                 if self.type_of(*init).decayed() == Type::INT =>
             {
@@ -54,8 +54,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Completes a structure or union of which there is an object already by its definition further behind. If that needs
-    /// types that are declared in between, it stays incomplete.
+    /// Completes the record type of an object from a later definition. The type stays incomplete if
+    /// it depends on intervening declarations.
     pub(super) fn complete_record(&mut self, index: usize) {
         let is_tag = |found: &Tag| matches!(found, Tag::Record(other) if *other == index);
         let Some(tag) =
@@ -81,7 +81,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Records how an object with static storage starts.
+    /// Records the initialisation of an object with static storage duration.
     pub(super) fn static_init(
         &mut self,
         binding: &Binding,
@@ -107,7 +107,7 @@ impl<'a> Lower<'a> {
             return;
         }
         let ops = self.captured(|lower| match init {
-            // Another file would say more; without it the value can be anything. Memory is arbitrary at first.
+            // An undefined external object has an arbitrary value, as all memory has initially.
             None if is_extern => {
                 if let Place::Vars(slots, _) = &place {
                     for slot in slots.iter() {
@@ -138,7 +138,7 @@ impl<'a> Lower<'a> {
                 slots.first().map(|slot| self.exprs.var(slot.var, self.vars[slot.var.index()].ty))
             }
             Place::Memory(addr) => Some(*addr),
-            Place::Nowhere(_) => None,
+            Place::Unmodelled(_) => None,
         }
     }
 
@@ -153,15 +153,15 @@ impl<'a> Lower<'a> {
             Place::Memory(addr) => match ty.storage(self.machine) {
                 Some(storage) => {
                     let value = self.exprs.constant(storage, 0);
-                    self.put(&Place::Memory(*addr), value, range);
+                    self.store_at(&Place::Memory(*addr), value, range);
                 }
                 None => self.zero(*addr, ty, range),
             },
-            Place::Nowhere(_) => {}
+            Place::Unmodelled(_) => {}
         }
     }
 
-    /// The operations of an initialisation that takes place before the program starts.
+    /// Captures the operations of a static initialiser.
     pub(super) fn captured(&mut self, run: impl FnOnce(&mut Self)) -> Vec<Op> {
         let before = self.cur;
         let start = self.fresh();
@@ -233,7 +233,7 @@ impl<'a> Lower<'a> {
                 (Storage::Static, ty) => {
                     let ty = self.completed_by(ty, *init);
                     let full = format!("{}::{name}", self.cx.name);
-                    let taken = self.survey.is_taken(name, (self.file, self.cx.start));
+                    let taken = self.preanalysis.is_taken(name, (self.file, self.cx.start));
                     let more = self.flexible_room(&ty, *init);
                     let binding = self.static_binding(&full, name, ty, taken, more);
                     self.bind(name, binding.clone(), Some(name_range.1));
@@ -246,13 +246,13 @@ impl<'a> Lower<'a> {
 
     fn local(&mut self, name: &'a str, ty: Type, init: Option<ExprRef>, range: Range) {
         let ty = self.completed_by(ty, init);
-        let taken = self.survey.is_taken(name, (self.file, self.cx.start));
-        let (binding, birth) = self.local_binding(name, ty, init.is_some(), taken, range.0);
+        let taken = self.preanalysis.is_taken(name, (self.file, self.cx.start));
+        let (binding, lifetime) = self.local_binding(name, ty, init.is_some(), taken, range.0);
         self.bind(name, binding.clone(), Some(range.1));
         // `int x = x;`: the new variable has no value yet.
         let filled = init.is_some_and(|init| !self.mentions(init, name));
-        self.give_birth(&birth, filled, range);
-        self.cx.alive = self.cx.declared(birth);
+        self.start_lifetime(&lifetime, filled, range);
+        self.cx.alive = self.cx.declared(lifetime);
         match (binding, init) {
             (_, None) => {}
             (Binding::Var(var, ty), Some(init)) => {
@@ -268,7 +268,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether the text of an expression contains a name; also true for a member or a string of that name.
+    /// Whether `name` occurs textually in an expression, even as a member or within a string.
     fn mentions(&self, at: ExprRef, name: &str) -> bool {
         let (start, end) = self.expr_range(at);
         let text = &self.sources[self.file].text[start as usize..end as usize];
@@ -276,7 +276,7 @@ impl<'a> Lower<'a> {
             .any(|word| word == name)
     }
 
-    /// The type of declaration specifiers. Records and enumerations are declared on the way.
+    /// Resolves a type specifier, declaring any records and enumerations in it.
     pub(super) fn spec_type(&mut self, spec: &'a TypeSpec<'a>) -> Type {
         match spec {
             TypeSpec::Words(words) => keyword_type(words, self.machine)
@@ -316,7 +316,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// A type with attributes. One that makes the alignment another one than that of the type is not followed.
+    /// Applies attributes to a type. Changing its alignment is unsupported.
     fn attributed(&self, ty: Type, attribute: LayoutAttribute) -> Type {
         let changed = Type::Unknown("value of a type with an attribute");
         let ty = match (attribute.mode, ty) {
@@ -464,7 +464,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The type of a declarator on top of the type of its specifiers.
+    /// Applies a declarator to a base type.
     pub(super) fn declarator_type(&mut self, base: Type, declarator: &'a Declarator<'a>) -> Type {
         match declarator {
             Declarator::Name(..) | Declarator::Abstract => base,
@@ -485,7 +485,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Lowers what is not evaluated for what it tells: where control flow never is.
+    /// Lowers an unevaluated operand at an unreachable node.
     pub(super) fn unevaluated<T>(&mut self, lower: impl FnOnce(&mut Self) -> T) -> T {
         let before = self.cur;
         self.cur = self.fresh();
@@ -497,7 +497,7 @@ impl<'a> Lower<'a> {
         result
     }
 
-    /// Whether an evaluation, which does not take place, would do more than compute a value.
+    /// Whether `evaluate` would have side effects, determined by a dry run.
     pub(super) fn has_effects(&mut self, evaluate: impl FnOnce(&mut Self)) -> bool {
         let mark = self.graph.edges.len();
         self.unevaluated(evaluate);
@@ -508,8 +508,8 @@ impl<'a> Lower<'a> {
         })
     }
 
-    /// The type whose size is asked for. Lengths are evaluated if they are not constant, C11 6.5.3.4, and one that is known may
-    /// have effects.
+    /// The operand type of `sizeof`. Variable lengths are evaluated (C11 6.5.3.4), and may have
+    /// side effects even if their value is known.
     pub(super) fn sized_type(&mut self, name: &'a TypeName<'a>) -> Type {
         let lower = |lower: &mut Self| {
             let base = lower.spec_type(&name.spec);
@@ -524,7 +524,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// An array type with a length; one that is not constant is evaluated and kept.
+    /// An array type; a variable length is evaluated and saved.
     fn array_type(&mut self, element: Type, size: ExprRef) -> Type {
         let range = self.expr_range(size);
         let size = self.value(size);

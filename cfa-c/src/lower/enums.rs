@@ -2,7 +2,8 @@
 //! Enumerations as gcc 12 implements them, including values outside the range of `int`.
 //!
 //! Since C23 (6.7.3.3), one such value gives all constants the type of the enumeration, and gcc 14
-//! applies that rule in every mode. A use that can tell the difference is reported as an assumption.
+//! applies that rule in every mode. A use that can tell the difference is reported as an
+//! assumption.
 
 use cfa::ir::IntTy;
 use rustc_hash::FxHashSet;
@@ -81,8 +82,8 @@ impl<'a> Lower<'a> {
         self.feedback.forward_enums.get(&first).cloned().unwrap_or(UNSIGNED)
     }
 
-    /// The values of the enumerators; none if one is not constant or overflows. Within the list, a
-    /// constant outside the range of `int` has the type of its expression.
+    /// The values of the enumerators; `None` if one is not constant or overflows. Within the list,
+    /// a constant outside the range of `int` has the type of its expression.
     fn enumerator_values(&mut self, items: &'a [(&'a str, Option<ExprRef>)]) -> Option<Vec<i128>> {
         let (mut value, mut ty) = (0, IntTy::INT);
         let mut values = Vec::new();
@@ -101,7 +102,7 @@ impl<'a> Lower<'a> {
         Some(values)
     }
 
-    /// Notes whether the use of an enumeration constant depends on the compiler's version.
+    /// Records whether the use of an enumeration constant depends on the compiler's version.
     pub(super) fn note_enumerator(&mut self, at: ExprRef, name: &str) {
         let (scope, ast) =
             (self.scopes.iter().rfind(|scope| scope.names.contains_key(name)), self.ast());

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Values of expressions. Side effects become edges at the current place, in C's order; what remains is a
-//! side-effect-free expression that is valid until one of its variables is written.
+//! Lowering of expressions. Side effects become edges at the current node; the result is a pure
+//! expression that stays valid until one of its variables is written.
 
 use cfa::ids::{ExprId, VarId};
 use cfa::ir::{IntTy, Op, Scope as VarScope, UnOp};
@@ -9,8 +9,8 @@ use crate::ast::{Binary, Designator, Expr, ExprRef, Range, TypeName, Unary};
 use crate::literals::{self, Number};
 use crate::types::{Type, promote};
 
-use super::place::{Lvalue, Place};
-use super::unsequenced::{Begin, Between};
+use super::lvalue::{Lvalue, Place};
+use super::unsequenced::{OperandBoundary, OperandStart};
 use super::{Binding, DEPTH_LIMIT, Lower, Val};
 
 impl<'a> Lower<'a> {
@@ -31,11 +31,11 @@ impl<'a> Lower<'a> {
                 }
                 Some(Number::Float(Some(bits), ty)) => self.constant(bits, ty),
                 Some(Number::Float(None, ty)) => opaque(ty),
-                None => self.refused(format!("the number '{text}'"), range),
+                None => self.unsupported_value(format!("the number '{text}'"), range),
             },
             Expr::Char(text) => match literals::character(text) {
                 Some((value, ty)) => self.constant(value, ty),
-                None => self.refused(format!("the character constant {text}"), range),
+                None => self.unsupported_value(format!("the character constant {text}"), range),
             },
             Expr::Ident(name) => self.identifier(at, name, range),
             Expr::Unary(op, arg) => self.unary(at, *op, *arg, range),
@@ -62,7 +62,7 @@ impl<'a> Lower<'a> {
             Expr::SizeofValue(arg) => {
                 let mut ty = self.type_of(*arg);
                 if matches!(ty, Type::Vla(..)) && self.is_lvalue(*arg) {
-                    // Then the operand is evaluated, C11 6.5.3.4.
+                    // An operand of variable-length array type is evaluated (C11 6.5.3.4).
                     ty = self.lvalue(*arg).ty;
                 }
                 self.sizeof(&ty, range)
@@ -86,8 +86,8 @@ impl<'a> Lower<'a> {
             }
             Expr::LabelAddress(name) => self.label_address(*name, range),
             Expr::Block(stmts) => self.statement_expression(stmts),
-            Expr::Init(_) => self.refused("initialiser in braces".into(), range),
-            Expr::Other(what) => self.refused((*what).to_owned(), range),
+            Expr::Init(_) => self.unsupported_value("initialiser in braces".into(), range),
+            Expr::Other(what) => self.unsupported_value((*what).to_owned(), range),
         }
     }
 
@@ -172,8 +172,8 @@ impl<'a> Lower<'a> {
         self.cur = after;
     }
 
-    /// The edge that has just put its result into the temporary that `value` reads, if nothing else can read it.
-    fn last_result(&self, value: ExprId) -> Option<usize> {
+    /// The last edge, if it defines the temporary `value` and that temporary has no other use.
+    pub(super) fn last_result(&self, value: ExprId) -> Option<usize> {
         let cfa::ir::ExprKind::Var(temporary) = self.exprs.get(value).kind else { return None };
         let last = self.graph.edges.last().filter(|edge| edge.dst == self.cur)?;
         let target = match &last.op {
@@ -187,7 +187,7 @@ impl<'a> Lower<'a> {
             .then_some(self.graph.edges.len() - 1)
     }
 
-    fn forget_temporary(&mut self) {
+    pub(super) fn forget_temporary(&mut self) {
         let gone = self.vars.pop().expect("the temporary is the last variable");
         // The next variable reuses its id.
         self.memory.typing.pointers.remove(&self.exprs.var(VarId::new(self.vars.len()), gone.ty));
@@ -200,14 +200,14 @@ impl<'a> Lower<'a> {
         Val::Int(self.exprs.constant(storage, value), ty)
     }
 
-    /// An unsupported edge and a value that nobody will see.
-    pub(super) fn refused(&mut self, construct: String, range: Range) -> Val {
+    /// Emits an unsupported edge and returns a placeholder value.
+    pub(super) fn unsupported_value(&mut self, construct: String, range: Range) -> Val {
         self.unsupported(construct, range);
         self.arbitrary(&Type::INT)
     }
 
-    /// A value behind an unsupported edge.
-    fn arbitrary(&mut self, ty: &Type) -> Val {
+    /// A placeholder value for use after an unsupported edge.
+    pub(super) fn arbitrary(&mut self, ty: &Type) -> Val {
         match ty.storage(self.machine) {
             Some(storage) => {
                 let var = self.typed_temporary(ty);
@@ -234,7 +234,7 @@ impl<'a> Lower<'a> {
                 self.rvalue(lvalue, range)
             }
             Some(Binding::Typedef(_)) => {
-                self.refused(format!("the type '{name}' as a value"), range)
+                self.unsupported_value(format!("the type '{name}' as a value"), range)
             }
             None => match name {
                 "true" => self.constant(1, Type::INT),
@@ -244,7 +244,7 @@ impl<'a> Lower<'a> {
                     let lvalue = self.lvalue(at);
                     self.rvalue(lvalue, range)
                 }
-                _ => self.refused(format!("the undeclared identifier '{name}'"), range),
+                _ => self.unsupported_value(format!("the undeclared identifier '{name}'"), range),
             },
         }
     }
@@ -273,16 +273,16 @@ impl<'a> Lower<'a> {
             };
             match found {
                 Some(found) => at = found,
-                None => return self.refused("offsetof".into(), range),
+                None => return self.unsupported_value("offsetof".into(), range),
             }
         }
         match at.place {
             Place::Memory(addr) if at.bits.is_none() => Val::Int(addr, Type::Int(size_type)),
-            _ => self.refused("offsetof".into(), range),
+            _ => self.unsupported_value("offsetof".into(), range),
         }
     }
 
-    /// The integer or pointer in a value; opaque values are not supported from here on.
+    /// Extracts an integer or pointer; an opaque value emits an unsupported edge.
     pub(super) fn integer(&mut self, value: Val, range: Range) -> (ExprId, Type) {
         match value {
             Val::Int(_, Type::VaList) => {
@@ -322,7 +322,7 @@ impl<'a> Lower<'a> {
             (Type::Void, _) => Val::Void,
             (Type::VaList, value @ Val::Int(_, Type::VaList)) => value,
             (Type::VaList, _) | (_, Val::Int(_, Type::VaList)) => {
-                self.refused("conversion of a variable argument list".into(), range);
+                self.unsupported_value("conversion of a variable argument list".into(), range);
                 self.arbitrary(to)
             }
             (Type::Record(_), Val::Aggregate(place, ty)) if ty == *to => Val::Aggregate(place, ty),
@@ -385,8 +385,8 @@ impl<'a> Lower<'a> {
                 None => Type::Unknown("string literal with unknown characters"),
             };
         }
-        // The condition does not affect the type, so it may be unsupported. glibc's `assert` asks for
-        // `sizeof((condition) ? 1 : 0)`.
+        // The condition does not affect the type, so it may be unsupported. glibc's `assert` asks
+        // for `sizeof((condition) ? 1 : 0)`.
         if let Expr::Cond(_, Some(yes), no) = *self.ast().expr(at)
             && [yes, no].iter().all(|branch| matches!(self.ast().expr(*branch), Expr::Number(_)))
             && let (Type::Int(yes), Type::Int(no)) = (self.type_of(yes), self.type_of(no))
@@ -418,18 +418,18 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Bounds the depth of an expression by a temporary.
+    /// Spills an expression to a temporary if it is too deep.
     pub(super) fn bounded(&mut self, expr: ExprId, range: Range) -> ExprId {
         if self.exprs.depth(expr) <= DEPTH_LIMIT { expr } else { self.saved(expr, range) }
     }
 
-    /// The value in a temporary.
+    /// Saves a value in a temporary.
     pub(super) fn saved(&mut self, expr: ExprId, range: Range) -> ExprId {
         let ty = self.exprs.ty(expr);
         self.saved_as(expr, &Type::Int(ty), range)
     }
 
-    /// The value of a type in a temporary.
+    /// Saves a value in a temporary of the given C type.
     pub(super) fn saved_as(&mut self, expr: ExprId, of: &Type, range: Range) -> ExprId {
         let ty = self.exprs.ty(expr);
         let var = self.temporary(ty);
@@ -438,11 +438,11 @@ impl<'a> Lower<'a> {
         self.exprs.var(var, ty)
     }
 
-    /// Evaluates `right` after `pending`, which keep their values: those that the evaluation may change are saved first.
-    /// The evaluation of `pending` began at `begin`.
+    /// Evaluates `right` after the operands `pending`, saving those that it may overwrite.
+    /// Evaluation of `pending` started at `begin`.
     pub(super) fn sequence(
         &mut self,
-        begin: Begin,
+        begin: OperandStart,
         pending: &mut [Val],
         right: ExprRef,
         range: Range,
@@ -457,7 +457,8 @@ impl<'a> Lower<'a> {
             && matches!(self.ast().expr(right), Expr::Number(_) | Expr::Char(_) | Expr::Ident(_))
         {
             let value = self.value(right);
-            let between = Between { left_end: before, right_start: before, right: Some(right) };
+            let between =
+                OperandBoundary { left_end: before, right_start: before, right: Some(right) };
             self.unsequenced(begin, mark, (pending, std::slice::from_ref(&value)), &between, range);
             return value;
         }
@@ -471,7 +472,7 @@ impl<'a> Lower<'a> {
             self.cur = before;
         }
         let right_start = if self.cur == before { before } else { start };
-        let between = Between { left_end: before, right_start, right: Some(right) };
+        let between = OperandBoundary { left_end: before, right_start, right: Some(right) };
         self.unsequenced(begin, mark, (pending, std::slice::from_ref(&value)), &between, range);
         if right_start == before {
             return value;
@@ -485,7 +486,7 @@ impl<'a> Lower<'a> {
             if !self.changed_by(*expr, edges.clone()) {
                 continue;
             }
-            // What calls change is looked at when all functions are known.
+            // The effects of calls are analysed once all functions are lowered.
             if self.evaluation_order.is_none() && !self.graph.has_call(edges.clone()) {
                 self.evaluation_order = Some(self.span(range));
             }
@@ -523,9 +524,10 @@ impl<'a> Lower<'a> {
                 let not = self.exprs.not(expr);
                 Val::Int(self.bounded(not, range), Type::INT)
             }
-            Unary::Neg | Unary::BitNot if self.is_wide_field(arg) => {
-                self.refused("arithmetic with a bit-field that is wider than an int".into(), range)
-            }
+            Unary::Neg | Unary::BitNot if self.is_wide_field(arg) => self.unsupported_value(
+                "arithmetic with a bit-field that is wider than an int".into(),
+                range,
+            ),
             Unary::Plus | Unary::Neg | Unary::BitNot => {
                 let value = self.value(arg);
                 if let Val::Opaque(ty, why) = &value
@@ -557,168 +559,6 @@ impl<'a> Lower<'a> {
             Unary::AddrOf => self.address(arg, range),
         }
     }
-
-    /// The variable that an expression names, if it is a single one.
-    pub(super) fn target(&mut self, at: ExprRef) -> Option<(VarId, Type)> {
-        match self.ast().expr(at) {
-            Expr::Ident(name) => match self.lookup(name) {
-                Some(Binding::Var(var, ty)) => Some((*var, ty.clone())),
-                _ => None,
-            },
-            _ => None,
-        }
-    }
-
-    /// Whether an expression names a variable without representation.
-    fn is_opaque_variable(&self, at: ExprRef) -> bool {
-        matches!(self.ast().expr(at), Expr::Ident(name) if matches!(self.lookup(name), Some(Binding::Opaque(_))))
-    }
-
-    fn assign(&mut self, op: Option<Binary>, left: ExprRef, right: ExprRef, range: Range) -> Val {
-        if self.wide_fields && op.is_some_and(|op| self.updates_with_wide_field(op, left, right)) {
-            return self
-                .refused("arithmetic with a bit-field that is wider than an int".into(), range);
-        }
-        let Some((var, ty)) = self.target(left) else {
-            return self.assign_to(op, left, right, range);
-        };
-        // The right side comes first also for `x op= f()`: C11 6.5.16.2 does not let the call happen in between.
-        let value = self.value(right);
-        let value = match op {
-            None => value,
-            Some(op) => {
-                let old = self.read(var, &ty);
-                self.arithmetic(op, old, value, range)
-            }
-        };
-        let value = self.convert_int(value, &ty, range);
-        self.store(var, value, range);
-        self.read(var, &ty)
-    }
-
-    /// `var = value`; a call or input that has just been put into a temporary goes to the variable directly.
-    pub(super) fn store(&mut self, var: VarId, value: ExprId, range: Range) {
-        if self.redirect(var, value, range) {
-            return;
-        }
-        self.emit(Op::Assign { var, value }, range);
-    }
-
-    fn redirect(&mut self, var: VarId, value: ExprId, range: Range) -> bool {
-        let Some(edge) = self.last_result(value) else { return false };
-        if self.exprs.ty(value) != self.vars[var.index()].ty {
-            return false;
-        }
-        let span = self.span(range);
-        let edge = &mut self.graph.edges[edge];
-        match &mut edge.op {
-            Op::Havoc { var: target, .. }
-            | Op::Load { var: target, .. }
-            | Op::Alloc { var: target, .. }
-            | Op::Call { result: Some(target), .. } => *target = var,
-            _ => unreachable!("only these have results"),
-        }
-        edge.span = span;
-        self.forget_temporary();
-        true
-    }
-
-    /// An assignment to something that is not a single variable.
-    fn assign_to(
-        &mut self,
-        op: Option<Binary>,
-        left: ExprRef,
-        right: ExprRef,
-        range: Range,
-    ) -> Val {
-        let begin = self.begin();
-        let mut target = self.lvalue(left);
-        let address = match &target.place {
-            Place::Memory(addr) => Val::Int(*addr, Type::Pointer(Type::Void.into())),
-            _ => Val::Void,
-        };
-        let mut pending = [address];
-        let value = self.sequence(begin, &mut pending, right, range);
-        if let [Val::Int(addr, _)] = pending {
-            target.place = Place::Memory(addr);
-        }
-        let ty = target.ty.clone();
-        match (&target.place, value) {
-            (Place::Nowhere(why), value) => {
-                if !self.is_opaque_variable(left) {
-                    self.unsupported(&**why, range);
-                } else if let (Some(op), true) = (op, ty.is_float()) {
-                    // The operands may be integers; nothing can go wrong in a floating-point operation.
-                    self.arithmetic(op, opaque(ty.clone()), value, range);
-                }
-                opaque(ty)
-            }
-            (place, Val::Aggregate(from, from_ty)) if from_ty == ty && op.is_none() => {
-                self.copy(place, &from, &ty, range);
-                Val::Aggregate(place.clone(), ty)
-            }
-            (_, value) => {
-                let value = match op {
-                    None => value,
-                    Some(op) => {
-                        let old = self.rvalue(target.clone(), range);
-                        self.arithmetic(op, old, value, range)
-                    }
-                };
-                if ty.storage(self.machine).is_none() {
-                    self.unsupported(format!("assignment to a {}", ty.describe()), range);
-                    return opaque(ty);
-                }
-                let value = self.convert_int(value, &ty, range);
-                self.write(&target, value, range)
-            }
-        }
-    }
-
-    fn update(
-        &mut self,
-        increment: bool,
-        prefix: bool,
-        target: ExprRef,
-        range: Range,
-        used: bool,
-    ) -> Val {
-        let op = if increment { Binary::Add } else { Binary::Sub };
-        let one = self.constant(1, Type::INT);
-        let Some((var, ty)) = self.target(target) else {
-            let lvalue = self.lvalue(target);
-            let ty = lvalue.ty.clone();
-            if ty.storage(self.machine).is_none() || matches!(lvalue.place, Place::Nowhere(_)) {
-                if !self.is_opaque_variable(target) {
-                    self.unsupported("increment of something without representation", range);
-                    return self.arbitrary(&ty);
-                }
-                return opaque(ty);
-            }
-            let mut old = self.rvalue(lvalue.clone(), range);
-            if let (Val::Int(expr, old_ty), Place::Vars(..), true) =
-                (&old, &lvalue.place, used && !prefix)
-            {
-                old = Val::Int(self.saved_as(*expr, old_ty, range), old_ty.clone());
-            }
-            let new = self.arithmetic(op, old.clone(), one, range);
-            let new = self.convert_int(new, &ty, range);
-            let new = self.write(&lvalue, new, range);
-            return if prefix { new } else { old };
-        };
-        let old = self.read(var, &ty);
-        let kept = match &old {
-            Val::Int(expr, _) if used && !prefix => Some(self.saved_as(*expr, &ty, range)),
-            _ => None,
-        };
-        let new = self.arithmetic(op, old, one, range);
-        let new = self.convert_int(new, &ty, range);
-        self.emit(Op::Assign { var, value: new }, range);
-        match kept {
-            Some(kept) => Val::Int(kept, ty),
-            None => self.read(var, &ty),
-        }
-    }
 }
 
 impl Val {
@@ -730,7 +570,7 @@ impl Val {
     }
 }
 
-/// A value without representation, named after its type.
+/// An opaque value, described by its type.
 pub(super) fn opaque(ty: Type) -> Val {
     let why = ty.describe().into();
     Val::Opaque(ty, why)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Floating-point values: `float` and `double` as the bits of IEEE 754 numbers, evaluated in the format of their type
-//! (`FLT_EVAL_METHOD` is 0), rounded to nearest. `long double` has no representation.
+//! Floating-point values: `float` and `double` as the bits of IEEE 754 numbers, evaluated in the
+//! format of their type (`FLT_EVAL_METHOD` is 0), rounded to nearest. `long double` is opaque.
 
 use cfa::ids::ExprId;
 use cfa::ir::{BinOp, CmpOp, FloatOp, FloatTy, IntTy};
@@ -11,13 +11,13 @@ use crate::types::Type;
 use super::{Lower, Val};
 
 impl Lower<'_> {
-    /// The type of a format.
+    /// The C type of a floating-point format.
     pub(super) fn float_type(&self, format: FloatTy) -> Type {
         Type::of_format(format, self.machine)
     }
 
-    /// The format of the usual arithmetic conversions, C11 6.3.1.8, if one of the operands is a number in such a format
-    /// and none has an extended one.
+    /// The format of the usual arithmetic conversions (C11 6.3.1.8), if an operand is `float` or
+    /// `double` and neither has extended precision.
     pub(super) fn common_format(&self, left: &Val, right: &Val) -> Option<FloatTy> {
         let format = |value: &Val| match value {
             Val::Int(_, ty) => ty.format(),
@@ -31,7 +31,7 @@ impl Lower<'_> {
         }
     }
 
-    /// The bits of an arithmetic value in a format.
+    /// Converts an arithmetic value to a floating-point format.
     pub(super) fn in_format(&mut self, value: Val, to: FloatTy, range: Range) -> ExprId {
         let (expr, ty) = self.integer(value, range);
         match ty.format() {
@@ -41,7 +41,7 @@ impl Lower<'_> {
         }
     }
 
-    /// An arithmetic operator or comparison on floating-point numbers; none if the operator has no such meaning.
+    /// A floating-point operation or comparison; `None` for integer-only operators.
     pub(super) fn float_arithmetic(
         &mut self,
         op: Binary,
@@ -78,7 +78,7 @@ impl Lower<'_> {
         Some(Val::Int(self.bounded(expr, range), Type::INT))
     }
 
-    /// The bits with the sign changed; also for what is not a number.
+    /// Flips the sign bit, even of a NaN.
     pub(super) fn negated(&mut self, expr: ExprId, format: FloatTy) -> ExprId {
         let sign = self.sign_bit(format);
         self.exprs.binary(BinOp::BitXor, expr, sign)
@@ -89,7 +89,7 @@ impl Lower<'_> {
         self.exprs.constant(ty, 1 << (ty.bits - 1))
     }
 
-    /// An integer that is 0 exactly if the value compares equal to 0, C11 6.3.1.2.
+    /// An integer that is 0 exactly if the value compares equal to 0 (C11 6.3.1.2).
     pub(super) fn condition(&mut self, value: Val, range: Range) -> ExprId {
         let (expr, ty) = self.integer(value, range);
         match ty.format() {
@@ -98,14 +98,14 @@ impl Lower<'_> {
         }
     }
 
-    /// 1 unless the number is one of the zeros.
+    /// 1 unless the value is positive or negative zero.
     fn float_truth(&mut self, expr: ExprId, format: FloatTy) -> ExprId {
         let zero = self.exprs.constant(format.bits(), 0);
         let equal = self.exprs.float_cmp(CmpOp::Eq, format, expr, zero);
         self.exprs.not(equal)
     }
 
-    /// A number converted to an integer type or `_Bool`.
+    /// Converts a floating-point value to an integer type or `_Bool`.
     pub(super) fn float_as_integer(
         &mut self,
         expr: ExprId,

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Functions with formats, such as `printf`: whether a call may store how many characters it has written, and what the formats
-//! of those that write and those that read have in common.
+//! Format-string support shared by the `printf` and `scanf` families, and detection of `%n`.
 
 use cfa::MachineModel;
 use cfa::ir::IntTy;
@@ -9,7 +8,7 @@ use super::{Lower, Val};
 use crate::ast::{Ast, Expr, ExprRef};
 use crate::literals;
 
-/// Functions that read a format, and which argument it is.
+/// Functions that take a format string, with its argument index.
 const FORMATTED: [(&str, usize); 16] = [
     ("printf", 0),
     ("fprintf", 1),
@@ -29,20 +28,20 @@ const FORMATTED: [(&str, usize); 16] = [
     ("swprintf", 2),
 ];
 
-/// Which argument of a function is a format, if one is.
+/// The index of a function's format argument, if any.
 pub(super) fn format_of(name: &str) -> Option<usize> {
     let found = FORMATTED.into_iter().find(|(known, _)| *known == cfa::plain_name(name));
     found.map(|(_, at)| at)
 }
 
-/// The format that an argument is; none if it is no literal.
+/// The bytes of a format argument, if it is a literal.
 pub(super) fn literal_format(ast: &Ast<'_>, arg: ExprRef) -> Option<Vec<u8>> {
     let Expr::Str(text) = ast.expr(arg) else { return None };
     let (units, IntTy { bits: 8, .. }) = literals::string(text)? else { return None };
     Some(units.into_iter().map(|unit| unit as u8).take_while(|unit| *unit != 0).collect())
 }
 
-/// The size of an integer that a conversion is for, the least one first.
+/// The integer size of a conversion, in ascending order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Size {
     Char,
@@ -53,7 +52,7 @@ pub(super) enum Size {
 }
 
 impl Size {
-    /// The size that the letters in front of a conversion say.
+    /// Parses a length modifier.
     pub(super) fn of(letters: &[u8]) -> Option<Size> {
         Some(match letters {
             b"hh" => Size::Char,
@@ -77,9 +76,9 @@ impl Size {
 }
 
 impl Lower<'_> {
-    /// Whether a function that gets its format at some place may store a number of characters: the format has `%n`, or it is
-    /// not known and an argument behind it is a pointer.
-    pub(super) fn may_count(&self, at: usize, args: &[ExprRef], values: &[Val]) -> bool {
+    /// Whether a call with its format at index `at` may write through `%n`: the format contains it,
+    /// or is unknown and followed by a pointer argument.
+    pub(super) fn may_use_percent_n(&self, at: usize, args: &[ExprRef], values: &[Val]) -> bool {
         let Some(format) = args.get(at) else { return false };
         if let Expr::Str(literal) = self.ast().expr(*format)
             && let Some((units, _)) = literals::string(literal)

@@ -5,15 +5,15 @@
 //! escapes, so that a counterexample may pass a call that clobbers it as long as it is not read.
 
 use cfa::ids::FuncId;
-use cfa::ir::{HavocOrigin, Op};
+use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
 
 use crate::ast::{Ast, Expr, ExprRef, Range, Unary};
 use crate::layout::leaves;
 use crate::library::names::{GLOBALS, Initial};
 use crate::types::Type;
 
-use super::place::{Lvalue, PARTS, Place, Slot};
-use super::{Binding, Init, Lower, Rank, Val, VarScope};
+use super::lvalue::{Lvalue, PARTS, Place, Slot};
+use super::{Binding, Init, Lower, Rank, Val};
 
 /// The function to which glibc's macro `errno` expands.
 pub(super) const ERRNO_LOCATION: &str = "__errno_location";
@@ -79,15 +79,19 @@ impl Lower<'_> {
             && self.library_function("__errno_any") == Some(callee)
     }
 
-    /// A global variable that the program uses without defining it, and the index of its initialiser.
+    /// A global variable that the program uses without defining it, and the index of its
+    /// initialiser.
     fn imported_global(&mut self, name: &str) -> Option<(Lvalue, usize)> {
-        let lvalue = lvalue_of(self.externals.get(name).filter(|_| self.survey.is_valued(name))?)?;
+        let lvalue = lvalue_of(
+            self.externals.get(name).filter(|_| self.preanalysis.is_function_taken(name))?,
+        )?;
         let key = self.init_key(&lvalue.place)?;
         let at = *self.init_of.get(&key)?;
         (self.inits[at].rank == Rank::Declared).then_some((lvalue, at))
     }
 
-    /// Writes a value, or else an unmodelled one, to a global variable of the library or to `errno`.
+    /// Writes a value, or else an unmodelled one, to a global variable of the library or to
+    /// `errno`.
     pub(super) fn write_global(&mut self, name: &str, value: Option<Val>, range: Range) {
         let lvalue = match name {
             "errno" => self.libc.errno.clone().map(|place| Lvalue::new(place, Type::INT)),
@@ -96,7 +100,7 @@ impl Lower<'_> {
         let Some(lvalue) = lvalue else { return };
         if let Some(value) = value.filter(|_| lvalue.ty.storage(self.machine).is_some()) {
             let value = self.convert_int(value, &lvalue.ty, range);
-            self.put(&lvalue.place, value, range);
+            self.store_at(&lvalue.place, value, range);
             return;
         }
         let origin = HavocOrigin::Unmodelled {
@@ -115,8 +119,8 @@ impl Lower<'_> {
             let var = self.temporary(part.ty);
             self.emit(Op::Havoc { var, origin: origin.clone() }, range);
             let (place, value) =
-                (self.behind(&lvalue.place, part.offset), self.exprs.var(var, part.ty));
-            self.put(&place, value, range);
+                (self.offset_place(&lvalue.place, part.offset), self.exprs.var(var, part.ty));
+            self.store_at(&place, value, range);
         }
     }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! `malloc`, `free` and their relatives, C11 7.22.3.
+//! Memory management functions (C11 7.22.3).
 //!
-//! In programs that call `realloc` each object on the heap has its size in front of it, as real allocators keep it: that is how
-//! many bytes `realloc` copies.
+//! In programs that call `realloc`, each heap object has a header with its size, which determines
+//! how many bytes are copied.
 
 use cfa::Allocation;
 use cfa::ids::{ExprId, RegionId};
@@ -14,11 +14,10 @@ use crate::layout::size_align;
 use crate::types::Type;
 
 use super::call::Call;
-use super::place::Place;
+use super::lvalue::Place;
 use super::{Lower, Val};
 
-/// How many bytes there are in front of an object with its size, which is at the beginning of them: so many that the object is
-/// aligned for everything.
+/// The size of the header in bytes, which preserves maximal alignment. Its first word is the size.
 const HEADER: i128 = 16;
 
 const ENOMEM: i128 = 12;
@@ -161,15 +160,15 @@ impl<'a> Lower<'a> {
         let ty = self.machine.size_type();
         let var = self.temporary(ty);
         let whole = self.exprs.var(var, ty);
-        let addr = if self.sizes_kept && kind == AllocKind::Heap {
-            // There is no room for an object that is so large that this does not hold.
+        let addr = if self.size_headers && kind == AllocKind::Heap {
+            // A larger object would not fit into the address space.
             let most = self.exprs.constant(ty, ty.max() - HEADER);
             let fits = self.exprs.cmp(CmpOp::Le, size, most);
             self.only_if(fits, range);
-            let with_header = self.displaced(size, HEADER);
+            let with_header = self.offset_address(size, HEADER);
             self.alloc(var, with_header, kind, range);
-            self.put(&Place::Memory(whole), size, range);
-            self.displaced(whole, HEADER)
+            self.store_at(&Place::Memory(whole), size, range);
+            self.offset_address(whole, HEADER)
         } else {
             self.alloc(var, size, kind, range);
             whole
@@ -180,21 +179,21 @@ impl<'a> Lower<'a> {
         addr
     }
 
-    /// Ends the life of an object, if there is one.
+    /// Frees the object at `addr`, unless that is null.
     fn release(&mut self, addr: ExprId, range: Range) {
-        if !self.sizes_kept {
+        if !self.size_headers {
             self.emit(Op::Free { addr }, range);
             return;
         }
         let (free, after) = (self.fresh(), self.fresh());
         self.assume(addr, free, after, range);
         self.cur = free;
-        let addr = self.displaced(addr, -HEADER);
+        let addr = self.offset_address(addr, -HEADER);
         self.emit(Op::Free { addr }, range);
         self.flow_to(after, range);
     }
 
-    /// What a pointer that is passed as one to anything points to.
+    /// The pointee type of an argument before its conversion to `void *`.
     fn element_type(&mut self, arg: ExprRef) -> Type {
         let mut inner = arg;
         while let Expr::Cast(_, casted) = self.ast().expr(inner) {
@@ -206,14 +205,14 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// A new object with the bytes of the old one, as many as both have, which are elements of a type.
+    /// Allocates a new object and copies the common prefix as elements of type `of`.
     fn reallocation(&mut self, old: ExprId, size: ExprId, of: &Type, range: Range) -> ExprId {
         let ty = self.machine.size_type();
         let new = self.fresh_object(size, AllocKind::Heap, false, range);
         let (copy, after) = (self.fresh(), self.fresh());
         self.assume(old, copy, after, range);
         self.cur = copy;
-        let header = self.displaced(old, -HEADER);
+        let header = self.offset_address(old, -HEADER);
         let before = self.load(&Place::Memory(header), ty, None, range);
         let fewer = self.exprs.cmp(CmpOp::Lt, before, size);
         let kept = self.exprs.ite(fewer, before, size);
@@ -224,7 +223,7 @@ impl<'a> Lower<'a> {
         new
     }
 
-    /// Copies elements of a type, whose number of bytes is given.
+    /// Copies `bytes` bytes as elements of type `of`.
     fn copy_elements(&mut self, to: ExprId, from: ExprId, bytes: ExprId, of: &Type, range: Range) {
         let step = size_align(of, &self.records, self.machine).map_or(1, |(size, _)| size);
         if step <= 1 {
@@ -237,11 +236,11 @@ impl<'a> Lower<'a> {
         self.assume(rest, part, whole, range);
         self.cur = part;
         self.unsupported(
-            "'realloc' of an object whose size is no multiple of that of its elements",
+            "'realloc' of an object whose size is not a multiple of its element size",
             range,
         );
         self.cur = whole;
-        self.in_steps(bytes, step, range, |lower, at| {
+        self.emit_counted_loop(bytes, step, range, |lower, at| {
             let [to, from] =
                 [to, from].map(|base| Place::Memory(lower.exprs.binary(BinOp::Add, base, at)));
             lower.copy(&to, &from, of, range);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Initialisers, C11 6.7.9: braces with and without designators, left out braces, strings, and the zeros of the rest.
+//! Initialisers (C11 6.7.9): designators, brace elision, strings and implicit zero-initialisation.
 
 use cfa::ids::{ExprId, RegionId};
 use cfa::ir::Op;
@@ -10,43 +10,43 @@ use crate::layout::{leaves, size_align};
 use crate::literals::string;
 use crate::types::Type;
 
-use super::place::{Lvalue, Place};
-use super::unsequenced::{Begin, Between};
+use super::lvalue::{Lvalue, Place};
+use super::unsequenced::{OperandBoundary, OperandStart};
 use super::{Lower, Val};
 
-/// What of an object has been filled.
+/// The parts of an object that are already initialised.
 struct Filled {
-    /// Ranges of bytes that have been written, and whether as wholes.
+    /// The written byte ranges, each with whether it was written completely.
     ranges: Vec<(u64, u64, bool)>,
-    /// Nothing has been written behind this byte.
+    /// An upper bound on the written offsets.
     end: u64,
     /// Whether the object is known to be zero, so that zeros need not be written.
     zeroed: bool,
     /// Where the evaluation of the first value began.
-    begin: Begin,
+    begin: OperandStart,
     /// The initialised member of each union, by offset and type.
     active: FxHashMap<(u64, usize), usize>,
 }
 
-/// A part of the object that is initialised.
+/// A subobject being initialised.
 #[derive(Clone)]
-struct Target {
+struct Subobject {
     lvalue: Lvalue,
-    /// In bytes from the start of the whole.
+    /// The byte offset within the complete object.
     offset: u64,
     /// The enclosing unions, by offset and type, each with the member that contains the part.
     unions: Vec<((u64, usize), usize)>,
 }
 
-/// Objects that contain each other, each with the position of a part of it.
-type Levels = Vec<(Target, usize)>;
+/// A stack of nested aggregates, each with the index of a subobject.
+type Levels = Vec<(Subobject, usize)>;
 
-/// Objects with more parts are zeroed as wholes.
-const MANY: usize = 16;
+/// Objects with more leaves are zeroed in a single operation.
+const MAX_ZEROED_LEAVES: usize = 16;
 
 impl<'a> Lower<'a> {
-    /// Gives an object the value of its initialiser, and zeros where that says nothing. A static object in memory is
-    /// zeroed as a whole first.
+    /// Initialises an object and zeroes the subobjects without an initialiser. A static object in
+    /// memory is zeroed completely first.
     pub(super) fn initialise(
         &mut self,
         place: &Place,
@@ -55,12 +55,12 @@ impl<'a> Lower<'a> {
         is_static: bool,
         range: Range,
     ) {
-        let target = Target {
+        let target = Subobject {
             lvalue: Lvalue::new(place.clone(), ty.clone()),
             offset: 0,
             unions: Vec::new(),
         };
-        let parts = leaves(ty, &self.records, self.machine, MANY);
+        let parts = leaves(ty, &self.records, self.machine, MAX_ZEROED_LEAVES);
         if let Place::Memory(addr) = place
             && (parts.is_none() || (is_static && ty.storage(self.machine).is_none()))
         {
@@ -90,8 +90,8 @@ impl<'a> Lower<'a> {
                 .any(|(start, end, whole)| *whole && *start <= from && to <= *end)
             {
                 let zero = self.exprs.constant(part.ty, 0);
-                let place = self.behind(place, part.offset);
-                self.put(&place, zero, range);
+                let place = self.offset_place(place, part.offset);
+                self.store_at(&place, zero, range);
             }
         }
         if end == start {
@@ -100,7 +100,7 @@ impl<'a> Lower<'a> {
         self.flow_to(start, range);
         self.cur = end;
         if self.before_start {
-            // There the order of the edges is that of the operations.
+            // Captured initialisers run in edge order.
             self.graph.edges[mark..].rotate_left(values);
         }
     }
@@ -115,7 +115,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Zeros an object in memory.
+    /// Zeroes an object in memory.
     pub(super) fn zero(&mut self, addr: ExprId, ty: &Type, range: Range) {
         match self.size_of(ty) {
             Some(size) => self.emit(Op::Zero { addr, size, region: RegionId::new(0) }, range),
@@ -123,18 +123,19 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Zeros a structure with a flexible array member whose elements need so many bytes more.
+    /// Zeroes a structure and `more` bytes of its flexible array member.
     fn zero_flexible(&mut self, addr: ExprId, ty: &Type, more: u64, range: Range) {
         let Some((size, _)) = size_align(ty, &self.records, self.machine) else { return };
         let size = self.exprs.constant(self.machine.size_type(), i128::from(size + more));
         self.emit(Op::Zero { addr, size, region: RegionId::new(0) }, range);
     }
 
-    fn fill(&mut self, target: &Target, init: ExprRef, filled: &mut Filled) {
+    fn fill(&mut self, target: &Subobject, init: ExprRef, filled: &mut Filled) {
         let range = self.expr_range(init);
         let ty = target.lvalue.ty.clone();
         for &(union @ (_, index), member) in &target.unions {
-            // Selecting another member discards the earlier one, which only a full overwrite models.
+            // Selecting another member discards the earlier one, which only a full overwrite
+            // models.
             let size = |ty| size_align(ty, &self.records, self.machine).map(|(size, _)| size);
             let whole = Type::Record(index);
             let overwrites = target.lvalue.bits.is_none() && size(&ty) == size(&whole);
@@ -179,8 +180,11 @@ impl<'a> Lower<'a> {
             },
             _ => {
                 let middle = self.graph.edges.len();
-                let between =
-                    Between { left_end: self.cur, right_start: self.cur, right: Some(init) };
+                let between = OperandBoundary {
+                    left_end: self.cur,
+                    right_start: self.cur,
+                    right: Some(init),
+                };
                 let mut value = self.value(init);
                 if self.reads_early(init) {
                     self.read_early(std::slice::from_mut(&mut value), range);
@@ -193,7 +197,7 @@ impl<'a> Lower<'a> {
                     range,
                 );
                 if ty.storage(self.machine).is_none() {
-                    // Nobody can read it either.
+                    // The value cannot be read either.
                     return;
                 }
                 let value = self.convert_int(value, &ty, range);
@@ -202,8 +206,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// What an initialiser of an aggregate leaves out is zero, whatever an earlier one has written.
-    fn clear(&mut self, target: &Target, filled: &Filled, range: Range) {
+    /// Zeroes a subobject that is initialised again, discarding its earlier initialiser.
+    fn clear(&mut self, target: &Subobject, filled: &Filled, range: Range) {
         if self.is_filled(target, filled) {
             match target.lvalue.place {
                 // Zeros of static objects come before all other values.
@@ -216,16 +220,16 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether something in a part of the object has been written before.
-    fn is_filled(&self, target: &Target, filled: &Filled) -> bool {
+    /// Whether a subobject overlaps an earlier write.
+    fn is_filled(&self, target: &Subobject, filled: &Filled) -> bool {
         filled.end > target.offset
             && self.end_of(target).is_some_and(|end| {
                 filled.ranges.iter().any(|(from, to, _)| *from < end && target.offset < *to)
             })
     }
 
-    /// The first byte behind a part, of which a bit-field may have some bits.
-    fn end_of(&self, target: &Target) -> Option<u64> {
+    /// The end offset of a subobject, rounded up to a byte for bit-fields.
+    fn end_of(&self, target: &Subobject) -> Option<u64> {
         let size = match target.lvalue.bits {
             Some(bits) => u64::from((bits.shift % 8 + bits.width).div_ceil(8)),
             None => size_align(&target.lvalue.ty, &self.records, self.machine)?.0,
@@ -233,7 +237,13 @@ impl<'a> Lower<'a> {
         Some(target.offset + size)
     }
 
-    fn fill_scalar(&mut self, target: &Target, value: ExprId, filled: &mut Filled, range: Range) {
+    fn fill_scalar(
+        &mut self,
+        target: &Subobject,
+        value: ExprId,
+        filled: &mut Filled,
+        range: Range,
+    ) {
         if filled.zeroed && self.exprs.as_const(value) == Some(0) && !self.is_filled(target, filled)
         {
             return;
@@ -242,7 +252,7 @@ impl<'a> Lower<'a> {
         self.note(target, filled);
     }
 
-    fn note(&self, target: &Target, filled: &mut Filled) {
+    fn note(&self, target: &Subobject, filled: &mut Filled) {
         if let Some(end) = self.end_of(target) {
             filled.ranges.push((target.offset, end, target.lvalue.bits.is_none()));
             filled.end = filled.end.max(end);
@@ -251,7 +261,7 @@ impl<'a> Lower<'a> {
 
     fn fill_string(
         &mut self,
-        target: &Target,
+        target: &Subobject,
         element: &Type,
         length: Option<u64>,
         text: &str,
@@ -271,31 +281,31 @@ impl<'a> Lower<'a> {
         }
     }
 
-    fn element_of(&mut self, target: &Target, element: &Type, at: u64) -> Target {
+    fn element_of(&mut self, target: &Subobject, element: &Type, at: u64) -> Subobject {
         let size = size_align(element, &self.records, self.machine).map_or(0, |(size, _)| size);
-        let place = self.behind(&target.lvalue.place, at * size);
-        Target {
+        let place = self.offset_place(&target.lvalue.place, at * size);
+        Subobject {
             lvalue: Lvalue::new(place, element.clone()),
             offset: target.offset + at * size,
             unions: target.unions.clone(),
         }
     }
 
-    fn member_target(&mut self, target: &Target, index: usize, member: usize) -> Target {
+    fn member_target(&mut self, target: &Subobject, index: usize, member: usize) -> Subobject {
         let known = self.records[index].layout.is_some();
         let found = &self.records[index].members.as_ref().expect("a complete type")[member];
         let (bit, ty, width) = (found.bit, found.ty.clone(), found.width);
         let lvalue = self.part(&target.lvalue.place, bit, ty, width, known);
         let mut unions = target.unions.clone();
         unions.extend(self.records[index].union.then_some(((target.offset, index), member)));
-        Target { lvalue, offset: target.offset + bit / 8, unions }
+        Subobject { lvalue, offset: target.offset + bit / 8, unions }
     }
 
-    /// The parts of an array, structure or union that initialisers are for, one after the other from `position` on.
-    /// `braced` says whether the list is that of this object, whose designators are meant then.
+    /// Initialises the subobjects of an aggregate in order, starting at `position`. With `braced`,
+    /// the list and its designators belong to this aggregate.
     fn fill_parts(
         &mut self,
-        target: &Target,
+        target: &Subobject,
         items: &'a [InitItem<'a>],
         at: &mut usize,
         mut position: usize,
@@ -320,7 +330,7 @@ impl<'a> Lower<'a> {
                 for part in parts {
                     self.fill(&part, item.value, filled);
                 }
-                // What follows is for what is behind the part, first in the innermost object.
+                // Continue after the designated subobject, innermost aggregate first.
                 while levels.len() > 1
                     && let Some((object, next)) = levels.pop()
                 {
@@ -330,7 +340,8 @@ impl<'a> Lower<'a> {
                 continue;
             }
             let Some(part) = self.next_part(target, &mut position) else {
-                // More initialisers than parts: an error in C for braces, the next object's otherwise.
+                // Excess initialisers are an error within braces, and otherwise belong to the next
+                // object.
                 if braced {
                     *at = items.len();
                 }
@@ -343,14 +354,14 @@ impl<'a> Lower<'a> {
                 let before = *at;
                 self.fill_parts(&part, items, at, 0, false, filled);
                 if *at == before {
-                    // A part without parts.
+                    // An empty aggregate.
                     *at += 1;
                 }
             }
         }
     }
 
-    /// Whether an initialiser is for an object as a whole, not for its first part.
+    /// Whether `value` initialises the whole object rather than its first subobject.
     fn takes_whole(&mut self, ty: &Type, value: ExprRef) -> bool {
         match (ty, self.ast().expr(value)) {
             (_, Expr::Init(_)) => true,
@@ -361,7 +372,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    fn next_part(&mut self, target: &Target, position: &mut usize) -> Option<Target> {
+    fn next_part(&mut self, target: &Subobject, position: &mut usize) -> Option<Subobject> {
         match &target.lvalue.ty {
             Type::Array(element, length) => {
                 let at = *position as u64;
@@ -394,14 +405,14 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The parts that a designator names, and the objects around the last one, from outside inwards, with the positions
-    /// behind it.
+    /// Resolves a designator to its subobjects and to the aggregates that enclose the last one,
+    /// outermost first, each with the index at which to continue.
     fn designated(
         &mut self,
-        target: &Target,
+        target: &Subobject,
         path: &[Designator<'a>],
         range: Range,
-    ) -> Option<(Vec<Target>, Levels)> {
+    ) -> Option<(Vec<Subobject>, Levels)> {
         let mut parts = vec![target.clone()];
         let mut levels = Vec::new();
         for designator in path {
@@ -497,7 +508,7 @@ impl<'a> Lower<'a> {
         Type::Array(element.clone(), length)
     }
 
-    /// The bytes that the initialiser of a static object needs for a flexible array member; none if that cannot be told.
+    /// The size in bytes of a static object's initialised flexible array member, if known.
     pub(super) fn flexible_room(&mut self, ty: &Type, init: Option<ExprRef>) -> Option<u64> {
         let (Type::Record(index), Some(init)) = (ty, init) else { return Some(0) };
         let members = self.records[*index].members.clone().unwrap_or_default();
@@ -552,7 +563,8 @@ impl<'a> Lower<'a> {
         Some(room)
     }
 
-    /// How many elements an initialiser in braces has; none if a value behind a designator is for a part of the same element.
+    /// The array length implied by an initialiser list; `None` if a value after a designator
+    /// continues within the same element.
     fn count_elements(&mut self, element: &Type, items: &'a [InitItem<'a>]) -> Option<u64> {
         let (mut at, mut position, mut length) = (0, 0u64, 0u64);
         while let Some(item) = items.get(at) {
@@ -574,7 +586,7 @@ impl<'a> Lower<'a> {
         Some(length)
     }
 
-    /// Passes over what [`Lower::fill_parts`] takes for a part without braces.
+    /// Skips the items that [`Lower::fill_parts`] consumes for a subobject with elided braces.
     fn skip_part(&mut self, ty: &Type, items: &'a [InitItem<'a>], at: &mut usize) {
         let Some(item) = items.get(*at) else { return };
         if !item.path.is_empty() {
@@ -612,7 +624,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether the evaluation of an initialiser does more than compute values.
+    /// Whether an initialiser has side effects.
     fn has_effects_within(&mut self, init: ExprRef) -> bool {
         match self.ast().expr(init) {
             Expr::Init(items) => items.iter().any(|item| self.has_effects_within(item.value)),
@@ -623,7 +635,7 @@ impl<'a> Lower<'a> {
     }
 }
 
-/// Whether a string literal has characters of the type of an array's elements, so that it is for the whole array.
+/// Whether a string literal can initialise an array of `element`.
 fn is_text_of(element: &Type, text: &str) -> bool {
     match (element, string(text)) {
         (Type::Int(ty), Some((_, of_text))) => ty.bits == of_text.bits,
@@ -632,7 +644,7 @@ fn is_text_of(element: &Type, text: &str) -> bool {
     }
 }
 
-/// The elements of the array that a string literal makes.
+/// The array length of a string literal.
 fn length_of(text: &str) -> Option<u64> {
     string(text).map(|(units, _)| units.len() as u64 + 1)
 }

@@ -1,27 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Labels and jumps to them, also to GNU's labels as values: a value that is compared with the addresses of all labels of
-//! the function whose addresses are taken. A label has an address like a function.
+//! Labels, `goto`, and GNU labels as values. A computed goto becomes a case split over the
+//! function's address-taken labels, which have addresses like functions.
 
 use cfa::ids::NodeId;
 use cfa::ir::{CmpOp, Op, Scope as VarScope};
 
 use crate::ast::{ExprRef, LabelName, Range, StmtRef};
-use crate::prepass::Refusal;
+use crate::error::ParseError;
 use crate::types::Type;
 
 use super::{Label, Lower, Val};
 
 impl<'a> Lower<'a> {
-    /// A label in front of a statement that follows.
-    pub(super) fn place_label(&mut self, name: LabelName<'a>, range: Range) -> Result<(), Refusal> {
+    /// Defines a label at the current node.
+    pub(super) fn place_label(
+        &mut self,
+        name: LabelName<'a>,
+        range: Range,
+    ) -> Result<(), ParseError> {
         let node = self.label(name);
         let alive = self.cx.alive;
         let label = self.cx.labels.get_mut(&name).expect("just made");
         if label.defined.replace(alive).is_some() {
-            return Err((
+            return Err(ParseError::new(
                 range.0,
                 format!("a second label '{}'", name.0),
-                "rename one of them".into(),
+                "rename one of them",
             ));
         }
         self.flow_to(node, range);
@@ -29,14 +33,14 @@ impl<'a> Lower<'a> {
         Ok(())
     }
 
-    /// A label with its statement within an expression, for whose value the statement stands.
+    /// Lowers a labelled statement that yields the value of a statement expression.
     pub(super) fn labeled_value(
         &mut self,
         name: LabelName<'a>,
         inner: StmtRef,
         range: Range,
     ) -> Val {
-        if let Err((_, construct, _)) = self.place_label(name, range) {
+        if let Err(ParseError { construct, .. }) = self.place_label(name, range) {
             self.unsupported(construct, range);
         }
         self.last_statement(inner)
@@ -63,7 +67,7 @@ impl<'a> Lower<'a> {
                 self.cx.label_addresses.push((name, addr));
                 Val::Int(addr, ty)
             }
-            _ => self.refused("the address of a label".into(), range),
+            _ => self.unsupported_value("the address of a label".into(), range),
         }
     }
 
@@ -77,13 +81,14 @@ impl<'a> Lower<'a> {
         self.cur = self.fresh();
     }
 
-    /// The jumps of a function whose labels are all known.
+    /// Resolves pending jumps once all labels of the function are known.
     pub(super) fn finish_jumps(&mut self, exit: NodeId) {
         let mut gotos = std::mem::take(&mut self.cx.gotos);
         let addresses = std::mem::take(&mut self.cx.label_addresses);
         for (from, value, alive, range) in std::mem::take(&mut self.cx.computed_gotos) {
             let mut at = from;
-            // Twice: what is behind the unsupported edge may be each label, so that it matters if one of them does.
+            // The case split is repeated after the unsupported edge, which is then relevant
+            // whenever a label is.
             for again in [false, true] {
                 for (name, addr) in &addresses {
                     let cond = self.exprs.cmp(CmpOp::Eq, value, *addr);
@@ -94,10 +99,10 @@ impl<'a> Lower<'a> {
                     at = no;
                 }
                 if !again {
-                    let construct = "goto to a value that is no label of the function".into();
-                    let behind = self.fresh();
-                    self.edge(at, behind, Op::Unsupported { construct }, range);
-                    at = behind;
+                    let construct = "goto to a value that is not a label of the function".into();
+                    let after = self.fresh();
+                    self.edge(at, after, Op::Unsupported { construct }, range);
+                    at = after;
                 }
             }
             self.edge(at, exit, Op::Skip, range);

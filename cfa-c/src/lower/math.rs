@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The functions of `<math.h>`, C11 7.12 and F.10, and the compiler's own ones: those with an exact result become
-//! expressions, the others give any value, which a counterexample must not depend on.
+//! Models of `<math.h>` (C11 7.12, F.10) and the corresponding builtins. Exact functions become
+//! expressions; the others return an unmodelled value, on which no counterexample may depend.
 //!
 //! The rounding mode is to nearest. Floating-point exceptions are not modelled.
 
@@ -16,7 +16,7 @@ use super::{Lower, Val};
 
 const EDOM: i128 = 33;
 
-/// Functions whose results are rounded in a way that C leaves open.
+/// Functions with implementation-defined accuracy.
 const INEXACT: [&str; 35] = [
     "sin",
     "cos",
@@ -55,16 +55,16 @@ const INEXACT: [&str; 35] = [
     "exp10",
 ];
 
-/// What a call of a function of the library or the compiler means.
+/// The model of a mathematical function.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Math {
-    /// A number from numbers of the same format: the function without suffix, and the format.
+    /// An exact function within one format, named without its suffix.
     Number(&'static str, FloatTy),
     /// A constant.
     Constant(&'static str, FloatTy),
-    /// A number to an integer, rounded by the function; the width in bits, 0 for that of `long`.
+    /// Rounding to an integer of the given width in bits; 0 means `long`.
     ToInteger(FloatFn, FloatTy, u32),
-    /// An integer from numbers in their own format.
+    /// A type-generic classification or comparison.
     Predicate(&'static str),
     /// A result that is not modelled.
     Inexact(FloatTy),
@@ -125,7 +125,7 @@ pub(super) fn functions() -> impl Iterator<Item = String> {
         .chain(PREDICATES.map(|(name, _)| name.to_owned()))
 }
 
-/// The meaning of a function without body, by its name and the number of its arguments.
+/// Looks up the model of a bodyless function by name and arity.
 fn known(name: &str, args: usize) -> Option<Math> {
     let plain = name.strip_prefix("__builtin_").or_else(|| name.strip_prefix("__")).unwrap_or(name);
     let formats = [(plain, FloatTy::F64), (plain.strip_suffix('f').unwrap_or(""), FloatTy::F32)];
@@ -150,11 +150,12 @@ fn known(name: &str, args: usize) -> Option<Math> {
         if INEXACT.contains(&stem) {
             return Some(Math::Inexact(format));
         }
-        // `__isnanf` and `__finitef` of older libraries, `__builtin_isnan`, and macros that were not expanded.
+        // `__isnanf` and `__finitef` of older libraries, `__builtin_isnan`, and macros that were
+        // not expanded.
         if let Some((predicate, _)) =
             PREDICATES.iter().find(|(p, count)| *p == stem && *count == args)
         {
-            // As a function of glibc it says which infinity it is.
+            // glibc's function returns the sign of the infinity.
             let signed = *predicate == "isinf" && !name.starts_with("__builtin_");
             return Some(Math::Predicate(if signed { "isinf_sign" } else { predicate }));
         }
@@ -190,11 +191,13 @@ impl<'a> Lower<'a> {
                 Val::Int(self.exprs.ite(is_true, chosen, negative), ty)
             }
             Some(value) => value,
-            None => self.refused(format!("call of '{name}' for a long double value"), range),
+            None => {
+                self.unsupported_value(format!("call of '{name}' for a long double value"), range)
+            }
         })
     }
 
-    /// Writes `errno` where a domain or range error may occur, C17 7.12.1.
+    /// Writes `errno` where a domain or range error may occur (C17 7.12.1).
     fn math_errors(&mut self, math: Math, values: &[Val], range: Range) {
         match (math, values) {
             _ if self.libc.errno.is_none() || self.before_start => {}
@@ -214,17 +217,17 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether a function of the program can be the one of the library that has its name.
+    /// Whether the program's declaration is compatible with the library function.
     fn is_declared_as(&self, name: &str, math: Math, func: Option<FuncId>) -> bool {
         let number = matches!(math, Math::Number(..) | Math::Constant(..) | Math::Inexact(_));
         match func {
             Some(func) => self.signatures[func.index()].ret.is_float() == number,
-            // Without a declaration it returns `int`, unless the compiler knows it.
+            // An undeclared function returns `int`, unless it is a builtin.
             None => name.starts_with("__builtin_") || !number,
         }
     }
 
-    /// The value of a call; the arguments are evaluated. None if it is not one of numbers in a known format.
+    /// Applies a model to evaluated arguments; `None` if their format is not modelled.
     fn math_value(
         &mut self,
         name: &str,
@@ -239,7 +242,7 @@ impl<'a> Lower<'a> {
                 let bits = infinity(format);
                 Some(self.constant(bits, self.float_type(format)))
             }
-            // The text can choose the payload of a number that is not a number.
+            // The string argument selects the NaN payload.
             Math::Constant(function, format) => match self.ast().expr(args[0]) {
                 Expr::Str(text) if matches!(*text, "\"\"" | "\"0\"") && function == "nan" => {
                     Some(self.constant(quiet_nan(format), self.float_type(format)))
@@ -298,7 +301,7 @@ impl<'a> Lower<'a> {
                 self.exprs.binary(BinOp::BitOr, magnitude, sign)
             }
             "fdim" => {
-                // What is not a number makes the difference no number, too.
+                // A NaN operand propagates through the subtraction.
                 let below = self.exprs.float_cmp(CmpOp::Le, format, x, args[1]);
                 let zero = self.exprs.constant(format.bits(), 0);
                 let difference = self.exprs.float(FloatOp::Sub, format, x, args[1]);
@@ -309,7 +312,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// F.10.9: an argument that is not a number does not count. Which of two zeros of different signs is chosen is open.
+    /// `fmin` and `fmax` (C11 F.10.9) ignore a NaN argument. The choice between zeros of opposite
+    /// sign is unspecified.
     fn extremum(
         &mut self,
         least: bool,
@@ -344,7 +348,7 @@ impl<'a> Lower<'a> {
         self.join((self.cur, choice), (decided, value), &self.float_type(format), range)
     }
 
-    /// The bits without the sign.
+    /// Clears the sign bit.
     fn magnitude(&mut self, expr: ExprId, format: FloatTy) -> ExprId {
         let ty = format.bits();
         let mask = self.exprs.constant(ty, ty.max() >> 1);
@@ -383,7 +387,8 @@ impl<'a> Lower<'a> {
         let Val::Int(expr, ty) = values.pop()? else { return None };
         let format = ty.format()?;
         let expr = if function == "fpclassify" {
-            // Not a number, infinite, normal, subnormal, zero: the compiler's form gets the five results as arguments.
+            // NaN, infinite, normal, subnormal, zero: the builtin takes the five results as
+            // arguments.
             let results: Vec<ExprId> = match values.is_empty() {
                 true => {
                     [0, 1, 4, 3, 2].map(|class| self.exprs.constant(IntTy::INT, class)).to_vec()
@@ -402,7 +407,7 @@ impl<'a> Lower<'a> {
         Some(Val::Int(self.bounded(expr, range), Type::INT))
     }
 
-    /// 1 if the number is of a class, else 0; infinity has its sign where the function says so.
+    /// 1 if the value is in the class, else 0; the signed variant yields -1 for negative infinity.
     fn class_of(&mut self, function: &str, expr: ExprId, format: FloatTy) -> ExprId {
         let ty = format.bits();
         let magnitude = self.magnitude(expr, format);
@@ -450,7 +455,7 @@ pub(super) fn infinity(format: FloatTy) -> i128 {
     if format == FloatTy::F32 { 0x7f80_0000 } else { 0x7ff0_0000_0000_0000 }
 }
 
-/// The bits that everything quiet has that is not a number, and nothing else.
+/// The bits that are set in every quiet NaN.
 pub(super) fn quiet_nan(format: FloatTy) -> i128 {
     infinity(format) | 1 << if format == FloatTy::F32 { 22 } else { 51 }
 }

@@ -1,51 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Lowering of C to control-flow automata: the file scopes, the program's entry, and what all parts share.
+//! Lowering of C to control-flow automata: the driver and its shared state.
 //!
-//! A floating-point number is the unsigned integer of its bits (`float`), a pointer the address of what it points to. What
-//! has no address is in variables, everything else in memory (`place`, `object`). A value of a type without representation,
-//! such as `long double`, is *opaque*: it may be declared and copied, and the first operation that would turn it into
-//! something else becomes an [`Op::Unsupported`] edge.
+//! Floating-point values are represented by their bits (`float`) and pointers by addresses. Objects
+//! that need no address live in variables, all others in memory (`lvalue`, `object`). A value of an
+//! unmodelled type such as `long double` is *opaque*: it may be declared and copied, but any other
+//! use becomes an [`Op::Unsupported`] edge.
 
-mod arbitrary;
 mod assertion;
+mod assign;
 mod assumptions;
 mod atomic;
 mod builtin;
 mod call;
 mod context;
 mod control;
+mod copy;
 mod decl;
 mod enums;
 mod expr;
 mod float;
 mod format;
+mod function;
 mod globals;
+mod havoc;
 mod heap;
 mod init;
 mod intrinsic;
 mod labels;
-mod linked;
-mod links;
+pub(crate) mod libc;
+mod linkage;
+mod loop_sites;
+mod lvalue;
 mod math;
 mod nans;
 mod object;
 mod ops;
 mod orders;
 mod overflow;
-mod place;
 mod placement;
-mod print;
-mod qualified;
+mod preanalysis;
+mod printf;
+mod qualifiers;
 mod regions;
-mod scan;
+mod scanf;
 mod scope;
-mod sites;
 mod sorting;
-pub(crate) mod standard;
-mod start;
+mod special_symbols;
+mod startup;
 mod stmt;
-mod survey;
-mod tail;
+mod tail_recursion;
 mod unsequenced;
 mod variables;
 mod variadic;
@@ -58,7 +61,7 @@ use cfa::MachineModel;
 use cfa::builder::RawGraph;
 use cfa::exprs::Exprs;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
-use cfa::ir::{Body, Function, HavocOrigin, Op, Scope as VarScope, Span, Var};
+use cfa::ir::{Function, Op, Span, Var};
 use cfa::location::LineTable;
 use cfa::loops::Loops;
 use cfa::names::{Declaration, LoopStatement};
@@ -66,26 +69,25 @@ use cfa::{Options, Program, Source, UndefinedFunctions};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef};
-use crate::error::{LoadError, syntax_error};
-use crate::layout::{Record, leaves, split};
-use crate::prepass::Refusal;
+use crate::error::{LoadError, ParseError};
+use crate::layout::Record;
 use crate::qualifiers::Qualification;
 use crate::symbols::{SymbolKey, Symbols};
 use crate::types::{FunctionType, Type};
 
 use context::{Alive, Cx, Feedback, Label, Switch};
 use decl::params_of;
-use linked::Extents;
-use links::Links;
+use linkage::Extents;
+use lvalue::{Place, Slot};
 use object::Memory;
-use place::{PARTS, Place, Slot};
+use preanalysis::Preanalysis;
 use scope::Scope;
-use survey::Survey;
+use special_symbols::Links;
 
-/// Expressions deeper than this are cut by a temporary, so that everybody may traverse them recursively.
+/// Deeper expressions are spilled to temporaries, so that recursive traversals are safe.
 const DEPTH_LIMIT: u32 = 200;
 
-/// What a name stands for.
+/// The entity that an identifier denotes.
 #[derive(Clone, Debug)]
 enum Binding {
     Typedef(Type),
@@ -93,7 +95,7 @@ enum Binding {
     Var(VarId, Type),
     /// An object that is in memory or in several variables.
     Place(Place, Type),
-    /// A variable of another type.
+    /// A variable of an unmodelled type.
     Opaque(Type),
     Func(FuncId),
     /// An enumeration constant.
@@ -108,35 +110,35 @@ enum Tag {
     ForwardEnum(*const u8),
 }
 
-/// A value of the program.
+/// The result of lowering an expression.
 #[derive(Clone, Debug)]
 enum Val {
-    /// A value of scalar type: an integer, `bool`, pointer or floating-point number; the expression has the type's storage.
+    /// A value of scalar type: an integer, `bool`, pointer or floating-point number; the expression
+    /// has the type's storage.
     Int(ExprId, Type),
-    /// A structure or union, which lies somewhere.
+    /// A structure or union, represented by its storage.
     Aggregate(Place, Type),
-    /// A value without representation, and what to say when it is needed.
+    /// An unmodelled value, with the diagnostic for a use of it.
     Opaque(Type, Rc<str>),
     Void,
 }
 
-/// What is known about a function beside its [`Function`].
+/// The C-level information that supplements a [`Function`].
 #[derive(Clone)]
 struct Signature {
     ret: Type,
     params: Vec<Type>,
-    /// The variables that pass the parameters of a definition: one for a scalar, one for each part of a structure, none for
-    /// what has no representation.
+    /// The variables of each parameter: one per scalar leaf, none for an opaque parameter.
     vars: Vec<Rc<[Slot]>>,
     /// The global variables that pass the parts of a returned structure.
     ret_parts: Option<Rc<[Slot]>>,
     variadic: bool,
-    /// The hidden parameter of a definition that reads its variable arguments.
+    /// The hidden parameter of a definition that reads its variadic arguments.
     arguments: Option<VarId>,
     unspecified: bool,
-    /// Whether its definition has empty parentheses: it does not look at arguments.
+    /// Whether the definition has an empty parameter list, and so ignores its arguments.
     empty_list: bool,
-    /// Name of the function and whether it has been declared at all.
+    /// Whether the function has been declared.
     declared: bool,
 }
 
@@ -160,14 +162,14 @@ struct Pending<'a> {
     range: Range,
 }
 
-/// How an object with static storage starts.
+/// The initialisation of an object with static storage duration.
 struct Init {
     ops: Vec<Op>,
     rank: Rank,
     span: Span,
 }
 
-/// Which declaration of an object says how it starts: the greatest one.
+/// The precedence of an object's declarations; the greatest determines its initial value.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     /// `extern` without a definition.
@@ -187,15 +189,15 @@ struct Lower<'a> {
     funcs: Vec<Function>,
     signatures: Vec<Signature>,
     records: Vec<Record>,
-    /// Structures that have been completed before their definitions, by the addresses of their members in the syntax tree.
+    /// Records completed ahead of their definitions, keyed by the address of their AST member list.
     completed: FxHashMap<usize, usize>,
-    /// The scopes around the current place; the first one is that of the file.
+    /// The scope stack, starting with file scope.
     scopes: Vec<Scope<'a>>,
     /// The scopes of parameter lists that declare tags or constants.
     prototypes: FxHashMap<*const Param<'a>, Scope<'a>>,
     /// Objects and functions with external linkage.
     externals: FxHashMap<&'a str, Binding>,
-    /// Those with internal linkage.
+    /// Objects and functions with internal linkage.
     internals: FxHashMap<SymbolKey<'a>, Binding>,
     symbols: &'a Symbols<'a>,
     extents: Extents<'a>,
@@ -213,13 +215,13 @@ struct Lower<'a> {
     graph: RawGraph,
     cur: NodeId,
     cx: Cx<'a>,
-    survey: Survey<'a>,
+    preanalysis: Preanalysis<'a>,
     links: Links<'a>,
-    /// Whether what is lowered runs before the entry function.
+    /// Whether the code being lowered runs before the entry function.
     before_start: bool,
     memory: Memory,
     inits: Vec<Init>,
-    /// The initialisation of the object with static storage that begins with a variable, or lies at an address.
+    /// The initialiser of each static object, keyed by its first variable or its address.
     init_of: FxHashMap<ExprId, usize>,
     var_names: FxHashMap<String, u32>,
     calls: Vec<(Arc<str>, NodeId, Span)>,
@@ -227,32 +229,32 @@ struct Lower<'a> {
     assumptions: Vec<String>,
     evaluation_order: Option<Span>,
     unsequenced: Vec<unsequenced::Unsequenced>,
-    /// The functions of the library that sort or search and are called.
+    /// The `qsort` and `bsearch` models that are called.
     sorts: BTreeSet<FuncId>,
-    /// How many groups of operands there were.
+    /// The number of operand groups so far.
     groups: usize,
-    /// What earlier passes found out, and what this one adds to it.
+    /// The feedback of earlier passes and of this one.
     feedback: Feedback,
     wanted: Feedback,
-    /// The functions of each file that read their variable arguments, by where their definitions start.
+    /// For each file, the offsets of the functions that read variadic arguments.
     variadic_readers: Vec<Vec<u32>>,
-    /// The addresses of the arrays that pass variable arguments.
+    /// The addresses of the arrays that pass variadic arguments.
     argument_objects: FxHashSet<u64>,
-    /// How many edges there were after each `va_arg`.
+    /// The edge count after each `va_arg`.
     lists_read: Vec<usize>,
-    /// The same for calls that access an object atomically.
+    /// The edge count after each atomic access.
     atomic_writes: Vec<usize>,
-    /// The edges of calls that read what a format says.
+    /// The edges of `scanf` calls.
     scans: Vec<std::ops::Range<usize>>,
     /// The first file that defines library functions.
     library: usize,
-    /// Whether objects on the heap have their sizes in front of them.
-    sizes_kept: bool,
-    libc: standard::Libc,
+    /// Whether heap objects have size headers.
+    size_headers: bool,
+    libc: libc::Libc,
     undefined_functions: UndefinedFunctions,
     line_markers: bool,
-    sites: sites::Sites,
-    /// Functions without body whose calls have been given a meaning.
+    sites: loop_sites::Sites,
+    /// The bodyless functions whose behaviour is assumed.
     undefined: BTreeSet<String>,
     declarations: Vec<Declaration>,
     loop_statements: Vec<LoopStatement>,
@@ -260,8 +262,8 @@ struct Lower<'a> {
     wide_fields: bool,
 }
 
-/// Lowers the syntax trees of all files of a program.
-/// The files from position `library` on define library functions and yield to what the program declares.
+/// Lowers all translation units. Those from index `library` on contain library models, over which
+/// the program's declarations take precedence.
 pub(crate) fn lower<'a>(
     sources: &'a [Source],
     asts: &'a [Ast<'a>],
@@ -297,7 +299,7 @@ fn lowering<'a>(
     options: &Options,
 ) -> Lower<'a> {
     let mut graph = RawGraph::default();
-    // A place for what is evaluated outside of functions: sizes of arrays, initialisers. It is never reached.
+    // An unreachable node for file-scope expressions: array sizes and initialisers.
     let nowhere = graph.node(FuncId::new(0), false);
     let cx = Cx::new(FuncId::new(0), "".into(), Type::Void, None, nowhere);
     Lower {
@@ -329,7 +331,7 @@ fn lowering<'a>(
         graph,
         cur: nowhere,
         cx,
-        survey: Survey::new(asts, symbols, &options.entry),
+        preanalysis: Preanalysis::new(asts, symbols, &options.entry),
         links: Links(symbols),
         before_start: false,
         memory: Memory::default(),
@@ -351,11 +353,11 @@ fn lowering<'a>(
         atomic_writes: Vec::new(),
         scans: Vec::new(),
         library,
-        sizes_kept: heap::reallocates(asts),
-        libc: standard::Libc::new(asts, options),
+        size_headers: heap::reallocates(asts),
+        libc: libc::Libc::new(asts, options),
         undefined_functions: options.undefined_functions,
         line_markers: options.line_markers,
-        sites: sites::Sites::new(options.loop_sites),
+        sites: loop_sites::Sites::new(options.loop_sites),
         undefined: BTreeSet::new(),
         declarations: Vec::new(),
         loop_statements: Vec::new(),
@@ -371,7 +373,7 @@ impl<'a> Lower<'a> {
         for file in 0..self.asts.len() {
             self.file = file;
             self.scopes = vec![Scope::of((0, u32::MAX))];
-            let found = self.collect().map_err(|refusal| self.refusal(refusal))?;
+            let found = self.collect().map_err(|error| self.locate(error))?;
             pending.extend(found);
             self.record_file();
             file_scopes.push(std::mem::take(&mut self.scopes));
@@ -396,24 +398,23 @@ impl<'a> Lower<'a> {
             self.file = function.file;
             self.view_results();
             self.scopes = std::mem::take(&mut file_scopes[function.file]);
-            self.function(function, function.func == main)
-                .map_err(|refusal| self.refusal(refusal))?;
+            self.function(function, function.func == main).map_err(|error| self.locate(error))?;
             file_scopes[function.file] = std::mem::take(&mut self.scopes);
         }
         let start = self.initialisation(main);
         Ok(self.finish(start, main, options))
     }
 
-    fn refusal(&self, (at, construct, advice): Refusal) -> LoadError {
-        syntax_error(&self.sources[self.file], self.line_markers, at, construct, advice)
+    fn locate(&self, error: ParseError) -> LoadError {
+        error.locate(&self.sources[self.file], self.line_markers)
     }
 
     fn finish(mut self, start: NodeId, main: FuncId, options: &Options) -> (Program, Feedback) {
         let relied_on = self.reachable_assumptions(start);
         self.sites.seal(self.graph.len());
         self.tail_calls(main);
-        let regions = self.divide_memory(start, main);
-        self.open_nans(&regions, start, main);
+        let regions = self.partition_memory(start, main);
+        self.havoc_observed_nans(&regions, start, main);
         let wanted = std::mem::take(&mut self.wanted);
         let Lower {
             machine,
@@ -442,7 +443,7 @@ impl<'a> Lower<'a> {
             ));
         }
         assumptions.extend(self.undefined.iter().map(|name| {
-            format!("'{name}', which has no body, returns any value, changes nothing of the program, and calls nothing of it")
+            format!("'{name}', which has no body, returns any value, modifies no program state, and does not call back")
         }));
         let named =
             calls.iter().map(|(name, node, _)| (name.clone(), *node)).chain(labels.iter().cloned());
@@ -496,8 +497,8 @@ impl<'a> Lower<'a> {
         Span { file, start: range.0, end: range.1 }
     }
 
-    /// All declarations of the current file; returns its function bodies.
-    fn collect(&mut self) -> Result<Vec<Pending<'a>>, Refusal> {
+    /// Lowers the declarations of the current file; returns its function bodies.
+    fn collect(&mut self) -> Result<Vec<Pending<'a>>, ParseError> {
         let mut pending = Vec::new();
         for item in &self.ast().items {
             match item {
@@ -505,18 +506,18 @@ impl<'a> Lower<'a> {
                 Item::Function { storage, spec, declarator, body, range } => {
                     let base = self.spec_type(spec);
                     let Some((name, name_range)) = declarator.name() else {
-                        return Err((
+                        return Err(ParseError::new(
                             range.0,
-                            "a function without a name".into(),
-                            "name it".into(),
+                            "a function without a name",
+                            "name it",
                         ));
                     };
                     let ty = self.declarator_type(base, declarator);
                     let (Type::Function(ty), Some(params)) = (ty, params_of(declarator)) else {
-                        return Err((
+                        return Err(ParseError::new(
                             range.0,
                             format!("'{name}' is not a function"),
-                            "add its parameters".into(),
+                            "add its parameters",
                         ));
                     };
                     if self.file >= self.library && !self.can_define(name, &ty) {
@@ -543,158 +544,7 @@ impl<'a> Lower<'a> {
         Ok(pending)
     }
 
-    /// Gives a function with a body its variables and the ends of its graph.
-    fn define_function(
-        &mut self,
-        func: FuncId,
-        ty: &FunctionType,
-        params: &[Param<'a>],
-        range: Range,
-    ) {
-        let entry = self.graph.node(func, true);
-        let exit = self.graph.node(func, true);
-        let name = self.funcs[func.index()].name.clone();
-        let mut vars: Vec<Rc<[Slot]>> = Vec::new();
-        for (at, ty) in ty.params.iter().enumerate() {
-            let param = params
-                .get(at)
-                .and_then(|p| p.declarator.name())
-                .map_or("__param", |(name, _)| name);
-            let full = format!("{name}::{param}");
-            let slots = match self.typed_var(&full, ty, VarScope::Local(func), false) {
-                Some(var) => [Slot { offset: 0, var }].into(),
-                None => {
-                    let parts = leaves(ty, &self.records, self.machine, PARTS).unwrap_or_default();
-                    self.slots(&full, &parts, VarScope::Local(func))
-                }
-            };
-            vars.push(slots);
-        }
-        let reads = ty.variadic && self.variadic_readers[self.file].contains(&range.0);
-        let size_type = self.machine.size_type();
-        let arguments = reads.then(|| {
-            self.new_var(&format!("{name}::(arguments)"), size_type, VarScope::Local(func), true)
-        });
-        let ret_name = format!("{name}::__ret");
-        let ret = self.typed_var(&ret_name, &ty.ret, VarScope::Local(func), true);
-        let ret_parts = match &ty.ret {
-            Type::Record(_) => leaves(&ty.ret, &self.records, self.machine, PARTS)
-                .map(|parts| self.slots(&ret_name, &parts, VarScope::Global)),
-            _ => None,
-        };
-        for slot in ret_parts.iter().flat_map(|parts| parts.iter()) {
-            self.vars[slot.var.index()].temporary = true;
-        }
-        let function = &mut self.funcs[func.index()];
-        function.params = vars
-            .iter()
-            .flat_map(|slots| slots.iter().map(|slot| slot.var))
-            .chain(arguments)
-            .collect();
-        function.ret = ret;
-        function.body = Some(Body { entry, exit });
-        function.span = Span {
-            file: u32::try_from(self.file).expect("few files"),
-            start: range.0,
-            end: range.1,
-        };
-        let signature = &mut self.signatures[func.index()];
-        signature.ret = ty.ret.clone();
-        signature.params = ty.params.clone();
-        signature.unspecified = false;
-        signature.empty_list = ty.unspecified;
-        signature.vars = vars;
-        signature.variadic = ty.variadic;
-        signature.arguments = arguments;
-        signature.ret_parts = ret_parts;
-    }
-
-    fn function(&mut self, pending: &Pending<'a>, is_main: bool) -> Result<(), Refusal> {
-        let func = pending.func;
-        let body = self.funcs[func.index()].body.expect("only functions with a body are pending");
-        let signature = self.signatures[func.index()].clone();
-        let function = &self.funcs[func.index()];
-        self.cx =
-            Cx::new(func, function.name.clone(), signature.ret.clone(), function.ret, body.exit);
-        if is_main && self.has_exit_handlers() {
-            self.cx.exit = self.graph.node(func, false);
-        }
-        self.cur = body.entry;
-        self.enter_function(pending.params, pending.range);
-        self.cx.start = pending.range.0;
-        self.cx.arguments = signature.arguments.filter(|_| !is_main);
-        for (param, (ty, slots)) in
-            pending.params.iter().zip(signature.params.iter().zip(&signature.vars))
-        {
-            if let Some((name, range)) = param.declarator.name() {
-                self.qualify(&param.spec, &param.declarator, None);
-                self.parameter(name, param, ty, slots, range);
-            }
-        }
-        self.stmt(pending.body)?;
-        self.scopes.pop();
-        let end = (pending.range.1.saturating_sub(1), pending.range.1);
-        let op = match self.cx.ret_var {
-            // C11 5.1.2.2.3: reaching the end of main returns 0.
-            Some(var) if is_main => {
-                let zero = self.exprs.constant(self.vars[var.index()].ty, 0);
-                Op::Assign { var, value: zero }
-            }
-            Some(var) => Op::Havoc { var, origin: HavocOrigin::Uninitialised },
-            None => Op::Skip,
-        };
-        self.edge(self.cur, self.cx.exit, op, end);
-        self.finish_jumps(self.cx.exit);
-        if is_main {
-            self.cur = self.cx.exit;
-            self.end_of_main(body.exit, end);
-        }
-        Ok(())
-    }
-
-    /// Binds the name of a parameter; one that must be in memory moves there.
-    fn parameter(
-        &mut self,
-        name: &'a str,
-        param: &'a Param<'a>,
-        ty: &Type,
-        slots: &Rc<[Slot]>,
-        range: Range,
-    ) {
-        let mut ty = ty.clone();
-        if ty.is_variably_modified() {
-            // The sizes are those of this call.
-            let base = self.spec_type(&param.spec);
-            ty = self.declarator_type(base, &param.declarator).decayed();
-        } else if param.declarator.has_length() {
-            let effects = self.has_effects(|lower| {
-                let base = lower.spec_type(&param.spec);
-                lower.declarator_type(base, &param.declarator);
-            });
-            if effects {
-                self.unsupported("size of an array parameter with effects", range);
-            }
-        }
-        let taken = self.survey.is_taken(name, (self.file, self.cx.start));
-        let scalar = ty.storage(self.machine).is_some();
-        let in_variables = !taken && (scalar || split(&ty, &self.records, self.machine).is_some());
-        let binding = match slots.as_ref() {
-            [] => Binding::Opaque(ty),
-            [slot, ..] if in_variables && scalar => Binding::Var(slot.var, ty),
-            _ if in_variables => Binding::Place(Place::Vars(slots.clone(), 0), ty),
-            _ => {
-                let (binding, birth) = self.local_binding(name, ty, true, true, self.cx.start);
-                self.give_birth(&birth, true, range);
-                if let Binding::Place(place, ty) = &binding {
-                    self.copy(place, &Place::Vars(slots.clone(), 0), ty, range);
-                }
-                binding
-            }
-        };
-        self.bind(name, binding, Some(range.1));
-    }
-
-    /// Whether declarations outside of functions are being lowered.
+    /// Whether the current scope is file scope.
     fn at_file_scope(&self) -> bool {
         self.cx.name.is_empty()
     }
@@ -708,7 +558,7 @@ impl<'a> Lower<'a> {
         self.graph.node(self.cx.func, false)
     }
 
-    /// An operation at the current place.
+    /// Appends an operation at the current node.
     fn emit(&mut self, op: Op, range: Range) {
         let next = self.fresh();
         self.edge(self.cur, next, op, range);
@@ -721,7 +571,7 @@ impl<'a> Lower<'a> {
         self.cur = node;
     }
 
-    /// Leaves for `node`; what follows in the text is not reached from here.
+    /// Jumps to `node`, without falling through to the following code.
     fn jump(&mut self, node: NodeId, range: Range) {
         self.edge(self.cur, node, Op::Skip, range);
         self.cur = self.fresh();

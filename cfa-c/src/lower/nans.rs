@@ -1,38 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The bits of floating-point results that are not numbers.
+//! Nondeterministic NaN signs and payloads.
 //!
-//! IEEE 754 (6.2, 6.3) and C11 (F.2.1) leave the sign and the payload of such a result open, and processors differ. Most
-//! programs cannot tell: they pass the values on and compare them as numbers. Others look at the bits, through a union, a
-//! converted pointer, the sign or bytes. A flow-insensitive analysis against the flow of values finds the variables and the
-//! regions of memory whose bits may be looked at (never too few); a result that goes into one of them has any bits of a quiet
-//! "not a number" if it is none. An operation on numbers gives nothing else than a quiet one.
+//! IEEE 754 (6.2, 6.3) and C11 (F.2.1) leave both unspecified, and processors differ. A program can
+//! observe them only through type punning or the sign bit. A backward, flow-insensitive analysis
+//! over-approximates the variables and regions whose bits are observed. A NaN result that flows
+//! into one of them becomes an arbitrary quiet NaN; operations never yield signalling NaNs.
 
 use cfa::ids::{ExprId, FuncId, NodeId};
 use cfa::ir::{BinOp, CmpOp, ExprKind, FloatTy, HavocOrigin, IntTy, Op, Region};
 use rustc_hash::FxHashSet;
 
 use super::Lower;
-use super::arbitrary::Arbitrary;
+use super::havoc::Arbitrary;
 use super::math::{infinity, quiet_nan};
 
-/// Where the bits of values may be looked at.
-struct Seen {
+/// The variables and regions whose bit patterns may be observed.
+struct Observed {
     vars: Vec<bool>,
     regions: Vec<bool>,
 }
 
-impl Seen {
+impl Observed {
     fn count(&self) -> usize {
-        self.vars.iter().chain(&self.regions).filter(|seen| **seen).count()
+        self.vars.iter().chain(&self.regions).filter(|observed| **observed).count()
     }
 }
 
-/// What an operation does with a value.
+/// How an operation uses a value.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Use {
-    /// It takes the number; the bits of what is not a number do not matter.
+    /// Numerically: all NaNs are equivalent.
     Number,
-    /// It may take the bits.
+    /// The bit pattern may be observed.
     Bits,
 }
 
@@ -43,61 +42,63 @@ impl Use {
 }
 
 impl Lower<'_> {
-    /// Gives results any bits where they are not numbers and their bits may be looked at.
-    pub(super) fn open_nans(&mut self, regions: &[Region], start: NodeId, main: FuncId) {
+    /// Makes NaN results nondeterministic where their bits may be observed.
+    pub(super) fn havoc_observed_nans(&mut self, regions: &[Region], start: NodeId, main: FuncId) {
         let results = |id| self.exprs.get(id).kind.is_float();
         if !self.exprs.ids().any(results) {
             return;
         }
         let live = self.live(start, main);
-        let mut seen =
-            Seen { vars: vec![false; self.vars.len()], regions: vec![false; regions.len()] };
+        let mut observed =
+            Observed { vars: vec![false; self.vars.len()], regions: vec![false; regions.len()] };
         loop {
-            let before = seen.count();
+            let before = observed.count();
             for (edge, _) in self.graph.edges.iter().zip(&live).filter(|(_, live)| **live) {
-                self.mark(&mut seen, &edge.op);
+                self.mark(&mut observed, &edge.op);
             }
-            if seen.count() == before {
+            if observed.count() == before {
                 break;
             }
         }
-        self.put_arbitrary(&live, |lower, arbitrary, op| {
-            let uses = lower.uses(&seen, op);
+        self.rewrite_with_havocs(&live, |lower, arbitrary, op| {
+            let uses = lower.uses(&observed, op);
             for (expr, used) in op.operands_mut().into_iter().zip(uses) {
-                *expr = lower.with_open_nans(arbitrary, *expr, used);
+                *expr = lower.with_nondet_nans(arbitrary, *expr, used);
             }
         });
     }
 
     /// How the operands of an operation are used, in their order.
-    fn uses(&self, seen: &Seen, op: &Op) -> Vec<Use> {
+    fn uses(&self, observed: &Observed, op: &Op) -> Vec<Use> {
         match op {
-            Op::Assign { var, .. } => vec![Use::of(seen.vars[var.index()])],
-            Op::Store { region, .. } => vec![Use::Bits, Use::of(seen.regions[region.index()])],
+            Op::Assign { var, .. } => vec![Use::of(observed.vars[var.index()])],
+            Op::Store { region, .. } => vec![Use::Bits, Use::of(observed.regions[region.index()])],
             Op::Call { callee, .. } => {
                 let params = &self.funcs[callee.index()].params;
-                params.iter().map(|param| Use::of(seen.vars[param.index()])).collect()
+                params.iter().map(|param| Use::of(observed.vars[param.index()])).collect()
             }
             _ => vec![Use::Bits; op.operands().len()],
         }
     }
 
-    fn mark(&self, seen: &mut Seen, op: &Op) {
-        for (expr, used) in op.operands().into_iter().zip(self.uses(seen, op)) {
-            self.mark_vars(seen, expr, used);
+    fn mark(&self, observed: &mut Observed, op: &Op) {
+        for (expr, used) in op.operands().into_iter().zip(self.uses(observed, op)) {
+            self.mark_vars(observed, expr, used);
         }
         match op {
-            Op::Load { var, region, .. } => seen.regions[region.index()] |= seen.vars[var.index()],
+            Op::Load { var, region, .. } => {
+                observed.regions[region.index()] |= observed.vars[var.index()]
+            }
             Op::Call { callee, result: Some(result), .. } => {
                 if let Some(ret) = self.funcs[callee.index()].ret {
-                    seen.vars[ret.index()] |= seen.vars[result.index()];
+                    observed.vars[ret.index()] |= observed.vars[result.index()];
                 }
             }
             _ => {}
         }
     }
 
-    fn mark_vars(&self, seen: &mut Seen, id: ExprId, used: Use) {
+    fn mark_vars(&self, observed: &mut Observed, id: ExprId, used: Use) {
         let mut todo = vec![(id, used)];
         let mut done = FxHashSet::default();
         while let Some(next) = todo.pop() {
@@ -105,7 +106,7 @@ impl Lower<'_> {
                 continue;
             }
             match self.exprs.get(next.0).kind {
-                ExprKind::Var(var) => seen.vars[var.index()] |= next.1 == Use::Bits,
+                ExprKind::Var(var) => observed.vars[var.index()] |= next.1 == Use::Bits,
                 _ => {
                     todo.extend(self.exprs.operands(next.0).zip(self.operand_uses(next.0, next.1)))
                 }
@@ -113,7 +114,7 @@ impl Lower<'_> {
         }
     }
 
-    /// How an expression uses its operands, in their order, where it is itself used in a way.
+    /// Propagates the use of an expression to its operands, in order.
     fn operand_uses(&self, id: ExprId, used: Use) -> Vec<Use> {
         let expr = self.exprs.get(id);
         match expr.kind {
@@ -123,10 +124,10 @@ impl Lower<'_> {
             }
             ExprKind::Ite(..) => vec![Use::Bits, used, used],
             ExprKind::Cast(a) if self.exprs.ty(a).bits == expr.ty.bits => vec![used],
-            // Another sign makes no number of what is none.
+            // Changing the sign of a NaN yields a NaN.
             ExprKind::Binary(BinOp::BitXor, _, b) if self.is_mask(b, |sign| sign) => vec![used; 2],
             ExprKind::Binary(BinOp::BitAnd, ..) if self.is_magnitude(id) => vec![used; 2],
-            // Whether it is infinite, finite, zero or normal: what is not a number lies above all numbers.
+            // A classification: the magnitude bits of every NaN exceed those of all other values.
             ExprKind::Cmp(_, a, b) => {
                 let number =
                     |side, other| self.is_magnitude(side) && self.is_at_most_infinity(other);
@@ -136,7 +137,7 @@ impl Lower<'_> {
         }
     }
 
-    /// Whether a constant is made of the sign bit of numbers of its width.
+    /// Whether `id` is the constant that `of_sign` derives from the sign bit of its width.
     fn is_mask(&self, id: ExprId, of_sign: impl Fn(i128) -> i128) -> bool {
         match self.exprs.ty(id) {
             IntTy { bits: bits @ (32 | 64), signed: false } => {
@@ -146,7 +147,7 @@ impl Lower<'_> {
         }
     }
 
-    /// Whether an expression is the bits of a number without the sign.
+    /// Whether an expression clears the sign bit.
     fn is_magnitude(&self, id: ExprId) -> bool {
         matches!(self.exprs.get(id).kind, ExprKind::Binary(BinOp::BitAnd, _, b) if self.is_mask(b, |sign| sign - 1))
     }
@@ -159,8 +160,8 @@ impl Lower<'_> {
         })
     }
 
-    /// The expression where results whose bits are used are open.
-    fn with_open_nans(&mut self, arbitrary: &mut Arbitrary, id: ExprId, used: Use) -> ExprId {
+    /// Rewrites an expression so that its observed NaN results are nondeterministic.
+    fn with_nondet_nans(&mut self, arbitrary: &mut Arbitrary, id: ExprId, used: Use) -> ExprId {
         let key = (id, used == Use::Bits);
         if let Some(known) = arbitrary.rewritten.get(&key) {
             return *known;
@@ -168,7 +169,7 @@ impl Lower<'_> {
         let operands: Vec<ExprId> = self.exprs.operands(id).collect();
         let uses = self.operand_uses(id, used);
         let new: Vec<ExprId> = (operands.iter().zip(uses))
-            .map(|(operand, used)| self.with_open_nans(arbitrary, *operand, used))
+            .map(|(operand, used)| self.with_nondet_nans(arbitrary, *operand, used))
             .collect();
         let expr = if new == operands { id } else { self.exprs.with_operands(id, &new) };
         let format = match self.exprs.get(expr).kind {

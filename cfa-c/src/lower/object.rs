@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Where declared objects lie: in variables, at fixed addresses, or at addresses that are asked for when the declaration
-//! is passed.
+//! Storage allocation: in variables, at fixed addresses, or dynamically at the declaration.
 //!
-//! A fixed address may be used by all lives of a local object, since at most one is alive at a time and each begins by
-//! being filled; a pointer to a dead one is not used in a defined way. So locals of recursive functions, large ones that
-//! are not filled and whose declaration can be passed again, and those of variable size get new addresses each time.
+//! All lifetimes of a local may share a fixed address if they never overlap and each starts by
+//! overwriting the object, because using a dangling pointer is undefined. The remaining locals are
+//! allocated dynamically: those of recursive functions, variable-length arrays, and large
+//! uninitialised objects whose declaration may execute repeatedly.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -16,19 +16,19 @@ use crate::ast::{ExprRef, Range};
 use crate::layout::{Leaf, leaves, size_align, split};
 use crate::types::Type;
 
-use super::place::{Lvalue, Place};
+use super::lvalue::{Lvalue, Place};
 use super::{Binding, Lower, Val};
 
-/// An object without an initialiser gets arbitrary contents by so many assignments at most.
-const SMALL: usize = 8;
+/// The maximum number of assignments used to havoc an uninitialised object.
+const MAX_HAVOCS: usize = 8;
 
-/// What happens when an object comes to life without an initialiser.
+/// The action that starts the lifetime of an uninitialised object.
 #[derive(Clone, Debug)]
-pub(super) enum Birth {
-    /// Nothing: this happens only once, and the memory has arbitrary contents anyway.
+pub(super) enum LifetimeStart {
+    /// No action: there is a single lifetime, and memory is initially arbitrary.
     Nothing,
     Vars(Vec<VarId>),
-    /// A `va_list`, which has no next argument.
+    /// Invalidates a `va_list`.
     List(VarId),
     Parts(ExprId, Rc<[Leaf]>),
     Alloc(VarId, ExprId),
@@ -37,7 +37,7 @@ pub(super) enum Birth {
 #[derive(Default)]
 pub(super) struct Memory {
     pub(super) objects: Vec<Object>,
-    /// The alignment that the type of each object gives to its address.
+    /// The alignment that each object's type guarantees.
     pub(super) aligns: Vec<u64>,
     pub(super) typing: crate::memory::Typing,
     functions: rustc_hash::FxHashMap<FuncId, u64>,
@@ -56,7 +56,8 @@ impl Memory {
 }
 
 impl<'a> Lower<'a> {
-    /// A new object with a fixed address, which is a multiple of 16 and of the alignment; none if the memory is full.
+    /// Allocates a fixed address, aligned to at least 16 bytes; `None` if the address space is
+    /// full.
     pub(super) fn object(
         &mut self,
         name: Arc<str>,
@@ -112,13 +113,13 @@ impl<'a> Lower<'a> {
     /// The object with a fixed address that contains an address or ends there.
     pub(super) fn object_at(&self, addr: i128) -> Option<(i128, i128)> {
         let objects = &self.memory.objects;
-        let behind = objects.partition_point(|object| i128::from(object.addr) <= addr);
-        let object = &objects[behind.checked_sub(1)?];
+        let after = objects.partition_point(|object| i128::from(object.addr) <= addr);
+        let object = &objects[after.checked_sub(1)?];
         let end = i128::from(object.addr) + i128::from(object.size);
         (addr <= end).then_some((i128::from(object.addr), end))
     }
 
-    /// The object of a string literal with characters of a type; equal literals share one.
+    /// The object of a string literal; equal literals are merged.
     pub(super) fn string_object(&mut self, mut text: Vec<i128>, character: IntTy) -> Lvalue {
         text.push(0);
         let ty = Type::Array(Type::Int(character).into(), Some(text.len() as u64));
@@ -154,12 +155,12 @@ impl<'a> Lower<'a> {
                 self.memory.strings.insert(key, value);
                 Lvalue::new(Place::Memory(addr), ty)
             }
-            None => Lvalue::new(Place::Nowhere("more memory than there is".into()), ty),
+            None => Lvalue::new(Place::Unmodelled("object exceeding the address space".into()), ty),
         }
     }
 
-    /// The binding of an object with static storage.
-    /// `more` are the bytes that it needs beyond its type for a flexible array member, if that is known.
+    /// Allocates a static object. `more` is the size in bytes of its flexible array member, if
+    /// known.
     pub(super) fn static_binding(
         &mut self,
         name: &str,
@@ -170,7 +171,7 @@ impl<'a> Lower<'a> {
     ) -> Binding {
         let Some(more) = more else {
             return Binding::Place(
-                Place::Nowhere("initialiser of a flexible array member".into()),
+                Place::Unmodelled("initialiser of a flexible array member".into()),
                 ty,
             );
         };
@@ -195,13 +196,13 @@ impl<'a> Lower<'a> {
         match self.object(unique, (size.saturating_add(more), align), VarScope::Global, false) {
             Some(addr) => Binding::Place(Place::Memory(addr), ty),
             None => Binding::Place(
-                Place::Nowhere(format!("more memory than there is ('{local}')").into()),
+                Place::Unmodelled(format!("object exceeding the address space ('{local}')").into()),
                 ty,
             ),
         }
     }
 
-    /// The binding of a local object and how it comes to life; `filled` says whether it is filled at once.
+    /// Allocates a local object; `filled` indicates that it is initialised immediately.
     pub(super) fn local_binding(
         &mut self,
         name: &str,
@@ -209,30 +210,32 @@ impl<'a> Lower<'a> {
         filled: bool,
         taken: bool,
         at: u32,
-    ) -> (Binding, Birth) {
+    ) -> (Binding, LifetimeStart) {
         let full = format!("{}::{name}", self.cx.name);
         let scope = VarScope::Local(self.cx.func);
         if !taken {
             if let Some(var) = self.typed_var(&full, &ty, scope, false) {
                 if ty == Type::VaList {
-                    return (Binding::Var(var, ty), Birth::List(var));
+                    return (Binding::Var(var, ty), LifetimeStart::List(var));
                 }
-                return (Binding::Var(var, ty), Birth::Vars(vec![var]));
+                return (Binding::Var(var, ty), LifetimeStart::Vars(vec![var]));
             }
             if let Some(parts) = split(&ty, &self.records, self.machine) {
                 let slots = self.slots(&full, &parts, scope);
                 let vars = slots.iter().map(|slot| slot.var).collect();
-                return (Binding::Place(Place::Vars(slots, 0), ty), Birth::Vars(vars));
+                return (Binding::Place(Place::Vars(slots, 0), ty), LifetimeStart::Vars(vars));
             }
         }
         if matches!(ty, Type::Void | Type::Float(10.., _)) {
-            return (Binding::Opaque(ty), Birth::Nothing);
+            return (Binding::Opaque(ty), LifetimeStart::Nothing);
         }
-        let Some(size) = self.size_of(&ty) else { return (Binding::Opaque(ty), Birth::Nothing) };
+        let Some(size) = self.size_of(&ty) else {
+            return (Binding::Opaque(ty), LifetimeStart::Nothing);
+        };
         let constant = self.exprs.as_const(size).and_then(|size| u64::try_from(size).ok());
-        let recursive = self.survey.is_recursive(&self.cx.name, self.file);
-        let repeats = self.survey.repeats(&self.cx.name, self.file, at);
-        let parts = leaves(&ty, &self.records, self.machine, SMALL);
+        let recursive = self.preanalysis.is_recursive(&self.cx.name, self.file);
+        let repeats = self.preanalysis.repeats(&self.cx.name, self.file, at);
+        let parts = leaves(&ty, &self.records, self.machine, MAX_HAVOCS);
         if let Some(size) = constant
             && !recursive
             && (filled || !repeats || parts.is_some())
@@ -241,45 +244,48 @@ impl<'a> Lower<'a> {
             let align = size_align(&ty, &self.records, self.machine).map_or(1, |(_, align)| align);
             let Some(addr) = self.object(unique, (size, align), scope, false) else {
                 return (
-                    Binding::Place(Place::Nowhere("more memory than there is".into()), ty),
-                    Birth::Nothing,
+                    Binding::Place(
+                        Place::Unmodelled("object exceeding the address space".into()),
+                        ty,
+                    ),
+                    LifetimeStart::Nothing,
                 );
             };
-            let birth = match parts {
-                Some(parts) if repeats => Birth::Parts(addr, parts.into()),
-                _ => Birth::Nothing,
+            let lifetime = match parts {
+                Some(parts) if repeats => LifetimeStart::Parts(addr, parts.into()),
+                _ => LifetimeStart::Nothing,
             };
-            return (Binding::Place(Place::Memory(addr), ty), birth);
+            return (Binding::Place(Place::Memory(addr), ty), lifetime);
         }
         let size_type = self.machine.size_type();
         let var = self.new_var(&format!("{}::&{name}", self.cx.name), size_type, scope, true);
         let addr = self.exprs.var(var, size_type);
-        (Binding::Place(Place::Memory(addr), ty), Birth::Alloc(var, size))
+        (Binding::Place(Place::Memory(addr), ty), LifetimeStart::Alloc(var, size))
     }
 
-    /// Lets an object come to life.
-    pub(super) fn give_birth(&mut self, birth: &Birth, filled: bool, range: Range) {
-        match birth {
-            Birth::Alloc(var, size) => {
+    /// Starts the lifetime of an object.
+    pub(super) fn start_lifetime(&mut self, lifetime: &LifetimeStart, filled: bool, range: Range) {
+        match lifetime {
+            LifetimeStart::Alloc(var, size) => {
                 let constant = self.exprs.as_const(*size).is_some();
                 let kind = if constant { AllocKind::Stack } else { AllocKind::VariableLength };
                 self.alloc(*var, *size, kind, range);
             }
-            Birth::Nothing => {}
-            Birth::List(var) => self.forget_list(*var, range),
+            LifetimeStart::Nothing => {}
+            LifetimeStart::List(var) => self.forget_list(*var, range),
             _ if filled => {}
-            Birth::Vars(vars) => {
+            LifetimeStart::Vars(vars) => {
                 for var in vars {
                     self.emit(Op::Havoc { var: *var, origin: HavocOrigin::Uninitialised }, range);
                 }
             }
-            Birth::Parts(addr, parts) => {
+            LifetimeStart::Parts(addr, parts) => {
                 for part in parts.iter() {
                     let var = self.temporary(part.ty);
                     self.vars[var.index()].float = part.float;
                     self.emit(Op::Havoc { var, origin: HavocOrigin::Uninitialised }, range);
                     let value = self.exprs.var(var, part.ty);
-                    let addr = self.displaced(*addr, i128::from(part.offset));
+                    let addr = self.offset_address(*addr, i128::from(part.offset));
                     self.emit(Op::Store { addr, value, region: RegionId::new(0) }, range);
                 }
             }
@@ -293,19 +299,19 @@ impl<'a> Lower<'a> {
     /// `(T){..}`, which lives as long as its block.
     pub(super) fn compound_literal(&mut self, ty: Type, init: ExprRef, range: Range) -> Lvalue {
         let ty = self.completed_by(ty, Some(init));
-        let (binding, birth) = if self.at_file_scope() {
+        let (binding, lifetime) = if self.at_file_scope() {
             let more = self.flexible_room(&ty, Some(init));
-            (self.static_binding("(literal)", "literal", ty, true, more), Birth::Nothing)
+            (self.static_binding("(literal)", "literal", ty, true, more), LifetimeStart::Nothing)
         } else {
             self.local_binding("(literal)", ty, true, true, range.0)
         };
-        self.give_birth(&birth, true, range);
+        self.start_lifetime(&lifetime, true, range);
         match binding {
             Binding::Place(place, ty) => {
                 self.initialise(&place, &ty, init, false, range);
                 Lvalue::new(place, ty)
             }
-            _ => Lvalue::new(Place::Nowhere("compound literal".into()), Type::INT),
+            _ => Lvalue::new(Place::Unmodelled("compound literal".into()), Type::INT),
         }
     }
 }

@@ -14,7 +14,7 @@ impl<'a> Lower<'a> {
     /// A chain of left-nested binary operators, without recursion into the left operands.
     pub(super) fn binary_chain(&mut self, at: ExprRef) -> Val {
         if self.wide_fields && self.computes_with_wide_field(at) {
-            return self.refused(
+            return self.unsupported_value(
                 "arithmetic with a bit-field that is wider than an int".into(),
                 self.expr_range(at),
             );
@@ -40,9 +40,9 @@ impl<'a> Lower<'a> {
         value
     }
 
-    /// Whether an operator of a chain computes with a wide bit-field in a way that compilers disagree on, C11 6.3.1.1: gcc
-    /// takes as many bits as the bit-field has, clang those of its declared type. That matters if the result may have
-    /// more bits than the bit-field, or the other operand is negative.
+    /// Whether an operator in a chain has a compiler-dependent result on a wide bit-field (C11
+    /// 6.3.1.1): gcc computes in the width of the field, clang in the declared type. They differ if
+    /// the result may exceed the field or the other operand is negative.
     fn computes_with_wide_field(&mut self, at: ExprRef) -> bool {
         let mut next = at;
         while let Expr::Binary(op, left, right) = self.ast().expr(next) {
@@ -63,7 +63,7 @@ impl<'a> Lower<'a> {
         false
     }
 
-    /// The same for `left op= right`, whose result loses the bits that it has too many.
+    /// The corresponding check for `left op= right`, whose result is truncated.
     pub(super) fn updates_with_wide_field(
         &mut self,
         op: Binary,
@@ -75,7 +75,8 @@ impl<'a> Lower<'a> {
             && (self.is_wide_field(left) || self.is_wide_field(right))
     }
 
-    /// Whether the value of an expression may be that of a bit-field with more bits than an `int` and fewer than its type.
+    /// Whether an expression may be a bit-field wider than `int` and narrower than its declared
+    /// type.
     pub(super) fn is_wide_field(&mut self, at: ExprRef) -> bool {
         if !self.wide_fields {
             return false;
@@ -134,9 +135,10 @@ impl<'a> Lower<'a> {
             if let Some(format) = self.common_format(&left, &right) {
                 return match self.float_arithmetic(op, format, left, right, range) {
                     Some(value) => value,
-                    None => {
-                        self.refused("floating-point value in place of an integer".into(), range)
-                    }
+                    None => self.unsupported_value(
+                        "floating-point value in place of an integer".into(),
+                        range,
+                    ),
                 };
             }
             let left = self.promoted(left, range);
@@ -180,7 +182,7 @@ impl<'a> Lower<'a> {
         Val::Int(self.bounded(expr, range), Type::Int(ty))
     }
 
-    /// Sums of pointers and integers, and differences of pointers; gives back the operands of everything else.
+    /// Pointer addition and subtraction. Returns the operands as `Err` for any other operation.
     fn pointer_arithmetic(
         &mut self,
         op: Binary,
@@ -203,8 +205,10 @@ impl<'a> Lower<'a> {
                 let Some(size) =
                     self.size_of(&of).filter(|size| self.exprs.as_const(*size) != Some(0))
                 else {
-                    return Ok(self
-                        .refused(format!("difference of pointers to a {}", of.describe()), range));
+                    return Ok(self.unsupported_value(
+                        format!("difference of pointers to a {}", of.describe()),
+                        range,
+                    ));
                 };
                 let size = self.exprs.cast(size, signed);
                 let expr = self.exprs.binary(BinOp::Div, bytes, size);
@@ -226,8 +230,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether two addresses are fixed ones of different objects, so that nothing is known of their order; what is not
-    /// constant is looked at when all addresses are known (`memory`).
+    /// Whether two constant addresses lie in different objects, so that their order is unspecified.
+    /// Non-constant addresses are handled by `memory::placement`.
     fn in_different_objects(&self, left: ExprId, right: ExprId) -> bool {
         let object = |at| self.exprs.as_const(at).and_then(|addr| self.object_at(addr));
         matches!((object(left), object(right)), (Some(a), Some(b)) if a != b)
@@ -244,7 +248,7 @@ impl<'a> Lower<'a> {
         matches!((boundary(left), boundary(right)), (Some(a), Some(b)) if a != b)
     }
 
-    /// A value that depends on where objects lie.
+    /// A value that depends on object placement.
     fn layout(&mut self, what: &str, ty: &Type, range: Range) -> ExprId {
         let var = self.typed_temporary(ty);
         self.emit(Op::Havoc { var, origin: HavocOrigin::Unmodelled { what: what.into() } }, range);
@@ -293,7 +297,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Two ends of control flow, each with a value of the same type, become one with a temporary.
+    /// Joins two branches, merging their values in a temporary.
     pub(super) fn join(
         &mut self,
         (one, a): (NodeId, ExprId),
@@ -321,7 +325,8 @@ impl<'a> Lower<'a> {
     ) -> Val {
         let Some(yes) = yes else { return self.elvis(cond, no, range) };
         let before = self.cur;
-        // The branches first, apart from the graph: whether they have side effects decides how the condition is lowered.
+        // Lower the arms first, unconnected: their side effects determine how the condition is
+        // lowered.
         let yes_start = self.fresh();
         self.cur = yes_start;
         let yes_value = self.value(yes);
@@ -370,9 +375,8 @@ impl<'a> Lower<'a> {
         self.edge(no_end, after, Op::Skip, range);
         self.cur = after;
         match (yes_value, no_value) {
-            (Val::Aggregate(..), _) | (_, Val::Aggregate(..)) => {
-                self.refused("conditional expression of different structures".into(), range)
-            }
+            (Val::Aggregate(..), _) | (_, Val::Aggregate(..)) => self
+                .unsupported_value("conditional expression of different structures".into(), range),
             (Val::Void, _) | (_, Val::Void) => Val::Void,
             (Val::Opaque(a, _), Val::Opaque(b, other)) if b.is_float() && !a.is_float() => {
                 Val::Opaque(b, other)
@@ -399,7 +403,7 @@ impl<'a> Lower<'a> {
         Val::Int(expr, ty)
     }
 
-    /// The type of a conditional expression with these values, if it has a representation.
+    /// The result type of a conditional expression, unless it is opaque.
     fn common_type(&self, yes: &Val, no: &Val) -> Option<Type> {
         let ty = |value: &Val| match value {
             Val::Int(_, ty) | Val::Opaque(ty, _) => Some(ty.decayed()),
@@ -435,7 +439,7 @@ impl Val {
     }
 }
 
-/// The result of an operator that has an operand without representation, when it has none either.
+/// The result of an operator on an opaque operand, if that result is also opaque.
 fn opaque_result(op: Binary, left: &Val, right: &Val) -> Option<Val> {
     let comparison =
         matches!(op, Binary::Lt | Binary::Le | Binary::Gt | Binary::Ge | Binary::Eq | Binary::Ne);
@@ -448,7 +452,7 @@ fn opaque_result(op: Binary, left: &Val, right: &Val) -> Option<Val> {
         return None;
     }
     match (&l, &r) {
-        // Nothing can go wrong in an operation on extended numbers.
+        // Extended-precision operations cannot trap.
         (Type::Float(a, _), Type::Float(b, _)) if *a.max(b) > 8 => {
             Some(opaque(if a >= b { l } else { r }))
         }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Operands whose order of evaluation matters: all orders that C allows are put into the graph, with an arbitrary choice
-//! between them, where that is exact.
+//! Encodes all evaluation orders of conflicting operands as a nondeterministic choice.
 //!
-//! Calls do not overlap, C11 6.5.2.2, but what else happens in an operand may be in between. So the orders of whole operands
-//! are all there is if on each way through an operand at most one thing matters to the others: everything else of it can be moved to
-//! that. What is evaluated between operands for the lowering's own sake, and operands that matter to no other one, come
-//! behind all of them if that changes nothing.
+//! Calls do not interleave (C11 6.5.2.2), but the other steps of operands may. Permuting whole
+//! operands is exact if every path through an operand has at most one conflicting step, since all
+//! other steps commute. Independent operands and the glue code between operands are moved to the
+//! end, provided that this preserves their effect.
 
 use std::collections::BTreeSet;
 
@@ -14,52 +13,52 @@ use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op, Scope as VarScope, Span};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Lower;
-use super::unsequenced::{Effects, Known, OPEN_ORDER, Unsequenced};
+use super::unsequenced::{Effects, ProgramEffects, UNSPECIFIED_ORDER, Unsequenced};
 
-/// More operands that matter to each other than this have too many orders.
+/// The maximum number of conflicting operands to permute.
 const MAX_OPERANDS: usize = 4;
 
-/// A place is not copied if that takes more edges than this.
+/// The maximum number of edges to copy for one operand group.
 const MAX_COPIED: usize = 3000;
 
-/// A part of the graph that is entered and left at one place each.
-struct Piece {
+/// A single-entry, single-exit subgraph.
+struct Subgraph {
     entry: NodeId,
     exit: NodeId,
     edges: Vec<usize>,
     nodes: FxHashSet<NodeId>,
 }
 
-/// An operand and what it does.
-struct Atom {
-    piece: Piece,
+/// An operand and its effects.
+struct OperandGraph {
+    piece: Subgraph,
     own: Effects,
     called: Effects,
-    /// What its value reads when it is used.
+    /// The reads that are deferred until its value is used.
     late: Effects,
 }
 
-/// Why the orders are not put into the graph.
+/// The reason why the orders cannot be enumerated.
 pub(super) enum Obstacle {
-    /// Values that are read later must be read where they are.
+    /// Deferred reads must first be made eager.
     Late,
     Other,
 }
 
-/// The edges at each node.
+/// Adjacency lists.
 struct Neighbours {
     leaving: Vec<Vec<usize>>,
     entering: Vec<Vec<usize>>,
 }
 
 impl Lower<'_> {
-    /// Puts all orders of the operands of a group, which begin at one node, into the graph; the edges that leave this one have
+    /// Emits all permutations of an operand group. The outgoing edges of its start node must have
     /// been moved to `first`.
     pub(super) fn explore_orders(
         &mut self,
         group: &[Unsequenced],
         first: NodeId,
-        known: &mut Known<'_>,
+        known: &mut ProgramEffects<'_>,
     ) -> Result<(), Obstacle> {
         let other = Obstacle::Other;
         let begin = group.first().ok_or(Obstacle::Other)?.node;
@@ -73,7 +72,7 @@ impl Lower<'_> {
         let piece =
             |from: NodeId, to: NodeId| self.piece(&neighbours, moved(from), moved(to), exit);
         let mut atoms = Vec::new();
-        let mut glue: Vec<Piece> = Vec::new();
+        let mut glue: Vec<Subgraph> = Vec::new();
         for (at, note) in group.iter().enumerate() {
             let Some((left_end, right_start)) = note.ends else { return Err(other) };
             let from = match at.checked_sub(1) {
@@ -94,9 +93,10 @@ impl Lower<'_> {
             let late = self.late_effects(&note.right);
             atoms.push(self.atom(right, late, known));
         }
-        let conflicts =
-            |a: &Atom, b: &Atom| self.conflict((&a.own, &a.called), (&b.own, &b.called), known);
-        let late = |a: &Atom, b: &Atom| {
+        let conflicts = |a: &OperandGraph, b: &OperandGraph| {
+            self.conflict((&a.own, &a.called), (&b.own, &b.called), known)
+        };
+        let late = |a: &OperandGraph, b: &OperandGraph| {
             self.conflict((&a.late, &Effects::default()), (&b.own, &b.called), known)
         };
         let mut involved = BTreeSet::new();
@@ -112,9 +112,9 @@ impl Lower<'_> {
         }
         let involved: Vec<usize> = involved.into_iter().collect();
         let single = involved.iter().all(|at| {
-            let others: Vec<&Atom> =
+            let others: Vec<&OperandGraph> =
                 involved.iter().filter(|to| *to != at).map(|to| &atoms[*to]).collect();
-            self.matters_once(&atoms[*at].piece, &others, known)
+            self.conflicts_once(&atoms[*at].piece, &others, known)
         });
         if involved.is_empty()
             || involved.len() > MAX_OPERANDS
@@ -136,7 +136,7 @@ impl Lower<'_> {
         let span = group[group.len() - 1].span;
         let end = moved(group[group.len() - 1].right_end);
         let mut choice = begin;
-        let pieces: Vec<Piece> = atoms.into_iter().map(|atom| atom.piece).collect();
+        let pieces: Vec<Subgraph> = atoms.into_iter().map(|atom| atom.piece).collect();
         for order in orders.into_iter().skip(1) {
             let (yes, no) = self.choice(choice, func, span);
             let mut at = yes;
@@ -169,15 +169,16 @@ impl Lower<'_> {
         found
     }
 
-    /// What is passed from one node to another one, if nothing else leads into it, and nothing out of it but ends of the execution.
+    /// The subgraph from `entry` to `exit`, if it has no other entry and no other exit except
+    /// program termination.
     fn piece(
         &self,
         neighbours: &Neighbours,
         entry: NodeId,
         exit: NodeId,
         end: Option<NodeId>,
-    ) -> Option<Piece> {
-        let mut piece = Piece { entry, exit, edges: Vec::new(), nodes: FxHashSet::default() };
+    ) -> Option<Subgraph> {
+        let mut piece = Subgraph { entry, exit, edges: Vec::new(), nodes: FxHashSet::default() };
         if entry == exit {
             return Some(piece);
         }
@@ -206,8 +207,8 @@ impl Lower<'_> {
         (reached && single).then_some(piece)
     }
 
-    /// Whether nothing branches or is called.
-    fn is_straight(&self, piece: &Piece) -> bool {
+    /// Whether a subgraph has neither branches nor calls.
+    fn is_straight(&self, piece: &Subgraph) -> bool {
         piece.edges.len() == piece.nodes.len()
             && piece.edges.iter().all(|at| {
                 matches!(
@@ -221,13 +222,18 @@ impl Lower<'_> {
             })
     }
 
-    fn atom(&self, piece: Piece, late: Effects, known: &mut Known<'_>) -> Atom {
+    fn atom(&self, piece: Subgraph, late: Effects, known: &mut ProgramEffects<'_>) -> OperandGraph {
         let (own, called) = self.effects_of(&piece.edges, known);
-        Atom { piece, own, called, late }
+        OperandGraph { piece, own, called, late }
     }
 
-    /// Whether on each way through an operand at most one thing matters to the others.
-    fn matters_once(&self, piece: &Piece, others: &[&Atom], known: &mut Known<'_>) -> bool {
+    /// Whether every path through an operand has at most one step that conflicts with `others`.
+    fn conflicts_once(
+        &self,
+        piece: &Subgraph,
+        others: &[&OperandGraph],
+        known: &mut ProgramEffects<'_>,
+    ) -> bool {
         let nothing = Effects::default();
         let mut events = BTreeSet::new();
         for &at in &piece.edges {
@@ -245,7 +251,7 @@ impl Lower<'_> {
                 events.insert(at);
             }
         }
-        // From what matters, nothing that matters may follow.
+        // No conflicting step may be reachable from another.
         let mut after: FxHashSet<NodeId> = FxHashSet::default();
         let mut todo: Vec<NodeId> = events.iter().map(|at| self.graph.edges[*at].dst).collect();
         while let Some(node) = todo.pop() {
@@ -257,14 +263,14 @@ impl Lower<'_> {
         events.iter().all(|at| !after.contains(&self.graph.edges[*at].src))
     }
 
-    /// Whether operands can be evaluated in any order, and what is between them and other operands behind them, as far as
-    /// variables are concerned, and what is between them also otherwise.
+    /// Whether reordering respects all variable dependences between operands, and all dependences
+    /// of the glue code.
     fn may_move(
         &self,
-        atoms: &[Atom],
-        glue: &[Piece],
+        atoms: &[OperandGraph],
+        glue: &[Subgraph],
         involved: &[usize],
-        known: &mut Known<'_>,
+        known: &mut ProgramEffects<'_>,
     ) -> bool {
         let variables: Vec<_> = atoms.iter().map(|atom| self.variables(&atom.piece)).collect();
         let apart = |(reads, writes): &(BTreeSet<VarId>, BTreeSet<VarId>),
@@ -277,7 +283,7 @@ impl Lower<'_> {
         if !(0..atoms.len()).all(pairs) {
             return false;
         }
-        // The part behind operand `at` comes behind the operands that follow it.
+        // The glue after operand `at` moves past the following operands.
         glue.iter().enumerate().all(|(at, piece)| {
             let own_variables = self.variables(piece);
             let (own, _) = self.effects_of(&piece.edges, known);
@@ -285,14 +291,14 @@ impl Lower<'_> {
                 let mut all = atoms[*to].own.clone();
                 all.add(&atoms[*to].called);
                 apart(&own_variables, &variables[*to])
-                    && !own.disturbs(&all, &|_| false)
-                    && !all.disturbs(&own, &|_| false)
+                    && !own.interferes_with(&all, &|_| false)
+                    && !all.interferes_with(&own, &|_| false)
             })
         })
     }
 
-    /// The variables that a part reads and writes itself.
-    fn variables(&self, piece: &Piece) -> (BTreeSet<VarId>, BTreeSet<VarId>) {
+    /// The variables that a subgraph reads and writes directly.
+    fn variables(&self, piece: &Subgraph) -> (BTreeSet<VarId>, BTreeSet<VarId>) {
         let (mut reads, mut writes) = (BTreeSet::new(), BTreeSet::new());
         for at in &piece.edges {
             let op = &self.graph.edges[*at].op;
@@ -302,7 +308,7 @@ impl Lower<'_> {
         (reads, writes)
     }
 
-    /// An arbitrary choice at a node: where it leads to.
+    /// Emits a nondeterministic branch and returns its successors.
     fn choice(&mut self, node: NodeId, func: FuncId, span: Span) -> (NodeId, NodeId) {
         let ty = IntTy { bits: 8, signed: false };
         let name = format!("{}::__order", self.funcs[func.index()].name);
@@ -315,16 +321,16 @@ impl Lower<'_> {
         );
         let (value, zero) = (self.exprs.var(var, ty), self.exprs.constant(ty, 0));
         let cond = self.exprs.cmp(CmpOp::Eq, value, zero);
-        let origin = HavocOrigin::Unmodelled { what: OPEN_ORDER.into() };
+        let origin = HavocOrigin::Unmodelled { what: UNSPECIFIED_ORDER.into() };
         self.graph.edge(node, branch, Op::Havoc { var, origin }, span);
-        // With 0 it is from left to right.
+        // Choice 0 is the left-to-right order.
         self.graph.edge(branch, no, Op::Assume { cond, truth: true }, span);
         self.graph.edge(branch, yes, Op::Assume { cond, truth: false }, span);
         (yes, no)
     }
 
-    /// Appends a copy of a part; returns where it ends.
-    fn copy_of(&mut self, piece: &Piece, from: NodeId, func: FuncId, span: Span) -> NodeId {
+    /// Appends a copy of a subgraph and returns its exit.
+    fn copy_of(&mut self, piece: &Subgraph, from: NodeId, func: FuncId, span: Span) -> NodeId {
         let mut map: FxHashMap<NodeId, NodeId> = FxHashMap::default();
         let mut nodes: Vec<NodeId> = piece.nodes.iter().copied().collect();
         nodes.sort_unstable();
@@ -349,7 +355,7 @@ impl Lower<'_> {
     }
 }
 
-/// All orders, the given one first.
+/// All permutations, starting with the identity.
 fn permutations(items: &[usize]) -> Vec<Vec<usize>> {
     if items.is_empty() {
         return vec![Vec::new()];

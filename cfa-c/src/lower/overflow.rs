@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! `__builtin_add_overflow` and its relatives: they store the result, which wraps around, and say whether it is another
-//! number than the exact one. Left out: operands of 64 bits that need not fit into the type of the
-//! result.
+//! The `__builtin_*_overflow` family, which stores a wrapped result and returns whether it
+//! overflowed. 64-bit operands that may not fit the result type are unsupported.
 
 use cfa::MachineModel;
 use cfa::ids::ExprId;
@@ -10,12 +9,12 @@ use cfa::ir::{BinOp, CmpOp, IntTy};
 use crate::ast::{ExprRef, Range};
 use crate::types::Type;
 
-use super::place::{Lvalue, Place};
+use super::lvalue::{Lvalue, Place};
 use super::{Lower, Val};
 
 const LONG: IntTy = IntTy { bits: 64, signed: true };
 
-/// The operator of a function of this kind, and the type of its parameters unless it takes any.
+/// The operator of a builtin, and its parameter type unless it is type-generic.
 fn known(name: &str, machine: MachineModel) -> Option<(BinOp, Option<IntTy>)> {
     let stem = name.strip_prefix("__builtin_")?.strip_suffix("_overflow")?;
     let operator = |name: &str| match name {
@@ -41,13 +40,13 @@ fn known(name: &str, machine: MachineModel) -> Option<(BinOp, Option<IntTy>)> {
     Some((operator(stem.get(1..4)?)?, Some(IntTy { bits, signed })))
 }
 
-/// Whether all numbers of a type are numbers of the other one.
+/// Whether `other` can represent every value of `ty`.
 fn is_within(ty: IntTy, other: IntTy) -> bool {
     other.min() <= ty.min() && ty.max() <= other.max()
 }
 
 impl<'a> Lower<'a> {
-    /// The value of a call, if it is one of these functions.
+    /// Lowers a call of an overflow builtin; `None` for other functions.
     pub(super) fn overflow(
         &mut self,
         name: &str,
@@ -58,23 +57,23 @@ impl<'a> Lower<'a> {
         let params: Vec<Type> = of.map(|ty| vec![Type::Int(ty), Type::Int(ty)]).unwrap_or_default();
         let mut values = self.arguments(args, &params, range);
         self.call_site(name, range);
-        let refused = format!("call of '{name}' with operands of these types");
+        let unsupported_value = format!("call of '{name}' with operands of these types");
         let (Some(Val::Int(place, Type::Pointer(result))), Some(right), Some(left), true) =
             (values.pop(), values.pop(), values.pop(), values.is_empty())
         else {
-            return Some(self.refused(refused, range));
+            return Some(self.unsupported_value(unsupported_value, range));
         };
         let (Type::Int(ty), Val::Int(left, left_ty), Val::Int(right, right_ty)) =
             (&*result, left, right)
         else {
-            return Some(self.refused(refused, range));
+            return Some(self.unsupported_value(unsupported_value, range));
         };
         if left_ty.is_float()
             || right_ty.is_float()
             || left_ty.is_pointer_like()
             || right_ty.is_pointer_like()
         {
-            return Some(self.refused(refused, range));
+            return Some(self.unsupported_value(unsupported_value, range));
         }
         let ty = *ty;
         let (left, right) = (self.saved(left, range), self.saved(right, range));
@@ -85,7 +84,7 @@ impl<'a> Lower<'a> {
             let (left, right) = (self.exprs.cast(left, ty), self.exprs.cast(right, ty));
             self.by_result(op, left, right)
         } else {
-            return Some(self.refused(refused, range));
+            return Some(self.unsupported_value(unsupported_value, range));
         };
         let overflows = self.saved(overflows, range);
         let target = Lvalue::new(Place::Memory(place), Type::Int(ty));
@@ -110,13 +109,13 @@ impl<'a> Lower<'a> {
         let value = self.exprs.cast(exact, ty);
         let back = self.exprs.cast(value, wide);
         let changed = self.exprs.cmp(CmpOp::Ne, back, exact);
-        // The same bits may be two numbers if one of the types has a sign.
+        // Equal bits may denote different values if the signedness differs.
         let (before, after) = (self.is_negative(exact), self.is_negative(value));
         let sign = self.exprs.cmp(CmpOp::Ne, before, after);
         (value, self.exprs.or(changed, sign))
     }
 
-    /// Operands and result of one type: the result tells.
+    /// Detects overflow from the wrapped result, when operands and result have the same type.
     fn by_result(&mut self, op: BinOp, left: ExprId, right: ExprId) -> (ExprId, ExprId) {
         let ty = self.exprs.ty(left);
         let value = self.exprs.binary(op, left, right);
@@ -124,7 +123,8 @@ impl<'a> Lower<'a> {
             (BinOp::Add, false) => self.exprs.cmp(CmpOp::Lt, value, left),
             (BinOp::Sub, false) => self.exprs.cmp(CmpOp::Lt, left, right),
             (BinOp::Add | BinOp::Sub, true) => {
-                // An overflow is where the result has another sign than the left operand, and the right one leads there.
+                // Overflow flips the sign of the left operand against the direction of the
+                // operation.
                 let minus = self.is_negative(right);
                 let zero = self.exprs.truth_const(op == BinOp::Add);
                 let down = self.exprs.cmp(CmpOp::Eq, minus, zero);

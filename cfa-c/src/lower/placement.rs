@@ -10,7 +10,7 @@ use cfa::location::LineTable;
 use crate::memory::{Dependence, Dependences, Observation, UnknownAccess};
 
 use super::Lower;
-use super::arbitrary::Arbitrary;
+use super::havoc::Arbitrary;
 
 const BYTE: IntTy = IntTy { bits: 8, signed: false };
 
@@ -34,7 +34,7 @@ impl Lower<'_> {
         if dependences.exprs.is_empty() {
             return;
         }
-        self.put_arbitrary(live, |lower, arbitrary, op| {
+        self.rewrite_with_havocs(live, |lower, arbitrary, op| {
             for expr in op.operands_mut() {
                 *expr = lower.abstracted(dependences, arbitrary, *expr);
             }

@@ -10,8 +10,8 @@ use crate::memory::{Input, divide};
 use super::Lower;
 
 impl Lower<'_> {
-    /// Divides memory into regions, and takes away stores that nobody can read.
-    pub(super) fn divide_memory(&mut self, start: NodeId, main: FuncId) -> Vec<Region> {
+    /// Partitions memory into regions and eliminates dead stores.
+    pub(super) fn partition_memory(&mut self, start: NodeId, main: FuncId) -> Vec<Region> {
         let touches = |op: &Op| {
             matches!(
                 op,
@@ -25,7 +25,7 @@ impl Lower<'_> {
         let touched = self.graph.edges.iter().any(|edge| touches(&edge.op));
         let live = self.live(start, main);
         if !touched && self.memory.objects.is_empty() {
-            self.settle_open_order(&[], &FxHashSet::default(), &live);
+            self.resolve_evaluation_order(&[], &FxHashSet::default(), &live);
             return Vec::new();
         }
         let found = divide(&Input {
@@ -44,7 +44,7 @@ impl Lower<'_> {
         });
         self.abstract_placement(&found.placement, &live);
         if !touched {
-            self.settle_open_order(&[], &found.fresh, &live);
+            self.resolve_evaluation_order(&[], &found.fresh, &live);
             return Vec::new();
         }
         for (object, region) in self.memory.objects.iter_mut().zip(found.of_objects) {
@@ -57,7 +57,7 @@ impl Lower<'_> {
             self.guard_unknown_access(access);
             self.wanted.externals_in_memory = true;
         }
-        self.settle_open_order(&found.regions, &found.fresh, &live);
+        self.resolve_evaluation_order(&found.regions, &found.fresh, &live);
         found.regions
     }
 
@@ -107,7 +107,7 @@ impl Lower<'_> {
         found
     }
 
-    /// The edges that control flow can reach.
+    /// Marks the reachable edges.
     pub(super) fn live(&self, start: NodeId, main: FuncId) -> Vec<bool> {
         let leaving = self.graph.leaving();
         let mut edges = vec![false; self.graph.edges.len()];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Scopes: what names mean, for the lowering and for those who want to know it later.
+//! Lexical scopes, and the name table that the program keeps for later lookups.
 
 use std::sync::Arc;
 
@@ -10,10 +10,10 @@ use crate::ast::{Param, Range};
 use crate::qualifiers::Qualification;
 use crate::types::Type;
 
-use super::place::{Place, Slot};
+use super::lvalue::{Place, Slot};
 use super::{Binding, Lower, Tag};
 
-/// A scope of names.
+/// A lexical scope.
 #[derive(Default)]
 pub(super) struct Scope<'a> {
     pub(super) names: FxHashMap<&'a str, Binding>,
@@ -21,7 +21,7 @@ pub(super) struct Scope<'a> {
     pub(super) qualifications: FxHashMap<&'a str, Qualification>,
     /// Enumeration constants of type `int` that have the type of their enumeration in C23.
     pub(super) retyped_in_c23: FxHashSet<&'a str>,
-    /// The text that it covers.
+    /// The source range of the scope.
     range: Range,
 }
 
@@ -32,14 +32,14 @@ impl Scope<'_> {
 }
 
 impl<'a> Lower<'a> {
-    /// Gives a name a meaning in the innermost scope, from a place on; without one, in the whole scope.
+    /// Binds a name in the innermost scope, visible from offset `from` or else throughout.
     pub(super) fn bind(&mut self, name: &'a str, binding: Binding, from: Option<u32>) {
         let (start, end) = self.scopes.last().expect("there is a scope").range;
         self.declare(name, &binding, (from.unwrap_or(start), end));
         self.scopes.last_mut().expect("there is a scope").names.insert(name, binding);
     }
 
-    /// Records what a name means where.
+    /// Records a binding and its visibility in the name table.
     pub(super) fn declare(&mut self, name: &str, binding: &Binding, visible: Range) {
         let part = |slot: &Slot| {
             // `f::s.x#2` is the member `.x` of the second `s` of `f`.

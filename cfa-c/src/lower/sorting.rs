@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! `qsort` and `bsearch`. C leaves open which elements are compared, in which order and how often, so nothing is said of
-//! programs whose comparison does something that others see: writes, prints, ends the execution, reaches an error.
+//! `qsort` and `bsearch`. The sequence of comparisons is unspecified, so a comparator that writes,
+//! prints, terminates or reaches an error is unsupported.
 
 use cfa::ids::{FuncId, NodeId};
 use cfa::ir::{HavocOrigin, IntTy, Op};
@@ -10,15 +10,15 @@ use crate::library::called_name;
 use crate::types::Type;
 
 use super::call::Call;
-use super::unsequenced::Known;
+use super::unsequenced::ProgramEffects;
 use super::{Lower, Val};
 
-/// Such functions.
+/// The models that call a comparator.
 const SORTING: [&str; 6] = ["qsort", "bsearch", "__qsort_1", "__qsort_2", "__qsort_4", "__qsort_8"];
 
 impl<'a> Lower<'a> {
-    /// A call of a function of the library that sorts or searches; none for other functions. Elements with the size of an integer are
-    /// moved as such.
+    /// Lowers a call of `qsort` or `bsearch`; `None` for other functions. Integer-sized elements
+    /// are moved as integers.
     pub(super) fn sorting(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Option<Val> {
         let Call { name, args, range, .. } = *call;
         if !SORTING.contains(&name) {
@@ -40,7 +40,7 @@ impl<'a> Lower<'a> {
         Some(self.call_values(called, values, range))
     }
 
-    /// What a function that sorts or searches does with elements that compare equal: a truth value.
+    /// A nondeterministic Boolean that breaks ties between equal elements.
     pub(super) fn choice_of_sorting(&mut self, range: Range) -> Val {
         let var = self.temporary(IntTy { bits: 8, signed: false });
         let what = format!("choice of '{}' between equal elements", called_name(&self.cx.name));
@@ -48,8 +48,8 @@ impl<'a> Lower<'a> {
         self.truth_of(var, Type::Bool)
     }
 
-    /// Makes the calls unsupported whose comparisons do more than compare.
-    pub(super) fn refuse_comparisons(&mut self, known: &mut Known<'_>) {
+    /// Marks calls with impure comparators as unsupported.
+    pub(super) fn reject_impure_comparators(&mut self, known: &mut ProgramEffects<'_>) {
         for func in std::mem::take(&mut self.sorts) {
             let calls = |op: &Op| matches!(op, Op::Call { callee, .. } if *callee == func);
             let compared: Vec<FuncId> = (self.graph.edges.iter())
@@ -69,13 +69,13 @@ impl<'a> Lower<'a> {
                 let next = self.graph.node(self.graph.func(src), false);
                 self.graph.edges[at].src = next;
                 let name = called_name(&self.funcs[func.index()].name);
-                let what = format!("'{name}' with a comparison that does more than compare");
+                let what = format!("'{name}' with a comparator that has side effects");
                 self.graph.edge(src, next, Op::Unsupported { construct: what.into() }, span);
             }
         }
     }
 
-    fn only_compares(&self, compare: FuncId, known: &mut Known<'_>) -> bool {
+    fn only_compares(&self, compare: FuncId, known: &mut ProgramEffects<'_>) -> bool {
         let (pure, functions) = self.is_pure(compare, known);
         let inside = |node: NodeId| functions.contains(&self.graph.func(node));
         let has_body = |name: &str| {
@@ -90,7 +90,7 @@ impl<'a> Lower<'a> {
                 |name: &str, node| name.starts_with("__VERIFIER_nondet") && of_library(node);
             let mut sites =
                 self.calls.iter().filter(|(name, node, _)| inside(*node) && !input(name, *node));
-            sites.any(|(name, ..)| !has_body(name) || self.links.is_ending(name))
+            sites.any(|(name, ..)| !has_body(name) || self.links.is_noreturn(name))
         };
         let unsupported = || {
             self.graph

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Statements.
+//! Lowering of statements.
 
 use cfa::ids::NodeId;
 use cfa::ir::{CmpOp, ExprKind, HavocOrigin, Op};
@@ -7,22 +7,22 @@ use cfa::names::{LoopKind, LoopStatement};
 use cfa::sites::SiteKind;
 
 use crate::ast::{CaseLabel, ExprRef, Range, Stmt, StmtRef};
-use crate::prepass::Refusal;
+use crate::error::ParseError;
 use crate::types::Type;
 
-use super::place::Place;
-use super::sites::Header;
+use super::loop_sites::Header;
+use super::lvalue::Place;
 use super::{Alive, Lower, Scope, Switch, Val};
 
 impl<'a> Lower<'a> {
-    /// A statement within an expression, where errors of the text cannot be returned: they become unsupported edges.
+    /// Lowers a statement inside an expression, turning parse errors into unsupported edges.
     pub(super) fn nested_stmt(&mut self, at: StmtRef) {
-        if let Err((_, construct, _)) = self.stmt(at) {
+        if let Err(ParseError { construct, .. }) = self.stmt(at) {
             self.unsupported(construct, self.ast().stmt_range(at));
         }
     }
 
-    pub(super) fn stmt(&mut self, at: StmtRef) -> Result<(), Refusal> {
+    pub(super) fn stmt(&mut self, at: StmtRef) -> Result<(), ParseError> {
         let range = self.ast().stmt_range(at);
         // Selection and iteration statements are blocks (C17 6.8.4p3, 6.8.5p5).
         let depth = self.scopes.len();
@@ -94,17 +94,21 @@ impl<'a> Lower<'a> {
             Stmt::Break => match self.cx.breaks.last() {
                 Some(node) => self.jump(*node, range),
                 None => {
-                    return Err((
+                    return Err(ParseError::new(
                         range.0,
-                        "break outside of a loop or switch".into(),
-                        "remove it".into(),
+                        "break outside of a loop or switch",
+                        "remove it",
                     ));
                 }
             },
             Stmt::Continue => match self.cx.continues.last() {
                 Some(node) => self.jump(*node, range),
                 None => {
-                    return Err((range.0, "continue outside of a loop".into(), "remove it".into()));
+                    return Err(ParseError::new(
+                        range.0,
+                        "continue outside of a loop",
+                        "remove it",
+                    ));
                 }
             },
             Stmt::Return(value) => self.return_stmt(*value, range),
@@ -114,7 +118,7 @@ impl<'a> Lower<'a> {
         Ok(())
     }
 
-    /// Records that the current place is the head of a loop.
+    /// Records the current node as a loop head.
     fn loop_statement(&mut self, kind: LoopKind, body: StmtRef, range: Range) {
         let (first, block) = match self.ast().stmt(body) {
             Stmt::Block(stmts) => (stmts.first().copied(), !stmts.is_empty()),
@@ -130,7 +134,7 @@ impl<'a> Lower<'a> {
         body: StmtRef,
         on_break: NodeId,
         on_continue: NodeId,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ParseError> {
         self.cx.breaks.push(on_break);
         self.cx.continues.push(on_continue);
         let done = self.stmt(body);
@@ -144,7 +148,7 @@ impl<'a> Lower<'a> {
         arms: &[(ExprRef, StmtRef)],
         otherwise: Option<StmtRef>,
         range: Range,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ParseError> {
         let after = self.fresh();
         for (cond, then) in arms {
             let (yes, no) = (self.fresh(), self.fresh());
@@ -168,7 +172,7 @@ impl<'a> Lower<'a> {
         step: Option<ExprRef>,
         body: StmtRef,
         range: Range,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ParseError> {
         let alive = self.cx.alive;
         self.scopes.push(Scope::of(range));
         if let Some(init) = init {
@@ -204,7 +208,7 @@ impl<'a> Lower<'a> {
         Ok(())
     }
 
-    fn switch(&mut self, value: ExprRef, body: StmtRef, range: Range) -> Result<(), Refusal> {
+    fn switch(&mut self, value: ExprRef, body: StmtRef, range: Range) -> Result<(), ParseError> {
         let value_range = self.expr_range(value);
         let value = self.value(value);
         let mut value = self.promoted(value, value_range);
@@ -216,7 +220,7 @@ impl<'a> Lower<'a> {
         let after = self.fresh();
         self.cx.switches.push(Switch { ty: Some(Type::Int(ty)), ..Switch::default() });
         self.cx.breaks.push(after);
-        // What stands before the first label is not reached.
+        // Code before the first label is unreachable.
         self.cur = self.fresh();
         let done = self.stmt(body);
         self.cx.breaks.pop();
@@ -250,13 +254,13 @@ impl<'a> Lower<'a> {
         Ok(())
     }
 
-    fn case(&mut self, value: Option<CaseLabel>, range: Range) -> Result<(), Refusal> {
+    fn case(&mut self, value: Option<CaseLabel>, range: Range) -> Result<(), ParseError> {
         let last = value.map(|(from, to)| to.unwrap_or(from));
         let label_range = (range.0, last.map_or(range.0, |last| self.expr_range(last).1));
         let node = self.fresh();
         self.flow_to(node, label_range);
         let Some(ty) = self.cx.switches.last().and_then(|switch| switch.ty.clone()) else {
-            return Err((range.0, "a case label outside of a switch".into(), "remove it".into()));
+            return Err(ParseError::new(range.0, "a case label outside of a switch", "remove it"));
         };
         // Labels are constants and are not evaluated here.
         let mut constant = |value: ExprRef| {
@@ -298,7 +302,7 @@ impl<'a> Lower<'a> {
         self.jump(exit, range);
     }
 
-    /// A returned structure goes to the variables that pass its parts.
+    /// Copies a returned structure into the function's result variables.
     fn return_record(&mut self, value: ExprRef, range: Range) {
         let parts = self.signatures[self.cx.func.index()].ret_parts.clone();
         let ty = self.cx.ret.clone();
@@ -313,7 +317,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// A jump; variables whose declarations it passes over have arbitrary values.
+    /// Emits a jump, havocking the variables whose declarations it bypasses.
     pub(super) fn jump_into(
         &mut self,
         from: NodeId,
@@ -327,8 +331,8 @@ impl<'a> Lower<'a> {
             // The rest of a `goto` does not belong to the loop statements that it leaves.
             self.emit(Op::Skip, range);
         }
-        for birth in self.cx.bypassed(alive, alive_there) {
-            self.give_birth(&birth, false, range);
+        for lifetime in self.cx.bypassed(alive, alive_there) {
+            self.start_lifetime(&lifetime, false, range);
         }
         self.edge(self.cur, to, Op::Skip, range);
         self.cur = before;

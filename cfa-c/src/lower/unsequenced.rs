@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Operands that C evaluates in any order, C11 6.5: those of most operators, the arguments of a call, both sides of an
-//! assignment, the values of an initialiser in braces. The lowering takes them from left to right. Where one is a call that
-//! writes what another one reads or writes, another order may have another result: all orders are put into the graph
-//! (`orders`), or nothing is said about the program behind that place.
+//! Detects conflicts between operands with unspecified evaluation order (C11 6.5).
 //!
-//! Calls are known by what they and all that they call read and write: global variables and regions of memory. That both take
-//! inputs, or new objects, does not matter: these are any in either order. An object that a call makes is not there before,
-//! and who gets at it afterwards has read its address somewhere, so accesses of a function to its own new objects do not count.
+//! Operands, call arguments and initialiser lists are lowered left to right. If a call in one
+//! operand writes something that another accesses, all orders are encoded (`orders`) or the
+//! expression is marked unsupported.
+//!
+//! Calls are summarised by transitive mod/ref sets over globals and memory regions. Inputs and
+//! allocations commute, being nondeterministic in either order. A function's accesses to its own
+//! fresh objects are ignored: another operand must first read their address, which is a conflict.
 
 use std::collections::BTreeSet;
 use std::ops::Range as Edges;
@@ -18,39 +19,39 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{ExprRef, Range};
 
+use super::lvalue::Place;
 use super::orders::Obstacle;
-use super::place::Place;
 use super::{Lower, Val};
 
-/// What a choice between orders of evaluation is.
-pub(super) const OPEN_ORDER: &str = "order of evaluation that C leaves open";
+/// The diagnostic for a choice between evaluation orders.
+pub(super) const UNSPECIFIED_ORDER: &str = "unspecified order of evaluation";
 
-/// Where the evaluation of an operand begins: the place, and the first edge.
+/// The node and first edge of an operand's evaluation.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Begin {
+pub(super) struct OperandStart {
     node: NodeId,
     edge: usize,
-    /// The same for all operands of one operator, call, or chain of operators.
+    /// Identifies the operator, call or operator chain that the operand belongs to.
     group: usize,
 }
 
-/// Two evaluations in any order, of which one contains a call.
+/// Two unsequenced evaluations, at least one of which contains a call.
 pub(super) struct Unsequenced {
-    /// Where the first one begins.
+    /// The start of the first evaluation.
     pub(super) node: NodeId,
     group: usize,
     pub(super) left: Operand,
     pub(super) right: Operand,
-    /// Where the first one ends and the second one begins, if that can be told.
+    /// The end of the first evaluation and the start of the second, if known.
     pub(super) ends: Option<(NodeId, NodeId)>,
     pub(super) right_end: NodeId,
-    /// The expression that is the second one.
+    /// The file and expression of the second operand.
     key: Option<(usize, u32)>,
     pub(super) span: Span,
 }
 
-/// Where the first of two operands ends and the second one begins, and which expression that is.
-pub(super) struct Between {
+/// The boundary between two operands, and the expression of the second.
+pub(super) struct OperandBoundary {
     pub(super) left_end: NodeId,
     pub(super) right_start: NodeId,
     pub(super) right: Option<ExprRef>,
@@ -58,13 +59,13 @@ pub(super) struct Between {
 
 pub(super) struct Operand {
     edges: Edges<usize>,
-    /// The variables that its value is computed from when it is used.
+    /// The variables that are read when its value is used.
     vars: Vec<VarId>,
     /// Whether its value is read from memory when it is used.
     in_memory: bool,
 }
 
-/// What a part of the program reads and writes.
+/// The mod/ref sets of a program fragment.
 #[derive(Clone, Default)]
 pub(super) struct Effects {
     reads: BTreeSet<VarId>,
@@ -79,8 +80,8 @@ pub(super) struct Effects {
     callees: BTreeSet<FuncId>,
 }
 
-/// What is known about the whole program.
-pub(super) struct Known<'k> {
+/// Whole-program effect information.
+pub(super) struct ProgramEffects<'k> {
     regions: &'k [Region],
     live: &'k [bool],
     direct: FxHashMap<FuncId, Effects>,
@@ -99,8 +100,12 @@ impl Effects {
         self.callees.extend(&other.callees);
     }
 
-    /// Whether it writes something that the other one reads or writes, but for some regions.
-    pub(super) fn disturbs(&self, other: &Effects, private: &impl Fn(RegionId) -> bool) -> bool {
+    /// Whether `self` writes something that `other` accesses, ignoring `private` regions.
+    pub(super) fn interferes_with(
+        &self,
+        other: &Effects,
+        private: &impl Fn(RegionId) -> bool,
+    ) -> bool {
         let touched =
             |region: &RegionId| other.loads.contains(region) || other.stores.contains(region);
         let anything = |any: bool, regions: &BTreeSet<RegionId>| {
@@ -119,18 +124,18 @@ impl Effects {
 }
 
 impl Lower<'_> {
-    /// The evaluation of operands begins at the current place.
-    pub(super) fn begin(&mut self) -> Begin {
+    /// Starts an operand group at the current node.
+    pub(super) fn begin(&mut self) -> OperandStart {
         self.groups += 1;
-        Begin { node: self.cur, edge: self.graph.edges.len(), group: self.groups }
+        OperandStart { node: self.cur, edge: self.graph.edges.len(), group: self.groups }
     }
 
-    /// Whether the order of an operand and those before it matters, so that its value must be read where it is evaluated.
+    /// Whether an operand conflicts with earlier ones and must therefore be read eagerly.
     pub(super) fn reads_early(&self, right: ExprRef) -> bool {
         !self.feedback.early.is_empty() && self.feedback.early.contains(&(self.file, right.0))
     }
 
-    /// Reads what the values of operands are computed from.
+    /// Reads operand values into temporaries.
     pub(super) fn read_early(&mut self, values: &mut [Val], range: Range) {
         for value in values {
             if let Val::Int(expr, ty) = value
@@ -141,25 +146,25 @@ impl Lower<'_> {
         }
     }
 
-    /// Notes that what was evaluated from `begin` to the edge `middle`, with the values `left`, and what came then, with the
-    /// values `right`, may be evaluated in another order.
+    /// Records that the evaluation of `left`, from `begin` to edge `middle`, and the subsequent
+    /// evaluation of `right` are unsequenced.
     pub(super) fn unsequenced(
         &mut self,
-        begin: Begin,
+        begin: OperandStart,
         middle: usize,
         (left, right): (&[Val], &[Val]),
-        between: &Between,
+        between: &OperandBoundary,
         range: Range,
     ) {
         let end = self.graph.edges.len();
-        self.refuse_builtins(begin.edge..end, middle, (left, right), range);
+        self.reject_builtin_conflicts(begin.edge..end, middle, (left, right), range);
         if self.before_start || self.at_file_scope() || !self.graph.has_call(begin.edge..end) {
             return;
         }
         let left = self.operand(begin.edge..middle, left);
         let right = self.operand(middle..end, right);
         let key = between.right.map(|right| (self.file, right.0));
-        // Behind builtins that are not supported, the place is another one.
+        // An unsupported builtin may have moved the current node.
         let known = end == self.graph.edges.len();
         self.unsequenced.push(Unsequenced {
             node: begin.node,
@@ -173,9 +178,9 @@ impl Lower<'_> {
         });
     }
 
-    /// Makes operands unsupported of which both read from variable arguments, or of which one is an atomic access and the
-    /// other one touches memory, or of which one reads by a format what the other one uses: these are calls, too.
-    fn refuse_builtins(
+    /// Marks conflicts of inlined builtins as unsupported: two uses of `va_arg`, an atomic and
+    /// another memory access, or a `scanf` and a use of its destination.
+    fn reject_builtin_conflicts(
         &mut self,
         edges: Edges<usize>,
         middle: usize,
@@ -199,7 +204,7 @@ impl Lower<'_> {
             })
         };
         let atomic = |one, other| among(&self.atomic_writes, one) && touches(other);
-        // What is read by formats in one part, and whether the other one has to do with it.
+        // Whether one operand uses a `scanf` destination of the other.
         let uses = |part: &Edges<usize>, values: &[Val], vars: &BTreeSet<VarId>| {
             let is_read = |expr| self.exprs.vars(expr).iter().any(|var| vars.contains(var));
             self.operand(part.clone(), values).vars.iter().any(|var| vars.contains(var))
@@ -241,15 +246,15 @@ impl Lower<'_> {
                 Val::Aggregate(Place::Vars(slots, _), _) => {
                     operand.vars.extend(slots.iter().map(|slot| slot.var))
                 }
-                Val::Aggregate(Place::Nowhere(_), _) | Val::Opaque(..) | Val::Void => {}
+                Val::Aggregate(Place::Unmodelled(_), _) | Val::Opaque(..) | Val::Void => {}
             }
         }
         operand
     }
 
-    /// Explores all orders where they matter, or makes the evaluations unsupported. Memory has been divided.
-    /// `fresh` are accesses of functions to objects that they have made themselves.
-    pub(super) fn settle_open_order(
+    /// Encodes all orders of conflicting operands or marks them unsupported. Requires memory
+    /// regions. `fresh` holds the accesses of functions to their own allocations.
+    pub(super) fn resolve_evaluation_order(
         &mut self,
         regions: &[Region],
         fresh: &FxHashSet<usize>,
@@ -266,11 +271,11 @@ impl Lower<'_> {
             let func = self.graph.func(edge.src);
             self.add_effects(direct.entry(func).or_default(), at, fresh.contains(&at));
         }
-        let mut known = Known { regions, live, direct, whole: FxHashMap::default() };
+        let mut known = ProgramEffects { regions, live, direct, whole: FxHashMap::default() };
         let mut groups: Vec<(usize, Vec<Unsequenced>)> = Vec::new();
         let mut positions: FxHashMap<usize, usize> = FxHashMap::default();
         for found in noted {
-            // A group is complete when its last operand is, behind those within its operands.
+            // A group is complete at its last operand, after any nested groups.
             if let Some(at) = positions.remove(&found.group) {
                 let (group, mut all) = std::mem::take(&mut groups[at]);
                 all.push(found);
@@ -281,8 +286,8 @@ impl Lower<'_> {
             let (group, _) = groups[groups.len() - 1];
             positions.insert(group, groups.len() - 1);
         }
-        self.refuse_comparisons(&mut known);
-        let mut refused: BTreeSet<NodeId> = BTreeSet::new();
+        self.reject_impure_comparators(&mut known);
+        let mut unsupported_value: BTreeSet<NodeId> = BTreeSet::new();
         for (_, group) in groups {
             let matters: Vec<bool> = group
                 .iter()
@@ -293,7 +298,7 @@ impl Lower<'_> {
                 .collect();
             let Some(last) = matters.iter().rposition(|matters| *matters) else { continue };
             let begin = group[0].node;
-            if refused.contains(&begin) {
+            if unsupported_value.contains(&begin) {
                 continue;
             }
             let next = self.graph.node(self.graph.func(begin), false);
@@ -307,16 +312,20 @@ impl Lower<'_> {
                 if let Obstacle::Late = obstacle {
                     self.wanted.early.extend(group[..=last].iter().filter_map(|found| found.key));
                 }
-                refused.insert(begin);
+                unsupported_value.insert(begin);
                 let op = Op::Unsupported { construct: ORDER_MATTERS.into() };
                 self.graph.edge(begin, next, op, span);
             }
         }
     }
 
-    /// Whether a function, and all that it calls, changes nothing that others see; and the functions.
-    pub(super) fn is_pure(&self, func: FuncId, known: &mut Known<'_>) -> (bool, BTreeSet<FuncId>) {
-        let Known { direct, whole, regions, .. } = known;
+    /// Whether a function is free of visible side effects, and its transitive callees.
+    pub(super) fn is_pure(
+        &self,
+        func: FuncId,
+        known: &mut ProgramEffects<'_>,
+    ) -> (bool, BTreeSet<FuncId>) {
+        let ProgramEffects { direct, whole, regions, .. } = known;
         let effects = whole.entry(func).or_insert_with(|| closure(func, direct)).clone();
         let own = |region: &RegionId| {
             let Some(region) = regions.get(region.index()) else { return false };
@@ -336,22 +345,26 @@ impl Lower<'_> {
         (pure, effects.callees)
     }
 
-    /// What some edges do themselves, and what the functions do that they call.
-    pub(super) fn effects_of(&self, edges: &[usize], known: &mut Known<'_>) -> (Effects, Effects) {
+    /// The direct effects of `edges`, and those of their callees.
+    pub(super) fn effects_of(
+        &self,
+        edges: &[usize],
+        known: &mut ProgramEffects<'_>,
+    ) -> (Effects, Effects) {
         let mut own = Effects::default();
         for at in edges.iter().filter(|at| known.live.get(**at) != Some(&false)) {
-            // An object that the function has made may be there before its operand is evaluated.
+            // An object allocated by this function may predate the operand.
             self.add_effects(&mut own, *at, false);
         }
         let mut called = Effects::default();
         for callee in &own.callees {
-            let Known { direct, whole, .. } = known;
+            let ProgramEffects { direct, whole, .. } = known;
             called.add(whole.entry(*callee).or_insert_with(|| closure(*callee, direct)));
         }
         (own, called)
     }
 
-    /// What is read when the value of an operand is used.
+    /// The reads that are deferred until an operand's value is used.
     pub(super) fn late_effects(&self, operand: &Operand) -> Effects {
         let mut late = Effects::default();
         late.reads.extend(operand.vars.iter().copied().filter(|var| self.is_shared(*var)));
@@ -359,7 +372,7 @@ impl Lower<'_> {
         late
     }
 
-    fn order_matters(&self, found: &Unsequenced, known: &mut Known<'_>) -> bool {
+    fn order_matters(&self, found: &Unsequenced, known: &mut ProgramEffects<'_>) -> bool {
         let mut effects = |operand: &Operand| {
             let edges: Vec<usize> = operand.edges.clone().collect();
             let (mut own, called) = self.effects_of(&edges, known);
@@ -371,19 +384,19 @@ impl Lower<'_> {
         self.conflict((&left, &left_called), (&right, &right_called), known)
     }
 
-    /// Whether the order matters of two evaluations, with what each does itself and what the functions do that it calls.
+    /// Whether two evaluations conflict, given their direct and callee effects.
     pub(super) fn conflict(
         &self,
         (left, left_called): (&Effects, &Effects),
         (right, right_called): (&Effects, &Effects),
-        known: &Known<'_>,
+        known: &ProgramEffects<'_>,
     ) -> bool {
-        // An object of a function that is called lives in one call only.
+        // A callee's locals live for one call only.
         let private = |region: RegionId| {
             let Some(region) = known.regions.get(region.index()) else { return false };
             !region.others
                 && region.objects.iter().all(|addr| {
-                    // Nobody but the callee reads the array of variable arguments of a call.
+                    // Only the callee reads the variadic argument array.
                     if self.argument_objects.contains(addr) {
                         return true;
                     }
@@ -397,13 +410,16 @@ impl Lower<'_> {
                     })
                 })
         };
-        let disturb = |a: &Effects, b: &Effects| a.disturbs(b, &private) || b.disturbs(a, &private);
+        let disturb = |a: &Effects, b: &Effects| {
+            a.interferes_with(b, &private) || b.interferes_with(a, &private)
+        };
         disturb(left_called, right_called)
             || disturb(left_called, right)
             || disturb(left, right_called)
     }
 
-    /// Whether other functions see a variable. The temporary ones that pass structures are read at once.
+    /// Whether a variable is visible to other functions. Temporaries that pass structures are
+    /// consumed immediately and do not count.
     fn is_shared(&self, var: VarId) -> bool {
         let var = &self.vars[var.index()];
         var.scope == VarScope::Global && !var.temporary
@@ -443,7 +459,7 @@ impl Lower<'_> {
     }
 }
 
-/// What a function and all that it calls do; it is among the callees itself.
+/// The transitive effects of a function, which counts among its own callees.
 fn closure(func: FuncId, direct: &FxHashMap<FuncId, Effects>) -> Effects {
     let mut effects = Effects::default();
     let mut todo = vec![func];

@@ -30,7 +30,7 @@ impl Lower<'_> {
         VarId::new(self.vars.len() - 1)
     }
 
-    /// A variable for values of a type, if they have a representation.
+    /// Creates a variable of a C type; `None` if the type is opaque.
     pub(super) fn typed_var(
         &mut self,
         name: &str,
@@ -44,12 +44,12 @@ impl Lower<'_> {
         Some(var)
     }
 
-    /// Records what a variable holds beside its storage.
+    /// Records the C-level type information of a variable.
     pub(super) fn describe(&mut self, var: VarId, ty: &Type) {
         self.vars[var.index()].float = ty.format();
     }
 
-    /// A temporary for values of a type that has a representation.
+    /// Creates a temporary of a modelled scalar type.
     pub(super) fn typed_temporary(&mut self, ty: &Type) -> VarId {
         let var = self.temporary(ty.storage(self.machine).expect("a type with a representation"));
         self.describe(var, ty);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Functions with variable arguments that look at them, C11 7.16.
+//! Variadic functions (C11 7.16).
 //!
-//! The caller puts the arguments behind the last parameter into an array of its own, two cells of 64 bits for each: what it
-//! is, and its value. The function gets the address of this array by a hidden parameter, and a `va_list` is the address of
-//! the next argument in it, or 0 if it has none. A `va_arg` of another kind than the argument has, or behind the last one, is
-//! not supported where it is reached.
+//! The caller stores the variadic arguments in an array, each as a 64-bit type tag and a 64-bit
+//! value, and passes its address in a hidden parameter. A `va_list` is the address of the next
+//! argument, or 0 if invalid. A `va_arg` with a mismatched tag or past the end reaches an
+//! unsupported edge.
 
 use cfa::ids::{ExprId, VarId};
 use cfa::ir::{BinOp, CmpOp, ExprKind, IntTy, Op};
@@ -12,31 +12,31 @@ use cfa::ir::{BinOp, CmpOp, ExprKind, IntTy, Op};
 use crate::ast::{Ast, Expr, ExprRef, Item, Range};
 use crate::types::{Type, int};
 
-use super::place::Place;
+use super::lvalue::Place;
 use super::{Binding, Lower, Val};
 
 /// A cell of the array.
 const CELL: IntTy = IntTy { bits: 64, signed: false };
-/// The bytes of the two cells of an argument.
+/// The size in bytes of a tag and its value.
 const STEP: i128 = 16;
 
-/// What an argument is. Behind the last one the first cell is 0.
+/// The type tags; 0 terminates the array.
 const INT: i128 = 1;
 const LONG: i128 = 2;
 const POINTER: i128 = 3;
 const DOUBLE: i128 = 4;
-/// Something without representation.
+/// An opaque argument.
 const OTHER: i128 = 5;
 const KINDS: i128 = 7;
-/// Added where the argument or one behind it is a pointer to something that may be written.
+/// A flag: this or a later argument points to writable memory.
 const WRITABLE: i128 = 8;
 
-/// The names of functions that begin to read variable arguments.
+/// Whether `name` is a variant of `va_start`.
 fn is_start(name: &str) -> bool {
     matches!(name, "__builtin_va_start" | "__builtin_stdarg_start" | "__builtin_c23_va_start")
 }
 
-/// The functions of a file that read their variable arguments, by where their definitions start.
+/// The offsets of the functions that read variadic arguments.
 pub(super) fn readers(ast: &Ast<'_>) -> Vec<u32> {
     let mut starts = Vec::new();
     for (expr, range) in &ast.exprs {
@@ -58,7 +58,7 @@ pub(super) fn readers(ast: &Ast<'_>) -> Vec<u32> {
 }
 
 impl<'a> Lower<'a> {
-    /// The array of the arguments behind the last parameter, filled. Its address is what the hidden parameter gets.
+    /// Builds the argument array and returns its address.
     pub(super) fn variable_arguments(&mut self, values: Vec<Val>, range: Range) -> ExprId {
         let mut cells = Vec::new();
         for value in values {
@@ -75,10 +75,10 @@ impl<'a> Lower<'a> {
         kinds.reverse();
         let count = 2 * cells.len() as u64 + 1;
         let ty = Type::Array(int(CELL.bits, CELL.signed).into(), Some(count));
-        let (binding, birth) = self.local_binding("(arguments)", ty, true, true, range.0);
-        self.give_birth(&birth, true, range);
+        let (binding, lifetime) = self.local_binding("(arguments)", ty, true, true, range.0);
+        self.start_lifetime(&lifetime, true, range);
         let Binding::Place(Place::Memory(addr), _) = binding else {
-            self.unsupported("more memory than there is", range);
+            self.unsupported("object exceeding the address space", range);
             return self.exprs.constant(self.machine.size_type(), 0);
         };
         if let Some(addr) = self.exprs.as_const(addr).and_then(|addr| u64::try_from(addr).ok()) {
@@ -88,17 +88,17 @@ impl<'a> Lower<'a> {
         for (kind, (_, _, cell)) in kinds.into_iter().zip(cells) {
             let kind = self.exprs.constant(CELL, kind);
             for value in [kind, cell] {
-                let to = self.displaced(addr, at);
-                self.put(&Place::Memory(to), value, range);
+                let to = self.offset_address(addr, at);
+                self.store_at(&Place::Memory(to), value, range);
                 at += STEP / 2;
             }
         }
-        let (end, to) = (self.exprs.constant(CELL, 0), self.displaced(addr, at));
-        self.put(&Place::Memory(to), end, range);
+        let (end, to) = (self.exprs.constant(CELL, 0), self.offset_address(addr, at));
+        self.store_at(&Place::Memory(to), end, range);
         addr
     }
 
-    /// What an argument is after the default promotions, and its cell.
+    /// The tag and value of an argument after the default promotions.
     fn variable_argument(&mut self, value: Val, range: Range) -> (i128, ExprId) {
         let double = Type::of_format(cfa::ir::FloatTy::F64, self.machine);
         match value {
@@ -109,7 +109,7 @@ impl<'a> Lower<'a> {
             Val::Int(expr, ty @ (Type::Int(_) | Type::Bool)) => {
                 let expr = self.promoted(Val::Int(expr, ty), range);
                 let kind = if self.exprs.ty(expr).bits == 32 { INT } else { LONG };
-                // Upper halves are not looked at.
+                // The upper half is never read.
                 let unsigned = IntTy { bits: self.exprs.ty(expr).bits, signed: false };
                 let expr = self.exprs.cast(expr, unsigned);
                 (kind, self.exprs.cast(expr, CELL))
@@ -173,14 +173,13 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// A list from which nothing can be read any more.
+    /// Invalidates a `va_list`.
     pub(super) fn forget_list(&mut self, list: VarId, range: Range) {
         let value = self.exprs.constant(self.machine.size_type(), 0);
         self.emit(Op::Assign { var: list, value }, range);
     }
 
-    /// The lists among arguments: the function that gets them may have read from them, and what they are then depends on
-    /// the machine, C11 7.16.3.
+    /// Invalidates each `va_list` passed to a callee, after which it is indeterminate (C11 7.16p3).
     pub(super) fn forget_lists(&mut self, values: &[Val], range: Range) {
         for value in values {
             if let Val::Int(expr, Type::VaList) = value {
@@ -195,16 +194,16 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The first cell of the next argument of a list.
+    /// The tag of the next argument.
     fn kind_of_next(&mut self, list: ExprId, range: Range) -> ExprId {
         let zero = self.exprs.constant(self.machine.size_type(), 0);
         let none = self.exprs.cmp(CmpOp::Eq, list, zero);
-        self.must_not(none, "variable argument list without a start", range);
+        self.unsupported_if(none, "uninitialised variable argument list", range);
         self.load(&Place::Memory(list), CELL, None, range)
     }
 
-    /// An unsupported edge where a condition holds.
-    fn must_not(&mut self, cond: ExprId, what: &str, range: Range) {
+    /// Emits an unsupported edge guarded by `cond`.
+    fn unsupported_if(&mut self, cond: ExprId, what: &str, range: Range) {
         let (yes, no) = (self.fresh(), self.fresh());
         self.assume(cond, yes, no, range);
         self.cur = yes;
@@ -220,8 +219,11 @@ impl<'a> Lower<'a> {
             Type::Int(IntTy { bits: 64, .. }) => LONG,
             Type::Pointer(_) => POINTER,
             Type::Float(8, _) => DOUBLE,
-            // Among them are the types that are promoted: no argument has one.
-            _ => return self.refused("variable argument that is of another kind".into(), range),
+            // This includes types subject to promotion, which no argument can have.
+            _ => {
+                return self
+                    .unsupported_value("variable argument of an unsupported type".into(), range);
+            }
         };
         let size_type = self.machine.size_type();
         let at = self.exprs.var(list, size_type);
@@ -230,31 +232,30 @@ impl<'a> Lower<'a> {
         let found = self.exprs.binary(BinOp::BitAnd, found, mask);
         let expected = self.exprs.constant(CELL, kind);
         let other = self.exprs.cmp(CmpOp::Ne, found, expected);
-        self.must_not(
+        self.unsupported_if(
             other,
-            "variable argument of another type than is asked for, or behind the last one",
+            "variable argument of a mismatched type, or past the last one",
             range,
         );
-        let cell = self.displaced(at, STEP / 2);
+        let cell = self.offset_address(at, STEP / 2);
         let cell = self.load(&Place::Memory(cell), CELL, ty.format(), range);
-        let value = self.displaced(at, STEP);
+        let value = self.offset_address(at, STEP);
         self.emit(Op::Assign { var: list, value }, range);
         self.lists_read.push(self.graph.edges.len());
         let storage = ty.storage(self.machine).expect("one of the types above");
         Val::Int(self.exprs.cast(cell, storage), ty.clone())
     }
 
-    /// A call of a function that prints the arguments of a list: where one of them is a pointer, the format might make it
-    /// store a number.
+    /// Guards a `vprintf`-like call, which may write through a pointer argument with `%n`.
     pub(super) fn printed_list(&mut self, name: &str, list: ExprId, range: Range) {
         let kind = self.kind_of_next(list, range);
         let mask = self.exprs.constant(CELL, WRITABLE);
         let writable = self.exprs.binary(BinOp::BitAnd, kind, mask);
         let zero = self.exprs.constant(CELL, 0);
         let writable = self.exprs.cmp(CmpOp::Ne, writable, zero);
-        self.must_not(
+        self.unsupported_if(
             writable,
-            &format!("call of '{name}' with a format that may store numbers"),
+            &format!("call of '{name}' with a format that may contain %n"),
             range,
         );
     }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Which pointers of a function are computed from one address, so that they point into one object: `p` and `end` behind
-//! `p = malloc(n); end = p + n;`, also if the class of the object has others.
+//! Base-pointer analysis: proves that two pointers point into the same object, such as `p` and
+//! `end` after `p = malloc(n); end = p + n;`, even if their points-to class has several objects.
 //!
-//! Local variables that are computed from each other are a group. If everything else that is assigned to the members of a group
-//! is one fixed object, one parameter, or what one edge gives that is passed once in each activation, then they point into
-//! the same object. For two parameters all calls decide.
+//! Locals derived from each other form a group. They share an object if the group has a single
+//! origin: a fixed object, a parameter, or an edge executed once per activation. A pair of
+//! parameters is checked at all call sites.
 
 use cfa::components;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
@@ -14,18 +14,18 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::Input;
 use super::points_to::PointsTo;
 
-/// Where the pointers of a group come from.
+/// The origin of the pointers in a group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Origin {
     Parameter(VarId),
-    /// What an edge gives.
+    /// The result of an edge.
     Edge(usize),
     Object(usize),
-    /// Several of these, or an edge that may be passed again.
+    /// Several origins, or an edge that may execute repeatedly.
     Several,
 }
 
-/// What a pointer is computed from.
+/// The base of a pointer expression.
 #[derive(Clone, Copy)]
 enum Base {
     Var(VarId),
@@ -37,7 +37,7 @@ enum Base {
 pub(super) struct Bases {
     parent: Vec<usize>,
     origins: FxHashMap<usize, Origin>,
-    /// The groups with another origin than new objects.
+    /// The groups with an origin other than a fresh allocation.
     old: FxHashSet<usize>,
     /// The function and the position of each parameter.
     params: FxHashMap<VarId, (FuncId, usize)>,
@@ -74,7 +74,7 @@ impl Bases {
                     Base::Object(object) => origins.push((*var, Origin::Object(object), None)),
                     Base::Var(_) | Base::Other => origins.push((*var, of_edge, None)),
                 },
-                // A pointer without a value is not used.
+                // An uninitialised pointer has no defined use.
                 Op::Havoc { origin: HavocOrigin::Uninitialised, .. } => {}
                 Op::Havoc { var, .. }
                 | Op::Load { var, .. }
@@ -104,8 +104,8 @@ impl Bases {
         bases
     }
 
-    /// Whether two addresses certainly lie in one object, if each lies in some object.
-    pub(super) fn are_one(
+    /// Whether two addresses must lie in the same object, provided that both are valid.
+    pub(super) fn same_object(
         &self,
         input: &Input<'_>,
         edges: &[(usize, &Edge)],
@@ -113,7 +113,7 @@ impl Bases {
         left: ExprId,
         right: ExprId,
     ) -> bool {
-        // What is assumed of pairs of parameters holds if it follows for all calls.
+        // Induction: a hypothesis about a parameter pair holds if all calls preserve it.
         let mut assumed: FxHashSet<(VarId, VarId)> = FxHashSet::default();
         let mut todo = vec![(left, right)];
         while let Some((left, right)) = todo.pop() {
@@ -152,7 +152,7 @@ impl Bases {
         true
     }
 
-    /// The edges that access objects which the same call of their function has made.
+    /// The edges that access objects allocated by the same activation.
     pub(super) fn fresh(
         &self,
         input: &Input<'_>,
@@ -201,7 +201,7 @@ fn is_local(input: &Input<'_>, var: VarId) -> bool {
     matches!(input.vars[var.index()].scope, Scope::Local(_))
 }
 
-/// What an address is computed from by adding and subtracting numbers.
+/// Strips integer offsets from an address.
 fn base(input: &Input<'_>, found: &mut PointsTo<'_>, mut id: ExprId) -> Base {
     loop {
         let expr = input.exprs.get(id);
@@ -209,12 +209,12 @@ fn base(input: &Input<'_>, found: &mut PointsTo<'_>, mut id: ExprId) -> Base {
             ExprKind::Var(var) => return Base::Var(var),
             ExprKind::Const(0) => return Base::Nothing,
             ExprKind::Const(value) => {
-                let behind =
+                let after =
                     input.objects.partition_point(|object| i128::from(object.addr) <= value);
                 let within = |object: usize| {
                     value <= i128::from(input.objects[object].addr + input.objects[object].size)
                 };
-                return behind
+                return after
                     .checked_sub(1)
                     .filter(|at| within(*at))
                     .map_or(Base::Other, Base::Object);
@@ -238,13 +238,14 @@ fn base(input: &Input<'_>, found: &mut PointsTo<'_>, mut id: ExprId) -> Base {
     }
 }
 
-/// The edges that may be passed more than once: by an activation of their function, or with `calls` by the whole run.
+/// The edges that may execute more than once per activation or, with `calls`, per execution.
 ///
-/// These lie on cycles. A call is passed by, and leads into the function; its only call is where a function goes on to, while from one
-/// with several calls it is said that it may begin again. If a run passes an edge twice, then in one activation, and what is
-/// between closes a cycle; or in two, and then by induction over the calls that lead there.
+/// These are the edges on cycles of a graph in which a call leads both to its successor and into
+/// the callee. A function with one call site returns there; one with several loops back to its
+/// entry. A repetition within one activation closes a cycle directly, and one across activations
+/// does so by induction over the call chain.
 pub(super) fn repeated(edges: &[(usize, &Edge)], calls: Option<&[Function]>) -> FxHashSet<usize> {
-    let mut ways: Vec<(NodeId, NodeId)> =
+    let mut arcs: Vec<(NodeId, NodeId)> =
         edges.iter().map(|(_, edge)| (edge.src, edge.dst)).collect();
     let mut call_of: FxHashMap<FuncId, Vec<&Edge>> = FxHashMap::default();
     for (_, edge) in edges {
@@ -254,12 +255,12 @@ pub(super) fn repeated(edges: &[(usize, &Edge)], calls: Option<&[Function]>) -> 
     }
     for (callee, calls_of_it) in &call_of {
         let Some(body) = calls.and_then(|funcs| funcs[callee.index()].body) else { continue };
-        ways.extend(calls_of_it.iter().map(|call| (call.src, body.entry)));
-        ways.push((body.exit, if let [call] = calls_of_it[..] { call.dst } else { body.entry }));
+        arcs.extend(calls_of_it.iter().map(|call| (call.src, body.entry)));
+        arcs.push((body.exit, if let [call] = calls_of_it[..] { call.dst } else { body.entry }));
     }
-    let count = ways.iter().map(|(from, to)| from.index().max(to.index()) + 1).max().unwrap_or(0);
+    let count = arcs.iter().map(|(from, to)| from.index().max(to.index()) + 1).max().unwrap_or(0);
     let mut successors: Vec<Vec<usize>> = vec![Vec::new(); count];
-    for (from, to) in ways {
+    for (from, to) in arcs {
         successors[from.index()].push(to.index());
     }
     let component = components(count, |node, at| successors[node].get(at).copied());

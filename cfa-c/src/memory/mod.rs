@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The partition of memory into regions: one for each field of each class of objects that the points-to analysis finds.
+//! Partitions memory into regions, one per field of each points-to class.
 //!
-//! Stores that nobody can read go away with it, and values that depend on where objects lie are found (`placement`).
+//! Also identifies dead stores and values that depend on object placement (`placement`).
 
 mod bases;
 mod placement;
@@ -17,7 +17,7 @@ use rustc_hash::FxHashSet;
 pub(crate) use placement::{Dependence, Dependences, Observation};
 use points_to::PointsTo;
 
-/// What the C types say about expressions of the automaton, where pointers are plain integers.
+/// C type information for CFA expressions, in which pointers are plain integers.
 #[derive(Default)]
 pub(crate) struct Typing {
     /// The expressions that occur with pointer type.
@@ -33,47 +33,46 @@ pub(crate) struct UnknownAccess {
     pub(crate) known: Vec<(u64, u64)>,
 }
 
-/// The memory of a program before it has regions.
+/// The program before memory is partitioned.
 pub(crate) struct Input<'p> {
     pub(crate) exprs: &'p Exprs,
     pub(crate) vars: &'p [Var],
     pub(crate) funcs: &'p [Function],
     pub(crate) objects: &'p [Object],
-    /// How the addresses of the objects are aligned by their types.
+    /// The alignment that each object's type guarantees.
     pub(crate) aligns: &'p [u64],
     pub(crate) edges: &'p [Edge],
-    /// Which edges control flow can reach.
+    /// Whether each edge is reachable.
     pub(crate) live: &'p [bool],
-    /// The edges that are passed before the entry function.
+    /// The edges that execute before the entry function.
     pub(crate) start: &'p [usize],
     pub(crate) pointer_bits: u32,
     pub(crate) typing: &'p Typing,
     /// The first source file that holds library models.
     pub(crate) library: usize,
-    /// Whether somebody asks for [`Regions::fresh`].
+    /// Whether to compute [`Regions::fresh`].
     pub(crate) wants_fresh: bool,
 }
 
 /// The regions of a program.
 pub(crate) struct Regions {
     pub(crate) regions: Vec<Region>,
-    /// The regions of the operations on memory, by the number of the edge: several ones for [`Op::Zero`], none for stores that
-    /// nobody can read.
+    /// The regions accessed by each edge: several for [`Op::Zero`], none for a dead store.
     pub(crate) of_edges: BTreeMap<usize, Vec<RegionId>>,
     pub(crate) of_objects: Vec<RegionId>,
-    /// The expressions that depend on where objects lie.
+    /// The expressions that depend on object placement.
     pub(crate) placement: Dependences,
-    /// The edges that access an object which the same call of their function has made.
+    /// The edges that access objects allocated by the same activation.
     pub(crate) fresh: FxHashSet<usize>,
     pub(crate) unknown: Vec<UnknownAccess>,
 }
 
-/// Divides the memory of a program.
+/// Partitions the memory of a program into regions.
 pub(crate) fn divide(input: &Input<'_>) -> Regions {
     let edges: Vec<(usize, &Edge)> =
         input.edges.iter().enumerate().filter(|(at, _)| input.live[*at]).collect();
     let mut found = PointsTo::new(input, &edges);
-    // The first region takes what belongs to no class: accesses that no defined execution makes, and dead code.
+    // Region 0 holds the accesses without a class: undefined accesses and dead code.
     let mut result = Regions {
         regions: vec![Region {
             width: None,
@@ -109,11 +108,12 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
     for (at, object) in input.objects.iter().enumerate() {
         objects.entry(found.find(at)).or_default().push(object.addr);
     }
-    let made: BTreeSet<usize> = edges.iter().filter_map(|(at, _)| found.made_by(*at)).collect();
+    let made: BTreeSet<usize> =
+        edges.iter().filter_map(|(at, _)| found.allocated_by(*at)).collect();
     let mut of_fields: BTreeMap<(usize, i64), (RegionId, bool)> = BTreeMap::new();
     let mut of_classes: BTreeMap<usize, Vec<(RegionId, bool)>> = BTreeMap::new();
     let mut roots: Vec<usize> = (0..input.objects.len()).map(|at| found.find(at)).collect();
-    roots.extend(edges.iter().filter_map(|(at, _)| found.made_by(*at)));
+    roots.extend(edges.iter().filter_map(|(at, _)| found.allocated_by(*at)));
     for root in roots {
         if of_classes.contains_key(&root) {
             continue;
@@ -175,7 +175,7 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
         };
         result.of_edges.insert(*at, regions);
     }
-    // An object is said to be in the first region of its class that somebody accesses.
+    // Attribute each object to the first accessed region of its class.
     let used: FxHashSet<RegionId> = result.of_edges.values().flatten().copied().collect();
     let first = |class: usize| {
         let ids = of_classes.get(&class).into_iter().flatten();
@@ -185,7 +185,7 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
         result.of_objects[at] = first(found.find(at));
     }
     for (at, edge) in &edges {
-        if let (Op::Alloc { .. }, Some(class)) = (&edge.op, found.made_by(*at)) {
+        if let (Op::Alloc { .. }, Some(class)) = (&edge.op, found.allocated_by(*at)) {
             result.of_edges.insert(*at, vec![first(class)]);
         }
     }
@@ -204,7 +204,7 @@ fn intervals(input: &Input<'_>, found: &PointsTo<'_>, class: usize) -> Vec<(u64,
     found.is_allocated(class).then_some(heap).into_iter().chain(fixed).collect()
 }
 
-/// Whether an access stays within a certain object, whatever happens.
+/// Whether an access is always within the bounds of one fixed object.
 fn is_fixed(input: &Input<'_>, edge: usize, addr: ExprId, bits: u32) -> bool {
     let Some(addr) = input.exprs.as_const(addr) else { return false };
     let end = addr + i128::from(bits / 8);
@@ -217,7 +217,7 @@ fn is_fixed(input: &Input<'_>, edge: usize, addr: ExprId, bits: u32) -> bool {
 }
 
 impl Regions {
-    /// Numbers the regions anew, without those that nobody accesses.
+    /// Removes unused regions and renumbers the rest.
     fn without_unused(mut self, used: &FxHashSet<RegionId>) -> Self {
         let mut regions = Vec::new();
         let mut numbers = vec![RegionId::new(0); self.regions.len()];
@@ -234,7 +234,7 @@ impl Regions {
         self
     }
 
-    /// One region for everything.
+    /// Falls back to a single region.
     fn undivided(mut self, input: &Input<'_>) -> Self {
         self.regions[0].objects = input.objects.iter().map(|object| object.addr).collect();
         for (at, edge) in input.edges.iter().enumerate() {
@@ -249,8 +249,8 @@ impl Regions {
     }
 }
 
-/// The classes all of whose objects begin as zeros: static ones that are zeroed as wholes before anything is stored, and
-/// allocated ones that are zeroed at once.
+/// The classes whose objects are all zero-initialised: static objects before any store, dynamic
+/// ones on allocation.
 fn zeroed_classes(
     input: &Input<'_>,
     edges: &[(usize, &Edge)],
@@ -279,7 +279,7 @@ fn zeroed_classes(
             other.insert(found.find(at));
         }
     }
-    // An edge follows the one that arrives where it leaves.
+    // Match consecutive edges by their shared node.
     let zeroing: FxHashSet<_> = edges
         .iter()
         .filter_map(|(_, edge)| match &edge.op {
@@ -288,7 +288,7 @@ fn zeroed_classes(
         })
         .collect();
     for (at, edge) in edges {
-        if let (Op::Alloc { var, .. }, Some(class)) = (&edge.op, found.made_by(*at)) {
+        if let (Op::Alloc { var, .. }, Some(class)) = (&edge.op, found.allocated_by(*at)) {
             let follows = zeroing.iter().any(|(src, addr)| {
                 *src == edge.dst && input.exprs.get(*addr).kind == cfa::ir::ExprKind::Var(*var)
             });
@@ -299,7 +299,7 @@ fn zeroed_classes(
     }
     let all: FxHashSet<usize> = (0..input.objects.len())
         .map(|at| found.find(at))
-        .chain(edges.iter().filter_map(|(at, _)| found.made_by(*at)))
+        .chain(edges.iter().filter_map(|(at, _)| found.allocated_by(*at)))
         .collect();
     all.into_iter().filter(|class| !other.contains(class)).collect()
 }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Finds the expressions whose values depend on the placement of objects, which C leaves open.
+//! Finds the expressions whose values depend on the placement of objects, which C leaves
+//! unspecified.
 //!
 //! Copying an address, adding an offset, comparing or subtracting within one object and reading the
-//! bits below the alignment are independent of the placement. Every other operation on an address is
-//! a [`Dependence`], which the lowering over-approximates. Where the flow-insensitive points-to
+//! bits below the alignment are independent of the placement. Every other operation on an address
+//! is a [`Dependence`], which the lowering over-approximates. Where the flow-insensitive points-to
 //! analysis cannot separate addresses from other data, an [`Assumption`] is reported instead.
 
 use std::cell::LazyCell;
@@ -88,14 +89,15 @@ pub(super) fn dependences(
     let members = members(input, edges, found);
     let (seen, result) = Default::default();
     let span = Span { file: 0, start: 0, end: 0 };
-    let mut finder = Finder { input, edges, found, members, bases: None, span, seen, result };
+    let mut finder =
+        DependenceFinder { input, edges, found, members, bases: None, span, seen, result };
     for (_, edge) in edges {
         finder.edge(edge);
     }
     finder.result
 }
 
-/// What is known about the objects of a class.
+/// A summary of the objects of a class.
 #[derive(Clone, Default)]
 struct Members {
     /// Whether an execution may have more than one.
@@ -121,7 +123,7 @@ fn members(
     }
     let repeated = LazyCell::new(|| repeated(edges, Some(input.funcs)));
     for (at, edge) in edges {
-        if let (Op::Alloc { kind, size, .. }, Some(class)) = (&edge.op, found.made_by(*at)) {
+        if let (Op::Alloc { kind, size, .. }, Some(class)) = (&edge.op, found.allocated_by(*at)) {
             let class = members.entry(class).or_default();
             class.several |= !class.sizes.is_empty() || repeated.contains(at);
             class.sizes.insert(input.exprs.as_const(*size));
@@ -136,7 +138,7 @@ fn members(
     members
 }
 
-struct Finder<'s, 'i, 'p> {
+struct DependenceFinder<'s, 'i, 'p> {
     input: &'s Input<'i>,
     edges: &'s [(usize, &'s Edge)],
     found: &'s mut PointsTo<'p>,
@@ -148,7 +150,7 @@ struct Finder<'s, 'i, 'p> {
     result: Dependences,
 }
 
-impl Finder<'_, '_, '_> {
+impl DependenceFinder<'_, '_, '_> {
     fn edge(&mut self, edge: &Edge) {
         self.span = edge.span;
         match edge.op {
@@ -256,7 +258,8 @@ impl Finder<'_, '_, '_> {
             ExprKind::Const(_) | ExprKind::Var(_) => None,
             ExprKind::Cmp(CmpOp::Lt | CmpOp::Le, left, right) => {
                 if self.is_order(left, right) {
-                    // Converted to integers, the addresses of different objects have a defined order.
+                    // Converted to integers, the addresses of different objects have a defined
+                    // order.
                     let exposed = self.found.value(left).exposed && self.found.value(right).exposed;
                     self.observe_either(
                         id,
@@ -345,7 +348,7 @@ impl Finder<'_, '_, '_> {
         None
     }
 
-    /// An object may lie at any address that is not marginal.
+    /// An object may lie anywhere except in the first and last page.
     fn equality_with_number(
         &mut self,
         id: ExprId,
@@ -375,7 +378,7 @@ impl Finder<'_, '_, '_> {
         }
         let (input, edges, found) = (self.input, self.edges, &mut *self.found);
         let bases = self.bases.get_or_insert_with(|| Bases::new(input, edges, found));
-        bases.are_one(input, edges, found, left, right)
+        bases.same_object(input, edges, found, left, right)
     }
 
     /// Whether the order of two values depends on the placement.
@@ -389,7 +392,8 @@ impl Finder<'_, '_, '_> {
         };
         let ty = self.input.exprs.ty(number);
         let Some(number) = self.input.exprs.as_const(number) else { return true };
-        // Objects lie in the lower half of a 64-bit address space, but in both halves of a 32-bit one.
+        // Objects lie in the lower half of a 64-bit address space, but in both halves of a 32-bit
+        // one.
         IntTy { signed: true, ..ty }.wrap(number).abs() > MARGIN || (ty.signed && ty.bits == 32)
     }
 

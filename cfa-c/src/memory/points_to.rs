@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Which objects a value may point into, and where: a flow-insensitive analysis of the whole program.
+//! Flow-insensitive, field-sensitive, whole-program points-to analysis.
 //!
-//! A value is abstracted by a class of objects (or none, for values that come from no address) and the congruence of its
-//! distance from the object's start. Classes are united when a value may point into both, as in Steensgaard, *Points-to
-//! Analysis in Almost Linear Time*; copies keep their direction. A class is divided into fields, which are ranges of
-//! distances modulo its stride: compare Miné, *Field-Sensitive Value Analysis of Embedded C Programs with Union Types and
-//! Pointer Arithmetics*. Everything only grows, or is united, until nothing changes.
+//! An abstract value is an optional class of objects and a congruence for the offset. Classes are
+//! unified when a value may point into both (Steensgaard 1996, *Points-to Analysis in Almost Linear
+//! Time*), but assignments are directional. Each class is partitioned into fields: offset intervals
+//! modulo its stride (compare Miné 2006, *Field-Sensitive Value Analysis of Embedded C Programs
+//! with Union Types and Pointer Arithmetics*). The state grows monotonically to a fixpoint.
 
 use cfa::ids::{ExprId, VarId};
 use cfa::ir::{AllocKind, BinOp, CmpOp, Edge, ExprKind, HavocOrigin, IntTy, Op, Scope, UnOp};
@@ -15,20 +15,20 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Input;
 
-/// How often the program is looked through before nothing is said about it; a few times are usual.
-const MAX_ROUNDS: usize = 1000;
+/// The iteration limit, after which the analysis gives up. A few iterations usually suffice.
+const MAX_ITERATIONS: usize = 1000;
 
-/// What a variable or field may hold. If some of its values come from addresses, nothing is said about the others:
-/// these are not used as addresses.
+/// The abstract value of a variable or field. If it may be an address, its non-address values are
+/// not tracked, since they are never dereferenced.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Value {
     /// The class of the objects that it may point into.
     class: Option<usize>,
-    /// The distance from the start of the object, or the value itself; none if there is no value at all.
+    /// The offset within the object, or the integer value; `None` is bottom.
     pub(super) at: Option<Congruence>,
-    /// Whether it may be a number from outside.
+    /// Whether it may be an input.
     input: bool,
-    /// Whether it may be a number other than 0 that comes from no address.
+    /// Whether it may be a non-zero integer that is not derived from an address.
     pub(super) number: bool,
     /// Whether it may be an address that the program converted to an integer.
     pub(super) exposed: bool,
@@ -55,12 +55,12 @@ impl Value {
     }
 }
 
-/// A range of distances that is accessed.
+/// An interval of accessed offsets.
 #[derive(Clone, Debug)]
 pub(super) struct Field {
     pub(super) start: i64,
     pub(super) end: i64,
-    /// Whether all accesses are of the whole range.
+    /// Whether every access covers exactly this interval.
     pub(super) uniform: bool,
     pub(super) loaded: bool,
     content: Value,
@@ -73,12 +73,12 @@ impl Field {
     }
 }
 
-/// A class of objects that pointers do not tell apart.
+/// An equivalence class of objects.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Class {
-    /// The distances of all accesses are known modulo this; 0 if they are known exactly.
+    /// The modulus of all access offsets; 0 if they are exact.
     pub(super) stride: u64,
-    /// Ranges without common bytes.
+    /// Pairwise disjoint fields.
     pub(super) fields: Vec<Field>,
     /// The alignment in bytes that all its objects have in every placement, at most 16.
     pub(super) align: u64,
@@ -95,19 +95,19 @@ pub(super) struct PointsTo<'p> {
     pointer_vars: FxHashSet<VarId>,
     /// The edges before the entry function; a havoc there is a value of the environment.
     start: FxHashSet<usize>,
-    /// The class of the object that an edge makes.
+    /// The class of the object that an edge allocates.
     made: FxHashMap<usize, usize>,
-    /// Values that flow into the field of a class at a distance.
+    /// Pending flows into fields: class, offset and value.
     deferred: Vec<(usize, i64, Value)>,
     changed: bool,
-    /// Whether addresses that have no value by now never get one, so that nothing is known of them.
+    /// Whether a first fixpoint was reached, after which a bottom offset counts as unknown.
     settled: bool,
-    /// Whether addresses may point anywhere: some number from outside is used as one.
+    /// Whether an input is used as an address, and so may point anywhere.
     pub(super) wild: bool,
 }
 
 impl<'p> PointsTo<'p> {
-    /// Analyses the operations of some edges. The class of an object with a fixed address has its number at first.
+    /// Analyses `edges`. The initial class of a fixed object is its index.
     pub(super) fn new(program: &'p Input<'p>, edges: &[(usize, &Edge)]) -> Self {
         let count = program.objects.len();
         let variable = |id: &ExprId| match program.exprs.get(*id).kind {
@@ -139,7 +139,7 @@ impl<'p> PointsTo<'p> {
                 analysis.classes.push(Class { align, ..Class::default() });
             }
         }
-        for _ in 0..MAX_ROUNDS {
+        for _ in 0..MAX_ITERATIONS {
             if !std::mem::take(&mut analysis.changed)
                 && std::mem::replace(&mut analysis.settled, true)
             {
@@ -164,8 +164,8 @@ impl<'p> PointsTo<'p> {
         &self.classes[self.find(class)]
     }
 
-    /// The class of the object that an edge makes.
-    pub(super) fn made_by(&self, edge: usize) -> Option<usize> {
+    /// The class of the object that an edge allocates.
+    pub(super) fn allocated_by(&self, edge: usize) -> Option<usize> {
         self.made.get(&edge).map(|class| self.find(*class))
     }
 
@@ -174,18 +174,19 @@ impl<'p> PointsTo<'p> {
         self.made.values().any(|made| self.find(*made) == class)
     }
 
-    /// The class and the start of the field of an access; none if the address comes from no object.
+    /// The class and field offset of an access; `None` if the address is not derived from an
+    /// object.
     pub(super) fn access(&mut self, addr: ExprId, bytes: u32) -> Option<(usize, i64)> {
         let value = self.value(addr);
         self.wild |= value.unknown;
         let Some(class) = value.class else {
-            // What flows into it may still be found to come from an address.
+            // A later iteration may still find an address that flows here.
             self.wild |= value.input && self.settled;
             return None;
         };
         let at = value.at.or(self.settled.then_some(Congruence::TOP))?;
-        let start = self.divide(class, at, bytes);
-        self.settle();
+        let start = self.ensure_field(class, at, bytes);
+        self.propagate();
         Some((self.find(class), start))
     }
 
@@ -239,7 +240,7 @@ impl<'p> PointsTo<'p> {
                     self.assign(*var, self.input(*var));
                 }
                 let Some((class, start)) = self.access(*addr, bits / 8) else {
-                    // Its address may still be found.
+                    // A later iteration may still resolve the address.
                     return self
                         .assign(*var, Value { number: false, ..Value::number(Congruence::TOP) });
                 };
@@ -248,7 +249,8 @@ impl<'p> PointsTo<'p> {
                 self.changed |= !field.loaded;
                 field.loaded = true;
                 let value = field.content;
-                // Numbers in memory may come from storage that nobody wrote, and parts of addresses are no addresses.
+                // Loaded integers may be uninitialised, and a fragment of an address has no exact
+                // offset.
                 let exact = value.class.is_some() && bits >= self.program.pointer_bits;
                 let value = Value { at: Some(Congruence::TOP), exposed: false, ..value };
                 let content = self.classes[class].fields[at].content;
@@ -259,7 +261,7 @@ impl<'p> PointsTo<'p> {
                 let value = self.value(*value);
                 if let Some((class, start)) = self.access(*addr, bytes) {
                     self.deferred.push((class, start, value));
-                    self.settle();
+                    self.propagate();
                 }
             }
             Op::Alloc { var, .. } => {
@@ -272,7 +274,7 @@ impl<'p> PointsTo<'p> {
         }
     }
 
-    /// A number from outside that is compared with an address may be that address.
+    /// An input that is compared with an address may equal that address.
     fn compare(&mut self, cond: ExprId) {
         let ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right) = self.program.exprs.get(cond).kind
         else {
@@ -293,7 +295,7 @@ impl<'p> PointsTo<'p> {
     }
 
     fn assign(&mut self, var: VarId, value: Value) {
-        // A number may have wrapped around on its way; a distance within an object has not.
+        // An integer may have wrapped around; an in-bounds offset has not.
         let value = match value.class {
             None => Value { at: value.at.map(wrapped), ..value },
             Some(_) => value,
@@ -304,7 +306,7 @@ impl<'p> PointsTo<'p> {
             self.values[var.index()] = new;
             self.changed = true;
         }
-        self.settle();
+        self.propagate();
     }
 
     fn join(&mut self, a: Value, b: Value) -> Value {
@@ -316,7 +318,7 @@ impl<'p> PointsTo<'p> {
             }
         };
         Value {
-            class: self.united(a.class, b.class),
+            class: self.unify(a.class, b.class),
             at,
             input,
             number: a.number || b.number,
@@ -325,8 +327,8 @@ impl<'p> PointsTo<'p> {
         }
     }
 
-    /// Unites two classes, if there are two.
-    fn united(&mut self, a: Option<usize>, b: Option<usize>) -> Option<usize> {
+    /// Unifies two optional classes.
+    fn unify(&mut self, a: Option<usize>, b: Option<usize>) -> Option<usize> {
         let (Some(a), Some(b)) = (a, b) else { return a.or(b).map(|class| self.find(class)) };
         let (a, b) = (self.find(a), self.find(b));
         if a != b {
@@ -343,8 +345,8 @@ impl<'p> PointsTo<'p> {
         Some(a)
     }
 
-    /// Makes sure that a range of bytes lies within one field; gives the field's start.
-    fn divide(&mut self, class: usize, at: Congruence, bytes: u32) -> i64 {
+    /// Ensures that an access lies within one field and returns the field's offset.
+    fn ensure_field(&mut self, class: usize, at: Congruence, bytes: u32) -> i64 {
         let class = self.find(class);
         let at = at.modulo(self.classes[class].stride.into());
         self.set_stride(class, u64::try_from(at.modulus()).expect("offsets are bounded"));
@@ -363,7 +365,7 @@ impl<'p> PointsTo<'p> {
         }
     }
 
-    /// Adds a range of bytes, which is united with all fields that it meets; gives the start of the whole.
+    /// Inserts a field, merging all that it overlaps, and returns the offset of the result.
     fn insert(&mut self, class: usize, mut field: Field) -> i64 {
         let Class { stride, fields, .. } = &mut self.classes[class];
         if *stride != 0 {
@@ -388,7 +390,7 @@ impl<'p> PointsTo<'p> {
             contents.push(other.content);
             met = Some(if met.is_none() { Some(other) } else { None });
         }
-        // Nothing is new if the range lies in one field that is as it was.
+        // Nothing changes if an existing field subsumes the new one.
         let same = |other: &Field| {
             (other.start, other.end, other.uniform, other.loaded)
                 == (field.start, field.end, field.uniform, field.loaded)
@@ -401,25 +403,25 @@ impl<'p> PointsTo<'p> {
         start
     }
 
-    /// The field of a class at a distance.
+    /// The field of a class at an offset.
     pub(super) fn locate(&self, class: usize, start: i64) -> usize {
         let Class { stride, fields, .. } = &self.classes[class];
         let start = if *stride == 0 { start } else { start.rem_euclid(*stride as i64) };
         fields
             .iter()
             .position(|field| field.start <= start && start < field.end)
-            .expect("fields are never taken away")
+            .expect("fields are never removed")
     }
 
-    /// Lets the deferred values flow into their fields.
-    fn settle(&mut self) {
+    /// Propagates the deferred values into their fields.
+    fn propagate(&mut self) {
         while let Some((class, start, value)) = self.deferred.pop() {
             let class = self.find(class);
             let old = self.classes[class].fields[self.locate(class, start)].content;
             let new = self.join(old, value);
             if new != old {
                 self.changed = true;
-                // The class may have become part of another one.
+                // The class may have been unified since.
                 let class = self.find(class);
                 let at = self.locate(class, start);
                 let content = self.classes[class].fields[at].content;
@@ -432,7 +434,7 @@ impl<'p> PointsTo<'p> {
         }
     }
 
-    /// The abstraction of the value of an expression. Recursion is fine: the lowering bounds the depth of expressions.
+    /// Abstractly evaluates an expression. The lowering bounds the recursion depth.
     pub(super) fn value(&mut self, id: ExprId) -> Value {
         let mut value = self.evaluate(id);
         let typing = self.program.typing;
@@ -483,7 +485,7 @@ impl<'p> PointsTo<'p> {
             | ExprKind::FloatCmp(..) => any,
             ExprKind::Float(_, _, left, right) => {
                 let (a, b) = (self.value(left), self.value(right));
-                Value { class: self.united(a.class, b.class), input: a.input || b.input, ..any }
+                Value { class: self.unify(a.class, b.class), input: a.input || b.input, ..any }
             }
             ExprKind::FloatFn(_, _, arg)
             | ExprKind::FloatFromInt(_, arg)
@@ -492,7 +494,8 @@ impl<'p> PointsTo<'p> {
         }
     }
 
-    /// A constant in the range of an object is its address; between two objects it may belong to either.
+    /// A constant in the range of an object is its address; between two objects it may belong to
+    /// either.
     fn constant(&mut self, value: i128, ty: IntTy) -> Value {
         let number =
             Value::number(Congruence::constant(IntTy { bits: ty.bits, signed: true }.wrap(value)));
@@ -501,9 +504,9 @@ impl<'p> PointsTo<'p> {
         }
         let objects = self.program.objects;
         let address = if value < 0 { value + (1i128 << ty.bits) } else { value };
-        let behind = objects.partition_point(|object| i128::from(object.addr) <= address);
+        let after = objects.partition_point(|object| i128::from(object.addr) <= address);
         let end = objects.last().map_or(0, |object| i128::from(object.addr + object.size) + 16);
-        let Some(at) = behind.checked_sub(1).filter(|_| address < end) else { return number };
+        let Some(at) = after.checked_sub(1).filter(|_| address < end) else { return number };
         let object = &objects[at];
         let distance = address - i128::from(object.addr);
         if distance <= i128::from(object.size) {
@@ -515,19 +518,19 @@ impl<'p> PointsTo<'p> {
         }
         let is_near = |bound: u64| (address - i128::from(bound)).abs() < 32;
         if !is_near(object.addr + object.size)
-            && !objects.get(behind).is_some_and(|next| is_near(next.addr))
+            && !objects.get(after).is_some_and(|next| is_near(next.addr))
         {
             return number;
         }
-        let class = self.united(Some(at), Some(behind).filter(|next| *next < objects.len()));
+        let class = self.unify(Some(at), Some(after).filter(|next| *next < objects.len()));
         Value { class, at: Some(Congruence::TOP), ..Value::NONE }
     }
 
     fn binary(&mut self, op: BinOp, a: Value, b: Value, right: ExprId) -> Value {
         let constant = self.program.exprs.as_const(right);
         let both = a.class.is_some() && b.class.is_some();
-        let class = self.united(a.class, b.class);
-        // What is computed from an address and a number comes from the address.
+        let class = self.unify(a.class, b.class);
+        // Combining an address with an integer preserves its provenance.
         let number = match (a.class, b.class) {
             (Some(_), None) => a.number,
             (None, Some(_)) => b.number,
@@ -547,7 +550,7 @@ impl<'p> PointsTo<'p> {
         match op {
             BinOp::Add if !both => combined(x + y),
             BinOp::Sub if !both && b.class.is_none() => combined(x + -y),
-            // The distance of two addresses in one class.
+            // The difference of two addresses in one class.
             BinOp::Sub if both => Value::number(Congruence::TOP),
             BinOp::Mul if class.is_none() => combined(x * y),
             BinOp::Shl if class.is_none() && constant.is_some_and(|by| (0..32).contains(&by)) => {
@@ -587,7 +590,7 @@ fn fixed_classes(program: &Input<'_>) -> Vec<Class> {
     classes
 }
 
-/// What is known of a number after a conversion between integer types.
+/// The abstract transformer for integer conversions.
 fn converted(at: Congruence, from: IntTy, to: IntTy) -> Congruence {
     let keeps = to.bits == from.bits
         || (to.bits > from.bits && at.modulus() == 0 && (from.signed || at.residue() >= 0));

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! GNU's labels as values and labels of blocks: `goto *p;` is written as `return p;`, `&&label` as `& label`, and `__label__ a;`
-//! is blanked and noted.
+//! GNU labels as values and local labels: rewrites `goto *p;` to `return p;` and `&&label` to
+//! `& label`, and records and blanks `__label__ a;`.
 
-use super::{Refusal, Scanner, Token, is_word};
+use super::{ParseError, Scanner, Token, is_word};
 
-/// Names of labels that a block has for itself, and where it starts and ends.
+/// The local labels of a block, and its source range.
 #[derive(Clone, Debug)]
 pub(crate) struct LocalLabels {
     pub(crate) start: u32,
@@ -13,14 +13,14 @@ pub(crate) struct LocalLabels {
 }
 
 impl Scanner<'_> {
-    /// What stands behind blanks and comments, which have been blanked up to here only.
+    /// The next byte after white space and comments, which are not yet blanked beyond the cursor.
     fn next_byte(&self, from: usize) -> Option<(usize, u8)> {
         let at =
             from + self.src[from..].iter().take_while(|byte| byte.is_ascii_whitespace()).count();
         Some((at, *self.src.get(at)?))
     }
 
-    /// `goto` in front of a value: the two tokens become `return`.
+    /// Rewrites `goto *` to `return`.
     pub(super) fn computed_goto(&mut self, start: usize, end: usize) {
         if let Some((star, b'*')) = self.next_byte(end) {
             self.edits.replace(Self::offset(start), Self::offset(star + 1), "return ");
@@ -28,7 +28,7 @@ impl Scanner<'_> {
         }
     }
 
-    /// `&&` in front of a name where an operand is expected.
+    /// Whether the `&&` at the cursor is the unary label-address operator.
     pub(super) fn is_label_address(&self) -> bool {
         let expected = match self.previous {
             Token::Other(byte, _) => b"(,={?:[;&|!".contains(&byte),
@@ -42,11 +42,11 @@ impl Scanner<'_> {
     }
 
     /// `__label__ a, b;`
-    pub(super) fn local_labels(&mut self, start: usize, end: usize) -> Result<(), Refusal> {
+    pub(super) fn local_labels(&mut self, start: usize, end: usize) -> Result<(), ParseError> {
         let Some(length) = self.src[end..].iter().position(|byte| *byte == b';') else {
-            return Self::refuse(
+            return Self::reject(
                 start,
-                "labels of a block that do not end",
+                "an unterminated '__label__' declaration",
                 "is the file complete?",
             );
         };
@@ -54,9 +54,9 @@ impl Scanner<'_> {
         let names: Vec<String> = text.split(',').map(|name| name.trim().to_owned()).collect();
         let plain = names.iter().all(|name| !name.is_empty() && name.bytes().all(is_word));
         let Some(open) = self.open.last().filter(|open| open.bracket == b'{' && plain) else {
-            return Self::refuse(
+            return Self::reject(
                 start,
-                "labels of a block in an unexpected place",
+                "a misplaced '__label__' declaration",
                 "this is not standard C",
             );
         };
@@ -66,7 +66,7 @@ impl Scanner<'_> {
         Ok(())
     }
 
-    /// A block ends here that began somewhere.
+    /// Closes the scope of the local labels of the block opened at `open`.
     pub(super) fn block_ends(&mut self, open: usize) {
         let (start, end) = (Self::offset(open), Self::offset(self.at));
         self.labels

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Bodies without braces that the grammar does not know: `switch (x) while (y) { case 1: .. }`, and case labels as branches,
-//! `while (y) case 1: x++;`. They get braces.
+//! Inserts the braces that the grammar requires in `switch (x) while (y) { case 1: .. }` and
+//! `while (y) case 1: x++;`.
 
 use crate::text::Edits;
 
-use super::{behind_literal, is_word};
+use super::{is_word, literal_end};
 
-/// Statements within statements deeper than this are left alone.
+/// More deeply nested statements are left unchanged.
 const MAX_DEPTH: usize = 100;
 
-/// Whether a word begins a statement with another one within.
+/// Whether a keyword starts a statement that has a substatement.
 pub(super) fn has_body(word: &[u8]) -> bool {
     matches!(word, b"switch" | b"if" | b"else" | b"while" | b"do" | b"for")
 }
 
-/// Puts braces around bodies of what stands at the given places, in a text whose comments are blank.
+/// Braces the bodies of the statements at the given offsets. Comments must already be blanked.
 pub(super) fn put_braces(base: &[u8], places: &[usize], edits: &mut Edits) {
     for at in places {
         let reader = Reader { base };
         let word = reader.word(*at);
-        let behind = at + word.len();
+        let after = at + word.len();
         let body =
-            if matches!(word, b"do" | b"else") { Some(behind) } else { reader.brackets(behind) };
+            if matches!(word, b"do" | b"else") { Some(after) } else { reader.brackets(after) };
         let Some(start) = body.map(|at| reader.skip_space(at)) else { continue };
         let is_label = matches!(reader.word(start), b"case" | b"default");
         if base.get(start) == Some(&b'{') || (word != b"switch" && !is_label) {
@@ -49,7 +49,7 @@ impl Reader<'_> {
         &self.base[at..at + length]
     }
 
-    /// Behind the brackets that open here.
+    /// The end of the bracket group that opens at `at`.
     fn brackets(&self, at: usize) -> Option<usize> {
         let mut at = self.skip_space(at);
         let mut depth = 0usize;
@@ -58,7 +58,7 @@ impl Reader<'_> {
                 b'(' | b'[' | b'{' => depth += 1,
                 b')' | b']' | b'}' => depth = depth.checked_sub(1)?,
                 b'"' | b'\'' => {
-                    at = behind_literal(self.base, at)?;
+                    at = literal_end(self.base, at)?;
                     continue;
                 }
                 _ if depth == 0 => return None,
@@ -71,62 +71,62 @@ impl Reader<'_> {
         }
     }
 
-    /// Behind the next one of some characters that is in no brackets.
-    fn behind(&self, at: usize, wanted: u8) -> Option<usize> {
+    /// The offset after the next unbracketed occurrence of a byte in `wanted`.
+    fn skip_past(&self, at: usize, wanted: u8) -> Option<usize> {
         let mut at = at;
         loop {
             at = match *self.base.get(at)? {
                 byte if byte == wanted => return Some(at + 1),
                 b'(' | b'[' | b'{' => self.brackets(at)?,
                 b')' | b']' | b'}' => return None,
-                b'"' | b'\'' => behind_literal(self.base, at)?,
+                b'"' | b'\'' => literal_end(self.base, at)?,
                 _ => at + 1,
             };
         }
     }
 
-    /// Behind the statement that begins here.
+    /// The end of the statement that starts at `at`.
     fn statement(&self, at: usize, depth: usize) -> Option<usize> {
         if depth > MAX_DEPTH {
             return None;
         }
         let at = self.skip_space(at);
         let word = self.word(at);
-        let behind = at + word.len();
+        let after = at + word.len();
         let next = |at: usize| self.statement(at, depth + 1);
         match word {
             b"" if self.base.get(at) == Some(&b'{') => self.brackets(at),
-            b"while" | b"for" | b"switch" => next(self.brackets(behind)?),
+            b"while" | b"for" | b"switch" => next(self.brackets(after)?),
             b"if" => {
-                let end = next(self.brackets(behind)?)?;
+                let end = next(self.brackets(after)?)?;
                 let other = self.skip_space(end);
                 if self.word(other) == b"else" { next(other + "else".len()) } else { Some(end) }
             }
             b"do" => {
-                let end = self.skip_space(next(behind)?);
+                let end = self.skip_space(next(after)?);
                 if self.word(end) != b"while" {
                     return None;
                 }
                 let end = self.skip_space(self.brackets(end + "while".len())?);
                 (self.base.get(end) == Some(&b';')).then_some(end + 1)
             }
-            b"case" => next(self.label(behind)?),
-            b"" => self.behind(at, b';'),
+            b"case" => next(self.label(after)?),
+            b"" => self.skip_past(at, b';'),
             _ => {
-                let colon = self.skip_space(behind);
+                let colon = self.skip_space(after);
                 if self.base.get(colon) == Some(&b':') {
                     next(colon + 1)
                 } else {
-                    self.behind(at, b';')
+                    self.skip_past(at, b';')
                 }
             }
         }
     }
 
-    /// Behind the colon of a case label.
+    /// The offset after the colon of a case label.
     fn label(&self, at: usize) -> Option<usize> {
-        // `case a ? b : c:` has more than one.
-        let end = self.behind(at, b':')?;
+        // `case a ? b : c:` has several colons.
+        let end = self.skip_past(at, b':')?;
         (!self.base[at..end].contains(&b'?')).then_some(end)
     }
 }

@@ -27,14 +27,14 @@ use unit::{Entry, Unit};
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct SymbolKey<'a> {
     pub(crate) name: &'a str,
-    /// The unit that the symbol is local to; none for external linkage.
+    /// The unit that the symbol is local to; `None` for external linkage.
     pub(crate) unit: Option<usize>,
 }
 
 /// An object or function with linkage.
 pub(crate) struct Symbol<'a> {
     pub(crate) is_function: bool,
-    /// The prevailing definition; none if the program does not define the symbol.
+    /// The prevailing definition; `None` if the program does not define the symbol.
     pub(crate) definition: Option<Definition<'a>>,
     pub(crate) noreturn: bool,
     /// Whether some unit declares it weak.
@@ -50,7 +50,7 @@ pub(crate) struct Definition<'a> {
     /// The target of an `alias` attribute.
     pub(crate) alias: Option<&'a str>,
     strength: Strength,
-    /// The initialiser, or parameters and body; none for a tentative definition.
+    /// The initialiser, or parameters and body; `None` for a tentative definition.
     body: Option<Range>,
 }
 
@@ -215,7 +215,8 @@ impl<'a> Symbols<'a> {
         {
             return true;
         }
-        // Equal text behaves equally unless it involves state or functions that are local to a unit.
+        // Equal text behaves equally unless it involves state or functions that are local to a
+        // unit.
         let is_local = |word: &str| {
             word == "static"
                 || [file, external.span.file as usize]
@@ -309,7 +310,8 @@ impl<'a> Symbols<'a> {
         })
     }
 
-    /// Whether a unit has an inline definition that may differ from the external one that is called.
+    /// Whether a unit has an inline definition that may differ from the external one that is
+    /// called.
     pub(crate) fn has_divergent_inline(&self, file: usize, name: &str) -> bool {
         self.divergent.contains(&(file, name))
     }
@@ -355,6 +357,6 @@ impl Conflict<'_> {
                 "rename one of them",
             ),
         };
-        LoadError::Link { at, problem, advice }
+        LoadError::Annotation { at, problem, advice }
     }
 }

@@ -6,8 +6,8 @@ use cfa::ir::{Linkage, Span};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
+use crate::annotations::Annotation;
 use crate::ast::{Ast, Declarator, Expr, Item, Range, Stmt, Storage, TypeSpec, Unary};
-use crate::links::Link;
 
 use super::{Conflict, ConflictKind, Definition, Strength};
 
@@ -38,24 +38,24 @@ struct Declaration<'a> {
     file_scope: bool,
     /// The function body or initialiser.
     body: Option<Range>,
-    links: &'a [Link],
+    links: &'a [Annotation],
 }
 
 impl Declaration<'_> {
-    fn has(&self, link: &Link) -> bool {
+    fn has(&self, link: &Annotation) -> bool {
         self.links.contains(link)
     }
 
     fn alias(&self) -> Option<Range> {
-        self.links
-            .iter()
-            .find_map(|link| if let Link::Alias(target) = link { Some(*target) } else { None })
+        self.links.iter().find_map(|link| {
+            if let Annotation::Alias(target) = link { Some(*target) } else { None }
+        })
     }
 
     fn label(&self) -> Option<Range> {
         self.links
             .iter()
-            .find_map(|link| if let Link::Label(label) = link { Some(*label) } else { None })
+            .find_map(|link| if let Annotation::Label(label) = link { Some(*label) } else { None })
     }
 }
 
@@ -66,7 +66,7 @@ pub(super) fn read<'a>(
     source: &'a str,
 ) -> Result<Unit<'a>, Conflict<'a>> {
     let pragmas = ast.links.iter().filter_map(|(_, link)| match link {
-        Link::PragmaWeak(name) => Some(&**name),
+        Annotation::PragmaWeak(name) => Some(&**name),
         _ => None,
     });
     let weak: FxHashSet<&str> = pragmas.collect();
@@ -141,7 +141,7 @@ fn combine<'a>(
     source: &'a str,
 ) -> Result<Entry<'a>, Conflict<'a>> {
     let conflict = |kind, first, second| Err(Conflict { name, kind, first, second });
-    let any = |link: Link| all.iter().any(|declaration| declaration.has(&link));
+    let any = |link: Annotation| all.iter().any(|declaration| declaration.has(&link));
     let at_file_scope = || all.iter().filter(|declaration| declaration.file_scope);
     let is_function = all.iter().any(|declaration| declaration.is_function);
     let tentative = || at_file_scope().filter(|one| !is_function && one.storage != Storage::Extern);
@@ -149,7 +149,7 @@ fn combine<'a>(
     let internal = at_file_scope().find(|one| one.storage == Storage::Static);
     if let Some(internal) = internal {
         // gcc lets a static function replace an inline definition.
-        if all[0].storage != Storage::Static && !any(Link::Inline) {
+        if all[0].storage != Storage::Static && !any(Annotation::Inline) {
             return conflict(ConflictKind::Linkage, all[0].span, internal.span);
         }
         if let Some(external) = tentative().find(|one| one.storage == Storage::None) {
@@ -157,12 +157,12 @@ fn combine<'a>(
         }
     }
 
-    let weak = pragma_weak || any(Link::Weak);
+    let weak = pragma_weak || any(Annotation::Weak);
     let text = |(start, end): Range| &source[start as usize..end as usize];
     let define = |one: &Declaration<'_>| {
         let strength = match one.body {
             _ if weak => Strength::Weak,
-            None if any(Link::Common) => Strength::Common,
+            None if any(Annotation::Common) => Strength::Common,
             _ => Strength::Strong,
         };
         Definition {
@@ -176,12 +176,12 @@ fn combine<'a>(
     let explicit: Vec<_> =
         at_file_scope().filter(|one| one.body.is_some() || one.alias().is_some()).collect();
     let plain_inline =
-        |one: &Declaration<'_>| one.has(&Link::Inline) && one.storage == Storage::None;
-    let inline = explicit.first().filter(|first| match any(Link::GnuInline) {
+        |one: &Declaration<'_>| one.has(&Annotation::Inline) && one.storage == Storage::None;
+    let inline = explicit.first().filter(|first| match any(Annotation::GnuInline) {
         true => {
             let emitted =
                 explicit.len() == 1 && (internal.is_some() || at_file_scope().any(plain_inline));
-            first.has(&Link::Inline) && first.storage == Storage::Extern && !emitted
+            first.has(&Annotation::Inline) && first.storage == Storage::Extern && !emitted
         }
         false => is_function && explicit.len() == 1 && at_file_scope().all(plain_inline),
     });
@@ -195,8 +195,8 @@ fn combine<'a>(
         linkage: if internal.is_some() { Linkage::Internal } else { Linkage::External },
         is_function,
         weak,
-        noreturn: any(Link::Noreturn),
-        always_inline: any(Link::AlwaysInline),
+        noreturn: any(Annotation::Noreturn),
+        always_inline: any(Annotation::AlwaysInline),
         label: all.iter().find_map(Declaration::label).map(text).filter(|label| *label != name),
         inline: inline.filter(|_| definition.is_none()).map(|one| define(one)),
         definition: definition.map(define),

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Expressions.
+//! AST construction for expressions.
 
 use cfa::ir::IntTy;
 
 use crate::ast::{Binary, CaseLabel, Expr, ExprRef, Range, Unary};
+use crate::error::ParseError;
 use crate::literals;
-use crate::prepass::Refusal;
 use crate::tree::Node;
 
 use super::{Builder, children};
 
 impl<'a> Builder<'a, '_> {
-    /// The constant of a case label, or the ends of a range, whose `...` arrives as the outermost `||`.
-    pub(super) fn case_label(&mut self, node: Node<'_>) -> Result<CaseLabel, Refusal> {
+    /// The constant or bounds of a case label; the pre-pass rewrote `...` to the outermost `||`.
+    pub(super) fn case_label(&mut self, node: Node<'_>) -> Result<CaseLabel, ParseError> {
         if node.kind() == "binary_expression" && self.is_range(self.required(node, "operator")?) {
             let from = self.expr(self.required(node, "left")?)?;
             return Ok((from, Some(self.expr(self.required(node, "right")?)?)));
@@ -25,7 +25,7 @@ impl<'a> Builder<'a, '_> {
     }
 
     /// Operands of a chain of left-nested binary operators are built without recursion.
-    pub(super) fn binary(&mut self, node: Node<'_>) -> Result<ExprRef, Refusal> {
+    pub(super) fn binary(&mut self, node: Node<'_>) -> Result<ExprRef, ParseError> {
         let mut spine = vec![node];
         let mut left = self.required(node, "left")?;
         while left.kind() == "binary_expression" {
@@ -37,10 +37,10 @@ impl<'a> Builder<'a, '_> {
             let right = self.expr(self.required(node, "right")?)?;
             let operator = self.required(node, "operator")?;
             let Some(op) = binary_operator(operator.kind()) else {
-                return self.refuse(operator, "an operator");
+                return self.reject(operator, "an operator");
             };
             if op == Binary::Or && self.is_range(operator) {
-                return self.refuse(operator, "a range of cases that is not plain");
+                return self.reject(operator, "a case range with complex bounds");
             }
             let range = self.range(node);
             value = self.push_expr(Expr::Binary(op, value, right), range);
@@ -48,7 +48,7 @@ impl<'a> Builder<'a, '_> {
         Ok(value)
     }
 
-    pub(super) fn comma(&mut self, node: Node<'_>) -> Result<ExprRef, Refusal> {
+    pub(super) fn comma(&mut self, node: Node<'_>) -> Result<ExprRef, ParseError> {
         let mut parts = Vec::new();
         let mut at = node;
         while at.kind() == "comma_expression" {
@@ -60,12 +60,12 @@ impl<'a> Builder<'a, '_> {
         Ok(self.push_expr(Expr::Comma(parts), range))
     }
 
-    pub(super) fn expr(&mut self, node: Node<'_>) -> Result<ExprRef, Refusal> {
+    pub(super) fn expr(&mut self, node: Node<'_>) -> Result<ExprRef, ParseError> {
         let (outer, mut node) = (node, node);
         while matches!(node.kind(), "parenthesized_expression" | "extension_expression") {
             match node.first_named_child() {
                 Some(inner) => node = inner,
-                None => return self.refuse(node, "empty parentheses"),
+                None => return self.reject(node, "empty parentheses"),
             }
         }
         let expr = self.unparenthesised(node)?;
@@ -75,7 +75,7 @@ impl<'a> Builder<'a, '_> {
         Ok(expr)
     }
 
-    fn unparenthesised(&mut self, node: Node<'_>) -> Result<ExprRef, Refusal> {
+    fn unparenthesised(&mut self, node: Node<'_>) -> Result<ExprRef, ParseError> {
         let range = self.range(node);
         let expr = match node.kind() {
             "binary_expression" => return self.binary(node),
@@ -86,7 +86,7 @@ impl<'a> Builder<'a, '_> {
             "string_literal" => Expr::Str(self.source_of(node)),
             "concatenated_string" => {
                 if children(node).iter().any(|part| part.kind() == "identifier") {
-                    return self.refuse(node, "a macro in a string");
+                    return self.reject(node, "a macro in a string");
                 }
                 Expr::Str(self.source_of(node))
             }
@@ -97,7 +97,7 @@ impl<'a> Builder<'a, '_> {
                     name = self.required(name, "argument")?;
                 }
                 if name.kind() != "identifier" {
-                    return self.refuse(node, "the address of a label");
+                    return self.reject(node, "the address of a label");
                 }
                 Expr::LabelAddress(self.label(name))
             }
@@ -106,7 +106,7 @@ impl<'a> Builder<'a, '_> {
                 let operator = self.required(node, "operator")?;
                 match unary_operator(operator.kind()) {
                     Some(op) => Expr::Unary(op, arg),
-                    None => return self.refuse(operator, "an operator"),
+                    None => return self.reject(operator, "an operator"),
                 }
             }
             "assignment_expression" => {
@@ -118,9 +118,9 @@ impl<'a> Builder<'a, '_> {
                     Some("") => None,
                     Some(op) => match binary_operator(op) {
                         Some(op) => Some(op),
-                        None => return self.refuse(operator, "an operator"),
+                        None => return self.reject(operator, "an operator"),
                     },
-                    None => return self.refuse(operator, "an operator"),
+                    None => return self.reject(operator, "an operator"),
                 };
                 Expr::Assign(op, left, right)
             }
@@ -190,13 +190,13 @@ impl<'a> Builder<'a, '_> {
                 Expr::Offsetof(ty.into(), path)
             }
             "generic_expression" => Expr::Other("_Generic"),
-            _ => return self.refuse(node, "an unexpected expression"),
+            _ => return self.reject(node, "an unexpected expression"),
         };
         Ok(self.push_expr(expr, range))
     }
 
-    /// `offsetof(T, a.b[1])`, which arrives as a call with `sizeof(T)` as its first argument.
-    fn offset_of_part(&mut self, call: Node<'_>) -> Result<Option<Expr<'a>>, Refusal> {
+    /// `offsetof(T, a.b[1])`, which is parsed as a call with `sizeof(T)` as its first argument.
+    fn offset_of_part(&mut self, call: Node<'_>) -> Result<Option<Expr<'a>>, ParseError> {
         let callee = self.required(call, "function")?;
         if callee.kind() != "identifier"
             || !matches!(self.name(callee), "offsetof" | "__builtin_offsetof")
@@ -206,7 +206,7 @@ impl<'a> Builder<'a, '_> {
         let args = children(self.required(call, "arguments")?);
         let [record, member] = args.as_slice() else { return Ok(None) };
         let ty = match record.child_by_field("type") {
-            // The text is that of the type alone.
+            // The `sizeof` was inserted by the pre-pass.
             Some(ty) if !self.source_of(*record).starts_with("sizeof") => self.type_name(ty)?,
             _ => return Ok(None),
         };
@@ -215,7 +215,7 @@ impl<'a> Builder<'a, '_> {
         Ok(Some(Expr::Offsetof(ty.into(), path)))
     }
 
-    fn update(&mut self, node: Node<'_>) -> Result<ExprRef, Refusal> {
+    fn update(&mut self, node: Node<'_>) -> Result<ExprRef, ParseError> {
         let (operator, argument) =
             (self.required(node, "operator")?, self.required(node, "argument")?);
         let (increment, prefix) =
@@ -260,7 +260,7 @@ impl<'a> Builder<'a, '_> {
     }
 }
 
-/// Whether assembly has no instructions but those that wait, or are barriers for the processor.
+/// Whether inline assembly consists only of wait and barrier instructions.
 fn does_nothing(code: &str) -> bool {
     let Some((units, IntTy { bits: 8, .. })) = literals::string(code) else { return false };
     let text: String =

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-//! From the repaired tree-sitter tree to the syntax tree: undoes what the grammar does differently from C
+//! Builds the AST from the repaired tree-sitter tree. Corrects the grammar's deviations from C
 //! (`-x++` as `(-x)++`, keyword nodes for `true` and `NULL`) and flattens long chains.
 
 mod expr;
 mod types;
 
+use crate::annotations::Annotation;
 use crate::ast::{
     Ast, Decl, Expr, ExprRef, Item, LabelName, Param, Range, Stmt, StmtRef, Storage, TypeSpec,
 };
 use crate::attributes::LayoutAttribute;
-use crate::links::Link;
+use crate::error::ParseError;
 use crate::parse::Parsed;
-use crate::prepass::{LocalLabels, Refusal};
+use crate::prepass::LocalLabels;
 use crate::text::{Text, identifier_at};
 use crate::tree::Node;
 use rustc_hash::FxHashMap;
 
-pub(crate) fn build<'a>(parsed: &Parsed<'_>, source: &'a str) -> Result<Ast<'a>, Refusal> {
+pub(crate) fn build<'a>(parsed: &Parsed<'_>, source: &'a str) -> Result<Ast<'a>, ParseError> {
     let (mut ast, mut typeofs) = (Ast::default(), FxHashMap::default());
     let mut fragments = Vec::new();
     let mut next = &parsed.typeofs;
@@ -24,7 +25,7 @@ pub(crate) fn build<'a>(parsed: &Parsed<'_>, source: &'a str) -> Result<Ast<'a>,
         fragments.push(&**found);
         next = &found.typeofs;
     }
-    // The innermost ones first, which the others contain.
+    // Innermost first, because outer operands depend on them.
     for fragment in fragments.into_iter().rev() {
         let mut builder = Builder::new(ast, typeofs, fragment, source);
         let mut found = Vec::new();
@@ -52,16 +53,16 @@ pub(crate) fn build<'a>(parsed: &Parsed<'_>, source: &'a str) -> Result<Ast<'a>,
 
 struct Builder<'a, 'p> {
     ast: Ast<'a>,
-    /// The types that `typeof` stands for, by its offset.
+    /// The type of each `typeof`, by offset.
     typeofs: FxHashMap<u32, TypeSpec<'a>>,
-    /// The declarations of the parameters of a definition in the style of Kernighan and Ritchie.
+    /// The parameter declarations of a K&R definition.
     old_style: Vec<Param<'a>>,
     /// The expressions in parentheses, with the offset of the outermost one.
     parenthesised: FxHashMap<u32, u32>,
     text: &'p Text,
     source: &'a str,
     layout: &'p [(u32, LayoutAttribute)],
-    links: &'p [(u32, Link)],
+    links: &'p [(u32, Annotation)],
     packs: &'p [(u32, Option<u64>)],
     labels: &'p [LocalLabels],
 }
@@ -96,7 +97,7 @@ impl<'a, 'p> Builder<'a, 'p> {
         (self.text.original(node.start_byte()), self.text.original(node.end_byte()))
     }
 
-    /// The label that a name means at its place: that of the innermost block that has one, or of the function.
+    /// Resolves a label to the innermost block that declares it local, or else to the function.
     fn label(&self, node: Node<'_>) -> LabelName<'a> {
         let (name, at) = (self.name(node), self.range(node).0);
         let own = self.labels.iter().filter(|labels| {
@@ -114,15 +115,19 @@ impl<'a, 'p> Builder<'a, 'p> {
         identifier_at(self.source, self.range(node).0)
     }
 
-    fn refuse<T>(&self, node: Node<'_>, construct: &str) -> Result<T, Refusal> {
+    fn reject<T>(&self, node: Node<'_>, construct: &str) -> Result<T, ParseError> {
         let construct = format!("{construct} ({})", node.kind().replace('_', " "));
-        Err((self.range(node).0, construct, "this front end does not read it; rewrite it".into()))
+        Err(ParseError::new(
+            self.range(node).0,
+            construct,
+            "this syntax is not supported; rewrite it",
+        ))
     }
 
-    fn required<'t>(&self, node: Node<'t>, name: &str) -> Result<Node<'t>, Refusal> {
+    fn required<'t>(&self, node: Node<'t>, name: &str) -> Result<Node<'t>, ParseError> {
         match node.child_by_field(name) {
             Some(child) => Ok(child),
-            None => self.refuse(node, &format!("a construct without its {name}")),
+            None => self.reject(node, &format!("a construct without its {name}")),
         }
     }
 
@@ -136,7 +141,7 @@ impl<'a, 'p> Builder<'a, 'p> {
         StmtRef(u32::try_from(self.ast.stmts.len() - 1).expect("fewer statements than bytes"))
     }
 
-    fn item(&mut self, node: Node<'_>) -> Result<(), Refusal> {
+    fn item(&mut self, node: Node<'_>) -> Result<(), ParseError> {
         let range = self.range(node);
         match node.kind() {
             "declaration" => {
@@ -160,22 +165,22 @@ impl<'a, 'p> Builder<'a, 'p> {
                 let body = self.stmt(self.required(node, "body")?)?;
                 self.ast.items.push(Item::Function { storage, spec, declarator, body, range });
             }
-            // Empty declarations and `_Static_assert`; the check has refused everything else.
+            // Empty declarations and `_Static_assert`; `repair` has rejected everything else.
             "expression_statement" | "primitive_type" | "sized_type_specifier" => {}
-            _ => return self.refuse(node, "an unexpected construct"),
+            _ => return self.reject(node, "an unexpected construct"),
         }
         Ok(())
     }
 
-    fn stmts(&mut self, nodes: &[Node<'_>]) -> Result<Vec<StmtRef>, Refusal> {
+    fn stmts(&mut self, nodes: &[Node<'_>]) -> Result<Vec<StmtRef>, ParseError> {
         nodes.iter().map(|node| self.stmt(*node)).collect()
     }
 
-    fn condition(&mut self, node: Node<'_>) -> Result<ExprRef, Refusal> {
+    fn condition(&mut self, node: Node<'_>) -> Result<ExprRef, ParseError> {
         self.expr(self.required(node, "condition")?)
     }
 
-    fn stmt(&mut self, node: Node<'_>) -> Result<StmtRef, Refusal> {
+    fn stmt(&mut self, node: Node<'_>) -> Result<StmtRef, ParseError> {
         let range = self.range(node);
         let stmt = match node.kind() {
             "compound_statement" => Stmt::Block(self.stmts(&children(node))?),
@@ -213,7 +218,7 @@ impl<'a, 'p> Builder<'a, 'p> {
                 let label = self.label(self.required(node, "label")?);
                 match children(node).last() {
                     Some(inner) => Stmt::Labeled(label, self.stmt(*inner)?),
-                    None => return self.refuse(node, "a label without a statement"),
+                    None => return self.reject(node, "a label without a statement"),
                 }
             }
             "goto_statement" => Stmt::Goto(self.label(self.required(node, "label")?)),
@@ -222,7 +227,7 @@ impl<'a, 'p> Builder<'a, 'p> {
             "return_statement" => {
                 let value = node.first_named_child().map(|value| self.expr(value)).transpose()?;
                 match value {
-                    // `goto *p;` has been written as `return p;`.
+                    // The pre-pass rewrote `goto *p;` to `return p;`.
                     Some(value) if self.source_of(node).starts_with("goto") => {
                         Stmt::GotoValue(value)
                     }
@@ -238,7 +243,7 @@ impl<'a, 'p> Builder<'a, 'p> {
         Ok(self.push_stmt(stmt, range))
     }
 
-    fn if_chain(&mut self, node: Node<'_>) -> Result<Stmt<'a>, Refusal> {
+    fn if_chain(&mut self, node: Node<'_>) -> Result<Stmt<'a>, ParseError> {
         let mut arms = Vec::new();
         let mut at = node;
         loop {
@@ -248,7 +253,7 @@ impl<'a, 'p> Builder<'a, 'p> {
                 return Ok(Stmt::If(arms, None));
             };
             let Some(inner) = otherwise.first_named_child() else {
-                return self.refuse(otherwise, "an empty else");
+                return self.reject(otherwise, "an empty else");
             };
             if inner.kind() != "if_statement" {
                 return Ok(Stmt::If(arms, Some(self.stmt(inner)?)));
@@ -257,7 +262,7 @@ impl<'a, 'p> Builder<'a, 'p> {
         }
     }
 
-    fn for_statement(&mut self, node: Node<'_>) -> Result<Stmt<'a>, Refusal> {
+    fn for_statement(&mut self, node: Node<'_>) -> Result<Stmt<'a>, ParseError> {
         let init = match node.child_by_field("initializer") {
             Some(init) if init.kind() == "declaration" => Some(self.stmt(init)?),
             Some(init) => {

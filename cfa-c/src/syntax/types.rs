@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Declarations, types, declarators and initialisers.
+//! AST construction for declarations, types, declarators and initialisers.
 
+use crate::annotations::{self, Annotation};
 use crate::ast::{
     Decl, Declarator, Designator, Expr, ExprRef, Field, InitItem, Param, Storage, TypeName,
     TypeSpec,
 };
 use crate::attributes::LayoutAttribute;
-use crate::links::{self, Link};
-use crate::prepass::Refusal;
+use crate::error::ParseError;
 use crate::qualifiers::Qualifiers;
 use crate::tree::Node;
 
@@ -18,7 +18,7 @@ impl<'a> Builder<'a, '_> {
     pub(super) fn specifiers(
         &mut self,
         node: Node<'_>,
-    ) -> Result<(Storage, TypeSpec<'a>), Refusal> {
+    ) -> Result<(Storage, TypeSpec<'a>), ParseError> {
         let mut storage = Storage::None;
         let mut auto = false;
         for child in children(node) {
@@ -29,7 +29,7 @@ impl<'a> Builder<'a, '_> {
                     "auto" => auto = true,
                     _ => {}
                 },
-                "attribute_declaration" => return self.refuse(child, "an attribute"),
+                "attribute_declaration" => return self.reject(child, "an attribute"),
                 _ => {}
             }
         }
@@ -47,7 +47,8 @@ impl<'a> Builder<'a, '_> {
             .own(node, self.layout)
             .into_iter()
             .fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
-        // The alignment of an object is not that of its type, and `packed` belongs to structures and members.
+        // The alignment of an object is not that of its type, and `packed` belongs to structures
+        // and members.
         let aligned = all.aligned.filter(|_| node.kind() == "type_definition");
         let all = LayoutAttribute { packed: false, aligned, ..all };
         let spec = attributed(
@@ -76,7 +77,7 @@ impl<'a> Builder<'a, '_> {
     }
 
     /// The operands of the alignment specifiers of a declaration (C17 6.7.5).
-    fn alignas(&mut self, node: Node<'_>) -> Result<Vec<ExprRef>, Refusal> {
+    fn alignas(&mut self, node: Node<'_>) -> Result<Vec<ExprRef>, ParseError> {
         let operands = qualifier_nodes(node)
             .filter_map(|qualifier| qualifier.first_named_child()?.first_named_child());
         let value = |operand: Node<'_>| {
@@ -102,7 +103,7 @@ impl<'a> Builder<'a, '_> {
             match child.kind() {
                 "," => commas.push(self.range(child).0),
                 "storage_class_specifier" if self.name(child).contains("inline") => {
-                    own.push((self.range(child).0, Link::Inline));
+                    own.push((self.range(child).0, Annotation::Inline));
                 }
                 _ => {}
             }
@@ -117,7 +118,7 @@ impl<'a> Builder<'a, '_> {
                 .filter(|n| n.kind() == "gnu_asm_expression")
             {
                 let (start, end) = self.range(label);
-                own.extend(links::read(self.source, &[(start as usize, end as usize)]));
+                own.extend(annotations::read(self.source, &[(start as usize, end as usize)]));
             }
         }
         let first = node.child_by_field("declarator").map_or(0, |first| self.range(first).0);
@@ -134,13 +135,13 @@ impl<'a> Builder<'a, '_> {
     /// Those of `all` attributes that belong to a declaration itself, and not to a structure that
     /// it defines, a parameter or an initialiser.
     fn own<T: Clone>(&self, node: Node<'_>, all: &[(u32, T)]) -> Vec<(u32, T)> {
-        // Attributes are blanks in the text that is parsed.
+        // Attributes are blanked in the parsed text.
         let is_blank = |byte: &&u8| byte.is_ascii_whitespace();
         let before = self.text.bytes[..node.start_byte()].iter().rev().take_while(is_blank).count();
         let start = self.text.original(node.start_byte() - before);
-        // What is behind a semicolon or a body belongs to the next declaration.
+        // Attributes after a semicolon or body belong to the next declaration.
         let open = matches!(node.kind(), "parameter_declaration" | "type_descriptor");
-        let end = if open { self.behind(node) } else { self.range(node).1 };
+        let end = if open { self.next_token(node) } else { self.range(node).1 };
         let first = all.partition_point(|(at, _)| *at < start);
         let inside: Vec<_> = all[first..].iter().take_while(|(at, _)| *at < end).cloned().collect();
         if inside.is_empty() {
@@ -152,7 +153,7 @@ impl<'a> Builder<'a, '_> {
             match child.kind() {
                 "struct_specifier" | "union_specifier" | "enum_specifier" => {
                     if child.child_by_field("body").is_some() {
-                        others.push((self.range(child).0, self.behind(child)));
+                        others.push((self.range(child).0, self.next_token(child)));
                     }
                 }
                 "parameter_list" | "compound_statement" | "type_descriptor" => {
@@ -171,8 +172,8 @@ impl<'a> Builder<'a, '_> {
             .collect()
     }
 
-    /// The offset of what follows a node.
-    fn behind(&self, node: Node<'_>) -> u32 {
+    /// The offset of the token after a node.
+    fn next_token(&self, node: Node<'_>) -> u32 {
         let blanks = self.text.bytes[node.end_byte()..]
             .iter()
             .take_while(|byte| byte.is_ascii_whitespace())
@@ -180,10 +181,11 @@ impl<'a> Builder<'a, '_> {
         self.text.original(node.end_byte() + blanks)
     }
 
-    /// The attributes of a record or enumeration: between its keyword and its members, or right behind them.
+    /// The attributes of a record or enumeration: between its keyword and its members, or right
+    /// after them.
     fn record_attributes(&self, node: Node<'_>, body: Node<'_>) -> Option<LayoutAttribute> {
         let (start, end) = self.range(node);
-        let (open, next) = (self.range(body).0, self.behind(node));
+        let (open, next) = (self.range(body).0, self.next_token(node));
         let first = self.layout.partition_point(|(at, _)| *at < start);
         let near = self.layout[first..].iter().take_while(|(at, _)| *at < next);
         near.filter(|(at, _)| *at < open || *at >= end)
@@ -191,7 +193,7 @@ impl<'a> Builder<'a, '_> {
             .reduce(LayoutAttribute::and)
     }
 
-    pub(super) fn declaration(&mut self, node: Node<'_>) -> Result<Decl<'a>, Refusal> {
+    pub(super) fn declaration(&mut self, node: Node<'_>) -> Result<Decl<'a>, ParseError> {
         let (storage, spec) = self.specifiers(node)?;
         let mut items = Vec::new();
         for declarator in node.children_by_field("declarator") {
@@ -210,8 +212,8 @@ impl<'a> Builder<'a, '_> {
         Ok(Decl { storage, spec, items })
     }
 
-    /// The declarations between the declarator and the body of a definition in the style of Kernighan and Ritchie.
-    pub(super) fn old_style_params(&mut self, node: Node<'_>) -> Result<(), Refusal> {
+    /// Collects the parameter declarations of a K&R definition.
+    pub(super) fn old_style_params(&mut self, node: Node<'_>) -> Result<(), ParseError> {
         self.old_style.clear();
         for child in children(node) {
             if child.kind() == "declaration" {
@@ -225,9 +227,9 @@ impl<'a> Builder<'a, '_> {
         Ok(())
     }
 
-    /// A parameter that is only named in the parentheses. Arguments are promoted before they are converted to its type,
-    /// which gives the same value.
-    fn old_style_param(&mut self, node: Node<'_>) -> Result<Param<'a>, Refusal> {
+    /// A K&R parameter. Promoting an argument before converting it to the parameter type does not
+    /// change the result.
+    fn old_style_param(&mut self, node: Node<'_>) -> Result<Param<'a>, ParseError> {
         let name = self.name(node);
         let declared = self
             .old_style
@@ -235,7 +237,7 @@ impl<'a> Builder<'a, '_> {
             .find(|param| param.declarator.name().is_some_and(|(n, _)| n == name));
         match declared {
             Some(param) => Ok(param.clone()),
-            None if self.old_style.is_empty() => self.refuse(node, "a parameter without a type"),
+            None if self.old_style.is_empty() => self.reject(node, "a parameter without a type"),
             None => Ok(Param {
                 spec: TypeSpec::Words(vec!["int"]),
                 declarator: Declarator::Name(name, self.range(node)),
@@ -243,15 +245,15 @@ impl<'a> Builder<'a, '_> {
         }
     }
 
-    /// What `typeof` means, whose parentheses arrive as the operand of a `sizeof`.
-    pub(super) fn typeof_spec(&mut self, operand: Node<'_>) -> Result<TypeSpec<'a>, Refusal> {
+    /// The type denoted by a `typeof`, which is parsed as a `sizeof`.
+    pub(super) fn typeof_spec(&mut self, operand: Node<'_>) -> Result<TypeSpec<'a>, ParseError> {
         match operand.child_by_field("type") {
             Some(ty) => Ok(TypeSpec::TypeofType(self.type_name(ty)?.into())),
             None => Ok(TypeSpec::TypeofValue(self.expr(self.required(operand, "value")?)?)),
         }
     }
 
-    pub(super) fn typedef(&mut self, node: Node<'_>) -> Result<Decl<'a>, Refusal> {
+    pub(super) fn typedef(&mut self, node: Node<'_>) -> Result<Decl<'a>, ParseError> {
         let (_, spec) = self.specifiers(node)?;
         let mut items = Vec::new();
         for declarator in node.children_by_field("declarator") {
@@ -260,13 +262,13 @@ impl<'a> Builder<'a, '_> {
         Ok(Decl { storage: Storage::Typedef, spec, items })
     }
 
-    pub(super) fn type_spec(&mut self, node: Node<'_>) -> Result<TypeSpec<'a>, Refusal> {
+    pub(super) fn type_spec(&mut self, node: Node<'_>) -> Result<TypeSpec<'a>, ParseError> {
         Ok(match node.kind() {
             "primitive_type" | "type_identifier" => {
                 let range = self.range(node);
                 let name = self.name(node);
                 if range.0 == range.1 {
-                    // The `int` that somebody left out.
+                    // Implicit `int`.
                     return Ok(TypeSpec::Words(vec!["int"]));
                 }
                 if name == "_Atomic" {
@@ -301,7 +303,7 @@ impl<'a> Builder<'a, '_> {
                         "unsigned" => words.push("unsigned"),
                         "long" => words.push("long"),
                         "short" => words.push("short"),
-                        _ => return self.refuse(child, "an unexpected part of a type"),
+                        _ => return self.reject(child, "an unexpected part of a type"),
                     }
                 }
                 TypeSpec::Words(words)
@@ -325,7 +327,7 @@ impl<'a> Builder<'a, '_> {
                 let own = self.record_attributes(node, body).unwrap_or_default();
                 let pack = if own.packed { Some(1) } else { limit };
                 let aligned = own.aligned.is_some() || fields.iter().any(Field::is_aligned);
-                // What compilers make of both is not clear.
+                // The combination is compiler-dependent.
                 let unclear = limit == Some(0) || (limit.is_some() && aligned);
                 let spec =
                     TypeSpec::Record { union, tag, fields: Some(fields), pack, align: own.aligned };
@@ -334,7 +336,7 @@ impl<'a> Builder<'a, '_> {
             "enum_specifier" => {
                 let tag = node.child_by_field("name").map(|name| self.name(name));
                 if node.child_by_field("underlying_type").is_some() {
-                    return self.refuse(node, "an enumeration with an underlying type");
+                    return self.reject(node, "an enumeration with an underlying type");
                 }
                 let mut items = None;
                 let mut plain = true;
@@ -353,15 +355,15 @@ impl<'a> Builder<'a, '_> {
                 }
                 TypeSpec::Enum { tag, items, plain }
             }
-            _ => return self.refuse(node, "an unexpected type"),
+            _ => return self.reject(node, "an unexpected type"),
         })
     }
 
-    fn fields(&mut self, body: Node<'_>) -> Result<Vec<Field<'a>>, Refusal> {
+    fn fields(&mut self, body: Node<'_>) -> Result<Vec<Field<'a>>, ParseError> {
         let mut fields = Vec::new();
         for node in children(body) {
             if node.kind() != "field_declaration" {
-                return self.refuse(node, "an unexpected member");
+                return self.reject(node, "an unexpected member");
             }
             let (_, spec) = self.specifiers(node)?;
             let mut declarators = Vec::new();
@@ -374,7 +376,7 @@ impl<'a> Builder<'a, '_> {
                 } else if child.kind() == "bitfield_clause" {
                     let width = match child.first_named_child() {
                         Some(width) => self.expr(width)?,
-                        None => return self.refuse(child, "a bit-field without a width"),
+                        None => return self.reject(child, "a bit-field without a width"),
                     };
                     match declarators.last_mut() {
                         Some((_, bits @ None)) => *bits = Some(width),
@@ -387,10 +389,10 @@ impl<'a> Builder<'a, '_> {
             }
             let mut attributes = vec![LayoutAttribute::default(); declarators.len().max(1)];
             for (at, found) in self.own(node, self.layout) {
-                // In front of the first declarator it is about all of them.
+                // An attribute before the first declarator applies to all of them.
                 match starts.iter().rposition(|(start, _)| *start <= at) {
                     Some(last) => {
-                        // Among the parts of a declarator it is about some part of the type.
+                        // An attribute inside a declarator applies to a derived type.
                         let within = at < starts[last].1;
                         attributes[last] = attributes[last]
                             .and(LayoutAttribute { other: found.other || within, ..found });
@@ -420,7 +422,7 @@ impl<'a> Builder<'a, '_> {
         Ok(fields)
     }
 
-    pub(super) fn declarator(&mut self, node: Node<'_>) -> Result<Declarator<'a>, Refusal> {
+    pub(super) fn declarator(&mut self, node: Node<'_>) -> Result<Declarator<'a>, ParseError> {
         let inner = |builder: &mut Self| match node.child_by_field("declarator") {
             Some(inner) => builder.declarator(inner).map(Box::new),
             None => Ok(Box::new(Declarator::Abstract)),
@@ -428,7 +430,7 @@ impl<'a> Builder<'a, '_> {
         Ok(match node.kind() {
             "identifier" | "type_identifier" | "field_identifier" | "primitive_type" => {
                 match self.range(node) {
-                    // The name of an unnamed bit-field.
+                    // The placeholder name of an unnamed bit-field.
                     (start, end) if start == end => Declarator::Abstract,
                     range => Declarator::Name(self.name(node), range),
                 }
@@ -456,7 +458,7 @@ impl<'a> Builder<'a, '_> {
                             params.push(Param { spec, declarator });
                         }
                         "identifier" => params.push(self.old_style_param(param)?),
-                        _ => return self.refuse(param, "a parameter without a type"),
+                        _ => return self.reject(param, "a parameter without a type"),
                     }
                 }
                 Declarator::Function(inner(self)?, params, variadic)
@@ -464,14 +466,14 @@ impl<'a> Builder<'a, '_> {
             "parenthesized_declarator" | "abstract_parenthesized_declarator" => {
                 match children(node).last() {
                     Some(inner) => self.declarator(*inner)?,
-                    None => return self.refuse(node, "empty parentheses"),
+                    None => return self.reject(node, "empty parentheses"),
                 }
             }
-            _ => return self.refuse(node, "an unexpected declarator"),
+            _ => return self.reject(node, "an unexpected declarator"),
         })
     }
 
-    pub(super) fn type_name(&mut self, node: Node<'_>) -> Result<TypeName<'a>, Refusal> {
+    pub(super) fn type_name(&mut self, node: Node<'_>) -> Result<TypeName<'a>, ParseError> {
         let spec = self.type_spec(self.required(node, "type")?)?;
         let spec = self.qualified(spec, node);
         let all = self
@@ -487,7 +489,7 @@ impl<'a> Builder<'a, '_> {
         Ok(TypeName { spec, declarator, range: self.range(node) })
     }
 
-    pub(super) fn initializer(&mut self, node: Node<'_>) -> Result<ExprRef, Refusal> {
+    pub(super) fn initializer(&mut self, node: Node<'_>) -> Result<ExprRef, ParseError> {
         if node.kind() != "initializer_list" {
             return self.expr(node);
         }
@@ -509,7 +511,7 @@ impl<'a> Builder<'a, '_> {
         Ok(self.push_expr(Expr::Init(items), range))
     }
 
-    fn designator(&mut self, node: Node<'_>) -> Result<Designator<'a>, Refusal> {
+    fn designator(&mut self, node: Node<'_>) -> Result<Designator<'a>, ParseError> {
         Ok(match (node.kind(), node.first_named_child()) {
             ("field_designator", Some(name)) => Designator::Field(self.name(name)),
             ("subscript_designator", Some(index)) => Designator::Index(self.expr(index)?, None),
@@ -519,16 +521,16 @@ impl<'a> Builder<'a, '_> {
             }
             // GNU's old `field: value`.
             ("field_identifier", _) => Designator::Field(self.name(node)),
-            _ => return self.refuse(node, "an unexpected designator"),
+            _ => return self.reject(node, "an unexpected designator"),
         })
     }
 
-    /// The path of an `offsetof`, which arrives as a member, in source order.
+    /// Converts the member expression of an `offsetof` to designators, in source order.
     pub(super) fn offset_path(
         &mut self,
         node: Node<'_>,
         path: &mut Vec<Designator<'a>>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ParseError> {
         match node.kind() {
             "field_identifier" | "identifier" => path.push(Designator::Field(self.name(node))),
             "field_expression" => {
@@ -540,7 +542,7 @@ impl<'a> Builder<'a, '_> {
                 let index = self.expr(self.required(node, "index")?)?;
                 path.push(Designator::Index(index, None));
             }
-            _ => return self.refuse(node, "an unexpected member"),
+            _ => return self.reject(node, "an unexpected member"),
         }
         Ok(())
     }
@@ -555,11 +557,11 @@ fn qualifier_nodes(node: Node<'_>) -> impl Iterator<Item = Node<'_>> {
     node.children().chain(inner).filter(|child| child.kind() == "type_qualifier")
 }
 
-/// What a type is whose attribute changes it in a way that is not followed.
+/// The diagnostic for a type with an unsupported attribute.
 const CHANGED: &str = "type with an attribute that changes it";
 
-/// A type with the attributes of the declaration that it is in, which are about what is declared; `plain` says whether that
-/// has this type itself.
+/// Applies the attributes of a declaration to its type. `plain` indicates that the declarator
+/// derives no further type.
 fn attributed(spec: TypeSpec<'_>, attribute: LayoutAttribute, plain: bool) -> TypeSpec<'_> {
     if attribute == LayoutAttribute::default() {
         spec
@@ -570,7 +572,7 @@ fn attributed(spec: TypeSpec<'_>, attribute: LayoutAttribute, plain: bool) -> Ty
     }
 }
 
-/// Whether a declaration has one declarator at the most, which is a name.
+/// Whether a declaration has at most one declarator, which is a plain identifier.
 fn has_plain_declarator(node: Node<'_>) -> bool {
     let mut declarators = node.children_by_field("declarator");
     let plain = declarators.next().is_none_or(|mut declarator| {
@@ -587,7 +589,7 @@ fn has_plain_declarator(node: Node<'_>) -> bool {
     plain && declarators.next().is_none()
 }
 
-/// What is left of a type when an attribute changes it: records keep their fields without a layout.
+/// Applies an unsupported attribute: records keep their fields but lose their layout.
 fn layout_changed(spec: TypeSpec<'_>) -> TypeSpec<'_> {
     match spec {
         TypeSpec::Record { union, tag, fields: Some(mut fields), pack, align } => {

@@ -27,11 +27,11 @@ fn broken_texts() {
     );
     check(
         "int main(void) { return 0; } }",
-        expect!["t.c:1:30: '}' without the bracket that it closes; this is not complete C"],
+        expect!["t.c:1:30: '}' without a matching opening bracket; this is not complete C"],
     );
     check(
         "\u{1}\u{2}junk\u{fffd}",
-        expect!["t.c:1:1: a character that C does not use here; this is not C source text"],
+        expect!["t.c:1:1: a stray character; this is not C source text"],
     );
     check(
         "int main(void) { char *s = \"abc; }",
@@ -39,7 +39,7 @@ fn broken_texts() {
     );
     check(
         "int main(void) { /* }",
-        expect!["t.c:1:18: a comment that does not end; is the file complete?"],
+        expect!["t.c:1:18: an unterminated comment; is the file complete?"],
     );
     check(
         "hello world",
@@ -85,9 +85,7 @@ fn what_is_not_read() {
     );
     check(
         "int main(void) { int x; switch (x) { case 1: if (x) l: case 2: x = 3; x = 4; } }",
-        expect![
-            "t.c:1:56: a case label as an unbraced branch or behind a label; put braces around"
-        ],
+        expect!["t.c:1:56: a case label as an unbraced branch or after a label; add braces"],
     );
     check(
         "int main(void) { break; }",

@@ -32,7 +32,7 @@ pub(super) fn program(statement: &str, machine: MachineModel) -> Program {
 fn is_choice(op: &Op) -> bool {
     match op {
         Op::Havoc { origin: HavocOrigin::Unmodelled { what }, .. } => {
-            &**what == "order of evaluation that C leaves open"
+            &**what == "unspecified order of evaluation"
         }
         _ => false,
     }
@@ -234,7 +234,7 @@ fn the_place() {
               n4 -> n5: main::x = 1
               n5 -> n6: [main::x != 0]
               n5 -> n11: [main::x == 0]
-              n6 -> n7: unsupported: operands that change what others use, in an order of evaluation that C leaves open
+              n6 -> n7: unsupported: operands that change what others use, in an unspecified order of evaluation
               n7: call f
               n7 -> n8: main::__tmp1 = call f()
               n8: call f

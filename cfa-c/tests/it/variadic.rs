@@ -62,7 +62,7 @@ fn arguments_of_the_types_that_are_asked_for() {
 
 #[test]
 fn other_arguments() {
-    let other = "variable argument of another type than is asked for, or behind the last one";
+    let other = "variable argument of a mismatched type, or past the last one";
     for body in [
         "return sum(1)",
         "return sum(2, 1)",
@@ -80,13 +80,12 @@ fn other_arguments() {
         "return ended(1, 1)",
         "va_list ap; return __builtin_va_arg(ap, int)",
     ] {
-        assert_eq!(run(body), "variable argument list without a start", "{body}");
+        assert_eq!(run(body), "uninitialised variable argument list", "{body}");
     }
-    let order =
-        "operands that change what others use, in an order of evaluation that C leaves open";
+    let order = "operands that change what others use, in an unspecified order of evaluation";
     assert_eq!(run("return both(2, 1, 2)"), order);
-    assert_eq!(run("return narrow(1, 1)"), "variable argument that is of another kind");
-    let counts = "call of 'vprintf' with a format that may store numbers";
+    assert_eq!(run("return narrow(1, 1)"), "variable argument of an unsupported type");
+    let counts = "call of 'vprintf' with a format that may contain %n";
     for body in ["return print(\"x\", &k)", "return print(\"x\", 1, text)"] {
         assert_eq!(run(body), counts, "{body}");
     }

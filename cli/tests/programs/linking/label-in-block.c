@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --64
-// output: another name of 'g'
+// output: an alias of 'g'
 void reach_error(void);
 void g(void) { reach_error(); }
 int main(void) {

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --64
-// output: another name of 'a'
+// output: an alias of 'a'
 void reach_error(void);
 static void check(int holds) { if (!holds) reach_error(); }
 static int a __asm__("q") = 1;

@@ -17,7 +17,7 @@ use crate::layout::size_align;
 use crate::types::Type;
 
 use super::assumptions::Assumption;
-use super::place::{Place, Slot};
+use super::lvalue::{Place, Slot};
 use super::{Binding, Lower};
 
 /// Objects with more scalar parts than this are not listed.
@@ -70,7 +70,7 @@ impl Sites {
         self.result.assumptions.extend(self.wanted.then(|| (span, assumption.to_string())));
     }
 
-    /// Notes that all functions are lowered, to this many nodes.
+    /// Records that all functions are lowered, to this many nodes.
     pub(super) fn seal(&mut self, nodes: usize) {
         self.first_inserted = nodes;
     }
@@ -327,7 +327,7 @@ impl<'a> Lower<'a> {
                     return None;
                 }
             }
-            // Its byte may be anything there.
+            // A `_Bool` in memory may hold any byte.
             Type::Bool if in_memory => return None,
             _ => parts.push(Part {
                 text: text.to_owned(),

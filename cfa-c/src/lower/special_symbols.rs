@@ -4,21 +4,21 @@
 
 use cfa::ir::{Op, Span};
 
+use crate::annotations::Annotation;
 use crate::ast::Range;
 use crate::library;
-use crate::links::Link;
 use crate::symbols::Symbols;
 
 use super::assumptions::Assumption;
-use super::call::ENDING;
-use super::place::Place;
+use super::call::NORETURN;
+use super::lvalue::Place;
 use super::{Binding, Lower};
 
 /// Answers questions about references from the resolved symbols.
 pub(super) struct Links<'a>(pub(super) &'a Symbols<'a>);
 
 impl Links<'_> {
-    /// The reason why an identifier of a unit cannot be used, if it is another name of something.
+    /// The reason why an identifier of a unit cannot be used, if it is an alias.
     pub(super) fn alias(&self, file: usize, name: &str) -> Option<String> {
         let other = match self.0.definition(file, name) {
             Some(definition) => {
@@ -32,16 +32,16 @@ impl Links<'_> {
                 has_state
                     || asserts
                     || self.0.defines(name)
-                    || ENDING.contains(label)
+                    || NORETURN.contains(label)
                     || label.starts_with("__VERIFIER")
             }),
         };
-        other.map(|other| format!("'{name}', another name of '{other}'"))
+        other.map(|other| format!("'{name}', an alias of '{other}'"))
     }
 
     /// Whether an external function without a body never returns.
-    pub(super) fn is_ending(&self, name: &str) -> bool {
-        ENDING.contains(&name) || self.0.external(name).is_some_and(|symbol| symbol.noreturn)
+    pub(super) fn is_noreturn(&self, name: &str) -> bool {
+        NORETURN.contains(&name) || self.0.external(name).is_some_and(|symbol| symbol.noreturn)
     }
 }
 
@@ -50,14 +50,14 @@ impl Lower<'_> {
     /// symbol, whose address is null unless a library defines it.
     pub(super) fn unallocated(&mut self, name: &str) -> Option<Place> {
         if let Some(why) = self.links.alias(self.file, name) {
-            return Some(Place::Nowhere(why.into()));
+            return Some(Place::Unmodelled(why.into()));
         }
         if !self.is_undefined_weak(name) {
             return None;
         }
         Some(match self.symbols.has_only_weak_references(name) && !may_be_in_libc(name) {
             true => Place::Memory(self.exprs.constant(self.machine.size_type(), 0)),
-            false => Place::Nowhere(
+            false => Place::Unmodelled(
                 format!("address of the weak '{name}', which a library may define").into(),
             ),
         })
@@ -82,10 +82,10 @@ impl Lower<'_> {
     }
 
     /// The unsupported constructs that stop the program before it starts.
-    pub(super) fn unseen_code(&self) -> impl Iterator<Item = (Op, Span)> {
+    pub(super) fn implicit_code(&self) -> impl Iterator<Item = (Op, Span)> {
         (0..).zip(self.asts).flat_map(|(file, ast)| {
             ast.links.iter().filter_map(move |(at, link)| {
-                let Link::Unseen(what) = link else { return None };
+                let Annotation::Unsupported(what) = link else { return None };
                 Some((
                     Op::Unsupported { construct: what.as_str().into() },
                     Span { file, start: *at, end: *at },
@@ -97,5 +97,5 @@ impl Lower<'_> {
 
 /// Whether a name is reserved for the implementation or known as that of a library function.
 fn may_be_in_libc(name: &str) -> bool {
-    ENDING.contains(&name) || library::names::is_function(name) || name.starts_with('_')
+    NORETURN.contains(&name) || library::names::is_function(name) || name.starts_with('_')
 }

@@ -7,7 +7,7 @@ use crate::text::{identifier_at, without_comments};
 
 /// An annotation. `syntax` attaches those of declarations to their declarators.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Link {
+pub(crate) enum Annotation {
     /// `int f(void) __attribute__((alias("g")));`, with the location of `g`.
     Alias(Range),
     /// `int f(void) __asm__("g");`, with the location of `g`.
@@ -22,22 +22,22 @@ pub(crate) enum Link {
     /// `#pragma weak name`
     PragmaWeak(String),
     /// A construct that changes execution or layout and is not modelled.
-    Unseen(String),
+    Unsupported(String),
 }
 
-/// Attributes after which the program does something that its text does not say.
-const UNSEEN: [&str; 7] =
+/// Unsupported attributes that implicitly change the program's behaviour.
+const UNSUPPORTED: [&str; 7] =
     ["constructor", "destructor", "cleanup", "ifunc", "weakref", "ms_struct", "symver"];
 
 /// Sections whose content is called at the start or end of a program.
 const SECTIONS: [&str; 7] =
     [".init_array", ".preinit_array", ".fini_array", ".ctors", ".dtors", ".init", ".fini"];
 
-/// Pragmas that change the symbols behind names, or the layout of structures.
+/// Pragmas that affect symbol resolution or structure layout.
 const PRAGMAS: [&str; 4] = ["weak", "redefine_extname", "scalar_storage_order", "ms_struct"];
 
 /// Parses the attributes, labels and pragmas at the given byte ranges; returns them by offset.
-pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Link)> {
+pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotation)> {
     let mut links = Vec::new();
     for &(start, end) in found {
         let text = without_comments(&source.as_bytes()[start..end]);
@@ -48,20 +48,20 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Link)> {
         let mut add =
             |link| links.push((u32::try_from(start).expect("checked by the caller"), link));
         match words[..] {
-            ["pragma", "weak", name] => add(Link::PragmaWeak(name.to_owned())),
+            ["pragma", "weak", name] => add(Annotation::PragmaWeak(name.to_owned())),
             ["pragma", word, ..] if PRAGMAS.contains(&word) => {
-                add(Link::Unseen(format!("#pragma {word}")))
+                add(Annotation::Unsupported(format!("#pragma {word}")))
             }
             ["pragma", "GCC", "optimize"]
                 if string.contains("short-enums") || string.contains("pack-struct") =>
             {
-                add(Link::Unseen(format!("the compiler option '{string}'")));
+                add(Annotation::Unsupported(format!("the compiler option '{string}'")));
             }
             ["pragma", ..] => {}
-            ["_Noreturn"] => add(Link::Noreturn),
-            ["asm" | "__asm" | "__asm__", ..] if pieces.len() == 1 => add(Link::Label(last)),
+            ["_Noreturn"] => add(Annotation::Noreturn),
+            ["asm" | "__asm" | "__asm__", ..] if pieces.len() == 1 => add(Annotation::Label(last)),
             ["asm" | "__asm" | "__asm__", ..] => {
-                add(Link::Unseen("an assembler label in several pieces".into()))
+                add(Annotation::Unsupported("an assembler label in several pieces".into()))
             }
             _ => words
                 .iter()
@@ -72,24 +72,26 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Link)> {
     links
 }
 
-fn attribute(name: &str, string: &str, last: Range) -> Option<Link> {
+fn attribute(name: &str, string: &str, last: Range) -> Option<Annotation> {
     Some(match name {
-        "alias" => Link::Alias(last),
-        "weak" | "weak_import" => Link::Weak,
-        "common" => Link::Common,
-        "noreturn" => Link::Noreturn,
-        "gnu_inline" => Link::GnuInline,
-        "always_inline" => Link::AlwaysInline,
+        "alias" => Annotation::Alias(last),
+        "weak" | "weak_import" => Annotation::Weak,
+        "common" => Annotation::Common,
+        "noreturn" => Annotation::Noreturn,
+        "gnu_inline" => Annotation::GnuInline,
+        "always_inline" => Annotation::AlwaysInline,
         "section" if SECTIONS.iter().any(|name| is_part(string, name)) => {
-            Link::Unseen(format!("the section '{string}'"))
+            Annotation::Unsupported(format!("the section '{string}'"))
         }
-        _ if UNSEEN.contains(&name) => Link::Unseen(format!("the attribute '{name}'")),
+        _ if UNSUPPORTED.contains(&name) => {
+            Annotation::Unsupported(format!("the attribute '{name}'"))
+        }
         _ => return None,
     })
 }
 
-/// The identifiers of an annotation outside of attribute arguments, and the locations of its
-/// non-empty strings. `text` ends at the source offset `text_end`.
+/// The identifiers of an annotation outside attribute arguments, and the locations of its non-empty
+/// strings. `text` ends at the source offset `text_end`.
 fn parts(mut text: &str, text_end: usize) -> (Vec<&str>, Vec<Range>) {
     let (mut words, mut strings, mut depth) = (Vec::new(), Vec::new(), 0);
     while let Some(first) = text.chars().next() {
@@ -114,7 +116,7 @@ fn parts(mut text: &str, text_end: usize) -> (Vec<&str>, Vec<Range>) {
     (words, strings)
 }
 
-/// Whether a section is the one of this name, or one of those with a priority: `.ctors.100`.
+/// Whether `section` is `name`, optionally with a priority as in `.ctors.100`.
 fn is_part(section: &str, name: &str) -> bool {
     let priority = section.strip_prefix(name).map(|rest| rest.trim_start_matches('.'));
     priority.is_some_and(|rest| rest.chars().all(|c| c.is_ascii_digit()))
@@ -124,7 +126,7 @@ fn is_part(section: &str, name: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn links(source: &str) -> Vec<Link> {
+    fn links(source: &str) -> Vec<Annotation> {
         crate::prepass::scan(source).unwrap().links.into_iter().map(|(_, link)| link).collect()
     }
 
@@ -132,25 +134,25 @@ mod tests {
     fn annotations_are_parsed() {
         assert_eq!(
             links("int f() __attribute__((weak, __alias__(\"h\")));"),
-            [Link::Weak, Link::Alias((40, 41))]
+            [Annotation::Weak, Annotation::Alias((40, 41))]
         );
         assert_eq!(
             links("int f(void) __asm__(\"\" \"g\") __attribute__((pure));"),
-            [Link::Label((24, 25))]
+            [Annotation::Label((24, 25))]
         );
-        assert_eq!(links("#pragma weak _f // optional\n"), [Link::PragmaWeak("_f".into())]);
+        assert_eq!(links("#pragma weak _f // optional\n"), [Annotation::PragmaWeak("_f".into())]);
         assert_eq!(links("int x __attribute__((aligned(weak) /* weak */));"), []);
         assert_eq!(
             links("__attribute__((constructor(101))) void f(void) {}"),
-            [Link::Unseen("the attribute 'constructor'".into())]
+            [Annotation::Unsupported("the attribute 'constructor'".into())]
         );
         assert_eq!(
             links("#pragma weak f = g\n#pragma omp weak\n"),
-            [Link::Unseen("#pragma weak".into())]
+            [Annotation::Unsupported("#pragma weak".into())]
         );
         assert_eq!(
             links("void (*p)(void) __attribute__((used, section(\".ctors.10\"))) = f;"),
-            [Link::Unseen("the section '.ctors.10'".into())]
+            [Annotation::Unsupported("the section '.ctors.10'".into())]
         );
         assert_eq!(
             links("int f(void) __attribute__((__section__(\".init.text\"))) { return 0; }"),
@@ -162,8 +164,8 @@ mod tests {
         );
         assert_eq!(
             links("extern void f(int) __attribute__((__noreturn__, cold));"),
-            [Link::Noreturn]
+            [Annotation::Noreturn]
         );
-        assert_eq!(links("extern _Noreturn void f(int), g(void);"), [Link::Noreturn]);
+        assert_eq!(links("extern _Noreturn void f(int), g(void);"), [Annotation::Noreturn]);
     }
 }

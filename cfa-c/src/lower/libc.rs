@@ -4,7 +4,7 @@
 
 use cfa::Choice;
 use cfa::ids::{ExprId, FuncId, NodeId};
-use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op};
+use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op, Scope as VarScope};
 use cfa::{Allocation, Options};
 use rustc_hash::FxHashMap;
 
@@ -13,11 +13,11 @@ use crate::library::{self, Usage, names};
 use crate::types::{FunctionType, Type};
 
 use super::assumptions::Assumption;
-use super::call::{Call, ENDING};
+use super::call::{Call, NORETURN};
 use super::format::format_of;
 use super::globals::ERRNO_LOCATION;
-use super::place::{Lvalue, Place};
-use super::{Binding, Init, Lower, Rank, Val, VarScope, heap, math, print, scan};
+use super::lvalue::{Lvalue, Place};
+use super::{Binding, Init, Lower, Rank, Val, heap, math, printf, scanf};
 
 const DIVISIONS: [&str; 4] = ["div", "ldiv", "lldiv", "imaxdiv"];
 
@@ -50,7 +50,7 @@ impl Libc {
             allocation: options.allocation,
             usages: asts.iter().map(library::usages).collect(),
             errno: None,
-            characters_restricted: scan::restricts_characters(asts),
+            characters_restricted: scanf::restricts_characters(asts),
             choices: FxHashMap::default(),
         }
     }
@@ -58,9 +58,9 @@ impl Libc {
 
 /// The functions of the C library that are modelled by the lowering.
 pub(crate) fn lowered_models() -> impl Iterator<Item = String> {
-    let names = (DIVISIONS.into_iter().chain(print::PRINTING).chain([ERRNO_LOCATION]))
-        .chain(heap::FUNCTIONS.into_iter().chain(scan::SCANNING).map(|(name, _)| name))
-        .chain(ENDING.into_iter().filter(|name| names::is_function(name)));
+    let names = (DIVISIONS.into_iter().chain(printf::PRINTING).chain([ERRNO_LOCATION]))
+        .chain(heap::FUNCTIONS.into_iter().chain(scanf::SCANNING).map(|(name, _)| name))
+        .chain(NORETURN.into_iter().filter(|name| names::is_function(name)));
     names.map(str::to_owned).chain(math::functions())
 }
 
@@ -80,9 +80,11 @@ impl<'a> Lower<'a> {
         }
         let values = self.values(call, &params);
         // The position of the format differs between systems; it is the last named parameter.
-        if format_of(&name).is_some() && self.may_count(params.len() - 1, call.args, &values) {
-            return self.refused(
-                format!("call of '{name}' with a format that may store numbers"),
+        if format_of(&name).is_some()
+            && self.may_use_percent_n(params.len() - 1, call.args, &values)
+        {
+            return self.unsupported_value(
+                format!("call of '{name}' with a format that may contain %n"),
                 call.range,
             );
         }
@@ -126,7 +128,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether the library's function of this name can be the one that the program declares: the types are alike.
+    /// Whether the type of a model is compatible with the program's declaration.
     pub(super) fn can_define(&self, name: &str, ty: &FunctionType) -> bool {
         let Some(Binding::Func(func)) = self.externals.get(name) else {
             return !self.externals.contains_key(name);
@@ -146,8 +148,9 @@ impl<'a> Lower<'a> {
         params && (declared.ret == Type::Void || alike((&declared.ret, &ty.ret)))
     }
 
-    /// The result of a call, given glibc's. If the program observes more of it than C specifies, that
-    /// is an assumption. GCC's builtins for `isdigit` and the comparisons return only the sign.
+    /// The result of a call, given glibc's. If the program observes more of it than C specifies,
+    /// that is an assumption. GCC's builtins for `isdigit` and the comparisons return only the
+    /// sign.
     fn unspecified_result(&mut self, call: &Call<'_, 'a>, glibc: ExprId) -> ExprId {
         let name = call.name;
         let is_class = name.strip_prefix("is").is_some_and(|class| CLASSES.contains(&class));
@@ -214,7 +217,7 @@ impl<'a> Lower<'a> {
         self.flow_to(after, range);
     }
 
-    /// The library's function of a name, if the program uses it.
+    /// The library model of this name, if it is linked.
     pub(super) fn library_function(&self, name: &str) -> Option<FuncId> {
         match self.externals.get(name) {
             Some(Binding::Func(func)) => {
@@ -252,7 +255,8 @@ impl<'a> Lower<'a> {
         Some(Val::Aggregate(place, ret.clone()))
     }
 
-    /// The function that gives the elements of the table in `(*__ctype_b_loc())[c]`, to which macros of `<ctype.h>` expand.
+    /// The model that computes the elements of the table in `(*__ctype_b_loc())[c]`, to which
+    /// macros of `<ctype.h>` expand.
     fn character_table(&self, table: ExprRef) -> Option<FuncId> {
         let Expr::Unary(Unary::Deref, call) = self.ast().expr(table) else { return None };
         let Expr::Call(callee, args) = self.ast().expr(*call) else { return None };
@@ -262,7 +266,7 @@ impl<'a> Lower<'a> {
         if args.is_empty() && is_declared { self.library_function(function) } else { None }
     }
 
-    /// The element of a table of characters; none for other subscripts.
+    /// Lowers a `<ctype.h>` table lookup; `None` for other subscripts.
     pub(super) fn character(
         &mut self,
         table: ExprRef,
@@ -275,7 +279,7 @@ impl<'a> Lower<'a> {
         Some(self.call_values(func, values, range))
     }
 
-    /// Whether functions may be called at the end of the program.
+    /// Whether the program may register exit handlers.
     pub(super) fn has_exit_handlers(&self) -> bool {
         self.library_function("__run_exit_handlers").is_some()
     }
@@ -288,7 +292,7 @@ impl<'a> Lower<'a> {
                 self.call_if_linked(RUNNERS[0], Vec::new(), range)
             }
             "quick_exit" => self.call_if_linked(RUNNERS[1], Vec::new(), range),
-            _ if ENDING.contains(&name) => {}
+            _ if NORETURN.contains(&name) => {}
             // It may end the process by either function, or by neither.
             _ => {
                 for runner in RUNNERS {
@@ -304,17 +308,14 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// A return from `main` is a call of `exit`, C17 5.1.2.2.3.
+    /// A return from `main` is a call of `exit` (C17 5.1.2.2.3).
     pub(super) fn end_of_main(&mut self, exit: NodeId, range: Range) {
         if self.cur == exit {
             return;
         }
         if &*self.cx.name == "main" {
-            if self.survey.is_recursive("main", self.file) {
-                self.unsupported(
-                    "a function at the end of a program whose 'main' is called",
-                    range,
-                );
+            if self.preanalysis.is_recursive("main", self.file) {
+                self.unsupported("an exit handler in a program that calls 'main'", range);
             }
             self.run_exit_handlers("exit", range);
         }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Syntax trees in a prefix notation, to look at them and to compare them with those of other parsers.
+//! Prints syntax trees in prefix notation, for debugging and differential testing of the parser.
 
 use crate::ast::{
     Ast, Decl, Declarator, Designator, Expr, ExprRef, Item, Param, Stmt, StmtRef, Storage,
     TypeName, TypeSpec,
 };
 
-/// One line for each declaration and function outside of functions.
+/// Prints one line per top-level item.
 pub(crate) fn write(ast: &Ast<'_>) -> Vec<String> {
     Writer { ast }.items()
 }
@@ -124,7 +124,7 @@ impl Writer<'_> {
         expr.map_or(String::new(), |expr| self.expr(expr))
     }
 
-    /// A statement; labels stand before it.
+    /// Prints a statement, preceded by its labels.
     fn stmt(&self, at: StmtRef) -> Vec<String> {
         vec![match self.ast.stmt(at) {
             Stmt::Empty => ";".to_owned(),

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Functions that call themselves only as the last thing they do become loops: the parameters take the values of the
-//! arguments, and the body begins again.
+//! Tail-recursion elimination for functions whose self-calls are all in tail position.
 //!
-//! What a call sees of its own activation is its parameters, and locals, which each declaration fills; when the inner call
-//! is done the outer one only passes on what that returned. So one set of variables serves all activations, unless
-//! somebody can hold the address of a local: functions with objects in memory stay as they are. So do
-//! those that compute with
-//! integers in variables only: what relates the results of calls to their arguments is easier to find than what holds in
-//! all rounds of a loop.
+//! The caller only forwards the result and declarations reinitialise locals, so all activations can
+//! share one set of variables. Functions with objects in memory are excluded, since their addresses
+//! may escape. Purely integer functions are excluded too: their contracts are easier to infer than
+//! the corresponding loop invariants.
 
 use std::collections::BTreeMap;
 
@@ -19,9 +16,9 @@ use rustc_hash::FxHashSet;
 use super::Lower;
 
 impl Lower<'_> {
-    /// Makes loops of functions other than `main` that call themselves at their end only.
+    /// Turns tail-recursive functions other than `main` into loops.
     pub(super) fn tail_calls(&mut self, main: FuncId) {
-        // The text of a loop, which is all that is known of a loop statement there, would not be all of the loop.
+        // Loop sites require each loop to be contained in its source statement.
         if self.sites.wanted() {
             return;
         }
@@ -53,7 +50,7 @@ impl Lower<'_> {
         let leaving = self.graph.leaving();
         for (func, calls) in own_calls {
             let body = self.funcs[func.index()].body.expect("it calls itself");
-            if !calls.iter().all(|at| self.is_last(func, body, *at, &leaving)) {
+            if !calls.iter().all(|at| self.is_tail_call(func, body, *at, &leaving)) {
                 continue;
             }
             let start = self.graph.node(func, true);
@@ -62,19 +59,19 @@ impl Lower<'_> {
             }
             self.graph.edge(body.entry, start, Op::Skip, self.funcs[func.index()].span);
             for at in calls {
-                self.again(func, at, start);
+                self.jump_to_entry(func, at, start);
             }
         }
     }
 
-    /// Whether nothing happens after a call but that its result is returned.
-    fn is_last(&self, func: FuncId, body: Body, call: usize, leaving: &Adjacency) -> bool {
+    /// Whether a call is in tail position.
+    fn is_tail_call(&self, func: FuncId, body: Body, call: usize, leaving: &Adjacency) -> bool {
         let edge = &self.graph.edges[call];
         let Op::Call { args, result, .. } = &edge.op else { return false };
         if args.len() != self.funcs[func.index()].params.len() {
             return false;
         }
-        // The variables that have the value that the call returned.
+        // The variables that hold the result of the call.
         let mut same: FxHashSet<VarId> = result.iter().copied().collect();
         let mut node = edge.dst;
         let mut passed: FxHashSet<NodeId> = FxHashSet::default();
@@ -102,7 +99,7 @@ impl Lower<'_> {
     }
 
     /// Replaces a call by a jump to the start of the body.
-    fn again(&mut self, func: FuncId, call: usize, start: NodeId) {
+    fn jump_to_entry(&mut self, func: FuncId, call: usize, start: NodeId) {
         let mut end = self.graph.node(func, false);
         let edge = &mut self.graph.edges[call];
         let Op::Call { args, .. } = std::mem::replace(&mut edge.op, Op::Skip) else {
@@ -136,7 +133,7 @@ impl Lower<'_> {
         self.graph.edge(end, start, Op::Skip, span);
     }
 
-    /// An assignment behind a node; returns where it ends.
+    /// Appends an assignment at `src` and returns its target node.
     fn assigned(
         &mut self,
         func: FuncId,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What has to be known about the whole program before it is lowered: which variables must lie in memory because their
-//! addresses are taken, which functions call themselves, and which code may run more than once.
+//! Syntactic whole-program pre-analysis: address-taken variables, recursive functions, and code
+//! that may execute more than once.
 //!
 //! Identifiers are resolved to symbols regardless of block scopes, so a local variable also counts
-//! as the symbol that it shadows: addresses, calls and repetitions are over-approximated.
+//! as the symbol that it shadows. All results are over-approximations.
 
 use cfa::on_cycles;
 use cfa::plain_name;
@@ -13,22 +13,22 @@ use crate::ast::{Ast, Declarator, Expr, ExprRef, Item, LabelName, Range, Stmt, U
 use crate::symbols::{SymbolKey, Symbols};
 
 use super::decl::params_of;
-use super::scan;
+use super::scanf;
 
-pub(super) struct Survey<'a> {
+pub(super) struct Preanalysis<'a> {
     symbols: &'a Symbols<'a>,
-    /// The names whose addresses are taken: by file and start of the function body's item, and anywhere.
+    /// The address-taken names, by file and function offset.
     taken: FxHashMap<(usize, u32), FxHashSet<&'a str>>,
     taken_anywhere: FxHashSet<SymbolKey<'a>>,
-    /// The names that stand somewhere other than in front of an argument list.
+    /// The names that occur other than as the callee of a direct call.
     valued: FxHashSet<&'a str>,
-    functions: FxHashMap<SymbolKey<'a>, Facts>,
-    /// Disjoint ascending ranges of each file that control flow may pass again.
+    functions: FxHashMap<SymbolKey<'a>, FunctionFacts>,
+    /// For each file, the sorted, disjoint source ranges that may lie on a control-flow cycle.
     cycles: Vec<Vec<Range>>,
 }
 
 #[derive(Clone, Copy, Default)]
-struct Facts {
+struct FunctionFacts {
     recursive: bool,
     /// Whether its body may be entered more than once.
     repeats: bool,
@@ -41,9 +41,9 @@ struct Calls<'a> {
     indirect: bool,
 }
 
-impl<'a> Survey<'a> {
+impl<'a> Preanalysis<'a> {
     pub(super) fn new(asts: &'a [Ast<'a>], symbols: &'a Symbols<'a>, entry: &str) -> Self {
-        let mut survey = Survey {
+        let mut preanalysis = Preanalysis {
             symbols,
             taken: FxHashMap::default(),
             taken_anywhere: FxHashSet::default(),
@@ -65,11 +65,15 @@ impl<'a> Survey<'a> {
         }
         for (file, ast) in asts.iter().enumerate() {
             let functions = functions_of(ast);
-            survey.cycles.push(cycles_of(ast, &functions));
-            survey.scan(file, ast, &functions, &mut calls);
+            preanalysis.cycles.push(cycles_of(ast, &functions));
+            preanalysis.scan(file, ast, &functions, &mut calls);
         }
-        survey.judge(&order, &calls, symbols.key(symbols.entry().file as usize, entry));
-        survey
+        preanalysis.analyse_call_graph(
+            &order,
+            &calls,
+            symbols.key(symbols.entry().file as usize, entry),
+        );
+        preanalysis
     }
 
     fn scan(
@@ -82,7 +86,7 @@ impl<'a> Survey<'a> {
         let symbols = self.symbols;
         let locals = locals_of(ast, functions);
         let mut called = vec![false; ast.exprs.len()];
-        // What stands for a place, but takes no address.
+        // The `&` expressions that do not count as taking an address.
         let mut places = vec![false; ast.exprs.len()];
         for (expr, range) in &ast.exprs {
             let Expr::Call(callee, args) = expr else { continue };
@@ -102,7 +106,7 @@ impl<'a> Survey<'a> {
                 })
                 .find(|key| calls.contains_key(key));
             if let (Some(name), None) = (direct, known) {
-                for place in scan::places_read(ast, name, args) {
+                for place in scanf::places_read(ast, name, args) {
                     places[place.0 as usize] = true;
                 }
             }
@@ -116,7 +120,8 @@ impl<'a> Survey<'a> {
                 caller.indirect |= shadowed;
                 match known {
                     Some(name) => caller.callees.push((name, again)),
-                    // A function without a body may call back, too; a variable of that name is a pointer.
+                    // The callee is a bodyless function, which may call back, or a function
+                    // pointer.
                     None => caller.indirect = true,
                 }
             }
@@ -140,8 +145,8 @@ impl<'a> Survey<'a> {
         }
     }
 
-    /// Finds recursion and repetition.
-    fn judge(
+    /// Determines which functions are recursive or called repeatedly.
+    fn analyse_call_graph(
         &mut self,
         order: &[SymbolKey<'a>],
         calls: &FxHashMap<SymbolKey<'a>, Calls<'a>>,
@@ -152,7 +157,7 @@ impl<'a> Survey<'a> {
         let indirect: Vec<usize> =
             (0..order.len()).filter(|at| self.valued.contains(order[*at].name)).collect();
         let mut callees: Vec<Vec<usize>> = Vec::new();
-        // How often each function is called, and by whom.
+        // The call count and caller of each function.
         let mut callers: Vec<(usize, Option<usize>)> = vec![(0, None); order.len()];
         for (caller, name) in order.iter().enumerate() {
             let mut found = Vec::new();
@@ -187,7 +192,7 @@ impl<'a> Survey<'a> {
                 }
             }
             repeats |= recursive[at] || self.valued.contains(name.name);
-            self.functions.insert(*name, Facts { recursive: recursive[at], repeats });
+            self.functions.insert(*name, FunctionFacts { recursive: recursive[at], repeats });
         }
     }
 
@@ -201,8 +206,8 @@ impl<'a> Survey<'a> {
         self.taken_anywhere.contains(&symbol)
     }
 
-    /// Whether a function of this name may be the value of a pointer.
-    pub(super) fn is_valued(&self, name: &str) -> bool {
+    /// Whether the address of a function of this name may be taken.
+    pub(super) fn is_function_taken(&self, name: &str) -> bool {
         self.valued.contains(name)
     }
 
@@ -218,7 +223,7 @@ impl<'a> Survey<'a> {
     }
 }
 
-/// The function definitions of a file, in its order.
+/// The function definitions of a file, in source order.
 fn functions_of<'a>(ast: &'a Ast<'a>) -> Vec<(Range, &'a str)> {
     let mut found = Vec::new();
     for item in &ast.items {
@@ -260,8 +265,8 @@ fn function_at<'a>(functions: &[(Range, &'a str)], at: u32) -> Option<(Range, &'
     position.checked_sub(1).map(|position| functions[position]).filter(|(range, _)| at < range.1)
 }
 
-/// The names of the variables that an address may point into. An element needs none: arrays, and structures with arrays, are
-/// in memory anyway, and the pointer in `&p[i]` is only read.
+/// The names of the variables that an address may point into. Subscripts contribute none: arrays,
+/// and structures with arrays, are in memory anyway, and the pointer in `&p[i]` is only read.
 fn roots<'a>(ast: &Ast<'a>, arg: ExprRef) -> Vec<&'a str> {
     let mut found = Vec::new();
     let mut todo = vec![arg];
@@ -278,7 +283,7 @@ fn roots<'a>(ast: &Ast<'a>, arg: ExprRef) -> Vec<&'a str> {
     found
 }
 
-/// The ranges that control flow may pass again: loops, and from a label to a goto behind it.
+/// The source ranges of loops and backward gotos.
 fn cycles_of<'a>(ast: &'a Ast<'a>, functions: &[(Range, &'a str)]) -> Vec<Range> {
     let mut found = Vec::new();
     let mut labels: FxHashMap<(u32, LabelName<'_>), u32> = FxHashMap::default();
@@ -296,7 +301,7 @@ fn cycles_of<'a>(ast: &'a Ast<'a>, functions: &[(Range, &'a str)]) -> Vec<Range>
         let function = start(range.0);
         let label = match stmt {
             Stmt::Goto(name) => labels.get(&(function, *name)).copied(),
-            // It may lead to each label of the function.
+            // A computed goto may target any label of the function.
             Stmt::GotoValue(_) => {
                 labels.iter().filter(|((of, _), _)| *of == function).map(|(_, at)| *at).min()
             }

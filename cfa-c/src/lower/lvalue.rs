@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Lvalues: where a value lies, and how it is read and written.
+//! Lvalues: their storage, loads and stores.
 //!
-//! A scalar whose address is never taken is a variable; a structure without arrays is one variable per member, where a
-//! small union or a structure with bit-fields is one variable whose parts are cut out of its bits. Everything else is in
-//! memory, at an address.
+//! A scalar whose address is never taken is a variable. Such a structure without arrays is split
+//! into one variable per member (scalar replacement of aggregates); a small union or a structure
+//! with bit-fields is a single variable, accessed by shifts and masks. Everything else is in
+//! memory.
 
 use std::rc::Rc;
 
@@ -16,31 +17,31 @@ use crate::types::{Type, int};
 
 use super::{Binding, Lower, Val};
 
-/// The most parts that are copied one by one.
+/// The maximum number of leaves in an unrolled copy.
 pub(super) const PARTS: usize = 256;
 
 /// A variable that holds a part of an object.
 #[derive(Clone, Debug)]
 pub(super) struct Slot {
-    /// Where the part begins, in bytes from the start of the object.
+    /// The byte offset within the object.
     pub(super) offset: u64,
     pub(super) var: VarId,
 }
 
 #[derive(Clone, Debug)]
 pub(super) enum Place {
-    /// From a byte of an object on whose parts are variables.
+    /// A byte offset into an object that is split into variables.
     Vars(Rc<[Slot]>, u64),
-    /// From an address on.
+    /// A memory address.
     Memory(ExprId),
-    /// Somewhere without representation, and what to say when it is needed.
-    Nowhere(Rc<str>),
+    /// Unmodelled storage, with the diagnostic for an access.
+    Unmodelled(Rc<str>),
 }
 
 /// The bits of a bit-field.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Bits {
-    /// The unsigned integer at the place that contains them.
+    /// The unsigned storage unit that contains the field.
     unit: IntTy,
     /// The lowest bit.
     pub(super) shift: u32,
@@ -59,13 +60,13 @@ impl Lvalue {
         Lvalue { place, ty, bits: None }
     }
 
-    fn nowhere(why: impl Into<Rc<str>>, ty: Type) -> Self {
-        Lvalue::new(Place::Nowhere(why.into()), ty)
+    fn unmodelled(why: impl Into<Rc<str>>, ty: Type) -> Self {
+        Lvalue::new(Place::Unmodelled(why.into()), ty)
     }
 }
 
 impl<'a> Lower<'a> {
-    /// Where the object lies that an expression designates.
+    /// Lowers an expression as an lvalue.
     pub(super) fn lvalue(&mut self, at: ExprRef) -> Lvalue {
         if let Some(errno) = self.as_errno(at) {
             return errno;
@@ -80,11 +81,11 @@ impl<'a> Lower<'a> {
                         Lvalue::new(Place::Memory(expr), (*inner).clone())
                     }
                     Val::Opaque(Type::Pointer(inner), why) => {
-                        Lvalue::nowhere(why, (*inner).clone())
+                        Lvalue::unmodelled(why, (*inner).clone())
                     }
                     _ => {
-                        self.unsupported("dereference of something that is no pointer", range);
-                        Lvalue::nowhere("dereference", Type::INT)
+                        self.unsupported("dereference of a non-pointer", range);
+                        Lvalue::unmodelled("dereference", Type::INT)
                     }
                 }
             }
@@ -101,11 +102,11 @@ impl<'a> Lower<'a> {
                         Lvalue::new(Place::Memory(addr), (*element).clone())
                     }
                     Val::Opaque(Type::Pointer(element), why) => {
-                        Lvalue::nowhere(why, (*element).clone())
+                        Lvalue::unmodelled(why, (*element).clone())
                     }
                     _ => {
-                        self.unsupported("subscript of something that is no array", range);
-                        Lvalue::nowhere("subscript", Type::INT)
+                        self.unsupported("subscript of a non-array", range);
+                        Lvalue::unmodelled("subscript", Type::INT)
                     }
                 }
             }
@@ -116,9 +117,9 @@ impl<'a> Lower<'a> {
                             Lvalue::new(Place::Memory(expr), (*inner).clone())
                         }
                         Val::Opaque(Type::Pointer(inner), why) => {
-                            Lvalue::nowhere(why, (*inner).clone())
+                            Lvalue::unmodelled(why, (*inner).clone())
                         }
-                        _ => Lvalue::nowhere("member", Type::Void),
+                        _ => Lvalue::unmodelled("member", Type::Void),
                     }
                 } else {
                     self.lvalue(*object)
@@ -128,7 +129,7 @@ impl<'a> Lower<'a> {
                     Some(member) => member,
                     None => {
                         self.unsupported(format!("the member '{field}'"), range);
-                        Lvalue::nowhere("member", Type::INT)
+                        Lvalue::unmodelled("member", Type::INT)
                     }
                 }
             }
@@ -140,9 +141,9 @@ impl<'a> Lower<'a> {
             }
             _ => match self.value(at) {
                 Val::Aggregate(place, ty) => Lvalue::new(place, ty),
-                Val::Opaque(ty, why) => Lvalue::nowhere(why, ty),
-                Val::Int(_, ty) => Lvalue::nowhere("assignment to an expression", ty),
-                Val::Void => Lvalue::nowhere("void value", Type::Void),
+                Val::Opaque(ty, why) => Lvalue::unmodelled(why, ty),
+                Val::Int(_, ty) => Lvalue::unmodelled("assignment to an expression", ty),
+                Val::Void => Lvalue::unmodelled("void value", Type::Void),
             },
         }
     }
@@ -170,7 +171,7 @@ impl<'a> Lower<'a> {
                     Type::Float(..) | Type::Unknown(_) => ty.describe().to_owned(),
                     _ => format!("{} '{name}'", ty.describe()),
                 };
-                Lvalue::nowhere(why, ty)
+                Lvalue::unmodelled(why, ty)
             }
             Some(Binding::Func(func)) => {
                 let ty = self.signatures[func.index()].function_type();
@@ -186,12 +187,12 @@ impl<'a> Lower<'a> {
             }
             Some(Binding::Typedef(_) | Binding::Const(..)) | None => {
                 self.unsupported(format!("'{name}' in place of a variable"), range);
-                Lvalue::nowhere("no variable", Type::INT)
+                Lvalue::unmodelled("no variable", Type::INT)
             }
         }
     }
 
-    /// A member of a structure or union, also of an anonymous one within it.
+    /// Looks up a member, searching anonymous structures and unions too.
     pub(super) fn member_of(&mut self, record: &Lvalue, name: &str) -> Option<Lvalue> {
         let Type::Record(index) = record.ty else { return None };
         let (bit, ty, width) = self.find_member(index, name)?;
@@ -216,7 +217,7 @@ impl<'a> Lower<'a> {
         None
     }
 
-    /// The part of an object that begins at a bit.
+    /// The subobject at a bit offset.
     pub(super) fn part(
         &mut self,
         whole: &Place,
@@ -226,33 +227,33 @@ impl<'a> Lower<'a> {
         known: bool,
     ) -> Lvalue {
         if !known {
-            return Lvalue::nowhere("member of a type whose layout is not known", ty);
+            return Lvalue::unmodelled("member of a type whose layout is not known", ty);
         }
-        let Some(width) = width else { return Lvalue::new(self.behind(whole, bit / 8), ty) };
+        let Some(width) = width else { return Lvalue::new(self.offset_place(whole, bit / 8), ty) };
         let end = bit + u64::from(width) - 1;
         // On i386 a unit of 64 bits may begin at a multiple of 32.
         let units = [(8u64, 8u64), (16, 16), (32, 32), (64, 64), (64, 32)];
         let Some((unit, step)) =
             units.into_iter().find(|(unit, step)| end < bit / step * step + unit)
         else {
-            return Lvalue::nowhere("bit-field across units", ty);
+            return Lvalue::unmodelled("bit-field across units", ty);
         };
-        let place = self.behind(whole, bit / step * step / 8);
+        let place = self.offset_place(whole, bit / step * step / 8);
         let unit = IntTy { bits: unit as u32, signed: false };
         Lvalue { place, ty, bits: Some(Bits { unit, shift: (bit % step) as u32, width }) }
     }
 
-    /// The place some bytes behind another one.
-    pub(super) fn behind(&mut self, place: &Place, bytes: u64) -> Place {
+    /// Adds a byte offset to a storage location.
+    pub(super) fn offset_place(&mut self, place: &Place, bytes: u64) -> Place {
         match place {
             Place::Vars(slots, offset) => Place::Vars(slots.clone(), offset + bytes),
-            Place::Memory(addr) => Place::Memory(self.displaced(*addr, i128::from(bytes))),
-            Place::Nowhere(why) => Place::Nowhere(why.clone()),
+            Place::Memory(addr) => Place::Memory(self.offset_address(*addr, i128::from(bytes))),
+            Place::Unmodelled(why) => Place::Unmodelled(why.clone()),
         }
     }
 
-    /// An address some bytes behind another one.
-    pub(super) fn displaced(&mut self, addr: ExprId, bytes: i128) -> ExprId {
+    /// Adds a byte offset to an address.
+    pub(super) fn offset_address(&mut self, addr: ExprId, bytes: i128) -> ExprId {
         let ty = self.machine.size_type();
         let (base, bytes) = match self.exprs.get(addr).kind {
             cfa::ir::ExprKind::Binary(BinOp::Add, base, by) => match self.exprs.as_const(by) {
@@ -265,7 +266,7 @@ impl<'a> Lower<'a> {
         self.exprs.binary(BinOp::Add, base, bytes)
     }
 
-    /// The size of a type in bytes as an expression; none if it has no known size.
+    /// The size of a type in bytes as an expression; `None` if it has no known size.
     pub(super) fn size_of(&mut self, ty: &Type) -> Option<ExprId> {
         let size_ty = self.machine.size_type();
         if let Some((size, _)) = size_align(ty, &self.records, self.machine) {
@@ -285,7 +286,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The address of an element that many elements behind (or before) another one.
+    /// The address `base + index`, or `base - index` with `back`, scaled by the element size.
     pub(super) fn element(
         &mut self,
         base: ExprId,
@@ -311,12 +312,12 @@ impl<'a> Lower<'a> {
                     .is_some_and(|(start, end)| !(start..=end).contains(&(base + bytes)))
             });
             let base = if leaves { self.saved(base, range) } else { base };
-            return self.displaced(base, bytes);
+            return self.offset_address(base, bytes);
         }
         let bytes = self.exprs.binary(BinOp::Mul, index, size);
         let op = if back { BinOp::Sub } else { BinOp::Add };
         let addr = match (self.exprs.get(base).kind.clone(), back) {
-            // The constant goes to the end, where it can be combined with others.
+            // Move the constant outwards, where it can be folded.
             (cfa::ir::ExprKind::Binary(BinOp::Add, left, by), _)
                 if self.exprs.as_const(by).is_some() =>
             {
@@ -333,10 +334,10 @@ impl<'a> Lower<'a> {
         let Lvalue { place, ty, bits } = lvalue;
         let storage = ty.storage(self.machine);
         match (&ty, place, storage, bits) {
-            (_, Place::Nowhere(why), ..) => Val::Opaque(ty.decayed(), why),
+            (_, Place::Unmodelled(why), ..) => Val::Opaque(ty.decayed(), why),
             (_, place, Some(storage), Some(bits)) => {
                 let unit = self.load(&place, bits.unit, None, range);
-                let expr = self.cut(unit, bits.shift, bits.width, storage);
+                let expr = self.extract_bits(unit, bits.shift, bits.width, storage);
                 self.promoted_field(expr, ty, bits.width)
             }
             (_, place, Some(storage), None) => {
@@ -346,11 +347,12 @@ impl<'a> Lower<'a> {
             (Type::Array(..) | Type::Vla(..) | Type::Function(_), Place::Memory(addr), ..) => {
                 Val::Int(addr, ty.decayed())
             }
-            // An array in a value that has no address, such as a returned structure: the array alone moves to memory.
+            // An array in a value that has no address, such as a returned structure: the array
+            // alone moves to memory.
             (Type::Array(..), place @ Place::Vars(..), ..) => {
-                let (binding, birth) =
+                let (binding, lifetime) =
                     self.local_binding("(array)", ty.clone(), true, true, range.0);
-                self.give_birth(&birth, true, range);
+                self.start_lifetime(&lifetime, true, range);
                 match binding {
                     Binding::Place(to @ Place::Memory(addr), _) => {
                         self.copy(&to, &place, &ty, range);
@@ -365,7 +367,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The value of a bit-field after the integer promotions, which go by its width (C17 6.3.1.1p2).
+    /// The value of a bit-field after the integer promotions, which go by its width (C17
+    /// 6.3.1.1p2).
     fn promoted_field(&mut self, value: ExprId, ty: Type, width: u32) -> Val {
         match ty {
             Type::Int(declared) if width <= 32 => {
@@ -376,8 +379,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// A bit-field within the value of its unit.
-    fn cut(&mut self, unit: ExprId, shift: u32, width: u32, storage: IntTy) -> ExprId {
+    /// Extracts a bit-field from its storage unit.
+    fn extract_bits(&mut self, unit: ExprId, shift: u32, width: u32, storage: IntTy) -> ExprId {
         let ty = self.exprs.ty(unit);
         if !storage.signed {
             let by = self.exprs.constant(ty, i128::from(shift));
@@ -395,7 +398,7 @@ impl<'a> Lower<'a> {
         self.exprs.cast(value, storage)
     }
 
-    /// The variable that contains some bytes, and by how many bits they are above its lowest one.
+    /// The variable that contains an access, and the bit offset within it.
     fn slot(&self, slots: &[Slot], offset: u64, bits: u32) -> Option<(VarId, u32)> {
         slots.iter().find_map(|slot| {
             let width = u64::from(self.vars[slot.var.index()].ty.bits);
@@ -404,7 +407,7 @@ impl<'a> Lower<'a> {
         })
     }
 
-    /// The integer of a type at a place.
+    /// Loads an integer of type `ty`.
     pub(super) fn load(
         &mut self,
         place: &Place,
@@ -434,7 +437,7 @@ impl<'a> Lower<'a> {
                 self.emit(Op::Load { var, addr: *addr, region: RegionId::new(0) }, range);
                 self.exprs.var(var, ty)
             }
-            Place::Nowhere(why) => {
+            Place::Unmodelled(why) => {
                 self.unsupported(&**why, range);
                 let var = self.temporary(ty);
                 self.exprs.var(var, ty)
@@ -442,13 +445,13 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Writes an integer to a place; its type gives the number of bytes.
-    pub(super) fn put(&mut self, place: &Place, value: ExprId, range: Range) {
+    /// Stores an integer; its type determines the access size.
+    pub(super) fn store_at(&mut self, place: &Place, value: ExprId, range: Range) {
         let ty = self.exprs.ty(value);
         match place {
             Place::Vars(slots, offset) => {
                 let Some((var, shift)) = self.slot(slots, *offset, ty.bits) else {
-                    return self.put_pieces(slots, *offset, value, range);
+                    return self.store_pieces(slots, *offset, value, range);
                 };
                 let of_var = self.vars[var.index()].ty;
                 if of_var.bits == ty.bits {
@@ -458,7 +461,7 @@ impl<'a> Lower<'a> {
                 let old = self.exprs.var(var, of_var);
                 let unsigned = IntTy { bits: of_var.bits, signed: false };
                 let old = self.exprs.cast(old, unsigned);
-                let new = self.mixed(old, value, shift, ty.bits);
+                let new = self.insert_bits(old, value, shift, ty.bits);
                 let value = self.exprs.cast(new, of_var);
                 let value = self.bounded(value, range);
                 self.emit(Op::Assign { var, value }, range);
@@ -466,12 +469,12 @@ impl<'a> Lower<'a> {
             Place::Memory(addr) => {
                 self.emit(Op::Store { addr: *addr, value, region: RegionId::new(0) }, range)
             }
-            Place::Nowhere(why) => self.unsupported(&**why, range),
+            Place::Unmodelled(why) => self.unsupported(&**why, range),
         }
     }
 
-    /// The variables that together contain some bytes: each with the lowest bit that is meant of it, the lowest bit of the
-    /// whole that it has, and how many they are. None if some bytes are in no variable.
+    /// Splits an access across variables: (variable, bit offset in it, bit offset in the value,
+    /// width). Returns `None` if some bytes are not covered.
     fn pieces(
         &self,
         slots: &[Slot],
@@ -489,7 +492,8 @@ impl<'a> Lower<'a> {
         Some(found)
     }
 
-    /// An integer that lies in several variables: a member of a structure that is handed around in equal parts.
+    /// Loads an integer that spans variables, as in a structure that is passed in equal-sized
+    /// chunks.
     fn load_pieces(&mut self, slots: &[Slot], offset: u64, ty: IntTy, range: Range) -> ExprId {
         let Some(pieces) = self.pieces(slots, offset, ty.bits) else {
             self.unsupported("part of a structure", range);
@@ -501,19 +505,20 @@ impl<'a> Lower<'a> {
         for (var, shift, above, count) in pieces {
             let of_var = self.vars[var.index()].ty;
             let value = self.exprs.var(var, of_var);
-            let value = self.cut(value, shift, count, IntTy { bits: of_var.bits, signed: false });
+            let value =
+                self.extract_bits(value, shift, count, IntTy { bits: of_var.bits, signed: false });
             let value = self.exprs.cast(value, unsigned);
-            whole = self.mixed(whole, value, above, count);
+            whole = self.insert_bits(whole, value, above, count);
         }
         self.exprs.cast(whole, ty)
     }
 
-    fn put_pieces(&mut self, slots: &[Slot], offset: u64, value: ExprId, range: Range) {
+    fn store_pieces(&mut self, slots: &[Slot], offset: u64, value: ExprId, range: Range) {
         let ty = self.exprs.ty(value);
         let Some(pieces) = self.pieces(slots, offset, ty.bits) else {
             return self.unsupported("part of a structure", range);
         };
-        // It may depend on what is overwritten.
+        // The value may read the variables being overwritten.
         let value = self.saved(value, range);
         let unsigned = IntTy { bits: ty.bits, signed: false };
         let value = self.exprs.cast(value, unsigned);
@@ -523,14 +528,14 @@ impl<'a> Lower<'a> {
             let part = self.exprs.binary(BinOp::Shr, value, above);
             let old = self.exprs.var(var, of_var);
             let old = self.exprs.cast(old, IntTy { bits: of_var.bits, signed: false });
-            let new = self.mixed(old, part, shift, count);
+            let new = self.insert_bits(old, part, shift, count);
             let value = self.exprs.cast(new, of_var);
             self.emit(Op::Assign { var, value }, range);
         }
     }
 
-    /// An unsigned integer with some bits replaced by the low bits of another one.
-    fn mixed(&mut self, old: ExprId, value: ExprId, shift: u32, width: u32) -> ExprId {
+    /// Inserts the low `width` bits of `value` into `old` at bit `shift`.
+    fn insert_bits(&mut self, old: ExprId, value: ExprId, shift: u32, width: u32) -> ExprId {
         let ty = self.exprs.ty(old);
         let ones = (1i128 << width) - 1;
         let keep = self.exprs.constant(ty, !(ones << shift));
@@ -543,7 +548,7 @@ impl<'a> Lower<'a> {
         self.exprs.binary(BinOp::BitOr, old, value)
     }
 
-    /// Writes a scalar that has been converted to the type of the lvalue; gives the value that it has then.
+    /// Stores a scalar, already converted to the lvalue's type, and returns the stored value.
     pub(super) fn write(&mut self, lvalue: &Lvalue, value: ExprId, range: Range) -> Val {
         let Some(bits) = lvalue.bits else {
             if let Place::Vars(slots, offset) = &lvalue.place
@@ -554,7 +559,7 @@ impl<'a> Lower<'a> {
                 return self.read(var, &lvalue.ty);
             }
             let overwritten = self.is_overwritten(value, &lvalue.place);
-            self.put(&lvalue.place, value, range);
+            self.store_at(&lvalue.place, value, range);
             let ty = self.exprs.ty(value);
             let format = lvalue.ty.format();
             let value =
@@ -563,94 +568,23 @@ impl<'a> Lower<'a> {
         };
         let overwritten = self.is_overwritten(value, &lvalue.place);
         let old = self.load(&lvalue.place, bits.unit, None, range);
-        let new = self.mixed(old, value, bits.shift, bits.width);
+        let new = self.insert_bits(old, value, bits.shift, bits.width);
         let new = self.bounded(new, range);
-        self.put(&lvalue.place, new, range);
+        self.store_at(&lvalue.place, new, range);
         let storage = self.exprs.ty(value);
         let (unit, shift) = if overwritten {
             (self.load(&lvalue.place, bits.unit, None, range), bits.shift)
         } else {
             (self.exprs.cast(value, bits.unit), 0)
         };
-        let value = self.cut(unit, shift, bits.width, storage);
+        let value = self.extract_bits(unit, shift, bits.width, storage);
         self.promoted_field(value, lvalue.ty.clone(), bits.width)
     }
 
-    /// Whether a value is another one after something has been written to a place.
+    /// Whether a write to `place` may change `value`.
     fn is_overwritten(&self, value: ExprId, place: &Place) -> bool {
         let Place::Vars(slots, _) = place else { return false };
         self.exprs.vars(value).iter().any(|var| slots.iter().any(|slot| slot.var == *var))
-    }
-
-    /// Copies an object: all parts are read before the first one is written.
-    pub(super) fn copy(&mut self, to: &Place, from: &Place, ty: &Type, range: Range) {
-        if let Some(parts) = leaves(ty, &self.records, self.machine, PARTS) {
-            let mut values = Vec::new();
-            for part in &parts {
-                let place = self.behind(from, part.offset);
-                values.push(self.load(&place, part.ty, part.float, range));
-            }
-            for (part, value) in parts.iter().zip(values) {
-                let place = self.behind(to, part.offset);
-                self.put(&place, value, range);
-            }
-            return;
-        }
-        let size = size_align(ty, &self.records, self.machine);
-        match (to, from, size) {
-            (Place::Memory(to), Place::Memory(from), Some((size, align))) => {
-                let size = self.exprs.constant(self.machine.size_type(), i128::from(size));
-                self.copy_loop(*to, *from, size, align, range);
-            }
-            (Place::Nowhere(why), ..) | (_, Place::Nowhere(why), _) => {
-                self.unsupported(&**why, range)
-            }
-            _ => self.unsupported("assignment of a large structure", range),
-        }
-    }
-
-    /// Copies many bytes by a loop; the objects are the same or do not overlap, C11 6.5.16.1.
-    pub(super) fn copy_loop(
-        &mut self,
-        to: ExprId,
-        from: ExprId,
-        size: ExprId,
-        align: u64,
-        range: Range,
-    ) {
-        let unit = IntTy { bits: (align.clamp(1, 8) * 8) as u32, signed: false };
-        self.in_steps(size, u64::from(unit.bits / 8), range, |lower, at| {
-            let source = lower.exprs.binary(BinOp::Add, from, at);
-            let value = lower.load(&Place::Memory(source), unit, None, range);
-            let target = lower.exprs.binary(BinOp::Add, to, at);
-            lower.put(&Place::Memory(target), value, range);
-        });
-    }
-
-    /// Does something at all multiples of a step below a number of bytes.
-    pub(super) fn in_steps(
-        &mut self,
-        size: ExprId,
-        step: u64,
-        range: Range,
-        act: impl FnOnce(&mut Self, ExprId),
-    ) {
-        let ty = self.machine.size_type();
-        let var = self.temporary(ty);
-        let zero = self.exprs.constant(ty, 0);
-        self.emit(Op::Assign { var, value: zero }, range);
-        let (head, body, after) = (self.fresh(), self.fresh(), self.fresh());
-        self.flow_to(head, range);
-        let at = self.exprs.var(var, ty);
-        let more = self.exprs.cmp(cfa::ir::CmpOp::Lt, at, size);
-        self.assume(more, body, after, range);
-        self.cur = body;
-        act(self, at);
-        let step = self.exprs.constant(ty, i128::from(step));
-        let value = self.exprs.binary(BinOp::Add, at, step);
-        self.emit(Op::Assign { var, value }, range);
-        self.edge(self.cur, head, Op::Skip, range);
-        self.cur = after;
     }
 
     /// Temporaries for a value of structure type.
@@ -667,7 +601,7 @@ impl<'a> Lower<'a> {
                     .collect();
                 Place::Vars(slots.into(), 0)
             }
-            None => Place::Nowhere(format!("value of a large {}", ty.describe()).into()),
+            None => Place::Unmodelled(format!("value of a large {}", ty.describe()).into()),
         }
     }
 
@@ -694,9 +628,9 @@ impl<'a> Lower<'a> {
         let ty = Type::Pointer(lvalue.ty.into());
         match (lvalue.place, lvalue.bits) {
             (Place::Memory(addr), None) => Val::Int(addr, ty),
-            (Place::Nowhere(why), _) => Val::Opaque(ty, why),
+            (Place::Unmodelled(why), _) => Val::Opaque(ty, why),
             (Place::Memory(_) | Place::Vars(..), _) => {
-                self.unsupported("address of something that has none", range);
+                self.unsupported("address of a non-addressable value", range);
                 Val::Opaque(ty, "address".into())
             }
         }
@@ -705,7 +639,7 @@ impl<'a> Lower<'a> {
     fn string(&mut self, text: &str) -> Lvalue {
         match crate::literals::string(text) {
             Some((units, ty)) => self.string_object(units, ty),
-            None => Lvalue::nowhere(
+            None => Lvalue::unmodelled(
                 "string literal with unknown characters",
                 Type::Array(int(8, true).into(), None),
             ),
@@ -714,7 +648,7 @@ impl<'a> Lower<'a> {
 }
 
 impl Val {
-    /// What a pointer points to.
+    /// The target type of a pointer.
     pub(super) fn pointee(&self) -> Option<&Type> {
         match self {
             Val::Int(_, Type::Pointer(inner)) | Val::Opaque(Type::Pointer(inner), _) => Some(inner),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What happens before the entry function: initialisation of objects with static storage, and the arguments.
+//! Program startup: static initialisation and the arguments of the entry function.
 
 use cfa::ids::{FuncId, NodeId, RegionId, VarId};
 use cfa::ir::{AllocKind, BinOp, CmpOp, HavocOrigin, IntTy, Op, Span};
@@ -9,13 +9,13 @@ use crate::types::Type;
 use super::Lower;
 
 impl Lower<'_> {
-    /// The edges that run before the entry function: string literals, all initialisers of objects with static storage in
-    /// source order, where whatever is zeroed comes first, then arbitrary values for the parameters.
+    /// Emits the startup edges: string literals, zero-initialisation, static initialisers in source
+    /// order, and havocs of the parameters.
     pub(super) fn initialisation(&mut self, main: FuncId) -> NodeId {
         let entry = self.funcs[main.index()].body.expect("the entry function has a body").entry;
         let (main_span, params) =
             (self.funcs[main.index()].span, self.funcs[main.index()].params.clone());
-        let mut ops: Vec<(Op, Span)> = self.unseen_code().collect();
+        let mut ops: Vec<(Op, Span)> = self.implicit_code().collect();
         self.initialise_library_globals();
         let mut inits = std::mem::take(&mut self.inits);
         inits.sort_by_key(|init| (init.span.file, init.span.start));
@@ -37,7 +37,7 @@ impl Lower<'_> {
         for (at, var) in params.into_iter().enumerate() {
             let ty = self.vars[var.index()].ty;
             let op = match (count, self.signatures[main.index()].params.get(at)) {
-                // The arguments: an array of pointers to strings that nothing is known of.
+                // `argv`: an array of pointers to arbitrary strings.
                 (Some(count), Some(Type::Pointer(_)))
                     if &*self.funcs[main.index()].name == "main" =>
                 {
@@ -60,7 +60,7 @@ impl Lower<'_> {
                 let argc = self.exprs.var(var, ty);
                 let cond = self.exprs.cmp(CmpOp::Le, zero, argc);
                 ops.push((Op::Assume { cond, truth: true }, main_span));
-                // The array has a size.
+                // The size of the array must fit into `size_t`.
                 let most = size_type.max() / i128::from(size_type.bits / 8) - 1;
                 if most < ty.max() && self.is_used(main, 1) {
                     let most = self.exprs.constant(ty, most);
@@ -94,8 +94,8 @@ impl Lower<'_> {
         start
     }
 
-    /// Whether the first parameter of the entry function is the number of arguments, which is not negative, C11 5.1.2.2.1,
-    /// and somebody looks at it: who does not shall not branch on it.
+    /// Whether the first parameter is `argc`, which is non-negative (C11 5.1.2.2.1), and is used. A
+    /// program that ignores it must not branch on it.
     fn is_argument_count(&self, main: FuncId) -> bool {
         let (function, signature) = (&self.funcs[main.index()], &self.signatures[main.index()]);
         if &*function.name != "main"
@@ -110,14 +110,14 @@ impl Lower<'_> {
         op.operands().into_iter().any(|expr| self.exprs.vars(expr).contains(&var))
     }
 
-    /// Whether somebody does more with a parameter than look at its own value.
+    /// Whether a parameter is used beyond inspecting its own value.
     fn is_used(&self, func: FuncId, param: usize) -> bool {
         let Some(var) = self.funcs[func.index()].params.get(param) else { return false };
         let edges = self.graph.edges.iter().filter(|edge| !matches!(edge.op, Op::Assume { .. }));
         edges.into_iter().any(|edge| self.reads(&edge.op, *var))
     }
 
-    /// Behind the parameter `argv`: that `argv[argc]` is a null pointer, C11 5.1.2.2.1, if somebody uses both.
+    /// Sets `argv[argc]` to null (C11 5.1.2.2.1) if both parameters are used.
     fn end_of_arguments(&mut self, main: FuncId, param: usize) -> Option<Op> {
         let is_vector =
             matches!(self.signatures[main.index()].params.get(1), Some(Type::Pointer(_)));

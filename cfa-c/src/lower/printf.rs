@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The `printf` family, C17 7.21.6, with a literal format, which is interpreted piece by piece.
+//! The `printf` family (C17 7.21).6, with a literal format, which is interpreted piece by piece.
 //!
 //! Conversions that are not modelled, such as those of floating-point numbers, write any string.
 //! Output to a stream is only counted, and only if the program uses the count.
@@ -18,63 +18,63 @@ use super::{Lower, Val};
 /// The functions whose formats are interpreted.
 pub(super) const PRINTING: [&str; 5] = ["sprintf", "snprintf", "printf", "fprintf", "dprintf"];
 
-/// A piece of what a format writes.
+/// A directive of a format string.
 #[derive(Clone, PartialEq, Eq, Debug)]
-enum Piece {
+enum Directive {
     Character(u8),
-    /// An argument.
+    /// A conversion.
     Argument(Argument),
 }
 
-/// How an argument is written.
+/// A conversion specification.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Argument {
-    kind: Kind,
-    /// The least number of characters.
+    kind: Conversion,
+    /// The minimum field width.
     width: u64,
-    fill: Fill,
+    fill: Padding,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Kind {
-    /// The letters in front of the conversion say its size.
+enum Conversion {
+    /// An integer, sized by its length modifier.
     Number {
         size: Size,
         signed: bool,
         hexadecimal: bool,
     },
     Character,
-    /// A text of at most so many characters.
+    /// A string, limited by its precision.
     Text {
         most: Option<u64>,
     },
-    /// Something that is not followed.
+    /// An unmodelled conversion.
     Any,
 }
 
-/// What the width is filled with.
+/// The padding of a field.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Fill {
+enum Padding {
     Blanks,
     Zeros,
-    BlanksBehind,
+    TrailingBlanks,
 }
 
-/// The pieces that a format writes; none if it stores something, or takes widths from arguments.
-fn pieces(format: &[u8]) -> Option<Vec<Piece>> {
+/// Parses a format; `None` if it contains `%n` or `*`.
+fn pieces(format: &[u8]) -> Option<Vec<Directive>> {
     let mut found = Vec::new();
     let mut rest = format;
-    while let [first, behind @ ..] = rest {
-        rest = behind;
+    while let [first, after @ ..] = rest {
+        rest = after;
         if *first != b'%' || rest.first() == Some(&b'%') {
-            found.push(Piece::Character(*first));
+            found.push(Directive::Character(*first));
             rest = if *first == b'%' { &rest[1..] } else { rest };
             continue;
         }
         let mut take = |known: &[u8]| -> &[u8] {
             let length = rest.iter().position(|c| !known.contains(c)).unwrap_or(rest.len());
-            let (taken, behind) = rest.split_at(length);
-            rest = behind;
+            let (taken, after) = rest.split_at(length);
+            rest = after;
             taken
         };
         let number = |digits: &[u8]| -> Option<u64> {
@@ -85,28 +85,28 @@ fn pieces(format: &[u8]) -> Option<Vec<Piece>> {
         let precision =
             if take(b".").is_empty() { None } else { Some(number(take(b"0123456789"))?) };
         let length = take(b"hljztqL");
-        let (conversion, behind) = rest.split_first()?;
-        rest = behind;
+        let (conversion, after) = rest.split_first()?;
+        rest = after;
         let plain = flags.iter().all(|flag| b"-0".contains(flag));
         let kind = match (conversion, Size::of(length)) {
             (b'd' | b'i', Some(size)) if plain && precision.is_none() => {
-                Kind::Number { size, signed: true, hexadecimal: false }
+                Conversion::Number { size, signed: true, hexadecimal: false }
             }
             (b'u' | b'x', Some(size)) if plain && precision.is_none() => {
-                Kind::Number { size, signed: false, hexadecimal: *conversion == b'x' }
+                Conversion::Number { size, signed: false, hexadecimal: *conversion == b'x' }
             }
-            (b'c', _) if length.is_empty() => Kind::Character,
-            (b's', _) if length.is_empty() => Kind::Text { most: precision },
-            (b'd' | b'i' | b'u' | b'x' | b'X' | b'o' | b'c' | b's' | b'p', _) => Kind::Any,
-            (b'e' | b'f' | b'g' | b'a' | b'E' | b'F' | b'G' | b'A', _) => Kind::Any,
+            (b'c', _) if length.is_empty() => Conversion::Character,
+            (b's', _) if length.is_empty() => Conversion::Text { most: precision },
+            (b'd' | b'i' | b'u' | b'x' | b'X' | b'o' | b'c' | b's' | b'p', _) => Conversion::Any,
+            (b'e' | b'f' | b'g' | b'a' | b'E' | b'F' | b'G' | b'A', _) => Conversion::Any,
             _ => return None,
         };
         let fill = match (flags.contains(&b'-'), flags.contains(&b'0'), kind) {
-            (true, ..) => Fill::BlanksBehind,
-            (false, true, Kind::Number { .. }) => Fill::Zeros,
-            _ => Fill::Blanks,
+            (true, ..) => Padding::TrailingBlanks,
+            (false, true, Conversion::Number { .. }) => Padding::Zeros,
+            _ => Padding::Blanks,
         };
-        found.push(Piece::Argument(Argument { kind, width, fill }));
+        found.push(Directive::Argument(Argument { kind, width, fill }));
     }
     Some(found)
 }
@@ -120,10 +120,11 @@ impl<'a> Lower<'a> {
         let to_stream = !matches!(name, "sprintf" | "snprintf");
         self.library_function(if to_stream { "__output" } else { name })?;
         let pieces = pieces(&literal_format(self.ast(), *args.get(at)?)?)?;
-        let arguments = pieces.iter().filter(|piece| matches!(piece, Piece::Argument(_))).count();
-        let is_exact = !pieces
-            .iter()
-            .any(|piece| matches!(piece, Piece::Argument(Argument { kind: Kind::Any, .. })));
+        let arguments =
+            pieces.iter().filter(|piece| matches!(piece, Directive::Argument(_))).count();
+        let is_exact = !pieces.iter().any(|piece| {
+            matches!(piece, Directive::Argument(Argument { kind: Conversion::Any, .. }))
+        });
         if args.len() < at + 1 + arguments
             || (to_stream && (call.usage == Usage::Discarded || !is_exact))
         {
@@ -144,20 +145,20 @@ impl<'a> Lower<'a> {
             "snprintf" => self.convert(values[1].clone(), &size_type, range),
             _ => self.constant(0, size_type.clone()),
         };
-        let target = Target { to, size };
+        let target = Buffer { to, size };
         let mut end = self.constant(0, size_type);
         let mut arguments = arguments.into_iter();
         for piece in pieces {
             end = match piece {
-                Piece::Character(_) if to_stream => {
+                Directive::Character(_) if to_stream => {
                     let one = self.constant(1, Type::INT);
                     self.arithmetic(Binary::Add, end, one, range)
                 }
-                Piece::Character(c) => {
+                Directive::Character(c) => {
                     let character = self.constant(i128::from(c as i8), int(8, true));
                     self.print("__print_character", &target, end, vec![character], range)
                 }
-                Piece::Argument(argument) => {
+                Directive::Argument(argument) => {
                     let value = arguments.next().expect("they were counted");
                     self.print_argument(&target, end, argument, value, range)
                 }
@@ -170,27 +171,27 @@ impl<'a> Lower<'a> {
         Some(self.convert(end, &Type::INT, range))
     }
 
-    /// Calls a function of the library that writes something behind what has been written; gives the new end.
+    /// Calls a library helper that appends to the output; returns the new length.
     fn print(
         &mut self,
         function: &str,
-        target: &Target,
+        target: &Buffer,
         end: Val,
         more: Vec<Val>,
         range: Range,
     ) -> Val {
         let Some(func) = self.library_function(function) else {
-            return self.refused(format!("call of '{function}'"), range);
+            return self.unsupported_value(format!("call of '{function}'"), range);
         };
         let mut values = vec![target.to.clone(), target.size.clone(), end];
         values.extend(more);
         self.call_values(func, values, range)
     }
 
-    /// Writes an argument; gives the new end.
+    /// Formats an argument; returns the new output length.
     fn print_argument(
         &mut self,
-        target: &Target,
+        target: &Buffer,
         start: Val,
         how: Argument,
         value: Val,
@@ -199,14 +200,14 @@ impl<'a> Lower<'a> {
         let size_type = Type::Int(self.machine.size_type());
         let Argument { kind, width, fill } = how;
         let width = self.constant(
-            i128::from(if fill == Fill::BlanksBehind { 0 } else { width }),
+            i128::from(if fill == Padding::TrailingBlanks { 0 } else { width }),
             size_type.clone(),
         );
         let end = match self.printable(kind, &value, range) {
             None => self.print("__print_any", target, start.clone(), Vec::new(), range),
             Some(Printable::Number { amount, negative, name }) => {
                 let fill = self.constant(
-                    i128::from(if fill == Fill::Zeros { b'0' } else { b' ' }),
+                    i128::from(if fill == Padding::Zeros { b'0' } else { b' ' }),
                     int(8, true),
                 );
                 self.print(name, target, start.clone(), vec![amount, negative, width, fill], range)
@@ -222,7 +223,7 @@ impl<'a> Lower<'a> {
                 self.print("__print_text", target, start.clone(), vec![text, most, width], range)
             }
         };
-        if fill != Fill::BlanksBehind {
+        if fill != Padding::TrailingBlanks {
             return end;
         }
         let width = self.constant(i128::from(how.width), size_type);
@@ -232,22 +233,22 @@ impl<'a> Lower<'a> {
         self.print("__print_blanks", target, end, vec![width, Val::Int(length, ty)], range)
     }
 
-    /// What is written for a value; none if that is not followed.
-    fn printable(&mut self, kind: Kind, value: &Val, range: Range) -> Option<Printable> {
+    /// Prepares a value for formatting; `None` if the conversion is not modelled.
+    fn printable(&mut self, kind: Conversion, value: &Val, range: Range) -> Option<Printable> {
         let Val::Int(expr, ty) = value else { return None };
         let storage = ty.storage(self.machine).filter(|_| ty.format().is_none())?;
         let promoted = if storage.bits < 32 { IntTy::INT } else { storage };
         match kind {
-            Kind::Any => None,
-            Kind::Text { most } => {
+            Conversion::Any => None,
+            Conversion::Text { most } => {
                 let is_text = matches!(ty, Type::Pointer(of) if of.storage(self.machine).is_some_and(|of| of.bits == 8));
                 let most = most.map_or(self.machine.size_type().max(), i128::from);
                 is_text.then(|| Printable::Text(value.clone(), most))
             }
-            Kind::Character if promoted.bits == 32 => {
+            Conversion::Character if promoted.bits == 32 => {
                 Some(Printable::Character(self.convert(value.clone(), &int(8, true), range)))
             }
-            Kind::Number { size, signed, hexadecimal } => {
+            Conversion::Number { size, signed, hexadecimal } => {
                 let bits = size.bits(self.machine);
                 if promoted.bits != bits.max(32) || matches!(ty, Type::Pointer(_)) {
                     return None;
@@ -257,7 +258,7 @@ impl<'a> Lower<'a> {
                 let number = self.exprs.cast(number, IntTy { signed, ..wide });
                 let number = self.saved(number, range);
                 let (amount, negative) = if signed {
-                    self.amount(number)
+                    self.sign_magnitude(number)
                 } else {
                     (number, self.exprs.truth_const(false))
                 };
@@ -272,12 +273,12 @@ impl<'a> Lower<'a> {
                 let amount = Val::Int(amount, Type::Int(wide));
                 Some(Printable::Number { amount, negative: Val::Int(negative, Type::Bool), name })
             }
-            Kind::Character => None,
+            Conversion::Character => None,
         }
     }
 
-    /// The amount of a signed number as bits of an unsigned one, and whether it is negative.
-    fn amount(&mut self, number: ExprId) -> (ExprId, ExprId) {
+    /// The unsigned magnitude of a signed integer, and whether it is negative.
+    fn sign_magnitude(&mut self, number: ExprId) -> (ExprId, ExprId) {
         let ty = self.exprs.ty(number);
         let zero = self.exprs.constant(ty, 0);
         let negative = self.exprs.cmp(CmpOp::Lt, number, zero);
@@ -288,22 +289,22 @@ impl<'a> Lower<'a> {
     }
 }
 
-/// Where a text is written, and for how many characters there is room.
-struct Target {
+/// An output buffer and its capacity.
+struct Buffer {
     to: Val,
     size: Val,
 }
 
-/// A value that is written.
+/// A value prepared for formatting.
 enum Printable {
-    /// The function of the library that writes the amount.
+    /// An integer, with the library helper that formats its magnitude.
     Number {
         amount: Val,
         negative: Val,
         name: &'static str,
     },
     Character(Val),
-    /// At most so many characters of a text.
+    /// A string and its maximum length.
     Text(Val, i128),
 }
 
@@ -314,30 +315,34 @@ mod tests {
     #[test]
     fn formats_are_pieces() {
         let of = |format: &str| pieces(format.as_bytes());
-        let argument = |kind, width, fill| Piece::Argument(Argument { kind, width, fill });
-        let int = Kind::Number { size: Size::Int, signed: true, hexadecimal: false };
-        let unsigned_long = Kind::Number { size: Size::Long, signed: false, hexadecimal: true };
-        assert_eq!(of("a%%").unwrap(), [Piece::Character(b'a'), Piece::Character(b'%')]);
+        let argument = |kind, width, fill| Directive::Argument(Argument { kind, width, fill });
+        let int = Conversion::Number { size: Size::Int, signed: true, hexadecimal: false };
+        let unsigned_long =
+            Conversion::Number { size: Size::Long, signed: false, hexadecimal: true };
+        assert_eq!(of("a%%").unwrap(), [Directive::Character(b'a'), Directive::Character(b'%')]);
         assert_eq!(
             of("%d%05d%-7d").unwrap(),
             [
-                argument(int, 0, Fill::Blanks),
-                argument(int, 5, Fill::Zeros),
-                argument(int, 7, Fill::BlanksBehind),
+                argument(int, 0, Padding::Blanks),
+                argument(int, 5, Padding::Zeros),
+                argument(int, 7, Padding::TrailingBlanks),
             ]
         );
-        assert_eq!(of("%lx").unwrap(), [argument(unsigned_long, 0, Fill::Blanks)]);
+        assert_eq!(of("%lx").unwrap(), [argument(unsigned_long, 0, Padding::Blanks)]);
         assert_eq!(
             of("%.3s%c").unwrap(),
             [
-                argument(Kind::Text { most: Some(3) }, 0, Fill::Blanks),
-                argument(Kind::Character, 0, Fill::Blanks),
+                argument(Conversion::Text { most: Some(3) }, 0, Padding::Blanks),
+                argument(Conversion::Character, 0, Padding::Blanks),
             ]
         );
         for format in ["%f", "%+d", "%.3d", "%#x", "%p", "%Lf", "%X", "%o", "%ls"] {
             assert_eq!(of(format).unwrap().len(), 1, "{format}");
             assert!(
-                matches!(of(format).unwrap()[0], Piece::Argument(Argument { kind: Kind::Any, .. })),
+                matches!(
+                    of(format).unwrap()[0],
+                    Directive::Argument(Argument { kind: Conversion::Any, .. })
+                ),
                 "{format}"
             );
         }

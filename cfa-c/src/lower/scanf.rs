@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! `scanf` and its relatives, C11 7.21.6.2, with a format that is a literal.
+//! The `scanf` family (C11 7.21.6.2) with a literal format.
 //!
-//! Numbers and words that are read from a stream are inputs: each of them can be any, whatever was read before it, since blanks
-//! may stand in front of it. A conversion that fails leaves the stream where any number or word can follow, too, as `--5` is
-//! no number, but `-5` is one. Characters are inputs only as long as the program reads neither numbers nor words, behind which
-//! not every character can follow. What `sscanf` finds in a text is not followed.
+//! Numbers and words read from a stream are unconstrained inputs, because white space can separate
+//! them from earlier input. This also holds after a matching failure: `--5` fails but leaves `-5`.
+//! Characters are inputs only if the program reads no numbers or words, which constrain the next
+//! character. The results of `sscanf` are unmodelled.
 
 use cfa::ids::{ExprId, NodeId, VarId};
 use cfa::ir::{CmpOp, IntTy, Op};
@@ -15,93 +15,94 @@ use crate::types::{Type, int};
 
 use super::call::{Call, nondet_type};
 use super::format::{Size, literal_format};
-use super::place::{Lvalue, Place};
+use super::lvalue::{Lvalue, Place};
 use super::{Lower, Val};
 
-/// Functions that read what a format says, and which argument it is.
+/// The modelled functions, with the index of their format argument.
 pub(super) const SCANNING: [(&str, usize); 3] = [("scanf", 0), ("fscanf", 1), ("sscanf", 1)];
 
 /// Functions of the library that read characters from a stream.
 const READING: [&str; 7] = ["getchar", "getc", "fgetc", "fgets", "getdelim", "read", "fread"];
 
-/// What a conversion stores.
+/// The value that a conversion stores.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Stored {
     /// A value of the type with this suffix of `__VERIFIER_nondet_`.
     Number(&'static str),
-    /// A character that is no blank, or any one.
+    /// A character, which may be required not to be white space.
     Character { blank: bool },
-    /// A text of at most so many characters, without blanks if it is a word.
+    /// A string with an optional maximum length; a word contains no white space.
     Text { most: Option<u32>, word: bool },
 }
 
-/// When everything that fits the type of a conversion can be read.
+/// The condition under which a conversion can yield every value of its type.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Any {
+enum Unconstrained {
     Always,
     /// If the program reads nothing that restricts the next character.
     Alone,
-    /// What can be read is not known.
+    /// The feasible values are unknown.
     Never,
 }
 
-/// What a format says.
+/// A parsed format string.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 struct Format {
-    /// What the conversions store that store something.
-    conversions: Vec<(Stored, Any)>,
+    /// The conversions without assignment suppression.
+    conversions: Vec<(Stored, Unconstrained)>,
     /// Whether the input may fail to match before anything is stored.
     may_mismatch: bool,
-    /// Whether not every character can follow what is read.
+    /// Whether the format constrains the next character of the stream.
     restricts: bool,
-    /// Whether it is not known which conversions can succeed, as behind the 5 in `%d5`, which belongs to the number.
+    /// Whether a conversion may consume a literal character of the format, as in `%d5`, so that it
+    /// is unknown which conversions can succeed.
     unclear: bool,
     /// Whether it only skips white space, which cannot fail.
     only_white_space: bool,
 }
 
-/// What a character directly behind a conversion may belong to.
+/// The kind of the preceding conversion, which may consume the next character.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Behind {
+enum Preceding {
     Nothing,
     Integer,
     Float,
     Text,
 }
 
-impl Behind {
-    fn of(stored: Stored) -> Behind {
+impl Preceding {
+    fn of(stored: Stored) -> Preceding {
         match stored {
-            Stored::Number("float" | "double") => Behind::Float,
-            Stored::Number(_) => Behind::Integer,
-            Stored::Character { .. } => Behind::Nothing,
-            Stored::Text { .. } => Behind::Text,
+            Stored::Number("float" | "double") => Preceding::Float,
+            Stored::Number(_) => Preceding::Integer,
+            Stored::Character { .. } => Preceding::Nothing,
+            Stored::Text { .. } => Preceding::Text,
         }
     }
 
     /// Whether the conversion may read the character.
     fn takes(self, character: char) -> bool {
         match self {
-            Behind::Nothing => false,
-            Behind::Integer => character.is_ascii_alphanumeric(),
-            Behind::Float => character.is_ascii_alphanumeric() || character == '.',
-            Behind::Text => true,
+            Preceding::Nothing => false,
+            Preceding::Integer => character.is_ascii_alphanumeric(),
+            Preceding::Float => character.is_ascii_alphanumeric() || character == '.',
+            Preceding::Text => true,
         }
     }
 }
 
-/// A call of a function that reads what a format says.
+/// A call of a `scanf` function.
 struct Scan {
-    /// Whether it reads a text, and not a stream.
+    /// Whether the input is a string rather than a stream.
     from_text: bool,
-    /// The first argument behind the format.
+    /// The index of the first argument after the format.
     first: usize,
-    /// None if it is no literal, or a part of it is not modelled.
+    /// `None` if the format is not a literal or not fully modelled.
     format: Option<Format>,
 }
 
 impl Scan {
-    /// None for other functions.
+    /// Recognises a `scanf` call.
     fn of(ast: &Ast<'_>, name: &str, args: &[ExprRef]) -> Option<Scan> {
         let (known, at) =
             SCANNING.into_iter().find(|(known, _)| *known == cfa::plain_name(name))?;
@@ -112,7 +113,7 @@ impl Scan {
     }
 
     /// The conversions with the positions of their arguments.
-    fn targets(&self) -> impl Iterator<Item = (usize, (Stored, Any))> {
+    fn targets(&self) -> impl Iterator<Item = (usize, (Stored, Unconstrained))> {
         (self.first..).zip(self.format.iter().flat_map(|format| format.conversions.iter().copied()))
     }
 }
@@ -127,20 +128,21 @@ fn variable_in(ast: &Ast<'_>, arg: ExprRef) -> Option<ExprRef> {
     matches!(ast.expr(whole), Expr::Ident(_)).then_some(*variable)
 }
 
-/// The arguments of a call that only say into which variables numbers and characters go: these need not be in memory. Their
-/// positions, with the variables.
+/// The `&variable` arguments that receive numbers or characters, by index. They are assigned
+/// directly and need not be in memory.
 fn variables_read(ast: &Ast<'_>, scan: &Scan, args: &[ExprRef]) -> Vec<(usize, ExprRef)> {
     let targets = scan.targets().filter(|(_, (stored, _))| !matches!(stored, Stored::Text { .. }));
     targets.filter_map(|(at, _)| Some((at, variable_in(ast, *args.get(at)?)?))).collect()
 }
 
-/// The arguments of a call of a function without a body that take no address, although they look so.
+/// The `&variable` arguments of a call to a bodyless function that do not count as taking an
+/// address.
 pub(super) fn places_read<'a>(ast: &'a Ast<'a>, name: &str, args: &'a [ExprRef]) -> Vec<ExprRef> {
     let Some(scan) = Scan::of(ast, name, args) else { return Vec::new() };
     variables_read(ast, &scan, args).into_iter().map(|(at, _)| args[at]).collect()
 }
 
-/// Whether a program reads something from a stream behind which not every character can follow.
+/// Whether any format in the program constrains the next character of a stream.
 pub(super) fn restricts_characters(asts: &[Ast<'_>]) -> bool {
     asts.iter().any(|ast| {
         let reads_stream = |name: &str| matches!(cfa::plain_name(name), "scanf" | "fscanf");
@@ -156,32 +158,32 @@ pub(super) fn restricts_characters(asts: &[Ast<'_>]) -> bool {
     })
 }
 
-/// What a format says; none if a part of it is not modelled.
+/// Parses a format; `None` if it is not fully modelled.
 fn format(text: &str) -> Option<Format> {
     let mut found = Format { only_white_space: text.trim().is_empty(), ..Format::default() };
     let mut rest = text;
-    // Whether blanks are skipped in front of what follows, and what it is directly behind.
-    let (mut blank, mut behind_conversion) = (false, Behind::Nothing);
+    // Whether white space is skipped before the next directive, and the preceding conversion.
+    let (mut blank, mut preceding) = (false, Preceding::Nothing);
     while let Some(first) = rest.chars().next() {
         rest = &rest[first.len_utf8()..];
         if first != '%' || rest.starts_with('%') {
             blank = first.is_ascii_whitespace() || first == '\x0b';
             found.may_mismatch |= !blank && found.conversions.is_empty();
-            found.unclear |= !blank && behind_conversion.takes(first);
-            behind_conversion = Behind::Nothing;
+            found.unclear |= !blank && preceding.takes(first);
+            preceding = Preceding::Nothing;
             rest = if first == '%' { &rest[1..] } else { rest };
             continue;
         }
-        let (suppressed, behind) =
-            rest.strip_prefix('*').map_or((false, rest), |behind| (true, behind));
-        let digits = behind.find(|c: char| !c.is_ascii_digit())?;
+        let (suppressed, after) =
+            rest.strip_prefix('*').map_or((false, rest), |after| (true, after));
+        let digits = after.find(|c: char| !c.is_ascii_digit())?;
         let width: Option<u32> =
-            if digits == 0 { None } else { Some(behind[..digits].parse().ok()?) };
-        let behind = &behind[digits..];
-        let letters = behind.find(|c: char| !"hljztqL".contains(c))?;
-        let (length, behind) = behind.split_at(letters);
-        let kind = behind.chars().next()?;
-        rest = &behind[kind.len_utf8()..];
+            if digits == 0 { None } else { Some(after[..digits].parse().ok()?) };
+        let after = &after[digits..];
+        let letters = after.find(|c: char| !"hljztqL".contains(c))?;
+        let (length, after) = after.split_at(letters);
+        let kind = after.chars().next()?;
+        rest = &after[kind.len_utf8()..];
         if kind == '[' {
             let set = rest.strip_prefix('^').unwrap_or(rest);
             let set = set.strip_prefix(']').unwrap_or(set);
@@ -189,16 +191,18 @@ fn format(text: &str) -> Option<Format> {
         }
         let stored = stored(kind, length, width, blank)?;
         blank = false;
-        behind_conversion = Behind::of(stored);
+        preceding = Preceding::of(stored);
         found.restricts |= !matches!(stored, Stored::Character { .. });
         found.unclear |= matches!(stored, Stored::Text { word: false, .. });
         let is_text = matches!(stored, Stored::Character { .. } | Stored::Text { word: true, .. });
         found.may_mismatch |= !is_text && found.conversions.is_empty();
         let any = match stored {
-            Stored::Number(_) if width.is_none() => Any::Always,
-            Stored::Character { blank: false } | Stored::Text { word: true, .. } => Any::Always,
-            Stored::Character { blank: true } => Any::Alone,
-            Stored::Number(_) | Stored::Text { word: false, .. } => Any::Never,
+            Stored::Number(_) if width.is_none() => Unconstrained::Always,
+            Stored::Character { blank: false } | Stored::Text { word: true, .. } => {
+                Unconstrained::Always
+            }
+            Stored::Character { blank: true } => Unconstrained::Alone,
+            Stored::Number(_) | Stored::Text { word: false, .. } => Unconstrained::Never,
         };
         if !suppressed {
             found.conversions.push((stored, any));
@@ -208,7 +212,7 @@ fn format(text: &str) -> Option<Format> {
     Some(found)
 }
 
-/// What a conversion stores, `blank` if blanks in front of it are skipped.
+/// The value that a conversion stores; `blank` indicates that leading white space is skipped.
 fn stored(kind: char, length: &str, width: Option<u32>, blank: bool) -> Option<Stored> {
     let number = |suffixes: [&'static str; 5]| {
         Some(Stored::Number(suffixes[Size::of(length.as_bytes())? as usize]))
@@ -228,7 +232,7 @@ fn stored(kind: char, length: &str, width: Option<u32>, blank: bool) -> Option<S
 }
 
 impl<'a> Lower<'a> {
-    /// A call of a function that reads what a format says; none for other functions and formats.
+    /// Lowers a `scanf` call; `None` for other functions and unmodelled formats.
     pub(super) fn scanning(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
         let Call { name, args, range, .. } = *call;
         let scan = Scan::of(self.ast(), name, args)?;
@@ -244,7 +248,9 @@ impl<'a> Lower<'a> {
         self.call_site(name, range);
         let begin = self.graph.edges.len();
         if args.len() < scan.first + format.conversions.len() {
-            return Some(self.refused(format!("call of '{name}' with too few arguments"), range));
+            return Some(
+                self.unsupported_value(format!("call of '{name}' with too few arguments"), range),
+            );
         }
         let is_followed = !scan.from_text && !format.unclear;
         let count = self.temporary(IntTy::INT);
@@ -261,9 +267,9 @@ impl<'a> Lower<'a> {
             self.cur = succeeds;
             let is_input = is_followed
                 && match any {
-                    Any::Always => true,
-                    Any::Alone => !self.libc.characters_restricted,
-                    Any::Never => false,
+                    Unconstrained::Always => true,
+                    Unconstrained::Alone => !self.libc.characters_restricted,
+                    Unconstrained::Never => false,
                 };
             let target = match variables.iter().find(|(other, _)| *other == at) {
                 Some((_, variable)) => Some(self.lvalue(*variable)),
@@ -295,7 +301,7 @@ impl<'a> Lower<'a> {
         Some(Val::Int(self.exprs.var(count, IntTy::INT), Type::INT))
     }
 
-    /// Whether something succeeds, as an input or as what is not followed: where it goes on if so, and if not.
+    /// Branches on an input or unmodelled value; returns the success and failure nodes.
     fn success(&mut self, name: &str, is_input: bool, range: Range) -> (NodeId, NodeId) {
         let value = self.scanned(name, if is_input { "bool" } else { "char" }, is_input, range);
         let condition = self.condition(value, range);
@@ -304,13 +310,14 @@ impl<'a> Lower<'a> {
         (yes, no)
     }
 
-    /// How many conversions have succeeded.
+    /// Sets the number of successful conversions.
     fn counted(&mut self, count: VarId, number: i128, range: Range) {
         let value = self.exprs.constant(IntTy::INT, number);
         self.emit(Op::Assign { var: count, value }, range);
     }
 
-    /// No conversion has succeeded: the result is `EOF`, or 0 if the input did not match, which may be said to be possible.
+    /// Sets the result when no conversion succeeded: `EOF`, or 0 if `mismatch` permits a matching
+    /// failure.
     fn nothing_read(&mut self, count: VarId, mismatch: Option<(&str, bool)>, range: Range) {
         let after = self.fresh();
         if let Some((name, is_input)) = mismatch {
@@ -324,7 +331,7 @@ impl<'a> Lower<'a> {
         self.flow_to(after, range);
     }
 
-    /// A value that a function reads.
+    /// A scanned value, either an input or unmodelled.
     fn scanned(&mut self, name: &str, suffix: &str, is_input: bool, range: Range) -> Val {
         if is_input {
             return self.nondet(&format!("__VERIFIER_nondet_{suffix}"), suffix, None, range);
@@ -333,7 +340,7 @@ impl<'a> Lower<'a> {
         self.unmodelled(name, &ty, range)
     }
 
-    /// Stores what a conversion has read; none if the place is for something of another size or kind.
+    /// Stores the result of a conversion; `None` if the destination has the wrong size or kind.
     fn store_scanned(
         &mut self,
         name: &str,
@@ -372,21 +379,21 @@ impl<'a> Lower<'a> {
         Some(())
     }
 
-    /// Whether a character is no blank.
+    /// Whether a character is not white space.
     fn is_visible(&mut self, character: ExprId) -> ExprId {
         let ty = self.exprs.ty(character);
         let [space, first, last] =
             [' ', '\t', '\r'].map(|c| self.exprs.constant(ty, i128::from(u32::from(c))));
-        let (before, behind) = (
+        let (before, after) = (
             self.exprs.cmp(CmpOp::Lt, character, first),
             self.exprs.cmp(CmpOp::Lt, last, character),
         );
         let (outside, other) =
-            (self.exprs.or(before, behind), self.exprs.cmp(CmpOp::Ne, character, space));
+            (self.exprs.or(before, after), self.exprs.cmp(CmpOp::Ne, character, space));
         self.exprs.and(outside, other)
     }
 
-    /// Whether a function of the library reads characters where not every one can follow.
+    /// Whether a library model reads characters that a `scanf` format may have constrained.
     pub(super) fn reads_restricted(&self) -> bool {
         self.file >= self.library
             && self.libc.characters_restricted
@@ -398,27 +405,30 @@ impl<'a> Lower<'a> {
 mod tests {
     use super::*;
 
-    fn read(text: &str) -> Vec<(Stored, Any)> {
+    fn read(text: &str) -> Vec<(Stored, Unconstrained)> {
         format(text).unwrap_or_else(|| panic!("{text}")).conversions
     }
 
     #[test]
     fn conversions_store_what_the_standard_says() {
-        let number = |suffix| (Stored::Number(suffix), Any::Always);
+        let number = |suffix| (Stored::Number(suffix), Unconstrained::Always);
         assert_eq!(
             read("%d,%hu %lld%%%lf"),
             [number("int"), number("ushort"), number("longlong"), number("double")]
         );
-        assert_eq!(read("%*d %3d"), [(Stored::Number("int"), Any::Never)]);
-        assert_eq!(read("%c"), [(Stored::Character { blank: true }, Any::Alone)]);
+        assert_eq!(read("%*d %3d"), [(Stored::Number("int"), Unconstrained::Never)]);
+        assert_eq!(read("%c"), [(Stored::Character { blank: true }, Unconstrained::Alone)]);
         assert_eq!(
             read("%d %c"),
-            [number("int"), (Stored::Character { blank: false }, Any::Always)]
+            [number("int"), (Stored::Character { blank: false }, Unconstrained::Always)]
         );
-        assert_eq!(read("%9s"), [(Stored::Text { most: Some(9), word: true }, Any::Always)]);
+        assert_eq!(
+            read("%9s"),
+            [(Stored::Text { most: Some(9), word: true }, Unconstrained::Always)]
+        );
         assert_eq!(
             read("%[^]%d]x%d"),
-            [(Stored::Text { most: None, word: false }, Any::Never), number("int")]
+            [(Stored::Text { most: None, word: false }, Unconstrained::Never), number("int")]
         );
         assert_eq!(read("%zu%hhx%f"), [number("ulong"), number("uchar"), number("float")]);
         for text in ["%n", "%p", "%Lf", "%2$d", "%ms", "%5c", "%", "%[a", "%l", "%0s"] {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Arbitrary values in place of those that are not modelled, put into the finished graph: a proof covers all of them, and a
-//! counterexample cannot rest on one.
+//! Replaces unmodelled values in the finished graph by havocked variables. Proofs cover all their
+//! values; counterexamples may not depend on them.
 
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{HavocOrigin, IntTy, Op, Scope as VarScope};
@@ -8,18 +8,18 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Lower;
 
-/// What the operations at one node get.
+/// The rewriting state for the outgoing edges of one node.
 pub(super) struct Arbitrary {
     func: FuncId,
-    /// What has become of expressions, also in which of two ways.
+    /// Memoised rewrites, by expression and mode.
     pub(super) rewritten: FxHashMap<(ExprId, bool), ExprId>,
-    /// The variables that take arbitrary values, with the origin of these.
+    /// The variables to havoc, with their origins.
     pub(super) made: Vec<(VarId, HavocOrigin)>,
 }
 
 impl Lower<'_> {
-    /// Rewrites the operations at the edges that count; the arbitrary values that they ask for are taken in front of them.
-    pub(super) fn put_arbitrary(
+    /// Rewrites the operations of the selected edges and inserts the required havocs before them.
+    pub(super) fn rewrite_with_havocs(
         &mut self,
         counts: &[bool],
         mut rewrite: impl FnMut(&mut Self, &mut Arbitrary, &mut Op),
@@ -34,7 +34,7 @@ impl Lower<'_> {
             let func = self.graph.func(src);
             let mut arbitrary =
                 Arbitrary { func, rewritten: FxHashMap::default(), made: Vec::new() };
-            // Two branches keep one condition.
+            // Both edges of a branch must keep the same condition.
             for &edge in leaving.of(src.index()) {
                 let mut op = std::mem::replace(&mut self.graph.edges[edge as usize].op, Op::Skip);
                 rewrite(self, &mut arbitrary, &mut op);
@@ -53,7 +53,7 @@ impl Lower<'_> {
         }
     }
 
-    /// An arbitrary value for an operation at the node, in a variable of the given name.
+    /// A fresh variable that is havocked before the current node.
     pub(super) fn arbitrary_value(
         &mut self,
         arbitrary: &mut Arbitrary,

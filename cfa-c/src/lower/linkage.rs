@@ -11,7 +11,7 @@ use crate::layout::{Member, size_align};
 use crate::symbols::SymbolKey;
 use crate::types::{FunctionType, Type};
 
-use super::place::{Place, Slot};
+use super::lvalue::{Place, Slot};
 use super::{Binding, Init, Lower, Rank, Signature};
 
 /// Size and alignment in bytes of external objects: the maximum over their definitions.
@@ -109,7 +109,8 @@ impl<'a> Lower<'a> {
         func
     }
 
-    /// Gives functions the result types that the current unit declares, before its bodies are lowered.
+    /// Gives functions the result types that the current unit declares, before its bodies are
+    /// lowered.
     pub(super) fn view_results(&mut self) {
         for (func, ty) in std::mem::take(&mut self.result_types[self.file]) {
             self.view_result(func, ty);
@@ -181,12 +182,14 @@ impl<'a> Lower<'a> {
                         let ops = vec![Op::Unsupported { construct: why.as_str().into() }];
                         self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
                     }
-                    Binding::Place(Place::Nowhere(why.into()), ty)
+                    Binding::Place(Place::Unmodelled(why.into()), ty)
                 })
             }
             _ if init.is_some() && matches!(ty, Type::Array(_, None)) => {
                 let binding = Binding::Place(
-                    Place::Nowhere("array whose initialiser does not tell its length".into()),
+                    Place::Unmodelled(
+                        "array whose initialiser does not determine its length".into(),
+                    ),
                     ty,
                 );
                 self.bind_symbol(key, binding.clone());
@@ -211,12 +214,15 @@ impl<'a> Lower<'a> {
             let name = self.unique_name(key.name);
             let addr = self.object(name, extent, VarScope::Global, false);
             return Binding::Place(
-                addr.map_or(Place::Nowhere("more memory than there is".into()), Place::Memory),
+                addr.map_or(
+                    Place::Unmodelled("object exceeding the address space".into()),
+                    Place::Memory,
+                ),
                 ty,
             );
         }
         let escapes = self.feedback.externals_in_memory && key.unit.is_none();
-        let taken = escapes || self.survey.is_symbol_taken(key);
+        let taken = escapes || self.preanalysis.is_symbol_taken(key);
         self.static_binding(key.name, key.name, ty, taken, more)
     }
 
@@ -227,7 +233,7 @@ impl<'a> Lower<'a> {
         object.zip(extent).is_some_and(|((start, end), (size, _))| i128::from(size) <= end - start)
     }
 
-    /// The storage of a symbol as an lvalue of the given type; none if it cannot be accessed so.
+    /// The storage of a symbol as an lvalue of the given type; `None` if it cannot be accessed so.
     fn view(&self, shared: Binding, ty: &Type) -> Option<Binding> {
         let place = match (shared, ty) {
             (Binding::Var(var, own), _) if self.interchangeable(&own, ty) => {

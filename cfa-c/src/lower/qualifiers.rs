@@ -138,8 +138,8 @@ impl<'a> Lower<'a> {
                 .any(|m| m.qualification.top().volatile || self.has_volatile_member(&m.ty))
     }
 
-    /// Notes whether the expression that has just been lowered accesses a volatile object. Casting
-    /// the qualifier away and passing the address to a library function count as accesses.
+    /// Records whether the expression that has just been lowered accesses a volatile object.
+    /// Casting the qualifier away and passing the address to a library function count as accesses.
     pub(super) fn note_access(&mut self, at: ExprRef, value: &Val) {
         if !self.has_qualifiers[self.file] {
             return;
@@ -181,7 +181,7 @@ impl<'a> Lower<'a> {
         let Some(found) =
             alignment(&ty, self.type_qualification(name).top().atomic, &self.records, self.machine)
         else {
-            return self.refused(format!("alignment of a {}", ty.describe()), range);
+            return self.unsupported_value(format!("alignment of a {}", ty.describe()), range);
         };
         let gnu = self.sources[self.file].text[range.0 as usize..].starts_with("__alignof");
         let bytes = if gnu { found.preferred } else { found.required };

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Lowering of assignments, increments and decrements (C11 6.5.16, 6.5.2.4, 6.5.3.1).
+
+use cfa::ids::{ExprId, VarId};
+use cfa::ir::Op;
+
+use crate::ast::{Binary, Expr, ExprRef, Range};
+use crate::types::Type;
+
+use super::lvalue::Place;
+use super::{Binding, Lower, Val};
+
+use super::expr::opaque;
+
+impl Lower<'_> {
+    /// The variable that an expression names, if it is a single one.
+    pub(super) fn target(&mut self, at: ExprRef) -> Option<(VarId, Type)> {
+        match self.ast().expr(at) {
+            Expr::Ident(name) => match self.lookup(name) {
+                Some(Binding::Var(var, ty)) => Some((*var, ty.clone())),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    /// Whether an expression names an opaque variable.
+    fn is_opaque_variable(&self, at: ExprRef) -> bool {
+        matches!(self.ast().expr(at), Expr::Ident(name) if matches!(self.lookup(name), Some(Binding::Opaque(_))))
+    }
+
+    pub(super) fn assign(
+        &mut self,
+        op: Option<Binary>,
+        left: ExprRef,
+        right: ExprRef,
+        range: Range,
+    ) -> Val {
+        if self.wide_fields && op.is_some_and(|op| self.updates_with_wide_field(op, left, right)) {
+            return self.unsupported_value(
+                "arithmetic with a bit-field that is wider than an int".into(),
+                range,
+            );
+        }
+        let Some((var, ty)) = self.target(left) else {
+            return self.assign_to(op, left, right, range);
+        };
+        // The right operand comes first even in `x op= f()`: the call cannot occur between the read
+        // and the write of `x` (C11 6.5.16.2).
+        let value = self.value(right);
+        let value = match op {
+            None => value,
+            Some(op) => {
+                let old = self.read(var, &ty);
+                self.arithmetic(op, old, value, range)
+            }
+        };
+        let value = self.convert_int(value, &ty, range);
+        self.store(var, value, range);
+        self.read(var, &ty)
+    }
+
+    /// Emits `var = value`, retargeting a preceding call or input instead of copying its temporary.
+    pub(super) fn store(&mut self, var: VarId, value: ExprId, range: Range) {
+        if self.redirect(var, value, range) {
+            return;
+        }
+        self.emit(Op::Assign { var, value }, range);
+    }
+
+    fn redirect(&mut self, var: VarId, value: ExprId, range: Range) -> bool {
+        let Some(edge) = self.last_result(value) else { return false };
+        if self.exprs.ty(value) != self.vars[var.index()].ty {
+            return false;
+        }
+        let span = self.span(range);
+        let edge = &mut self.graph.edges[edge];
+        match &mut edge.op {
+            Op::Havoc { var: target, .. }
+            | Op::Load { var: target, .. }
+            | Op::Alloc { var: target, .. }
+            | Op::Call { result: Some(target), .. } => *target = var,
+            _ => unreachable!("only these have results"),
+        }
+        edge.span = span;
+        self.forget_temporary();
+        true
+    }
+
+    /// An assignment to something that is not a single variable.
+    fn assign_to(
+        &mut self,
+        op: Option<Binary>,
+        left: ExprRef,
+        right: ExprRef,
+        range: Range,
+    ) -> Val {
+        let begin = self.begin();
+        let mut target = self.lvalue(left);
+        let address = match &target.place {
+            Place::Memory(addr) => Val::Int(*addr, Type::Pointer(Type::Void.into())),
+            _ => Val::Void,
+        };
+        let mut pending = [address];
+        let value = self.sequence(begin, &mut pending, right, range);
+        if let [Val::Int(addr, _)] = pending {
+            target.place = Place::Memory(addr);
+        }
+        let ty = target.ty.clone();
+        match (&target.place, value) {
+            (Place::Unmodelled(why), value) => {
+                if !self.is_opaque_variable(left) {
+                    self.unsupported(&**why, range);
+                } else if let (Some(op), true) = (op, ty.is_float()) {
+                    // The operands may be integers; floating-point operations cannot trap.
+                    self.arithmetic(op, opaque(ty.clone()), value, range);
+                }
+                opaque(ty)
+            }
+            (place, Val::Aggregate(from, from_ty)) if from_ty == ty && op.is_none() => {
+                self.copy(place, &from, &ty, range);
+                Val::Aggregate(place.clone(), ty)
+            }
+            (_, value) => {
+                let value = match op {
+                    None => value,
+                    Some(op) => {
+                        let old = self.rvalue(target.clone(), range);
+                        self.arithmetic(op, old, value, range)
+                    }
+                };
+                if ty.storage(self.machine).is_none() {
+                    self.unsupported(format!("assignment to a {}", ty.describe()), range);
+                    return opaque(ty);
+                }
+                let value = self.convert_int(value, &ty, range);
+                self.write(&target, value, range)
+            }
+        }
+    }
+
+    pub(super) fn update(
+        &mut self,
+        increment: bool,
+        prefix: bool,
+        target: ExprRef,
+        range: Range,
+        used: bool,
+    ) -> Val {
+        let op = if increment { Binary::Add } else { Binary::Sub };
+        let one = self.constant(1, Type::INT);
+        let Some((var, ty)) = self.target(target) else {
+            let lvalue = self.lvalue(target);
+            let ty = lvalue.ty.clone();
+            if ty.storage(self.machine).is_none() || matches!(lvalue.place, Place::Unmodelled(_)) {
+                if !self.is_opaque_variable(target) {
+                    self.unsupported("increment of a value of an unsupported type", range);
+                    return self.arbitrary(&ty);
+                }
+                return opaque(ty);
+            }
+            let mut old = self.rvalue(lvalue.clone(), range);
+            if let (Val::Int(expr, old_ty), Place::Vars(..), true) =
+                (&old, &lvalue.place, used && !prefix)
+            {
+                old = Val::Int(self.saved_as(*expr, old_ty, range), old_ty.clone());
+            }
+            let new = self.arithmetic(op, old.clone(), one, range);
+            let new = self.convert_int(new, &ty, range);
+            let new = self.write(&lvalue, new, range);
+            return if prefix { new } else { old };
+        };
+        let old = self.read(var, &ty);
+        let kept = match &old {
+            Val::Int(expr, _) if used && !prefix => Some(self.saved_as(*expr, &ty, range)),
+            _ => None,
+        };
+        let new = self.arithmetic(op, old, one, range);
+        let new = self.convert_int(new, &ty, range);
+        self.emit(Op::Assign { var, value: new }, range);
+        match kept {
+            Some(kept) => Val::Int(kept, ty),
+            None => self.read(var, &ty),
+        }
+    }
+}

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Lowering of function definitions: parameters, results and bodies.
+
+use std::rc::Rc;
+
+use crate::ast::{Param, Range};
+use crate::error::ParseError;
+use crate::layout::{leaves, split};
+use crate::types::{FunctionType, Type};
+use cfa::ids::FuncId;
+use cfa::ir::{Body, HavocOrigin, Op, Scope as VarScope, Span};
+
+use super::context::Cx;
+use super::lvalue::{PARTS, Place, Slot};
+use super::{Binding, Lower, Pending};
+
+impl<'a> Lower<'a> {
+    /// Creates the variables and the entry and exit nodes of a function definition.
+    pub(super) fn define_function(
+        &mut self,
+        func: FuncId,
+        ty: &FunctionType,
+        params: &[Param<'a>],
+        range: Range,
+    ) {
+        let entry = self.graph.node(func, true);
+        let exit = self.graph.node(func, true);
+        let name = self.funcs[func.index()].name.clone();
+        let mut vars: Vec<Rc<[Slot]>> = Vec::new();
+        for (at, ty) in ty.params.iter().enumerate() {
+            let param = params
+                .get(at)
+                .and_then(|p| p.declarator.name())
+                .map_or("__param", |(name, _)| name);
+            let full = format!("{name}::{param}");
+            let slots = match self.typed_var(&full, ty, VarScope::Local(func), false) {
+                Some(var) => [Slot { offset: 0, var }].into(),
+                None => {
+                    let parts = leaves(ty, &self.records, self.machine, PARTS).unwrap_or_default();
+                    self.slots(&full, &parts, VarScope::Local(func))
+                }
+            };
+            vars.push(slots);
+        }
+        let reads = ty.variadic && self.variadic_readers[self.file].contains(&range.0);
+        let size_type = self.machine.size_type();
+        let arguments = reads.then(|| {
+            self.new_var(&format!("{name}::(arguments)"), size_type, VarScope::Local(func), true)
+        });
+        let ret_name = format!("{name}::__ret");
+        let ret = self.typed_var(&ret_name, &ty.ret, VarScope::Local(func), true);
+        let ret_parts = match &ty.ret {
+            Type::Record(_) => leaves(&ty.ret, &self.records, self.machine, PARTS)
+                .map(|parts| self.slots(&ret_name, &parts, VarScope::Global)),
+            _ => None,
+        };
+        for slot in ret_parts.iter().flat_map(|parts| parts.iter()) {
+            self.vars[slot.var.index()].temporary = true;
+        }
+        let function = &mut self.funcs[func.index()];
+        function.params = vars
+            .iter()
+            .flat_map(|slots| slots.iter().map(|slot| slot.var))
+            .chain(arguments)
+            .collect();
+        function.ret = ret;
+        function.body = Some(Body { entry, exit });
+        function.span = Span {
+            file: u32::try_from(self.file).expect("few files"),
+            start: range.0,
+            end: range.1,
+        };
+        let signature = &mut self.signatures[func.index()];
+        signature.ret = ty.ret.clone();
+        signature.params = ty.params.clone();
+        signature.unspecified = false;
+        signature.empty_list = ty.unspecified;
+        signature.vars = vars;
+        signature.variadic = ty.variadic;
+        signature.arguments = arguments;
+        signature.ret_parts = ret_parts;
+    }
+
+    pub(super) fn function(
+        &mut self,
+        pending: &Pending<'a>,
+        is_main: bool,
+    ) -> Result<(), ParseError> {
+        let func = pending.func;
+        let body = self.funcs[func.index()].body.expect("only functions with a body are pending");
+        let signature = self.signatures[func.index()].clone();
+        let function = &self.funcs[func.index()];
+        self.cx =
+            Cx::new(func, function.name.clone(), signature.ret.clone(), function.ret, body.exit);
+        if is_main && self.has_exit_handlers() {
+            self.cx.exit = self.graph.node(func, false);
+        }
+        self.cur = body.entry;
+        self.enter_function(pending.params, pending.range);
+        self.cx.start = pending.range.0;
+        self.cx.arguments = signature.arguments.filter(|_| !is_main);
+        for (param, (ty, slots)) in
+            pending.params.iter().zip(signature.params.iter().zip(&signature.vars))
+        {
+            if let Some((name, range)) = param.declarator.name() {
+                self.qualify(&param.spec, &param.declarator, None);
+                self.parameter(name, param, ty, slots, range);
+            }
+        }
+        self.stmt(pending.body)?;
+        self.scopes.pop();
+        let end = (pending.range.1.saturating_sub(1), pending.range.1);
+        let op = match self.cx.ret_var {
+            // C11 5.1.2.2.3: reaching the end of main returns 0.
+            Some(var) if is_main => {
+                let zero = self.exprs.constant(self.vars[var.index()].ty, 0);
+                Op::Assign { var, value: zero }
+            }
+            Some(var) => Op::Havoc { var, origin: HavocOrigin::Uninitialised },
+            None => Op::Skip,
+        };
+        self.edge(self.cur, self.cx.exit, op, end);
+        self.finish_jumps(self.cx.exit);
+        if is_main {
+            self.cur = self.cx.exit;
+            self.end_of_main(body.exit, end);
+        }
+        Ok(())
+    }
+
+    /// Binds a parameter, copying it to memory if it needs an address.
+    fn parameter(
+        &mut self,
+        name: &'a str,
+        param: &'a Param<'a>,
+        ty: &Type,
+        slots: &Rc<[Slot]>,
+        range: Range,
+    ) {
+        let mut ty = ty.clone();
+        if ty.is_variably_modified() {
+            // Variable array sizes are evaluated on each call.
+            let base = self.spec_type(&param.spec);
+            ty = self.declarator_type(base, &param.declarator).decayed();
+        } else if param.declarator.has_length() {
+            let effects = self.has_effects(|lower| {
+                let base = lower.spec_type(&param.spec);
+                lower.declarator_type(base, &param.declarator);
+            });
+            if effects {
+                self.unsupported("size of an array parameter with effects", range);
+            }
+        }
+        let taken = self.preanalysis.is_taken(name, (self.file, self.cx.start));
+        let scalar = ty.storage(self.machine).is_some();
+        let in_variables = !taken && (scalar || split(&ty, &self.records, self.machine).is_some());
+        let binding = match slots.as_ref() {
+            [] => Binding::Opaque(ty),
+            [slot, ..] if in_variables && scalar => Binding::Var(slot.var, ty),
+            _ if in_variables => Binding::Place(Place::Vars(slots.clone(), 0), ty),
+            _ => {
+                let (binding, lifetime) = self.local_binding(name, ty, true, true, self.cx.start);
+                self.start_lifetime(&lifetime, true, range);
+                if let Binding::Place(place, ty) = &binding {
+                    self.copy(place, &Place::Vars(slots.clone(), 0), ty, range);
+                }
+                binding
+            }
+        };
+        self.bind(name, binding, Some(range.1));
+    }
+}

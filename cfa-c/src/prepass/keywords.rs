@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Rewrites triggered by keywords and identifiers: GNU extensions, builtins and implicit `int`.
+
+use crate::attributes::LayoutAttribute;
+use crate::error::ParseError;
+use crate::text::without_comments;
+
+use super::{BracketContext, Scanner, Token, is_word, switches};
+
+impl Scanner<'_> {
+    /// The end of the parenthesised group that follows `from`, if any.
+    fn group(&self, from: usize) -> Result<Option<usize>, ParseError> {
+        let mut at = from;
+        while self.src.get(at).is_some_and(u8::is_ascii_whitespace) {
+            at += 1;
+        }
+        if self.src.get(at) != Some(&b'(') {
+            return Ok(None);
+        }
+        let mut open = 0u32;
+        loop {
+            match self.src.get(at) {
+                None => {
+                    return Self::reject(
+                        from,
+                        "a parenthesis that is not closed",
+                        "is the file complete?",
+                    );
+                }
+                Some(b'(') => open += 1,
+                Some(b')') if open == 1 => return Ok(Some(at + 1)),
+                Some(b')') => open -= 1,
+                Some(quote @ (b'"' | b'\'')) => {
+                    at = self.end_of_literal(at, *quote)?;
+                    continue;
+                }
+                Some(_) => {}
+            }
+            at += 1;
+        }
+    }
+
+    pub(super) fn word(&mut self) -> Result<(), ParseError> {
+        let start = self.at;
+        while is_word(self.peek(0)) {
+            self.at += 1;
+        }
+        let end = self.at;
+        let src = self.src;
+        match &src[start..end] {
+            b"__attribute__" | b"__attribute" => {
+                if let Some(close) = self.group(end)? {
+                    if let Some(found) =
+                        LayoutAttribute::read(&without_comments(&self.src[end..close]))
+                    {
+                        self.layout_attributes.push((Self::offset(start), found));
+                    }
+                    self.blank(start, close);
+                    self.attributes.push((start, close));
+                    self.at = close;
+                }
+                return Ok(());
+            }
+            b"__volatile" | b"__volatile__" => self.overwrite(start, end, b"volatile"),
+            b"__extension__" | b"__const" | b"__const__" | b"__restrict" | b"__restrict__"
+            | b"restrict" | b"_Thread_local" => {
+                self.blank(start, end);
+                return Ok(());
+            }
+            // Complex types are opaque, like types with unsupported attributes.
+            b"_Complex" | b"__complex__" | b"__complex" => {
+                let other = LayoutAttribute { other: true, ..LayoutAttribute::default() };
+                self.layout_attributes.push((Self::offset(start), other));
+                self.blank(start, end);
+                return Ok(());
+            }
+            b"_Noreturn" => {
+                self.blank(start, end);
+                self.attributes.push((start, end));
+                return Ok(());
+            }
+            b"__signed" | b"__signed__" => self.overwrite(start, end, b"signed"),
+            b"_Bool" => self.overwrite(start, end, b"bool"),
+            b"__builtin_offsetof" | b"offsetof" if self.names_part_of_member(end)? => {
+                self.types_as_arguments(start, end)?;
+            }
+            b"__builtin_offsetof" => self.overwrite(start, end, b"offsetof"),
+            // This type is opaque anyway.
+            b"__int128"
+                if self.is_word(self.previous, &[b"unsigned", b"signed", b"__signed__"]) =>
+            {
+                if let Token::Word(start, end) = self.previous {
+                    self.blank(start, end);
+                }
+            }
+            word if switches::has_body(word) => self.with_body.push(start),
+            b"goto" => self.computed_goto(start, end),
+            b"__label__" => return self.local_labels(start, end),
+            b"typedef" => self.typedef_at = Some(self.open.len()),
+            // Without a declarator, the specifier `_Atomic(T)` means the same as the qualifier.
+            b"_Atomic" if self.unwrap_words(end)? => {}
+            b"typeof" | b"__typeof" | b"__typeof__" | b"_Atomic" => {
+                if let Some(close) = self.group(end)? {
+                    self.typeofs.push((start, end, close));
+                    self.overwrite(start, close, b"int");
+                    self.at = close;
+                }
+            }
+            b"_Static_assert" => {
+                if let Some(mut close) = self.group(end)? {
+                    while self.src.get(close).is_some_and(u8::is_ascii_whitespace) {
+                        close += 1;
+                    }
+                    if self.src.get(close) == Some(&b';') {
+                        self.static_asserts.push((Self::offset(start), Self::offset(close)));
+                        self.blank(start, close + 1);
+                        self.at = close + 1;
+                        return Ok(());
+                    }
+                }
+            }
+            b"__builtin_va_arg" | b"__builtin_types_compatible_p" => {
+                self.types_as_arguments(start, end)?
+            }
+            b"asm" | b"__asm" | b"__asm__" if self.is_asm_label() => {
+                if let Some(close) = self.group(end)? {
+                    self.blank(start, close);
+                    self.attributes.push((start, close));
+                    self.at = close;
+                }
+                return Ok(());
+            }
+            b"asm" | b"__asm" | b"__asm__" | b"_Alignas" | b"alignas" => {}
+            _ if (self.previous == Token::Start && self.is_function_without_type(end)?)
+                || self.lacks_type(start, end)? =>
+            {
+                let at = Self::offset(start);
+                self.edits.replace(at, at, "int ");
+            }
+            _ => {}
+        }
+        self.push(Token::Word(start, end));
+        Ok(())
+    }
+
+    /// Removes the parentheses after `from` if they contain only words; returns whether it did.
+    fn unwrap_words(&mut self, from: usize) -> Result<bool, ParseError> {
+        let Some(close) = self.group(from)? else { return Ok(false) };
+        let open = close - self.src[from..close].trim_ascii_start().len();
+        let plain = self.src[open + 1..close - 1]
+            .iter()
+            .all(|byte| is_word(*byte) || byte.is_ascii_whitespace());
+        if plain {
+            self.blank(open, open + 1);
+            self.blank(close - 1, close);
+        }
+        Ok(plain)
+    }
+
+    /// Detects implicit `int` after a storage class or qualifier: `static x = 1;`.
+    fn lacks_type(&self, start: usize, end: usize) -> Result<bool, ParseError> {
+        let words: [&[u8]; 7] =
+            [b"static", b"const", b"volatile", b"extern", b"register", b"auto", b"inline"];
+        let within = self.open.last().is_none_or(|open| open.what == BracketContext::Body);
+        let name = &self.src[start..end];
+        if !within
+            || !self.is_word(self.previous, &words)
+            || words.contains(&name)
+            || self.typedefs.contains(name)
+        {
+            return Ok(false);
+        }
+        // At most two words, at the start of the declaration.
+        let first =
+            if self.is_word(self.before[0], &words) { self.before[1] } else { self.before[0] };
+        let after_parameters = matches!(first, Token::Other(b')', _)) && self.open.is_empty();
+        if !after_parameters && !matches!(first, Token::Start | Token::Other(b';' | b'{', _)) {
+            return Ok(false);
+        }
+        let next = self.src[end..].iter().find(|byte| !byte.is_ascii_whitespace());
+        Ok(match next {
+            Some(b'=' | b';' | b',' | b'[') => true,
+            Some(b'(') => self.is_function_without_type(end)?,
+            _ => false,
+        })
+    }
+
+    /// Whether a file-scope name starts a function definition with implicit `int`.
+    fn is_function_without_type(&self, end: usize) -> Result<bool, ParseError> {
+        let next = self.src[end..].iter().find(|byte| !byte.is_ascii_whitespace());
+        if !self.open.is_empty() || next != Some(&b'(') {
+            return Ok(false);
+        }
+        let Some(close) = self.group(end)? else { return Ok(false) };
+        let mut next = self.src[close..].iter().skip_while(|byte| byte.is_ascii_whitespace());
+        // The body or a K&R parameter declaration must follow.
+        Ok(next.next().is_some_and(|byte| *byte == b'{' || (is_word(*byte) && *byte != b'_')))
+    }
+
+    /// Wraps the type arguments of a builtin in `sizeof`.
+    fn types_as_arguments(&mut self, start: usize, end: usize) -> Result<(), ParseError> {
+        let Some(close) = self.group(end)? else { return Ok(()) };
+        let open =
+            end + self.src[end..].iter().take_while(|byte| byte.is_ascii_whitespace()).count();
+        let mut depth = 0u32;
+        let mut comma = None;
+        for at in open..close {
+            match self.src[at] {
+                b'(' | b'[' | b'{' => depth += 1,
+                b')' | b']' | b'}' => depth -= 1,
+                b',' if depth == 1 => comma = comma.or(Some(at)),
+                _ => {}
+            }
+        }
+        let Some(comma) = comma else { return Ok(()) };
+        let mut wrap = |from: usize, to: usize| {
+            self.edits.replace(Self::offset(from), Self::offset(from), "sizeof(");
+            self.edits.replace(Self::offset(to), Self::offset(to), ")");
+        };
+        let name = &self.src[start..end];
+        if name != b"__builtin_va_arg" {
+            wrap(open + 1, comma);
+        }
+        if !name.ends_with(b"offsetof") {
+            wrap(comma + 1, close - 1);
+        }
+        Ok(())
+    }
+
+    /// Whether an `offsetof` has a nested member designator, which the grammar lacks.
+    fn names_part_of_member(&self, end: usize) -> Result<bool, ParseError> {
+        let Some(close) = self.group(end)? else { return Ok(false) };
+        let Some(comma) = self.src[end..close].iter().rposition(|byte| *byte == b',') else {
+            return Ok(false);
+        };
+        Ok(self.src[end + comma..close].iter().any(|byte| matches!(byte, b'.' | b'[')))
+    }
+
+    /// Whether an `asm` here is the label of a declaration and not a statement.
+    fn is_asm_label(&self) -> bool {
+        match self.previous {
+            Token::Word(start, end) => !matches!(&self.src[start..end], b"else" | b"do"),
+            Token::Other(b')', _) => self.open.iter().all(|open| open.bracket != b'{'),
+            Token::Other(b']', _) => true,
+            Token::Other(..) | Token::Start => false,
+        }
+    }
+}
