@@ -51,7 +51,8 @@ pub(crate) fn has_global_effects(name: &str) -> bool {
 pub(crate) fn assumption(name: &str) -> Option<&'static str> {
     Some(match name {
         "rand" | "random" => {
-            "each call of 'rand' or 'random' may return any value from 0 to RAND_MAX, whatever the seed"
+            "each call of 'rand' or 'random' may return any value from 0 to RAND_MAX, \
+                 whatever the seed"
         }
         "setlocale" | "uselocale" => {
             "the C library behaves as in the \"C\" locale, whichever locale is set"

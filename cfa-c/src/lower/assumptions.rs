@@ -28,23 +28,30 @@ impl fmt::Display for Assumption {
         match self {
             Self::Volatile => f.write_str("volatile objects are changed only by the program"),
             Self::EnumeratorIsInt => f.write_str(
-                "an enumeration constant that fits into int has type int even if others of its enumeration do not, \
-                 as in gcc 12 and unlike C23 and gcc 14",
+                "an enumeration constant that fits into int has type int even if others of \
+                 its enumeration do not, as in gcc 12 and unlike C23 and gcc 14",
             ),
             Self::Library(text) => f.write_str(text),
             Self::NoModel(name) => write!(
                 f,
-                "'{name}' of the C library, which is not modelled, returns, changes only variables of the library, \
-                 and does not call back"
+                "'{name}' of the C library, which is not modelled, returns, changes only \
+                 variables of the library, and does not call back"
             ),
             Self::GlibcResult(name) => {
-                write!(f, "'{name}' returns the values that it has with GCC and glibc; C allows others")
+                write!(
+                    f,
+                    "'{name}' returns the values that it has with GCC and glibc; C allows others"
+                )
             }
             Self::UndefinedWeak(name) => {
                 write!(f, "no library defines the weak symbol '{name}', so its address is null")
             }
             Self::ExternalDefinition(name) => {
-                write!(f, "calls of '{name}' use its external definition, not the inline definition, which may differ")
+                write!(
+                    f,
+                    "calls of '{name}' use its external definition, not the inline definition, \
+                 which may differ"
+                )
             }
         }
     }

@@ -443,7 +443,10 @@ impl<'a> Lower<'a> {
             ));
         }
         assumptions.extend(self.undefined.iter().map(|name| {
-            format!("'{name}', which has no body, returns any value, modifies no program state, and does not call back")
+            format!(
+                "'{name}', which has no body, returns any value, modifies no program state, \
+                 and does not call back"
+            )
         }));
         let named =
             calls.iter().map(|(name, node, _)| (name.clone(), *node)).chain(labels.iter().cloned());

@@ -60,14 +60,16 @@ impl fmt::Display for Assumption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Assumption::Representation => {
-                "the numeric value of an address does not matter where pointers are accessed bytewise or mixed with \
-                 integers"
+                "the numeric value of an address does not matter where pointers are accessed \
+                 bytewise or mixed with integers"
             }
             Assumption::NoReuse => {
-                "no address reuse: a new object never gets the address of a freed or out-of-scope one, and realloc \
-                 always moves"
+                "no address reuse: a new object never gets the address of a freed or \
+                 out-of-scope one, and realloc always moves"
             }
-            Assumption::NotAdjacent => "a pointer past the end of an object never equals a pointer to another object",
+            Assumption::NotAdjacent => {
+                "a pointer past the end of an object never equals a pointer to another object"
+            }
         })
     }
 }
