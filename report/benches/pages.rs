@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use cfa::{Options, Program, Property, Source};
 use cfa_interp::{Code, Interpreter, NoInputs, Setup, Storage};
-use cpa_core::{Counterexample, Step};
+use cpa_core::{Counterexample};
 use criterion::{BenchmarkId, Criterion};
 use report::graph::{Graph, draw};
 use report::html::{Extras, report};

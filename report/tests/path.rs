@@ -3,7 +3,7 @@
 
 use cfa::{Options, Property, Source};
 use cfa_interp::{Code, Interpreter, NoInputs, Setup, Storage};
-use cpa_core::{Counterexample, Step};
+use cpa_core::{Counterexample};
 
 fn run(text: &str) -> Vec<String> {
     let source = Source { name: "t.c".into(), text: text.into() };

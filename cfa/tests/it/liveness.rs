@@ -2,7 +2,7 @@
 //! Live variables.
 
 use cfa::liveness::*;
-use cfa::{Options, Source};
+use cfa::{NodeId, Options, Source, VarId};
 
 #[test]
 fn values_are_current_when_they_are_read_or_were_written_last() {
