@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use algo_contracts::Contracts;
 use cfa::{Options, Property, Source};
-use cpa_core::{Cx, Verdict};
+use cpa_core::{Cx, Engine, Verdict};
 use cpa_predicate::region::Library;
 use cpa_predicate::{Encoding, Manager};
 use criterion::{BenchmarkId, Criterion};

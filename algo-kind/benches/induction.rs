@@ -8,12 +8,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use algo_bmc::Options as Base;
-use algo_kind::{KInduction, Options, Strategy};
+use algo_kind::{KInduction, Options};
 use cfa::{Property, Source};
-use cpa_core::{Counting, Cx, Verdict};
+use cpa_core::{Counting, Cx, Engine, Verdict};
 use cpa_predicate::region::Library;
 use cpa_predicate::{Encoding, Manager};
 use criterion::{BenchmarkId, Criterion};
+use invgen::Strategy;
 
 /// Makes the body of `main` in some size.
 type Body = fn(usize) -> String;

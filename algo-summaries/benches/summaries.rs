@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use algo_summaries::Summaries;
 use cfa::{Options, Property, Source};
-use cpa_core::{Cx, Verdict};
+use cpa_core::{Cx, Engine, Verdict};
 use criterion::{BenchmarkId, Criterion};
 
 /// Makes the body of `main` in some size.

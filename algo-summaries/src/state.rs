@@ -6,9 +6,8 @@ use std::collections::BTreeMap;
 use cfa::ids::{EdgeId, NodeId, RegionId, VarId};
 use rustc_hash::FxHashMap;
 
-use crate::poly::Poly;
-use crate::pool::{ArrayId, CondId, CondKind, Name, Pool};
-use crate::relations::Relation;
+use crate::term::polynomial::Poly;
+use crate::term::store::{ArrayId, CondId, CondKind, Name, TermStore};
 
 /// An object: those with fixed addresses by their position, others behind them in the order of their discovery.
 pub(crate) type ObjectId = u32;
@@ -27,7 +26,7 @@ pub(crate) struct Extent {
 }
 
 /// A set of executions that are at the same location: values as functions of inputs and iterations, and what holds.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct State {
     pub(crate) vars: BTreeMap<VarId, Poly>,
     pub(crate) memory: BTreeMap<Cells, ArrayId>,
@@ -37,36 +36,17 @@ pub(crate) struct State {
     /// The new objects that may exist; all objects that one operation makes in a loop are one.
     pub(crate) objects: BTreeMap<ObjectId, Extent>,
     /// Loops whose first iteration is executed by itself at present.
-    pub(crate) marks: Vec<NodeId>,
+    pub(crate) peeled: Vec<NodeId>,
     /// What is known of elements at all positions; the facts say it, too.
     pub(crate) relations: Vec<Relation<ArrayId>>,
 }
 
 impl State {
-    /// The state before anything happened.
-    pub(crate) fn new() -> State {
-        State {
-            vars: BTreeMap::new(),
-            memory: BTreeMap::new(),
-            facts: Vec::new(),
-            calls: Vec::new(),
-            objects: BTreeMap::new(),
-            marks: Vec::new(),
-            relations: Vec::new(),
-        }
-    }
-
     /// Adds what holds; conjunctions by their parts.
-    pub(crate) fn know(&mut self, pool: &Pool, cond: CondId) {
-        match pool.cond(cond) {
+    pub(crate) fn assume(&mut self, terms: &TermStore, cond: CondId) {
+        match terms.cond(cond) {
             CondKind::True => {}
-            CondKind::And(parts) => {
-                for part in parts {
-                    if !self.facts.contains(part) {
-                        self.facts.push(*part);
-                    }
-                }
-            }
+            CondKind::And(parts) => parts.iter().for_each(|&part| self.assume(terms, part)),
             _ if self.facts.contains(&cond) => {}
             _ => self.facts.push(cond),
         }
@@ -75,7 +55,7 @@ impl State {
 
 /// What a name stands for, in its context.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum Named {
+pub(crate) enum Origin {
     /// What an operation gives: an input, the address of a new object.
     Result(EdgeId),
     /// A variable without value.
@@ -99,19 +79,34 @@ pub(crate) enum Named {
 /// The names; the context of a name are the calls and first iterations that it is in.
 #[derive(Default)]
 pub(crate) struct Names {
-    names: FxHashMap<(Named, Vec<u32>), Name>,
+    names: FxHashMap<(Origin, Vec<u32>), Name>,
 }
 
 impl Names {
     /// The name of something in the context of a state.
-    pub(crate) fn name(&mut self, named: Named, state: &State) -> Name {
+    pub(crate) fn name(&mut self, origin: Origin, state: &State) -> Name {
         let calls = state.calls.iter().map(|call| call.index() as u32);
         // Calls and marks are told apart by what is between them.
-        let context = calls
-            .chain([u32::MAX])
-            .chain(state.marks.iter().map(|mark| mark.index() as u32))
-            .collect();
+        let peeled = state.peeled.iter().map(|mark| mark.index() as u32);
+        let context = calls.chain([u32::MAX]).chain(peeled).collect();
         let next = self.names.len() as Name;
-        *self.names.entry((named, context)).or_insert(next)
+        *self.names.entry((origin, context)).or_insert(next)
     }
 }
+
+/// Positions are below it.
+pub(crate) const POSITIONS: i128 = 1 << 100;
+
+/// At each position, [`Pool::position`], of the domain, the elements of the members are one of the tuples.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Relation<A> {
+    pub(crate) domain: CondId,
+    /// Arrays, and where in them.
+    pub(crate) members: Vec<(A, Poly)>,
+    pub(crate) tuples: Vec<Vec<Poly>>,
+}
+
+/// The objects that a loop makes have common contents: element `c` of the object of iteration `r` has position `r * PITCH + c`.
+/// It is not less than the number of bytes of any object of which an element is accessed. The rows of arrays of arrays whose
+/// lengths are not constant are numbered in the same way.
+pub(crate) const PITCH: i128 = 1 << 40;

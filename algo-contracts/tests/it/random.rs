@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use cfa::machine::Random;
 
-use crate::proved_soon;
+use crate::proved;
 
 /// Arguments are between its negation and itself.
 const RANGE: i64 = 4;
@@ -242,12 +242,12 @@ fn what_executions_return_is_not_excluded() {
         for check in [&checks[seed as usize % 4], &checks[(seed as usize + 2) % 4]] {
             let text = program_text(&functions, check);
             asked += 1;
-            assert!(!proved_soon(&text), "an execution has this result:\n{text}");
+            assert!(!proved(&text), "an execution has this result:\n{text}");
         }
         // What no execution has may be proved to be unreachable, and sometimes is.
         if results.iter().all(Option::is_some) {
             excluded += 1;
-            proofs += u32::from(proved_soon(&program_text(&functions, &format!("x > {greatest}"))));
+            proofs += u32::from(proved(&program_text(&functions, &format!("x > {greatest}"))));
         }
     }
     assert!(asked >= 20, "only {asked} programs have an execution");

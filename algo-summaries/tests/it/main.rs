@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use algo_summaries::Summaries;
 use cfa::{Options, Property, Source, load};
-use cpa_core::{Cx, Verdict};
+use cpa_core::{Cx, Engine, Verdict};
 
 /// Whether summaries prove that `reach_error` is not called.
 fn proved(text: &str) -> bool {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use algo_contracts::Contracts;
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Cx, Outcome};
+use cpa_core::{Cx, Engine, Outcome};
 
 use super::{Analysis, manager};
 use crate::options::Config;
@@ -39,11 +39,7 @@ impl Analysis for ContractsAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        let counts = self.contracts.statistics();
-        vec![
-            ("Number of functions with contracts".into(), counts.functions.to_string()),
-            ("Number of candidates for contracts".into(), counts.candidates.to_string()),
-            ("Number of rounds of dropping candidates".into(), counts.rounds.to_string()),
-        ]
+        let own = self.contracts.statistics();
+        own.iter().map(|(label, value)| (label.into(), value.to_string())).collect()
     }
 }

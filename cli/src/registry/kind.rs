@@ -7,13 +7,17 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_kind::{Bound, KInduction, Options, Proposer, Strategy};
+use algo_kind::{KInduction, Options};
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Arg, Counting, Cx, Exploration, Invariants, Outcome, Stop, cpa_algorithm};
-use cpa_predicate::{Decoder, Manager};
+use cpa_core::{Arg, Counting, Cx, Engine, Exploration, Invariants, Outcome, Stop, cpa_algorithm};
+use cpa_predicate::Manager;
+use invgen::Strategy;
+use invgen::generators::octagons::{Bound, encode_bounds};
+use invgen::generators::{CandidateGenerator, LoopContext};
+use invgen::houdini::Candidates;
 
-use super::bmc::{options, seconds, statistics};
+use super::bmc::{options, statistics};
 use super::cegar::waitlist;
 use super::domains::{self, Octagons};
 use super::{Analysis, evidence, manager};
@@ -41,9 +45,9 @@ impl KInductionAnalysis {
         let base = algo_bmc::Options { counting: Counting::Visits, ..options(config)? };
         let mut kind = KInduction::new(&program, &targets, &manager, Options { base, invariants });
         if config.invariant_config != "none" {
-            kind = kind.with_proposer(Box::new(Numerical::new(&program, &targets, config)?));
+            kind = kind.with_generator(Box::new(Numerical::new(&program, &targets, config)?));
         }
-        if let Err(why) = kind.step() {
+        if let Err(why) = kind.system() {
             notes.push(format!("{why}, so nothing is proved by induction"));
         }
         Ok(Self { kind, manager, notes })
@@ -83,8 +87,8 @@ impl Numerical {
     }
 }
 
-impl Proposer for Numerical {
-    fn propose(&mut self, cx: &Cx) -> Result<BTreeMap<NodeId, Vec<Bound>>, Stop> {
+impl CandidateGenerator for Numerical {
+    fn generate(&mut self, cx: &Cx, context: &mut LoopContext) -> Result<Candidates, Stop> {
         let mut limited = cx.share(cx.remaining().map_or(WITHOUT_LIMIT, |left| left / SHARE));
         let octagons = Octagons::new(&self.program, &self.config);
         let (mut composite, _) = domains::composite(&self.program, self.targets.clone(), None);
@@ -95,7 +99,7 @@ impl Proposer for Numerical {
         cx.check()?;
         if done.is_err() {
             // Not all states were seen, so what they have in common need not hold.
-            return Ok(BTreeMap::new());
+            return Ok(Vec::new());
         }
         // What all states at a head have in common, with the weakest bounds.
         let mut common: BTreeMap<NodeId, BTreeMap<Vec<_>, i128>> = BTreeMap::new();
@@ -114,7 +118,8 @@ impl Proposer for Numerical {
         }
         let bounds =
             |known: BTreeMap<Vec<_>, i128>| known.into_iter().map(|(terms, most)| Bound { terms, most }).collect();
-        Ok(common.into_iter().map(|(head, known)| (head, bounds(known))).collect())
+        let bounds = common.into_iter().map(|(head, known)| (head, bounds(known))).collect();
+        Ok(encode_bounds(&context.system, &bounds))
     }
 }
 
@@ -132,32 +137,14 @@ impl Analysis for KInductionAnalysis {
     }
 
     fn invariants(&mut self) -> Invariants {
-        let mut invariants = Invariants::new();
-        if self.kind.proved().is_none() {
-            return invariants;
-        }
-        let Ok(step) = self.kind.step() else { return invariants };
-        let manager = self.manager.borrow();
-        for (number, point) in step.cutpoints().points().iter().enumerate() {
-            let known = self.kind.invariants().term(number);
-            let known = Decoder::new(&manager.terms, &manager.encoder, &mut invariants.exprs).conjuncts(known);
-            invariants.add_case(point.head, known);
-        }
-        invariants
+        self.kind.invariants()
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        let mut entries = statistics(self.kind.base());
-        let times = self.kind.times();
-        entries.push(("Time for induction formula creation".into(), seconds(times.formula)));
-        entries.push(("Time for induction check".into(), seconds(times.check)));
-        entries.push(("Time for invariant generation".into(), seconds(times.invariants)));
-        if let Ok(step) = self.kind.step() {
-            entries.push(("Number of cut points".into(), step.unrollings().len().to_string()));
-        }
-        if let Some(k) = self.kind.proved() {
-            entries.push(("Step case held for k".into(), k.to_string()));
-        }
-        entries
+        let own = self.kind.statistics();
+        statistics(self.kind.base())
+            .into_iter()
+            .chain(own.iter().map(|(label, value)| (label.into(), value.to_string())))
+            .collect()
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use algo_summaries::Summaries;
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Cx, Outcome};
+use cpa_core::{Cx, Engine, Outcome};
 
 use super::Analysis;
 
@@ -33,11 +33,7 @@ impl Analysis for SummariesAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        let counts = self.summaries.statistics();
-        vec![
-            ("Number of attempts to summarise loops".into(), counts.attempts.to_string()),
-            ("Number of queries about summaries".into(), counts.queries.to_string()),
-            ("Number of terms in summaries".into(), counts.terms.to_string()),
-        ]
+        let own = self.summaries.statistics();
+        own.iter().map(|(label, value)| (label.into(), value.to_string())).collect()
     }
 }

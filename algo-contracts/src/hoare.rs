@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Proves contracts inductive, together, and with them that nothing bad happens.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use cfa::ids::{FuncId, NodeId};
+use cfa::{Blocks, Partitioning, Program};
+use cpa_core::{Cx, Stop};
+use cpa_predicate::Manager;
+use invgen::Signature;
+use invgen::houdini::{Batch, Candidates, fixpoint};
+use smt::{TermId, Terms};
+
+use crate::vcgen::{Body, Failure, Values, encode_body};
+
+/// The bodies of a program with what is known and tried about their contracts.
+pub(crate) struct Proof {
+    /// The program from its entry on, and the functions with contracts that it can call.
+    pub(crate) bodies: BTreeMap<Option<FuncId>, Body>,
+    /// Facts that were proved inductive together.
+    pub(crate) proved: Candidates,
+    /// Facts that are tried now.
+    pub(crate) tried: Candidates,
+    /// Questions to the solver.
+    pub(crate) iterations: u64,
+}
+
+impl Proof {
+    /// The formulas of all bodies; no contract says anything yet.
+    pub(crate) fn new(
+        cx: &Cx,
+        manager: &mut Manager,
+        program: &Program,
+        targets: &BTreeSet<NodeId>,
+        signatures: &BTreeMap<FuncId, Signature>,
+    ) -> Result<Self, Stop> {
+        let loops =
+            Blocks::find(program, Partitioning { functions: false, ..Partitioning::default() });
+        let mut bodies = BTreeMap::new();
+        let mut open = vec![None];
+        while let Some(func) = open.pop() {
+            cx.check()?;
+            if bodies.contains_key(&func) {
+                continue;
+            }
+            let body = encode_body(cx, manager, (program, &loops), targets, signatures, func)?;
+            open.extend(body.calls.iter().map(|call| Some(call.callee)));
+            bodies.insert(func, body);
+        }
+        let nothing = vec![Vec::new(); 2 * program.funcs.len()];
+        Ok(Self { bodies, proved: nothing.clone(), tried: nothing, iterations: 0 })
+    }
+
+    /// Drops candidates until all that are left are inductive, which are proved then. Who was stopped goes on here.
+    pub(crate) fn establish(
+        &mut self,
+        cx: &Cx,
+        manager: &mut Manager,
+        timeout: Duration,
+    ) -> Result<(), Stop> {
+        let owners = Vec::from_iter(self.bodies.keys().copied());
+        let refute = |owner, tried: &Candidates| {
+            let (body, terms) = (&self.bodies[&owner], &mut manager.terms);
+            let mut claims = Vec::new();
+            let calls =
+                body.calls.iter().map(|call| (pre(call.callee), call.condition, &call.values));
+            let exits = body.exits.iter().filter_map(|exit| Some((post(owner?), exit.0, &exit.1)));
+            for (point, guard, values) in calls.chain(exits) {
+                for &fact in &tried[point] {
+                    let holds = instance(terms, fact, values);
+                    let fails = terms.not(holds);
+                    claims.push(((point, fact), terms.and(guard, fails)));
+                }
+            }
+            let assumptions =
+                [&self.proved, tried].map(|x| assumed(terms, x, owner, body)).concat();
+            self.iterations += 1;
+            Batch { assumptions, claims }.failing(cx, manager, timeout)
+        };
+        fixpoint(&mut self.tried, &owners, |_, _| true, refute)?;
+        self.proved.iter_mut().zip(&mut self.tried).for_each(|(proved, new)| proved.append(new));
+        Ok(())
+    }
+
+    /// Removes the calls and exits that the proved contracts make unreachable.
+    pub(crate) fn prune(
+        &mut self,
+        cx: &Cx,
+        manager: &mut Manager,
+        timeout: Duration,
+    ) -> Result<(), Stop> {
+        for (&owner, body) in &mut self.bodies {
+            let assumptions = assumed(&mut manager.terms, &self.proved, owner, body);
+            let mut feasible = |guard| {
+                let batch = Batch { assumptions: assumptions.clone(), claims: vec![((), guard)] };
+                !batch.failing(cx, manager, timeout).is_ok_and(|failing| failing.is_empty())
+            };
+            body.calls.retain(|call| feasible(call.condition));
+            body.exits.retain(|exit| feasible(exit.0));
+        }
+        cx.check()
+    }
+
+    /// The first failure that the proved contracts do not exclude, with its function.
+    pub(crate) fn failure(
+        &mut self,
+        cx: &Cx,
+        manager: &mut Manager,
+        timeout: Duration,
+    ) -> Result<Option<(Option<FuncId>, Failure)>, Stop> {
+        for (&owner, body) in &self.bodies {
+            let assumptions = assumed(&mut manager.terms, &self.proved, owner, body);
+            let claims = body.failures.iter().map(|failure| failure.1).enumerate().collect();
+            self.iterations += 1;
+            let failing = Batch { assumptions, claims }.failing(cx, manager, timeout)?;
+            if let Some(first) = failing.into_iter().min() {
+                return Ok(Some((owner, body.failures[first].0.clone())));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// A fact about a call with the values of its atoms.
+fn instance(terms: &mut Terms, fact: TermId, values: &Values) -> TermId {
+    terms.substitute(fact, &mut |_, symbol, _| {
+        Some(*values.get(&symbol).expect("facts are about the atoms of their function"))
+    })
+}
+
+/// The program point of a function's preconditions.
+pub(crate) fn pre(func: FuncId) -> usize {
+    2 * func.index()
+}
+
+/// The program point of a function's postconditions.
+pub(crate) fn post(func: FuncId) -> usize {
+    pre(func) + 1
+}
+
+/// The precondition of a body and the postconditions of its calls that return.
+fn assumed(
+    terms: &mut Terms,
+    facts: &Candidates,
+    owner: Option<FuncId>,
+    body: &Body,
+) -> Vec<TermId> {
+    let mut assumptions = owner.map_or(Vec::new(), |func| facts[pre(func)].clone());
+    for call in &body.calls {
+        for &fact in &facts[post(call.callee)] {
+            let fact = instance(terms, fact, &call.values);
+            assumptions.push(terms.implies(call.returned, fact));
+        }
+    }
+    assumptions
+}

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+//! k-induction with iterative deepening.
+//!
+//! Follows *A Unifying View*, section 4.2 and Algorithm 3: base case and forward condition are bounded model checking; the
+//! step case is repeated when the invariants became stronger.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use algo_bmc::Bmc;
+use cfa::Program;
+use cfa::ids::NodeId;
+use cpa_core::{
+    Arg, Assurance, Counting, Cx, Engine, Invariants, Outcome, Reason, Statistics, Stop, Verdict,
+};
+use cpa_predicate::{Decoder, Manager};
+use invgen::generators::CandidateGenerator;
+use invgen::{InvariantGenerator, Strategy, TransitionSystem, Unsupported};
+use smt::TermId;
+
+use crate::step_case::{errors_contain, holds, holds_algebraically};
+
+/// How k-induction works.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Options {
+    /// The base case.
+    pub base: algo_bmc::Options,
+    /// The auxiliary invariants.
+    pub invariants: Strategy,
+}
+
+/// Where the wall time went, besides the base case.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+struct Times {
+    /// Building the formulas of the step case.
+    formula: Duration,
+    /// Checking the step case.
+    check: Duration,
+    /// Finding invariants.
+    invariants: Duration,
+}
+
+/// How hard the step case is tried.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Method {
+    /// For one segment, with products as polynomials, if there are products.
+    Algebraic,
+    /// For k segments, by a solver.
+    Solver,
+}
+
+/// The least time for the queries of one step case; with time they get more.
+const STEP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The same for the first step case of programs with products, which either holds as polynomials or needs invariants.
+const FIRST_TIMEOUT: Duration = Duration::from_millis(50);
+
+/// k-induction on one program.
+pub struct KInduction {
+    base: Bmc,
+    options: Options,
+    generator: Result<InvariantGenerator, Unsupported>,
+    times: Times,
+    /// The k for which the step case held.
+    proved: Option<u32>,
+    /// The last invariants with which the step case was tried with products as polynomials.
+    tried: Option<Vec<TermId>>,
+}
+
+impl KInduction {
+    /// Proves that `targets` are not reached, or finds a run to one.
+    pub fn new(
+        program: &Arc<Program>,
+        targets: &BTreeSet<NodeId>,
+        manager: &Rc<RefCell<Manager>>,
+        mut options: Options,
+    ) -> Self {
+        let system = TransitionSystem::new(program, targets, manager);
+        if system.is_err() {
+            // Without a step case there is nothing to be in step with, and visits of loop heads do not bound recursion.
+            options.base.counting = Counting::Iterations;
+        }
+        let base = Bmc::new(program, targets, manager, options.base.clone());
+        let generator = system.map(|system| InvariantGenerator::new(system, options.invariants));
+        Self { base, options, generator, times: Times::default(), proved: None, tried: None }
+    }
+
+    /// Runs an additional candidate generator before all others. Call this before the first run.
+    pub fn with_generator(mut self, first: Box<dyn CandidateGenerator>) -> Self {
+        if let Ok(generator) = &mut self.generator {
+            generator.generators.insert(0, first);
+        }
+        self
+    }
+
+    /// The transition system with its auxiliary invariants.
+    ///
+    /// # Errors
+    /// If the program has no step case, so that only bounded model checking is done.
+    pub fn system(&self) -> Result<&TransitionSystem, &Unsupported> {
+        self.generator.as_ref().map(|generator| &generator.context.system)
+    }
+
+    /// The base case.
+    pub fn base(&self) -> &Bmc {
+        &self.base
+    }
+
+    fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
+        let mut k = self.base.bound().max(self.options.base.first);
+        loop {
+            if let Some(verdict) = self.base.violation(cx, k)? {
+                return Ok(verdict);
+            }
+            // That nothing is left to unroll is hard to tell where there are products.
+            if self.step_case(cx, k, Method::Algebraic)? {
+                return Ok(Verdict::True);
+            }
+            if let Some(verdict) = self.base.completeness(cx)? {
+                return Ok(verdict);
+            }
+            if self.step_case(cx, k, Method::Solver)? {
+                return Ok(Verdict::True);
+            }
+            match self.options.base.next(k) {
+                Some(next) => k = next,
+                None => return Ok(Verdict::Unknown(self.base.incomplete(k))),
+            }
+        }
+    }
+
+    /// Whether the step case holds for `k`, with what is known or with what the generator finds out now.
+    fn step_case(&mut self, cx: &mut Cx, k: u32, method: Method) -> Result<bool, Stop> {
+        let Ok(generator) = &mut self.generator else { return Ok(false) };
+        if self.base.open().is_some() {
+            return Ok(false);
+        }
+        let mut begin = cx.elapsed();
+        let segments = match method {
+            Method::Algebraic => 1,
+            Method::Solver => k + 1,
+        };
+        let system = &mut generator.context.system;
+        system.extend(cx, segments)?;
+        self.times.formula += cx.elapsed().saturating_sub(begin);
+        if method == Method::Algebraic && !errors_contain(system, smt_algebra::has_product) {
+            return Ok(false);
+        }
+        let divides = method == Method::Solver && errors_contain(system, smt_algebra::has_quotient);
+        loop {
+            let system = &mut generator.context.system;
+            begin = cx.elapsed();
+            // Circuits for products come last, but for what needs no invariants.
+            let holds = match method {
+                Method::Algebraic if self.tried.as_deref() == Some(system.invariants()) => false,
+                Method::Algebraic if self.tried.is_none() => {
+                    system.extend(cx, k + 1)?;
+                    holds(cx, system, FIRST_TIMEOUT)? || holds_algebraically(cx, system)?
+                }
+                Method::Algebraic => holds_algebraically(cx, system)?,
+                Method::Solver if divides && holds_algebraically(cx, system)? => true,
+                Method::Solver => holds(cx, system, STEP_TIMEOUT.max(begin / 5))?,
+            };
+            self.times.check += cx.elapsed().saturating_sub(begin);
+            if method == Method::Algebraic {
+                self.tried = Some(system.invariants().to_vec());
+            }
+            if holds {
+                self.proved = Some(k);
+                return Ok(true);
+            }
+            let next = generator.generators.first();
+            if method == Method::Algebraic && next.is_some_and(|next| next.uses_memory()) {
+                return Ok(false);
+            }
+            begin = cx.elapsed();
+            let stronger = generator.strengthen(cx)?;
+            self.times.invariants += cx.elapsed().saturating_sub(begin);
+            if !stronger {
+                return Ok(false);
+            }
+        }
+    }
+}
+
+impl Engine for KInduction {
+    fn run(&mut self, cx: &mut Cx) -> Outcome {
+        let verdict =
+            self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        Outcome::conclude(verdict, Assurance::full(), Vec::new())
+    }
+
+    fn statistics(&self) -> Statistics {
+        let mut statistics = Statistics::default()
+            .with("Time for induction formula creation", self.times.formula)
+            .with("Time for induction check", self.times.check)
+            .with("Time for invariant generation", self.times.invariants);
+        if let Ok(system) = self.system() {
+            statistics = statistics.with("Number of cut points", system.steps.len());
+        }
+        self.proved.into_iter().fold(statistics, |all, k| all.with("Step case held for k", k))
+    }
+
+    fn invariants(&mut self) -> Invariants {
+        let mut invariants = Invariants::new();
+        if let (Some(_), Ok(system)) = (self.proved, self.system()) {
+            let Manager { terms, encoder, .. } = &*system.manager.borrow();
+            for (point, &known) in system.cutpoints.iter().zip(system.invariants()) {
+                let known = Decoder::new(terms, encoder, &mut invariants.exprs).conjuncts(known);
+                invariants.add_case(point.head, known);
+            }
+        }
+        invariants
+    }
+
+    fn graph(&self) -> Option<&Arg> {
+        Some(self.base.graph())
+    }
+}

@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The memory model of the symbolic executor: one array per object and region. Every access must be proved aligned and in bounds.
+
+use std::collections::BTreeSet;
+
+use cfa::ids::{ExprId, RegionId};
+use cfa::ir::{BinOp, ExprKind, Region};
+use cfa::{AllocKind, IntTy};
+
+use crate::error::{Result, gave_up};
+use crate::executor::Executor;
+use crate::state::{Cells, Extent, ObjectId, Origin, PITCH, State};
+use crate::term::arrays::Write;
+use crate::term::polynomial::{Atom, Poly};
+use crate::term::store::{ArrayId, ArrayKind, AtomKind, TermStore};
+
+impl Executor<'_> {
+    /// Whether a distance from the start of an object stays in it, or is that of its end.
+    pub(super) fn reaches(&mut self, state: &State, base: Atom, distance: &Poly) -> Result<bool> {
+        let (AtomKind::Base(object) | AtomKind::Row(object, _)) = *self.terms.kind(base) else {
+            return Ok(false);
+        };
+        state
+            .objects
+            .get(&object)
+            .map_or(Ok(false), |extent| self.in_bounds(state, distance, 0, &extent.size))
+    }
+
+    /// Whether what begins at a distance from the start of something and is so long stays inside of it.
+    fn in_bounds(
+        &mut self,
+        state: &State,
+        distance: &Poly,
+        length: i128,
+        size: &Poly,
+    ) -> Result<bool> {
+        let begins = self.terms.at_most(&Poly::constant(0), distance)?;
+        let ends = self.terms.at_most(&distance.offset(length)?, size)?;
+        Ok(self.holds(state, begins)? && self.holds(state, ends)?)
+    }
+
+    /// The objects with fixed addresses of which a part may lie in the region.
+    pub(crate) fn fixed_objects(
+        &self,
+        region: RegionId,
+    ) -> impl Iterator<Item = ObjectId> + use<'_> {
+        let objects = &self.program.objects;
+        let of = |addr: &u64| objects.binary_search_by_key(addr, |object| object.addr).ok();
+        self.program.region(region).objects.iter().filter_map(of).map(|at| at as ObjectId)
+    }
+
+    /// What is in the part of an object.
+    pub(crate) fn contents(&mut self, state: &State, cells: Cells) -> ArrayId {
+        if let Some(array) = state.memory.get(&cells) {
+            return *array;
+        }
+        let region: &Region = self.program.region(cells.1);
+        if region.zeroed {
+            return self.terms.intern_array(ArrayKind::Zero);
+        }
+        let ty = self.cell_type(cells);
+        let name = self.names.name(Origin::Initial(cells), &State::default());
+        self.terms.intern_array(ArrayKind::Unknown(name, Vec::new(), ty))
+    }
+
+    /// The cell of an access: which part of which object, and its position there.
+    pub(crate) fn locate(
+        &mut self,
+        state: &State,
+        addr: ExprId,
+        bits: u32,
+        region: RegionId,
+    ) -> Result<(Cells, Poly)> {
+        let mut address = self.value(state, addr, true)?;
+        if self.is_pointer(&address) {
+            // The facts may tell which case it is.
+            address = self.simplify(&state.facts, &address)?;
+        }
+        let program = self.program;
+        if program.region(region).width != Some(bits) {
+            return gave_up("memory is accessed with different widths");
+        }
+        let bytes = i128::from(bits / 8);
+        let (object, row, distance) = match self.base(&address)? {
+            Some(base) => {
+                let (object, mut row) = match self.terms.kind(base) {
+                    AtomKind::Base(object) => (*object, None),
+                    AtomKind::Row(object, index) => (*object, Some(index.clone())),
+                    _ => unreachable!("it is an address"),
+                };
+                let mut distance = address.minus(&Poly::atom(base))?;
+                let rows =
+                    state.objects.get(&object).map_or(Vec::new(), |extent| extent.rows.clone());
+                if !rows.is_empty() {
+                    let Some((number, rest)) = self.row(state, &rows, distance, bytes)? else {
+                        return gave_up("an access may be out of bounds");
+                    };
+                    (row, distance) = (Some(number), rest);
+                } else if !self.guess
+                    && !self.inside_new(state, (object, row.is_some()), region, &distance, bytes)?
+                {
+                    return gave_up("an access may be out of bounds");
+                }
+                (object, row, distance)
+            }
+            None => {
+                match (self.fixed(state, &address, region, bytes)?, state.objects.keys().next()) {
+                    (Some((object, distance)), _) => (object, None, distance),
+                    // The pointer becomes known in the next round.
+                    (None, Some(&object)) if self.guess => (object, None, address),
+                    _ => return gave_up("an access may be out of bounds"),
+                }
+            }
+        };
+        let column = if self.terms.is_multiple(&distance, bytes)? {
+            distance.over(bytes)?
+        } else if self.guess {
+            // Where a pointer is that moves becomes known in the next round.
+            distance
+        } else {
+            return gave_up("an access may be misaligned");
+        };
+        let index = match row {
+            Some(row) => row.scale(PITCH)?.plus(&column)?,
+            None => column,
+        };
+        Ok(((object, region), index))
+    }
+
+    /// The number of the row of an array of arrays that an access stays inside of, and its distance from the start of the row.
+    fn row(
+        &mut self,
+        state: &State,
+        rows: &[(Poly, Poly)],
+        distance: Poly,
+        bytes: i128,
+    ) -> Result<Option<(Poly, Poly)>> {
+        let (mut number, mut rest) = (Poly::constant(0), distance);
+        for (at, (count, length)) in rows.iter().enumerate() {
+            let (mut row, mut within) = rest.divided(length)?;
+            // What is counted from the end of a row looks like something in front of the next one.
+            if within.has_negative() && !self.in_bounds(state, &within, 1, length)? {
+                let (before, from_end) = (row.offset(-1)?, within.plus(length)?);
+                if self.in_bounds(state, &from_end, 1, length)? {
+                    (row, within) = (before, from_end);
+                }
+            }
+            let is_row = self.guess
+                || self.in_bounds(state, &row, 1, count)?
+                    && (at == 0 || self.fits(state, count)?);
+            if !is_row {
+                return Ok(None);
+            }
+            number = number.scale(PITCH)?.plus(&row)?;
+            rest = within;
+        }
+        let Some((_, length)) = rows.last() else { return Ok(None) };
+        let is_inside = self.guess
+            || self.in_bounds(state, &rest, bytes, length)? && self.fits(state, length)?;
+        Ok(is_inside.then_some((number, rest)))
+    }
+
+    /// Whether a number is not greater than the distance between rows in the contents.
+    fn fits(&mut self, state: &State, number: &Poly) -> Result<bool> {
+        let fits = self.terms.at_most(number, &Poly::constant(PITCH))?;
+        self.holds(state, fits)
+    }
+
+    /// Whether an access with this distance from the start of a new object, or of one of the objects that a loop made,
+    /// stays inside, or has no other object that it could meet.
+    fn inside_new(
+        &mut self,
+        state: &State,
+        (object, is_row): (ObjectId, bool),
+        region: RegionId,
+        distance: &Poly,
+        bytes: i128,
+    ) -> Result<bool> {
+        let Some(Extent { size, .. }) = state.objects.get(&object) else {
+            return Ok(false);
+        };
+        let inside = self.in_bounds(state, distance, bytes, size)?;
+        if is_row {
+            // A row that is longer than the distance of rows in the contents would reach into the next one.
+            return Ok(inside && self.fits(state, &distance.offset(bytes)?)?);
+        }
+        let alone = state.objects.len() == 1 && self.program.region(region).objects.is_empty();
+        let space = Poly::constant(self.program.machine.size_type().max() + 1);
+        Ok(inside || alone && self.in_bounds(state, distance, bytes, &space)?)
+    }
+
+    /// The object with a fixed address that an access stays inside of, and the distance from its start.
+    fn fixed(
+        &mut self,
+        state: &State,
+        address: &Poly,
+        region: RegionId,
+        bytes: i128,
+    ) -> Result<Option<(ObjectId, Poly)>> {
+        let program = self.program;
+        let mut candidates: Vec<ObjectId> = self.fixed_objects(region).collect();
+        let constant = address.constant_part();
+        let start = |id: ObjectId| i128::from(program.objects[id as usize].addr);
+        candidates.sort_by_key(|id| (start(*id) - constant).abs());
+        for id in candidates.into_iter().take(3) {
+            let object = &program.objects[id as usize];
+            let distance = address.offset(-i128::from(object.addr))?;
+            let size = Poly::constant(object.size.into());
+            if self.guess || self.in_bounds(state, &distance, bytes, &size)? {
+                return Ok(Some((id, distance)));
+            }
+        }
+        Ok(None)
+    }
+
+    /// How large a new object is. The size of an array of arrays is the number of rows times the size of a row; so is that of a
+    /// table in an object of the heap, "`a[i * n + j]`".
+    pub(super) fn extent(
+        &mut self,
+        state: &State,
+        size: ExprId,
+        kind: AllocKind,
+        region: RegionId,
+    ) -> Result<Extent> {
+        let variable = kind == AllocKind::VariableLength;
+        let mut extent = Extent { size: self.value(state, size, variable)?, rows: Vec::new() };
+        let mut part = size;
+        while variable
+            && let ExprKind::Binary(BinOp::Mul, count, length) = self.program.exprs.get(part).kind
+        {
+            let bytes = self.value(state, length, true)?;
+            if bytes.as_constant().is_some() {
+                break;
+            }
+            extent.rows.push((self.value(state, count, true)?, bytes));
+            part = length;
+        }
+        if kind == AllocKind::Heap {
+            let of_region = self.row_lengths.iter().filter(|(of, _)| *of == region);
+            let lengths: BTreeSet<Atom> =
+                of_region.filter_map(|(_, var)| state.vars.get(var)?.as_atom()).collect();
+            extent.rows.extend(extent.size.split_product(|atom| lengths.contains(&atom)));
+        }
+        Ok(extent)
+    }
+
+    /// The element at a position, as far as the facts tell.
+    pub(crate) fn element(&mut self, state: &State, array: ArrayId, index: &Poly) -> Result<Poly> {
+        let (prover, facts) = (&mut self.prover, &state.facts);
+        let mut decide = |terms: &mut TermStore, cond| prover.decides(terms, facts, cond);
+        let value = self.terms.read(array, index, &mut decide)?;
+        self.simplify(&state.facts, &value)
+    }
+
+    /// Clears a part of an object.
+    pub(super) fn clear(
+        &mut self,
+        state: &mut State,
+        addr: ExprId,
+        size: ExprId,
+        region: RegionId,
+    ) -> Result<()> {
+        let Some(bits) = self.program.region(region).width else {
+            return gave_up("memory is accessed with different widths");
+        };
+        let bytes = i128::from(bits / 8);
+        let size = self.value(state, size, false)?;
+        let address = self.value(state, addr, true)?;
+        if let Some(base) = self.base(&address)?
+            && let AtomKind::Base(object) = *self.terms.kind(base)
+            && address == Poly::atom(base)
+            && let Some(extent) = state.objects.get(&object).filter(|extent| extent.size == size)
+        {
+            if !extent.rows.is_empty() {
+                state.memory.insert((object, region), self.terms.intern_array(ArrayKind::Zero));
+                return Ok(());
+            }
+            // All of a new object; nothing is said of a part of a cell at its end.
+            let count = match self.terms.is_multiple(&size, bytes)? {
+                true => size.over(bytes)?,
+                false => self.terms.div(&size, bytes)?,
+            };
+            return self.clear_cells(state, (object, region), Poly::constant(0), &count);
+        }
+        let count = match size.as_constant() {
+            Some(size) if size % bytes == 0 && size >= 0 => size / bytes,
+            _ => return gave_up("the size of a cleared part is not known"),
+        };
+        if count == 0 {
+            return Ok(());
+        }
+        // Inside of an object are all its cells if the first and the last one are.
+        let (cells, index) = self.locate(state, addr, bits, region)?;
+        if state.objects.contains_key(&cells.0) {
+            return gave_up("new objects that are cleared are not summarised");
+        }
+        let object = &self.program.objects[cells.0 as usize];
+        let fits = index
+            .as_constant()
+            .is_some_and(|index| (index + count) * bytes <= i128::from(object.size));
+        if !fits {
+            return gave_up("an access may be out of bounds");
+        }
+        self.clear_cells(state, cells, index, &Poly::constant(count))
+    }
+
+    /// Clears so many cells, which are not fewer than 0.
+    fn clear_cells(
+        &mut self,
+        state: &mut State,
+        cells: Cells,
+        start: Poly,
+        count: &Poly,
+    ) -> Result<()> {
+        let array = self.contents(state, cells);
+        let write = Write::new(start, 1, Poly::constant(0));
+        let hole = self.terms.hole();
+        let array = self.terms.layer(array, count, &write, hole)?;
+        state.memory.insert(cells, array);
+        Ok(())
+    }
+
+    /// The type that elements are taken to have.
+    pub(crate) fn cell_type(&self, cells: Cells) -> IntTy {
+        IntTy {
+            bits: self.program.region(cells.1).width.unwrap_or(8),
+            signed: self.signed[cells.1.index()],
+        }
+    }
+
+    /// The elements that were stored since the contents were `base`, the last one first; none if something else happened.
+    pub(crate) fn stores(&self, array: ArrayId, base: ArrayId) -> Option<Vec<(Poly, Poly)>> {
+        let mut stores = Vec::new();
+        let mut at = array;
+        while at != base {
+            let ArrayKind::Store(below, index, value) = self.terms.array(at) else { return None };
+            stores.push((index.clone(), value.clone()));
+            at = *below;
+        }
+        Some(stores)
+    }
+}

@@ -1,0 +1,366 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The walk along the paths of a program, or of the body of a loop, with symbolic states. Calls are entered; loops are
+//! passed by their summaries.
+
+mod expressions;
+mod memory;
+mod simplify;
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use cfa::ids::{EdgeId, FuncId, NodeId, RegionId, VarId};
+use cfa::ir::{BinOp, ExprKind, Op};
+use cfa::{IntTy, Program};
+use cpa_core::{Cx, Stop};
+use itertools::Itertools;
+use numeric::Interval;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::error::{Result, gave_up};
+use crate::prover::Prover;
+use crate::state::{Names, ObjectId, Origin, State};
+use crate::term::polynomial::{Atom, Poly};
+use crate::term::store::{AtomKind, TermStore};
+
+/// The most paths of one walk.
+const PATHS: usize = 400;
+/// The greatest depth of calls.
+const CALLS: usize = 60;
+/// The most terms.
+const TERMS: usize = 400_000;
+
+/// The part of a program that a walk stays in: the body of a loop.
+pub(crate) struct LoopBody {
+    pub(crate) head: NodeId,
+    pub(crate) body: FxHashSet<NodeId>,
+    /// The number of calls at the head.
+    pub(crate) depth: usize,
+}
+
+/// Where a walk ended.
+#[derive(Default)]
+pub(crate) struct Explored {
+    /// At the head of the loop again.
+    pub(crate) back: Vec<State>,
+    /// Outside of the loop, before anything happened there.
+    pub(crate) exits: Vec<(NodeId, State)>,
+    /// At a target, as far as is known.
+    pub(crate) hits: Vec<State>,
+}
+
+/// A walk with everything that it knows.
+pub(crate) struct Executor<'a> {
+    pub(crate) program: &'a Program,
+    pub(crate) targets: &'a BTreeSet<NodeId>,
+    relevant: BTreeSet<NodeId>,
+    recursive: BTreeSet<FuncId>,
+    pub(crate) terms: TermStore,
+    pub(crate) prover: Prover<'a>,
+    pub(crate) names: Names,
+    pub(crate) signed: Vec<bool>,
+    /// Variables that may say how long the rows of tables in a region are, see [`row_lengths`].
+    row_lengths: BTreeSet<(RegionId, VarId)>,
+    /// Whether the first iteration of each loop is peeled.
+    pub(crate) peel: bool,
+    /// The objects that stand for all those that an operation makes in a loop, and those with rows.
+    pub(crate) tables: BTreeSet<ObjectId>,
+    /// What the loops change, by their heads.
+    pub(crate) changes: FxHashMap<NodeId, Rc<ModSet>>,
+    /// The iterations of the loops around, the outermost first.
+    pub(crate) iterations: Vec<Atom>,
+    /// Whether closed forms are guessed at present: results are taken not to leave their types.
+    pub(crate) guess: bool,
+    pub(crate) cx: &'a Cx,
+}
+
+impl<'a> Executor<'a> {
+    /// A walk that has not begun.
+    pub(crate) fn new(
+        cx: &'a Cx,
+        program: &'a Program,
+        targets: &'a BTreeSet<NodeId>,
+        peel: bool,
+    ) -> Self {
+        Executor {
+            program,
+            targets,
+            relevant: program.leading_to(targets),
+            recursive: program.recursive(),
+            terms: TermStore::new(),
+            prover: Prover::new(cx),
+            names: Names::default(),
+            signed: signed_regions(program),
+            row_lengths: row_lengths(program),
+            peel,
+            tables: BTreeSet::new(),
+            changes: FxHashMap::default(),
+            iterations: Vec::new(),
+            guess: false,
+            cx,
+        }
+    }
+
+    /// The parameters of what depends on the iterations around.
+    pub(crate) fn parameters(&self) -> Vec<Poly> {
+        self.iterations.iter().map(|atom| Poly::atom(*atom)).collect()
+    }
+
+    fn check(&self) -> Result<()> {
+        if self.terms.size() > TERMS {
+            return gave_up("the summaries got too large");
+        }
+        self.cx.check()
+    }
+
+    /// Follows all paths from a location; within a scope until they leave it or are at its head again.
+    pub(crate) fn explore(
+        &mut self,
+        from: NodeId,
+        state: State,
+        scope: Option<&LoopBody>,
+    ) -> Result<Explored> {
+        let mut explored = Explored::default();
+        let mut paths = 1;
+        let mut open = vec![(from, state, true)];
+        while let Some((node, mut state, first)) = open.pop() {
+            self.check()?;
+            if let Some(scope) = scope.filter(|scope| !first && state.calls.len() == scope.depth) {
+                if node == scope.head {
+                    explored.back.push(state);
+                    continue;
+                }
+                if !scope.body.contains(&node) {
+                    explored.exits.push((node, state));
+                    continue;
+                }
+            }
+            if self.targets.contains(&node) {
+                explored.hits.push(state);
+                continue;
+            }
+            if !self.relevant.contains(&node) {
+                continue;
+            }
+            let itself = first && scope.is_some_and(|scope| scope.head == node);
+            if let Some(id) = self.program.loops.of_head(node).filter(|_| !itself) {
+                let (exits, hits) = self.summarise(state, id)?;
+                explored.hits.extend(hits);
+                paths += exits.len();
+                open.extend(exits.into_iter().map(|(node, state)| (node, state, false)));
+            } else {
+                match self.program.node(node).leaving[..] {
+                    [] => {
+                        if let Some(call) = state.calls.pop() {
+                            let next = self.returned(&mut state, node, call)?;
+                            open.extend(next.map(|next| (next, state, false)));
+                        }
+                    }
+                    [edge] => {
+                        open.extend(self.step(&mut state, edge)?.map(|next| (next, state, false)))
+                    }
+                    ref edges => {
+                        for edge in edges {
+                            let mut branch = state.clone();
+                            if let Some(next) = self.step(&mut branch, *edge)? {
+                                open.push((next, branch, false));
+                                paths += 1;
+                            }
+                        }
+                    }
+                }
+            }
+            if paths > PATHS {
+                return gave_up("there are too many paths between loops");
+            }
+        }
+        Ok(explored)
+    }
+
+    /// Goes back to where a function was called, if `node` is its exit; elsewhere the execution has ended.
+    fn returned(
+        &mut self,
+        state: &mut State,
+        node: NodeId,
+        call: EdgeId,
+    ) -> Result<Option<NodeId>> {
+        let program = self.program;
+        let edge = program.edge(call);
+        let Op::Call { callee, result, .. } = &edge.op else {
+            return gave_up("a return without a call");
+        };
+        let func = program.func(*callee);
+        if func.body.is_none_or(|body| body.exit != node) {
+            return Ok(None);
+        }
+        if let (Some(result), Some(ret)) = (result, func.ret) {
+            let value = match state.vars.get(&ret) {
+                Some(value) => value.clone(),
+                None => self.unknown(Origin::Variable(ret), &State::default(), program.var(ret).ty),
+            };
+            state.vars.insert(*result, value);
+        }
+        Ok(Some(edge.dst))
+    }
+
+    /// Any value of the type, the same in the same iterations.
+    pub(crate) fn unknown(&mut self, origin: Origin, state: &State, ty: IntTy) -> Poly {
+        let name = self.names.name(origin, state);
+        let parameters = self.parameters();
+        self.terms.input(name, parameters, Interval::of_type(ty))
+    }
+
+    /// Does what an edge says; nothing if no execution gets behind it. Tells where it is if the analysis gives up there.
+    pub(crate) fn step(&mut self, state: &mut State, id: EdgeId) -> Result<Option<NodeId>> {
+        let span = self.program.edge(id).span;
+        self.operation(state, id).map_err(|stop| match stop {
+            Stop::GaveUp(why) => Stop::GaveUp(format!("{}: {why}", self.program.location(span))),
+            _ => stop,
+        })
+    }
+
+    fn operation(&mut self, state: &mut State, id: EdgeId) -> Result<Option<NodeId>> {
+        let program = self.program;
+        let edge = program.edge(id);
+        match &edge.op {
+            Op::Skip | Op::Free { .. } => {}
+            Op::Assume { cond, truth } => {
+                let mut cond = self.cond(state, *cond)?;
+                if !truth {
+                    cond = self.terms.not(cond)?;
+                }
+                if self.excluded(&state.facts, cond)? {
+                    return Ok(None);
+                }
+                state.assume(&self.terms, cond);
+            }
+            Op::Assign { var, value } => {
+                let value = self.value(state, *value, false)?;
+                state.vars.insert(*var, value);
+            }
+            Op::Havoc { var, .. } => {
+                let value = self.unknown(Origin::Result(id), state, program.var(*var).ty);
+                state.vars.insert(*var, value);
+            }
+            Op::Call { callee, args, .. } => {
+                let func = program.func(*callee);
+                let Some(body) = func.body else { return gave_up("a called function has no body") };
+                if self.recursive.contains(callee) || state.calls.len() >= CALLS {
+                    return gave_up("recursion is not summarised");
+                }
+                let values: Vec<_> =
+                    args.iter().map(|&arg| self.value(state, arg, false)).try_collect()?;
+                state.vars.extend(func.params.iter().copied().zip(values));
+                state.calls.push(id);
+                return Ok(Some(body.entry));
+            }
+            Op::Load { var, addr, region } => {
+                let ty = program.var(*var).ty;
+                let (cells, index) = self.locate(state, *addr, ty.bits, *region)?;
+                let array = self.contents(state, cells);
+                let mut value = self.element(state, array, &index)?;
+                while self.guess
+                    && self.terms.has_address(&value)
+                    && let Some((_, yes, no)) = self.terms.as_ite(&value)
+                {
+                    // One of several addresses, as long as it is not known which.
+                    value = if self.terms.has_address(&yes) { yes } else { no };
+                }
+                let value = if self.terms.has_address(&value) {
+                    value
+                } else {
+                    self.fit(state, value, ty)?
+                };
+                state.vars.insert(*var, value);
+            }
+            Op::Store { addr, value, region } => {
+                let ty = program.exprs.ty(*value);
+                let (cells, index) = self.locate(state, *addr, ty.bits, *region)?;
+                let mut value = self.value(state, *value, false)?;
+                if !self.terms.has_address(&value) {
+                    // What is not known of contents is that they are of the type that they are read with.
+                    value = self.fit(state, value, self.cell_type(cells))?;
+                }
+                let array = self.contents(state, cells);
+                let (prover, facts) = (&mut self.prover, &state.facts);
+                let mut decide = |terms: &mut TermStore, cond| prover.decides(terms, facts, cond);
+                let array = self.terms.write(array, &index, &value, &mut decide)?;
+                state.memory.insert(cells, array);
+            }
+            Op::Alloc { var, size, kind, region } => {
+                let extent = self.extent(state, *size, *kind, *region)?;
+                let name = self.names.name(Origin::Result(id), state);
+                let object = program.objects.len() as u32 + name;
+                let base = match self.iterations[..] {
+                    [] => AtomKind::Base(object),
+                    [time] if extent.rows.is_empty() && !self.terms.depends(&extent.size, time) => {
+                        AtomKind::Row(object, Poly::atom(time))
+                    }
+                    _ => return gave_up("irregular allocation in a loop is not summarised"),
+                };
+                if !extent.rows.is_empty() || !self.iterations.is_empty() {
+                    self.tables.insert(object);
+                }
+                state.objects.insert(object, extent);
+                let base = self.terms.atom(base);
+                state.vars.insert(*var, Poly::atom(base));
+            }
+            Op::Zero { addr, size, region } => self.clear(state, *addr, *size, *region)?,
+            Op::Unsupported { construct } => {
+                return gave_up(format!("{construct} is not summarised"));
+            }
+        }
+        Ok(Some(edge.dst))
+    }
+}
+
+/// The variables that others are multiplied with in the addresses of a region, and those that are passed for them: the `n` of
+/// "`a[i * n + j]`".
+fn row_lengths(program: &Program) -> BTreeSet<(RegionId, VarId)> {
+    let exprs = &program.exprs;
+    let mut found = BTreeSet::new();
+    for edge in &program.edges {
+        let (Op::Load { addr, region, .. } | Op::Store { addr, region, .. }) = edge.op else {
+            continue;
+        };
+        let mut todo = vec![addr];
+        while let Some(id) = todo.pop() {
+            if let ExprKind::Binary(BinOp::Mul, left, right) = exprs.get(id).kind {
+                let factors =
+                    [left, right].into_iter().filter_map(|factor| exprs.converted_var(factor));
+                found.extend(factors.map(|var| (region, var)));
+            }
+            todo.extend(exprs.operands(id));
+        }
+    }
+    loop {
+        let known = found.len();
+        for (var, value) in program.assigned() {
+            let Some(source) = exprs.converted_var(value) else { continue };
+            let of_var = found.iter().filter(|(_, known)| *known == var);
+            let regions: Vec<RegionId> = of_var.map(|(region, _)| *region).collect();
+            found.extend(regions.into_iter().map(|region| (region, source)));
+        }
+        if found.len() == known {
+            return found;
+        }
+    }
+}
+
+/// For each region whether its cells are read as signed numbers.
+pub(crate) fn signed_regions(program: &Program) -> Vec<bool> {
+    let mut signed = vec![false; program.regions.len()];
+    for edge in &program.edges {
+        if let Op::Load { var, region, .. } = &edge.op {
+            signed[region.index()] |= program.var(*var).ty.signed;
+        }
+    }
+    signed
+}
+
+/// What a loop may change.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ModSet {
+    pub(crate) vars: BTreeSet<VarId>,
+    pub(crate) regions: BTreeSet<RegionId>,
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Loop summarisation: closed forms are guessed from one iteration and proved by induction.
+
+mod exits;
+mod extrema;
+mod induction;
+mod iteration_bounds;
+mod multidimensional;
+mod recurrences;
+pub(crate) mod relations;
+mod solve;
+mod summary;

@@ -1,0 +1,327 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Summaries of loops: closed forms are guessed from one iteration, and shown by induction.
+//!
+//! An iteration is executed from the state at its start, in which every variable and every array that the loop may change is
+//! a closed form in the number `t` of iterations before it, or unknown as a function of `t`. What holds at the first iteration holds by
+//! the shape of the forms; that the forms at `t` lead to those at `t + 1` is shown on every path through the body, with
+//! exact arithmetic, and forms for which it cannot be shown are dropped. So guessing may be careless.
+//!
+//! Recurrences as in Farzan, Kincaid, *Compositional Recurrence Analysis* (2015), for arrays as in Henzinger, Hottelier, Kovács,
+//! Rybalchenko, *Aligators for Arrays* (2010).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use cfa::ids::{FuncId, LoopId, NodeId, VarId};
+use cfa::ir::Op;
+use cfa::{IntTy, Program};
+use rustc_hash::FxHashSet;
+
+use crate::error::{Result, gave_up};
+use crate::executor::{Executor, Explored, LoopBody, ModSet};
+use crate::loops::summary::{
+    ArrayForm, Exits, Failed, Guess, Loop, Overflow, Solved, Summary, Unsolved,
+};
+use crate::state::{Cells, Extent, ObjectId, Origin, State};
+use crate::term::polynomial::Poly;
+use crate::term::store::{ArrayId, ArrayKind, AtomKind};
+
+/// The most iterations that are executed to guess.
+const GUESSES: usize = 8;
+/// The most attempts to show what was guessed.
+const ATTEMPTS: usize = 8;
+
+/// How often a loop is begun again because it makes objects.
+const RESTARTS: usize = 4;
+
+/// Objects that a loop makes.
+type Allocations = BTreeMap<ObjectId, Extent>;
+
+/// A result, or newly discovered objects, which require a restart.
+type Attempt<T> = std::result::Result<T, Allocations>;
+
+/// What the edges of a loop and the functions called there may change.
+fn changes(program: &Program, body: &FxHashSet<NodeId>) -> ModSet {
+    let mut changes = ModSet::default();
+    let mut nodes: Vec<NodeId> = body.iter().copied().collect();
+    let mut called: BTreeSet<FuncId> = BTreeSet::new();
+    while let Some(node) = nodes.pop() {
+        for edge in &program.node(node).leaving {
+            let op = &program.edge(*edge).op;
+            changes.vars.extend(op.written());
+            match op {
+                Op::Alloc { region, .. } | Op::Store { region, .. } | Op::Zero { region, .. } => {
+                    changes.regions.insert(*region);
+                }
+                Op::Call { callee, .. } => {
+                    changes.vars.extend(program.func(*callee).params.iter().copied());
+                    if called.insert(*callee) {
+                        let ids = program.node_ids();
+                        nodes.extend(ids.filter(|node| program.node(*node).func == *callee));
+                    }
+                }
+                Op::Assign { .. } | Op::Havoc { .. } | Op::Load { .. } => {}
+                Op::Skip | Op::Assume { .. } | Op::Free { .. } | Op::Unsupported { .. } => {}
+            }
+        }
+    }
+    changes
+}
+
+impl Executor<'_> {
+    /// Passes a loop: all ways out of it, with the states there.
+    pub(crate) fn summarise(&mut self, state: State, id: LoopId) -> Result<Exits> {
+        let program = self.program;
+        let found = program.loops.get(id);
+        if !found.reducible {
+            return gave_up("a loop has several entries");
+        }
+        let body = found.body.iter().copied().collect();
+        let scope = LoopBody { head: found.head, body, depth: state.calls.len() };
+        if !self.peel {
+            return self.iterate(&state, &scope);
+        }
+        let mut first = state;
+        first.peeled.push(scope.head);
+        let mut explored = self.explore(scope.head, first, Some(&scope))?;
+        for (_, state) in &mut explored.exits {
+            state.peeled.pop();
+        }
+        let (mut exits, mut hits) = (explored.exits, explored.hits);
+        for mut state in explored.back {
+            state.peeled.pop();
+            let (more_exits, more_hits) = self.iterate(&state, &scope)?;
+            exits.extend(more_exits);
+            hits.extend(more_hits);
+        }
+        Ok((exits, hits))
+    }
+
+    fn iterate(&mut self, before: &State, scope: &LoopBody) -> Result<Exits> {
+        let cached = self.changes.entry(scope.head);
+        let changes = cached.or_insert_with(|| Rc::new(changes(self.program, &scope.body))).clone();
+        let name = self.names.name(Origin::Iteration(scope.head), before);
+        let time = self.terms.atom(AtomKind::Iteration(name));
+        let mut before = before.clone();
+        for _ in 0..RESTARTS {
+            let mut cells = Vec::new();
+            for region in &changes.regions {
+                let objects = self.fixed_objects(*region).chain(before.objects.keys().copied());
+                cells.extend(objects.map(|object| (object, *region)));
+            }
+            let lp = Loop { scope, before: &before, vars: &changes.vars, cells, time };
+            self.iterations.push(time);
+            let result = self.solve(&lp);
+            self.iterations.pop();
+            match result? {
+                Ok(solved) => return self.leave(&lp, solved),
+                Err(allocations) => before.objects.extend(allocations),
+            }
+        }
+        gave_up("the objects that a loop makes could not be found")
+    }
+
+    /// The objects that the states of a walk have and those before the loop do not, or with other sizes.
+    fn allocations(&self, lp: &Loop, explored: &Explored) -> Allocations {
+        let others = explored.exits.iter().map(|(_, state)| state).chain(&explored.hits);
+        let objects = explored.back.iter().chain(others).flat_map(|state| &state.objects);
+        let new = objects.filter(|(object, extent)| lp.before.objects.get(object) != Some(extent));
+        new.map(|(object, extent)| (*object, extent.clone())).collect()
+    }
+
+    /// Finds closed forms, and walks along the body once more with those that are shown. If the loop makes objects of which
+    /// the state before it does not know, those are the result.
+    fn solve(&mut self, lp: &Loop) -> Result<Attempt<Solved>> {
+        let exact = !self.guess;
+        let mut summary = Summary::default();
+        let mut dropped = Failed::default();
+        let mut attempts = 0;
+        let mut solved = None;
+        for mode in [Overflow::Ignored, Overflow::Exact, Overflow::Wrapped] {
+            let mut failed = Failed::default();
+            while attempts < ATTEMPTS {
+                attempts += 1;
+                self.set_guess(mode != Overflow::Exact);
+                let guessed = self.guess_all(lp, mode, &failed, exact, &mut summary)?;
+                self.set_guess(!exact);
+                let last = match guessed {
+                    Ok(Some(last)) if !exact => Ok(last),
+                    Ok(_) => self.execute_body(lp, &summary)?,
+                    Err(allocations) => Err(allocations),
+                };
+                let Pass { start, unsolved, explored } = match last {
+                    Ok(last) => last,
+                    Err(allocations) => return Ok(Err(allocations)),
+                };
+                if !exact || !self.refute(lp, &start, &explored.back, &mut summary, &mut failed)? {
+                    let (base, essential) = (start.facts.len(), unsolved.essential);
+                    solved = Some(Solved { explored, base, essential, summary: summary.clone() });
+                    break;
+                }
+            }
+            dropped.add(failed);
+            if !exact || !dropped.lacks(&summary) {
+                break;
+            }
+        }
+        solved.map(Ok).map_or_else(|| gave_up("no closed form of a loop is inductive"), Ok)
+    }
+
+    /// Begins or ends to guess.
+    pub(crate) fn set_guess(&mut self, guess: bool) {
+        self.guess = guess;
+        self.prover.coarse = guess;
+    }
+
+    /// Walks along the body with the closed forms that are known; ends with new objects, if there are any.
+    fn execute_body(&mut self, lp: &Loop, summary: &Summary) -> Result<Attempt<Pass>> {
+        let (start, unsolved) = self.state_at(lp, summary)?;
+        let explored = self.iteration(lp.scope, start.clone())?;
+        let allocations = self.allocations(lp, &explored);
+        Ok(if allocations.is_empty() {
+            Ok(Pass { start, unsolved, explored })
+        } else {
+            Err(allocations)
+        })
+    }
+
+    /// Guesses until nothing new is found; the last walk along the body if it was made with all guesses. Ends with new
+    /// objects, if there are any.
+    fn guess_all(
+        &mut self,
+        lp: &Loop,
+        mode: Overflow,
+        failed: &Failed,
+        exact: bool,
+        summary: &mut Summary,
+    ) -> Result<Attempt<Option<Pass>>> {
+        for _ in 0..GUESSES {
+            let pass = match self.execute_body(lp, summary)? {
+                Ok(pass) => pass,
+                Err(allocations) => return Ok(Err(allocations)),
+            };
+            if pass.explored.back.is_empty() {
+                // There is one iteration at most, and before it is as before the loop.
+                for var in lp.vars.iter().filter(|var| !failed.vars.contains(var)) {
+                    if let Some(old) = lp.before.vars.get(var) {
+                        summary.vars.entry(*var).or_insert_with(|| old.clone());
+                    }
+                }
+                for cells in lp.cells.iter().filter(|cells| !failed.cells.contains(cells)) {
+                    summary.cells.entry(*cells).or_insert_with(|| ArrayForm::Layers(Vec::new()));
+                }
+                break;
+            }
+            let base = pass.start.facts.len();
+            let guess = Guess { unsolved: &pass.unsolved, failed, mode, base };
+            if !self.guess_more(lp, &pass.explored.back, &guess, summary)? {
+                if exact {
+                    self.prover.coarse = false;
+                    self.guess_limits(lp, &pass.explored.back, &guess, summary)?;
+                    self.guess_relations(lp, &pass.explored.back, guess.base, failed, summary)?;
+                    self.guess_extrema(lp, &pass.explored.back, &guess, summary)?;
+                    if self.program.loops.heads.iter().any(|head| self.is_within(lp, *head)) {
+                        self.guess_extrema_within(lp, failed, summary)?;
+                    }
+                }
+                return Ok(Ok(Some(pass)));
+            }
+        }
+        Ok(Ok(None))
+    }
+
+    /// The state at the start of iteration `t`, and what is unknown there.
+    pub(crate) fn state_at(&mut self, lp: &Loop, summary: &Summary) -> Result<(State, Unsolved)> {
+        let (head, before) = (lp.scope.head, lp.before);
+        let mut state = before.clone();
+        let mut unsolved = Unsolved::default();
+        self.assume_extrema(lp, summary, &mut state)?;
+        unsolved.essential = state.facts.len();
+        for var in lp.vars {
+            let value = match summary.vars.get(var).cloned() {
+                Some(value) => {
+                    self.assume_type_bounds(&mut state, &value, self.program.var(*var).ty)?;
+                    value
+                }
+                None => {
+                    let value = self.value_at(lp, *var);
+                    unsolved.atoms.extend(value.as_atom());
+                    value
+                }
+            };
+            state.vars.insert(*var, value);
+        }
+        for cells in &lp.cells {
+            let old = self.contents(before, *cells);
+            let ty = self.cell_type(*cells);
+            let array = match summary.cells.get(cells) {
+                None => {
+                    let array = self.contents_at(lp, *cells);
+                    unsolved.arrays.insert(array);
+                    array
+                }
+                Some(ArrayForm::Layers(writes)) => writes
+                    .iter()
+                    .try_fold(old, |array, write| self.layer_at(array, write, lp.time))?,
+                Some(ArrayForm::Elements(elements)) => {
+                    let mut array = old;
+                    for (at, (index, value)) in elements.iter().enumerate() {
+                        let value = match value {
+                            Some(value) => value.clone(),
+                            None => {
+                                let value =
+                                    self.unknown(Origin::ElementAt(head, *cells, at), before, ty);
+                                unsolved.atoms.extend(value.as_atom());
+                                value
+                            }
+                        };
+                        array =
+                            self.terms.intern_array(ArrayKind::Store(array, index.clone(), value));
+                    }
+                    array
+                }
+            };
+            state.memory.insert(*cells, array);
+        }
+        for relation in &summary.relations {
+            self.relate(&mut state, relation)?;
+        }
+        self.assume_limits(lp, summary, &mut state)?;
+        Ok((state, unsolved))
+    }
+
+    /// Whether a location is the head of a loop within the loop.
+    fn is_within(&self, lp: &Loop, head: NodeId) -> bool {
+        head != lp.scope.head && lp.scope.body.contains(&head)
+    }
+
+    /// The unknown value of a variable at the start of an iteration.
+    pub(crate) fn value_at(&mut self, lp: &Loop, var: VarId) -> Poly {
+        let origin = Origin::VariableAt(lp.scope.head, var);
+        self.unknown(origin, lp.before, self.program.var(var).ty)
+    }
+
+    /// The unknown contents of an array at the start of an iteration.
+    pub(crate) fn contents_at(&mut self, lp: &Loop, cells: Cells) -> ArrayId {
+        let name = self.names.name(Origin::ContentsAt(lp.scope.head, cells), lp.before);
+        self.terms.intern_array(ArrayKind::Unknown(name, self.parameters(), self.cell_type(cells)))
+    }
+
+    /// Adds that the closed form of a variable has values of its type only.
+    fn assume_type_bounds(&mut self, state: &mut State, form: &Poly, ty: IntTy) -> Result<()> {
+        if !self.guess && !self.terms.has_address(form) {
+            let above = self.terms.at_most(&Poly::constant(ty.min()), form)?;
+            let below = self.terms.at_most(form, &Poly::constant(ty.max()))?;
+            state.assume(&self.terms, above);
+            state.assume(&self.terms, below);
+        }
+        Ok(())
+    }
+}
+
+/// A walk along the body.
+struct Pass {
+    start: State,
+    unsolved: Unsolved,
+    explored: Explored,
+}

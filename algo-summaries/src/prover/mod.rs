@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What follows from the facts of a state: by intervals where that is enough, else by a solver for integers.
+//!
+//! A query is unsatisfiable if its translation is, because the translation only forgets: elements and sums are variables
+//! with what is known of them, quantified conditions are truth values with some of their instances. So "follows" is
+//! certain, and "does not follow" means nothing.
+
+mod encoding;
+
+use std::time::Duration;
+
+use cpa_core::Cx;
+use numeric::Interval;
+use rustc_hash::FxHashMap;
+use smt::Terms;
+use smt::solver::{Limits, Solver};
+use smt_z3::{Z3Config, Z3Solver};
+
+use crate::error::Result;
+use crate::prover::encoding::Encoder;
+use crate::term::store::{CondId, CondKind, TermStore};
+
+/// Wall time for one query.
+const QUERY: Duration = Duration::from_millis(300);
+
+/// Decides what follows.
+pub(crate) struct Prover<'a> {
+    encoder: Encoder,
+    solver: Z3Solver,
+    /// By facts, condition, and whether the answer is coarse.
+    answers: FxHashMap<(Vec<CondId>, CondId, bool), bool>,
+    pub(crate) queries: u64,
+    /// Whether less is asked of quantified facts, and equal positions need not have equal elements: for guesses.
+    pub(crate) coarse: bool,
+    cx: &'a Cx,
+    /// The timeout of a query.
+    pub(crate) limit: Duration,
+}
+
+impl<'a> Prover<'a> {
+    /// A prover that stops when there is no time left.
+    pub(crate) fn new(cx: &'a Cx) -> Self {
+        Prover {
+            encoder: Encoder { smt: Terms::new(), bodies: FxHashMap::default() },
+            solver: Z3Solver::new(&Z3Config {
+                params: vec![("arith.enable_hnf".into(), "false".into())],
+                ..Z3Config::default()
+            }),
+
+            answers: FxHashMap::default(),
+            queries: 0,
+            coarse: false,
+            cx,
+            limit: QUERY,
+        }
+    }
+
+    /// Whether the condition certainly holds where all facts hold.
+    pub(crate) fn follows(
+        &mut self,
+        terms: &mut TermStore,
+        facts: &[CondId],
+        cond: CondId,
+    ) -> Result<bool> {
+        if cond == CondId::TRUE || facts.contains(&cond) {
+            return Ok(true);
+        }
+        let negated = terms.not(cond)?;
+        self.excluded(terms, facts, negated)
+    }
+
+    /// Whether the condition certainly holds, or certainly does not, where all facts hold.
+    pub(crate) fn decides(
+        &mut self,
+        terms: &mut TermStore,
+        facts: &[CondId],
+        cond: CondId,
+    ) -> Result<Option<bool>> {
+        if self.follows(terms, facts, cond)? {
+            return Ok(Some(true));
+        }
+        Ok(self.excluded(terms, facts, cond)?.then_some(false))
+    }
+
+    /// Whether no state has all facts and the condition.
+    pub(crate) fn excluded(
+        &mut self,
+        terms: &mut TermStore,
+        facts: &[CondId],
+        cond: CondId,
+    ) -> Result<bool> {
+        if cond == CondId::FALSE || facts.contains(&CondId::FALSE) {
+            return Ok(true);
+        }
+        let negated = terms.not(cond)?;
+        if facts.contains(&negated) {
+            return Ok(true);
+        }
+        let known = terms.bounds(facts);
+        let interval = |value| terms.interval_given(value, &known);
+        let refuted = || match terms.cond(cond) {
+            CondKind::AtMostZero(value) => interval(value).low > 0,
+            CondKind::Zero(value) => !Interval::constant(0).leq(interval(value)),
+            _ => {
+                matches!(terms.cond(negated), CondKind::Zero(value) if interval(value) == Interval::constant(0))
+            }
+        };
+        if known.values().any(|range| range.is_empty()) || refuted() {
+            return Ok(true);
+        }
+        let key = (facts.to_vec(), cond, self.coarse);
+        if let Some(answer) = self.answers.get(&key) {
+            return Ok(*answer);
+        }
+        self.cx.check()?;
+        self.queries += 1;
+        let formulas =
+            self.encoder.encode(terms, &[facts, &[cond]].concat(), known, self.coarse)?;
+        self.solver.push();
+        for formula in formulas {
+            self.solver.assert(&self.encoder.smt, formula);
+        }
+        let interrupt = Limits { interrupt: Some(self.cx.cancel_token().flag()), ..Limits::none() };
+        let limits = interrupt.at_most(self.limit);
+        let answer = self.solver.check(&self.encoder.smt, &[], &limits).is_unsat();
+        self.solver.pop();
+
+        self.answers.insert(key, answer);
+        Ok(answer)
+    }
+}

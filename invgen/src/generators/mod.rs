@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Candidate generators. They are untrusted: Houdini proves or drops whatever they propose.
+
+pub mod contracts;
+pub(crate) mod intervals;
+pub mod octagons;
+pub(crate) mod partitioning;
+pub(crate) mod polyhedra;
+pub(crate) mod sampled;
+
+use cfa::liveness::Current;
+use cpa_core::{Cx, Stop};
+use cpa_predicate::Encoding;
+
+use crate::houdini::Candidates;
+use crate::memory::layout::Layout;
+use crate::sampling::loops::{Sample, SamplingPlan, sample_loops};
+use crate::system::TransitionSystem;
+use crate::templates::{Fallback, Templates};
+
+/// Generators in the order in which they run.
+pub type Generators<C = LoopContext> = Vec<Box<dyn CandidateGenerator<C>>>;
+
+/// A source of candidate invariants for the program points of a context `C`.
+pub trait CandidateGenerator<C = LoopContext> {
+    /// Returns one list of candidates per point, or no lists if the generator does not apply.
+    ///
+    /// # Errors
+    /// If the budget runs out; the generator is then called again later.
+    fn generate(&mut self, cx: &Cx, context: &mut C) -> Result<Candidates, Stop>;
+
+    /// The generators to run next, given the candidates that failed and whether any was proved.
+    fn follow_up(&self, _context: &mut C, _failed: Candidates, _progress: bool) -> Generators<C> {
+        Vec::new()
+    }
+
+    /// Whether the candidates may mention memory, which algebraic reasoning cannot exploit.
+    fn uses_memory(&self) -> bool {
+        false
+    }
+}
+
+/// The transition system and the data that the generators of loop invariants share.
+pub struct LoopContext {
+    /// The system, unrolled for at least one segment.
+    pub system: TransitionSystem,
+    layout: Layout,
+    /// Liveness at the cut points; computed with the first samples of a program that has memory.
+    current: Current,
+    samples: Option<Vec<Vec<Sample>>>,
+    preconditions: Candidates,
+    fallbacks: Vec<Vec<Fallback>>,
+}
+
+impl LoopContext {
+    pub(crate) fn new(system: TransitionSystem) -> Self {
+        let (current, samples, preconditions, fallbacks) = Default::default();
+        Self {
+            layout: Layout::of(&system.program),
+            system,
+            current,
+            samples,
+            preconditions,
+            fallbacks,
+        }
+    }
+
+    pub(crate) fn has_bitvectors(&self) -> bool {
+        self.system.manager.borrow().encoder.encoding() == Encoding::Bitvector
+    }
+
+    pub(crate) fn has_memory(&self) -> bool {
+        self.layout != Layout::default()
+    }
+
+    fn sample(
+        &mut self,
+        cx: &Cx,
+        layout: &Layout,
+        plan: SamplingPlan,
+    ) -> Result<Vec<Vec<Sample>>, Stop> {
+        let TransitionSystem { program, cutpoints, .. } = &self.system;
+        if self.has_memory() && self.current == Current::default() {
+            self.current = Current::at(program, cutpoints.iter().flat_map(|x| x.frames(program)));
+        }
+        sample_loops(cx, &self.system, &self.current, layout, plan)
+    }
+
+    /// Calls `visit` with the index and the templates of each cut point.
+    fn map_points<T, R: FromIterator<T>>(
+        &self,
+        layout: &Layout,
+        samples: &[Vec<Sample>],
+        mut visit: impl FnMut(usize, Templates) -> T,
+    ) -> R {
+        let (program, current) = (&*self.system.program, &self.current);
+        let manager = &mut *self.system.manager.borrow_mut();
+        let at_point = |(at, point): (usize, _)| {
+            let (samples, fallbacks) = (&samples[at], Vec::new());
+            visit(at, Templates { manager, program, layout, samples, point, current, fallbacks })
+        };
+        self.system.cutpoints.iter().enumerate().map(at_point).collect()
+    }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Houdini for loop invariants, simultaneously at all cut points.
+//!
+//! The surviving candidates hold initially and are preserved by every segment, so they hold at every visit of their cut point.
+
+use std::time::Duration;
+
+use cpa_core::{Cx, Stop};
+use itertools::Itertools;
+use smt::{TermId, Terms};
+
+use crate::houdini::instantiation::Goals;
+use crate::houdini::nonlinear::unproved;
+use crate::houdini::{Batch, Candidate, Candidates, fixpoint};
+use crate::system::TransitionSystem;
+
+/// The brief and the full timeout of a query.
+const TIMEOUTS: [Duration; 2] = [Duration::from_millis(250), Duration::from_secs(2)];
+
+/// How nonlinear arithmetic is decided.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Arithmetic {
+    /// Bit-precisely, by the solver.
+    Exact,
+    /// By the solver, with products, quotients and remainders uninterpreted.
+    Uninterpreted,
+    /// One claim at a time, by polynomial rewriting.
+    Algebraic,
+}
+
+impl TransitionSystem {
+    /// Adds the mutually inductive candidates to the invariants and drops the others. Multipliers are expensive to bit-blast, so a nonlinear problem is split: first the linear candidates with uninterpreted products, then the rest algebraically.
+    pub(crate) fn prove(&mut self, cx: &Cx, candidates: &mut Candidates) -> Result<(), Stop> {
+        let is_linear =
+            |term: &TermId| !smt_algebra::has_product(&self.manager.borrow().terms, *term);
+        if candidates.iter().flatten().all(is_linear) && !self.multiplies() {
+            return self.houdini(cx, candidates, Arithmetic::Exact);
+        }
+        let (mut linear, mut nonlinear): (Candidates, Candidates) =
+            candidates.iter().map(|list| list.iter().copied().partition(is_linear)).unzip();
+        self.houdini(cx, &mut linear, Arithmetic::Uninterpreted)?;
+        let result = self.houdini(cx, &mut nonlinear, Arithmetic::Algebraic);
+        *candidates = nonlinear.into_iter().zip(linear).map(|(a, b)| [a, b].concat()).collect();
+        result
+    }
+
+    /// Runs Houdini with one treatment of arithmetic and adds the survivors to the invariants.
+    pub(crate) fn houdini(
+        &mut self,
+        cx: &Cx,
+        candidates: &mut Candidates,
+        arithmetic: Arithmetic,
+    ) -> Result<(), Stop> {
+        if let Some(point) = self.cutpoints.number(Vec::new(), self.program.entry) {
+            // No segment ends in the initial state, so initiation would go unchecked.
+            candidates[point].clear();
+        }
+        let refute = |source, left: &Candidates| self.refute(cx, source, left, arithmetic);
+        fixpoint(candidates, &self.sources(), |source, point| source == Some(point), refute)?;
+        let terms = &mut self.manager.borrow_mut().terms;
+        for (invariant, proved) in self.invariants.iter_mut().zip(candidates) {
+            let proved = terms.and_all(proved);
+            *invariant = terms.and(*invariant, proved);
+        }
+        Ok(())
+    }
+
+    /// Some candidates that the segment from `source` does not establish.
+    fn refute(
+        &self,
+        cx: &Cx,
+        source: Option<usize>,
+        candidates: &Candidates,
+        arithmetic: Arithmetic,
+    ) -> Result<Vec<Candidate>, Stop> {
+        let (segments, manager) = (self.segments(source), &mut *self.manager.borrow_mut());
+        let mut goals = Goals::new(manager, segments, candidates);
+        let assumptions = source.map_or(Vec::new(), |point| {
+            let facts = [&[self.invariants[point]], &candidates[point][..]].concat();
+            goals.assumptions(manager, facts, candidates)
+        });
+        let mut batch = Batch { assumptions, claims: Vec::new() };
+        let (mut violations, mut ends) = (Vec::new(), Vec::new());
+        for ((point, path), fresh) in segments.first_ends().zip(1..) {
+            let negations = goals.negations(manager, &candidates[point], path, fresh);
+            let any = manager.terms.or_all(&negations);
+            violations.push(manager.terms.and(path.pc, any));
+            let claims =
+                candidates[point].iter().map(|&fact| (point, fact)).zip(negations).collect_vec();
+            batch
+                .claims
+                .extend(claims.iter().map(|&(key, not)| (key, manager.terms.and(path.pc, not))));
+            ends.push((path.pc, claims));
+        }
+        batch.assumptions.extend(goals.axioms);
+        match arithmetic {
+            Arithmetic::Exact => {}
+            Arithmetic::Uninterpreted => {
+                batch.abstract_products(&mut manager.terms);
+                violations = batch.negations();
+            }
+            Arithmetic::Algebraic => {
+                let failing = ends.iter().map(|(guard, claims)| {
+                    unproved(cx, manager, &[&batch.assumptions[..], &[*guard]].concat(), claims)
+                });
+                return failing.flatten_ok().collect();
+            }
+        }
+        let any = manager.terms.or_all(&violations);
+        batch.escalate(cx, manager, any, TIMEOUTS)
+    }
+}
+
+impl Batch<Candidate> {
+    /// Replaces products by fresh variables, constrained by some valid lemmas.
+    fn abstract_products(&mut self, terms: &mut Terms) {
+        let assumed = terms.and_all(&self.assumptions);
+        let mut lemmas = smt_algebra::consequences(terms, assumed);
+        lemmas.extend(smt_algebra::low_bits_of_products(terms, &self.negations()));
+        lemmas.push(assumed);
+        let formulas = [vec![terms.and_all(&lemmas)], self.negations()].concat();
+        let free = smt_algebra::all_without_products(terms, &formulas).unwrap_or(formulas);
+        self.assumptions = vec![free[0]];
+        self.claims.iter_mut().zip(&free[1..]).for_each(|(claim, &free)| claim.1 = free);
+    }
+}

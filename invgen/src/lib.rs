@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Guess-and-check invariant generation: untrusted generators propose candidates, and Houdini keeps
+//! a mutually inductive subset.
+//!
+//! ```
+//! # use std::{cell::RefCell, rc::Rc, sync::Arc};
+//! # use cpa_predicate::{Encoding, Manager};
+//! let text = "int input(void); void reach_error(void);
+//!     int main(void) { unsigned x = 0; while (input()) x += 2; if (x == 7) reach_error(); }";
+//! let source = cfa::Source { name: "example.c".into(), text: text.into() };
+//! let program = Arc::new(cfa::load(&[source], &Default::default()).unwrap());
+//! let targets = program.targets(&cfa::Property::default_errors());
+//! let manager = Manager::new(&program, Encoding::Bitvector, Default::default()).unwrap();
+//! let manager = Rc::new(RefCell::new(manager));
+//!
+//! let system = invgen::TransitionSystem::new(&program, &targets, &manager).unwrap();
+//! let mut generator = invgen::InvariantGenerator::new(system, invgen::Strategy::Induction);
+//! assert!(generator.strengthen(&mut cpa_core::Cx::unlimited()).unwrap());
+//! ```
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `cutpoints`, `system` | a program as a [`TransitionSystem`] over its loop heads |
+//! | `signature` | the inputs and outputs of recursive functions |
+//! | [`houdini`] | the fixpoint, quantifier instantiation, nonlinear arithmetic |
+//! | [`generators`] | intervals, octagons, polyhedra, state partitioning, function contracts |
+//! | `templates` | scalar, polynomial and quantified array templates |
+//! | `schedule` | the order of generators: [`InvariantGenerator`] |
+//! | `sampling`, `observable` | random executions, and equations fitted to them |
+//! | `memory` | arrays and cells recovered from addresses; prefix sums |
+//! | `syntax`, `terms` | syntactic hints and term builders |
+
+mod cutpoints;
+pub mod generators;
+pub mod houdini;
+mod memory;
+mod observable;
+mod sampling;
+mod schedule;
+mod signature;
+mod syntax;
+mod system;
+mod templates;
+mod terms;
+
+pub use cutpoints::{Cutpoint, Cutpoints, Unsupported};
+pub use houdini::instantiation::with_instances;
+pub use memory::prefix_sums::preserves_sums;
+pub use sampling::calls::{Activation, Activations, sample_calls};
+pub use schedule::{InvariantGenerator, Strategy};
+pub use signature::{Formal, Signature, signatures};
+pub use system::{Segments, TransitionSystem};

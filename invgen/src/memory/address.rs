@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Decomposition of address expressions into a base pointer, scaled indices and an offset.
+
+use std::collections::BTreeSet;
+
+use cfa::Program;
+use cfa::eval::eval;
+use cfa::ids::{ExprId, RegionId, VarId};
+use cfa::ir::{BinOp, ExprKind, IntTy, Object};
+use cpa_predicate::Manager;
+use rustc_hash::FxHashMap;
+use smt::{BvBin, TermId};
+
+use crate::terms::{INDEX, apply, inverse, number, pointer_bits, resize, variable};
+
+/// How many bytes next to an object constants may be that are meant for it.
+const NEAR: i128 = 64;
+
+/// Where an array begins.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Base {
+    /// At a fixed address.
+    Address(i128),
+    /// Where a variable points to.
+    Pointer(VarId),
+}
+
+impl Base {
+    pub(crate) fn term(self, manager: &mut Manager) -> TermId {
+        let width = pointer_bits(manager);
+        match self {
+            Base::Address(addr) => number(&mut manager.terms, addr, width),
+            Base::Pointer(var) => variable(manager, var),
+        }
+    }
+
+    /// Whether it can be mentioned where variables can.
+    pub(crate) fn is_in_scope(self, in_scope: &dyn Fn(VarId) -> bool) -> bool {
+        match self {
+            Base::Address(_) => true,
+            Base::Pointer(var) => in_scope(var),
+        }
+    }
+
+    pub(crate) fn address(self, vars: &FxHashMap<VarId, i128>) -> Option<i128> {
+        match self {
+            Base::Address(addr) => Some(addr),
+            Base::Pointer(var) => vars.get(&var).copied(),
+        }
+    }
+}
+
+/// An index as it is computed: a constant and multiples of expressions, and perhaps where a pointer points to.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Index {
+    pub(crate) constant: i128,
+    pub(crate) parts: Vec<Summand>,
+    pub(crate) cursor: Option<Cursor>,
+}
+
+/// A pointer that goes from element to element: so many elements behind the beginning.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Cursor {
+    pub(crate) pointer: VarId,
+    /// Where the elements begin.
+    pub(crate) base: Base,
+    /// Bytes between elements.
+    pub(crate) stride: i128,
+}
+
+/// A summand of an index: a constant times a product of expressions.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Summand {
+    pub(crate) factor: i128,
+    pub(crate) product: Vec<ExprId>,
+}
+
+impl Summand {
+    /// The variables in the product.
+    pub(crate) fn variables(&self, program: &Program) -> BTreeSet<VarId> {
+        self.product.iter().flat_map(|&factor| program.exprs.vars(factor)).collect()
+    }
+}
+
+impl Index {
+    /// The index as a term of [`INDEX`] bits, if all factors can be encoded.
+    pub(crate) fn term(&self, manager: &mut Manager) -> Option<TermId> {
+        let Manager { terms, encoder, .. } = manager;
+        let mut sum = number(terms, self.constant, INDEX);
+        for part in &self.parts {
+            let mut product = number(terms, part.factor, INDEX);
+            for &factor in &part.product {
+                let value = encoder.value(terms, factor).ok()?;
+                let value = resize(terms, value, encoder.program().exprs.ty(factor), INDEX);
+                product = terms.bv_bin(BvBin::Mul, product, value);
+            }
+            sum = terms.bv_bin(BvBin::Add, sum, product);
+        }
+        let Some(Cursor { pointer, base, stride }) = self.cursor else { return Some(sum) };
+        let (base, pointer) = (base.term(manager), variable(manager, pointer));
+        let terms = &mut manager.terms;
+        let distance = terms.bv_bin(BvBin::Sub, pointer, base);
+        let distance = terms.sext(INDEX, distance);
+        // Exact division: shift, then multiply by the inverse of the odd part.
+        let shifted = apply(terms, BvBin::Ashr, distance, stride.trailing_zeros().into());
+        let steps = apply(terms, BvBin::Mul, shifted, inverse(stride >> stride.trailing_zeros()));
+        Some(terms.bv_bin(BvBin::Add, sum, steps))
+    }
+
+    /// Whether two are at the same distance everywhere.
+    pub(crate) fn is_parallel(&self, other: &Index) -> bool {
+        (&self.parts, self.cursor) == (&other.parts, other.cursor)
+    }
+
+    /// The value in a state, as a mathematical number but for what the parts' own types do; none if a variable's is missing.
+    pub(crate) fn value(&self, program: &Program, vars: &FxHashMap<VarId, i128>) -> Option<i128> {
+        let mut sum = self.constant;
+        for part in &self.parts {
+            let mut product = part.factor;
+            for &factor in &part.product {
+                if !program.exprs.vars(factor).iter().all(|var| vars.contains_key(var)) {
+                    return None;
+                }
+                product = product
+                    .checked_mul(eval(&program.exprs, factor, &mut |var| vars[&var]).ok()?)?;
+            }
+            sum = sum.checked_add(product)?;
+        }
+        if let Some(Cursor { pointer, base, stride }) = self.cursor {
+            let distance = vars.get(&pointer)?.checked_sub(base.address(vars)?)?;
+            if distance % stride != 0 {
+                return None;
+            }
+            sum = sum.checked_add(distance / stride)?;
+        }
+        Some(sum)
+    }
+
+    /// The index as a mathematical sum, as if no part of it wrapped around: for guesses.
+    pub(crate) fn without_conversions(&self, program: &Program) -> Index {
+        let mut index = Index { parts: Vec::new(), ..*self };
+        for part in &self.parts {
+            let [mut id] = part.product[..] else {
+                index.parts.push(part.clone());
+                continue;
+            };
+            loop {
+                let number = |id: ExprId| {
+                    program.exprs.as_const(id).map(|value| signed(value, program.exprs.ty(id)))
+                };
+                match program.exprs.get(id).kind {
+                    ExprKind::Cast(inner) => id = inner,
+                    ExprKind::Binary(BinOp::Add, left, right) if number(right).is_some() => {
+                        index.constant += part.factor * number(right).unwrap_or(0);
+                        id = left;
+                    }
+                    ExprKind::Binary(BinOp::Sub, left, right) if number(right).is_some() => {
+                        index.constant -= part.factor * number(right).unwrap_or(0);
+                        id = left;
+                    }
+                    _ => break,
+                }
+            }
+            index.parts.push(Summand { factor: part.factor, product: vec![id] });
+        }
+        index
+    }
+
+    /// The variable that the index is, but for a constant and conversions.
+    pub(crate) fn variable(&self, program: &Program) -> Option<VarId> {
+        match &self.parts[..] {
+            [part] if part.factor == 1 && self.cursor.is_none() => match part.product[..] {
+                [factor] => program.exprs.converted_var(factor),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    /// The products of several expressions among the parts: where rows begin.
+    pub(crate) fn rows(&self) -> impl Iterator<Item = Index> {
+        let products = self.parts.iter().filter(|part| part.product.len() > 1);
+        products.map(|part| Index { constant: 0, parts: vec![part.clone()], cursor: None })
+    }
+}
+
+/// An address in parts.
+#[derive(Default)]
+pub(super) struct Address {
+    pub(super) constant: i128,
+    pub(super) pointers: Vec<(VarId, ExprId)>,
+    pub(super) scaled: Vec<Summand>,
+}
+
+impl Address {
+    pub(super) fn of(program: &Program, id: ExprId) -> Self {
+        let mut address = Self::default();
+        split(program, id, 1, &mut address);
+        address
+    }
+
+    /// Reclassifies the selected presumed pointers as unscaled indices.
+    pub(super) fn demote(&mut self, select: impl Fn(VarId) -> bool) {
+        let indices = self.pointers.extract_if(.., |(var, _)| select(*var));
+        self.scaled.extend(indices.map(|(_, id)| Summand { factor: 1, product: vec![id] }));
+    }
+}
+
+/// The object that an address with this constant is in when it is an address in a region. The constant of `a[i - 1]` is
+/// before the object, where another one may be.
+pub(super) fn object_at(program: &Program, region: RegionId, constant: i128) -> Option<&Object> {
+    let distance = |object: &&Object| {
+        let (start, end) =
+            (i128::from(object.addr), i128::from(object.addr) + i128::from(object.size));
+        if constant < start { start - constant } else { (constant - end + 1).max(0) }
+    };
+    let of_region = program.objects.iter().filter(|object| object.region == region);
+    let near = of_region.filter(|object| distance(object) <= NEAR).min_by_key(distance);
+    near.or_else(|| program.objects.iter().find(|object| distance(object) == 0))
+}
+
+/// Adds `factor` times an expression to the parts of an address.
+fn split(program: &Program, id: ExprId, factor: i128, out: &mut Address) {
+    let expr = program.exprs.get(id);
+    let constant = |id: ExprId| program.exprs.as_const(id).map(|value| signed(value, expr.ty));
+    match expr.kind {
+        ExprKind::Const(value) => out.constant += factor * signed_if_negative(value, expr.ty),
+        ExprKind::Binary(BinOp::Add, a, b) => {
+            split(program, a, factor, out);
+            split(program, b, factor, out);
+        }
+        ExprKind::Binary(BinOp::Sub, a, b) if constant(b).is_some() => {
+            split(program, a, factor, out);
+            out.constant -= factor * constant(b).unwrap_or(0);
+        }
+        ExprKind::Binary(BinOp::Mul, a, b) => match (constant(a), constant(b)) {
+            (_, Some(by)) => split_scaled(program, a, factor * by, out),
+            (Some(by), _) => split_scaled(program, b, factor * by, out),
+            _ => {
+                let mut part = Summand { factor, product: Vec::new() };
+                multiply(program, id, &mut part);
+                out.scaled.push(part);
+            }
+        },
+        ExprKind::Var(var) if factor == 1 => out.pointers.push((var, id)),
+        _ => out.scaled.push(Summand { factor, product: vec![as_number(program, id)] }),
+    }
+}
+
+/// An index before its conversion to the unsigned type of its size, which addresses are computed with.
+fn as_number(program: &Program, id: ExprId) -> ExprId {
+    match program.exprs.get(id).kind {
+        ExprKind::Cast(inner) => {
+            let (ty, of) = (program.exprs.ty(id), program.exprs.ty(inner));
+            if of.signed && !ty.signed && of.bits == ty.bits { inner } else { id }
+        }
+        _ => id,
+    }
+}
+
+/// A multiple of an expression, of which constant summands are moved out as long as that does not change its value.
+fn split_scaled(program: &Program, id: ExprId, factor: i128, out: &mut Address) {
+    match program.exprs.get(id).kind {
+        ExprKind::Binary(BinOp::Add | BinOp::Sub | BinOp::Mul, ..) => {
+            split(program, id, factor, out)
+        }
+        ExprKind::Const(value) => out.constant += factor * value,
+        _ => out.scaled.push(Summand { factor, product: vec![as_number(program, id)] }),
+    }
+}
+
+/// Multiplies a part with an expression, whose own factors are told apart.
+fn multiply(program: &Program, id: ExprId, part: &mut Summand) {
+    let expr = program.exprs.get(id);
+    match expr.kind {
+        ExprKind::Const(value) => part.factor = part.factor.saturating_mul(signed(value, expr.ty)),
+        ExprKind::Binary(BinOp::Mul, left, right) => {
+            multiply(program, left, part);
+            multiply(program, right, part);
+        }
+        _ => part.product.push(id),
+    }
+}
+
+fn signed(value: i128, ty: IntTy) -> i128 {
+    IntTy { signed: true, ..ty }.wrap(value)
+}
+
+/// Constants of the size of addresses stay as they are; those close to the greatest value are negative offsets.
+fn signed_if_negative(value: i128, ty: IntTy) -> i128 {
+    if value > ty.max() - (1 << 24) { signed(value, ty) } else { value }
+}

@@ -1,0 +1,326 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the memory of a program looks like, judged by the addresses in it: arrays with their element sizes and indices, and
+//! cells, which do not move.
+//!
+//! Nothing is proved here. An array that is none, or that is missed, costs candidates, not soundness.
+
+use std::collections::BTreeSet;
+
+use cfa::Program;
+use cfa::ids::{ExprId, RegionId, VarId};
+use cfa::ir::{BinOp, ExprKind, IntTy, Op};
+use cpa_predicate::Manager;
+use rustc_hash::FxHashMap;
+use smt::{BvBin, Sort, SymId, TermId};
+
+use crate::memory::address::{Address, Base, Index, Summand};
+use crate::memory::pointers::{Access, Pointers};
+use crate::syntax::{definition, single_assignment_variables};
+use crate::terms::{INDEX_TY, apply, pointer_bits, resize};
+
+/// How many cells are looked at.
+const CELLS: usize = 8;
+/// How many arrays are looked at.
+const ARRAYS: usize = 16;
+
+/// A place in memory with a fixed address, or at a fixed distance from where a variable points to that is set once.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Cell {
+    pub(crate) region: RegionId,
+    pub(crate) base: Base,
+    /// Bytes from the base.
+    pub(crate) offset: i128,
+    pub(crate) ty: IntTy,
+}
+
+impl Cell {
+    /// The value of the cell.
+    pub(crate) fn term(&self, manager: &mut Manager) -> TermId {
+        let base = self.base.term(manager);
+        let addr = apply(&mut manager.terms, BvBin::Add, base, self.offset);
+        manager.encoder.read(&mut manager.terms, self.region, addr, self.ty.bits)
+    }
+
+    /// Where it is in a state.
+    pub(crate) fn address(&self, vars: &FxHashMap<VarId, i128>) -> Option<u64> {
+        u64::try_from(self.base.address(vars)?.checked_add(self.offset)?).ok()
+    }
+}
+
+/// Elements of one size at equal distances.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Array {
+    pub(crate) region: RegionId,
+    pub(crate) base: Base,
+    /// Bytes from the base to the first element.
+    pub(crate) offset: i128,
+    /// Bytes between elements.
+    pub(crate) stride: i128,
+    /// The type of elements.
+    pub(crate) ty: IntTy,
+    /// Variables in indices.
+    pub(crate) indices: BTreeSet<VarId>,
+    /// How the program computes indices.
+    pub(crate) uses: Vec<Index>,
+    /// The number of elements, where the object is allocated.
+    pub(crate) sizes: Vec<Index>,
+    /// The number of elements, as far as it is fixed.
+    pub(crate) lengths: Vec<i128>,
+    /// Whether elements are added to something.
+    pub(crate) summed: bool,
+}
+
+impl Array {
+    /// Whether an access refers to an element of this array.
+    pub(crate) fn contains(&self, access: &Access) -> bool {
+        (self.base, self.offset, self.stride) == (access.base, access.offset, access.stride)
+    }
+
+    fn key(&self) -> (Base, i128, i128, u32) {
+        (self.base, self.offset, self.stride, self.ty.bits)
+    }
+
+    /// The address of the element `factor * index + shift`.
+    pub(crate) fn address(
+        &self,
+        manager: &mut Manager,
+        index: TermId,
+        (factor, shift): (i128, i128),
+    ) -> TermId {
+        let (base, width) = (self.base.term(manager), pointer_bits(manager));
+        let terms = &mut manager.terms;
+        let index = resize(terms, index, INDEX_TY, width);
+        let distance = apply(terms, BvBin::Mul, index, factor * self.stride);
+        let distance = apply(terms, BvBin::Add, distance, self.offset + shift * self.stride);
+        terms.bv_bin(BvBin::Add, base, distance)
+    }
+
+    /// The element at [`Array::address`].
+    pub(crate) fn element(
+        &self,
+        manager: &mut Manager,
+        index: TermId,
+        map: (i128, i128),
+    ) -> TermId {
+        let addr = self.address(manager, index, map);
+        manager.encoder.read(&mut manager.terms, self.region, addr, self.ty.bits)
+    }
+
+    /// The address of the element with index 0.
+    pub(crate) fn start(&self, vars: &FxHashMap<VarId, i128>) -> Option<i128> {
+        self.base.address(vars)?.checked_add(self.offset)
+    }
+}
+
+/// The arrays and cells of a program.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Layout {
+    pub(crate) arrays: Vec<Array>,
+    pub(crate) cells: Vec<Cell>,
+}
+
+impl Layout {
+    /// What the accesses of a program show.
+    pub(crate) fn of(program: &Program) -> Self {
+        let mut layout = Layout::default();
+        let pointers = Pointers::of(program);
+        for (addr, region, ty) in accesses(program) {
+            if let Some(addr) = program.exprs.as_const(addr) {
+                layout.cell(Cell { region, base: Base::Address(addr), offset: 0, ty });
+            } else if let Some(access) = pointers.access(program, region, addr) {
+                layout.access(program, access, region, ty);
+            }
+        }
+        layout.cells_of_objects(program);
+        layout.find_sizes(program);
+        layout.find_summed(program, &pointers);
+        layout.aliases(program);
+        layout.arrays.truncate(ARRAYS);
+        layout
+    }
+
+    fn cell(&mut self, cell: Cell) {
+        let access = |cell: &Cell| (cell.base, cell.offset, cell.ty.bits);
+        if self.cells.len() < CELLS
+            && !self.cells.iter().any(|known| access(known) == access(&cell))
+        {
+            self.cells.push(cell);
+        }
+    }
+
+    /// Finds the parts of objects to which variables point that are set once.
+    fn cells_of_objects(&mut self, program: &Program) {
+        let single_assignment = single_assignment_variables(program);
+        for (addr, region, ty) in accesses(program) {
+            let parts = Address::of(program, addr);
+            if let ([(var, _)], []) = (&parts.pointers[..], &parts.scaled[..])
+                && single_assignment.contains(var)
+            {
+                self.cell(Cell { region, base: Base::Pointer(*var), offset: parts.constant, ty });
+            }
+        }
+    }
+
+    fn access(&mut self, program: &Program, access: Access, region: RegionId, ty: IntTy) {
+        let Access { base, offset, stride, index, lengths } = access;
+        if stride < i128::from(ty.bits / 8) {
+            return;
+        }
+        let indices: BTreeSet<VarId> =
+            index.parts.iter().flat_map(|part| part.variables(program)).collect();
+        match self.arrays.iter_mut().find(|array| array.key() == (base, offset, stride, ty.bits)) {
+            Some(array) => {
+                array.indices.extend(indices);
+                if !array.uses.contains(&index) {
+                    array.uses.push(index);
+                }
+            }
+            None => {
+                self.arrays.push(Array {
+                    region,
+                    base,
+                    offset,
+                    stride,
+                    ty,
+                    indices,
+                    uses: vec![index],
+                    lengths,
+                    sizes: Vec::new(),
+                    summed: false,
+                });
+            }
+        }
+    }
+
+    /// Finds out how many elements allocated arrays have.
+    fn find_sizes(&mut self, program: &Program) {
+        for edge in &program.edges {
+            let Op::Alloc { var, size, .. } = edge.op else { continue };
+            let mut parts = Address::of(program, definition(program, size));
+            parts.demote(|_| true);
+            for array in self.arrays.iter_mut().filter(|array| array.base == Base::Pointer(var)) {
+                let stride = array.stride;
+                if parts.scaled.iter().all(|part| part.factor % stride == 0)
+                    && !parts.scaled.is_empty()
+                {
+                    let parts = parts.scaled.iter().cloned();
+                    let parts = parts
+                        .map(|part| Summand { factor: part.factor / stride, ..part })
+                        .collect();
+                    array.sizes.push(Index { constant: 0, parts, cursor: None });
+                }
+            }
+        }
+    }
+
+    /// Finds arrays whose elements are operands of sums.
+    fn find_summed(&mut self, program: &Program, pointers: &Pointers) {
+        let mut added: BTreeSet<VarId> = BTreeSet::new();
+        for id in program.exprs.ids() {
+            if let ExprKind::Binary(BinOp::Add | BinOp::Sub, ..) = program.exprs.get(id).kind {
+                added.extend(
+                    program.exprs.operands(id).filter_map(|x| program.exprs.converted_var(x)),
+                );
+            }
+        }
+        for edge in &program.edges {
+            let Op::Load { var, addr, region } = edge.op else { continue };
+            if !added.contains(&var) {
+                continue;
+            }
+            let Some(access) = pointers.access(program, region, addr) else { continue };
+            for array in self.arrays.iter_mut().filter(|array| array.region == region) {
+                array.summed |= array.contains(&access);
+            }
+        }
+    }
+
+    /// Arrays that are accessed through parameters and copies of pointers begin where the originals point to.
+    fn aliases(&mut self, program: &Program) {
+        let sources: Vec<(VarId, ExprId)> = program.assigned().collect();
+        let mut next = 0;
+        while next < self.arrays.len() && self.arrays.len() < 2 * ARRAYS {
+            let array = self.arrays[next].clone();
+            next += 1;
+            let Base::Pointer(pointer) = array.base else { continue };
+            for &(_, value) in sources.iter().filter(|(var, _)| *var == pointer) {
+                let base = match program.exprs.get(value).kind {
+                    ExprKind::Var(var) => Base::Pointer(var),
+                    ExprKind::Const(addr) if addr != 0 => Base::Address(addr),
+                    _ => continue,
+                };
+                let alias = Array { base, ..array.clone() };
+                if self.arrays.iter().all(|known| known.key() != alias.key()) {
+                    self.arrays.push(alias);
+                }
+            }
+        }
+    }
+}
+
+/// The addresses that a program reads or writes, with their regions and the types of the values.
+fn accesses(program: &Program) -> impl Iterator<Item = (ExprId, RegionId, IntTy)> {
+    program.edges.iter().filter_map(|edge| match edge.op {
+        Op::Load { var, addr, region } => Some((addr, region, program.var(var).ty)),
+        Op::Store { addr, value, region } => Some((addr, region, program.exprs.ty(value))),
+        _ => None,
+    })
+}
+
+/// The SMT array that models a region.
+pub(crate) fn region_symbol(manager: &mut Manager, region: RegionId) -> Option<SymId> {
+    let addr = Base::Address(0).term(manager);
+    let value = manager.encoder.read(&mut manager.terms, region, addr, 8);
+    let mut symbols = manager.terms.symbols(value).into_iter().map(|(symbol, _)| symbol);
+    symbols.find(|&symbol| matches!(manager.terms.symbol_sort(symbol), Sort::Array { .. }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use cfa::{Options, Source};
+
+    fn layout(text: &str) -> Layout {
+        let source = Source { name: "t.c".into(), text: text.into() };
+        Layout::of(&cfa::load(&[source], &Options::default()).unwrap())
+    }
+
+    #[test]
+    fn arrays_of_structures_and_of_arrays() {
+        let found = layout(
+            "struct s { int x; char y; } a[10]; int m[4][6]; int main(void) { int i = 0, j = 1;
+            while (i < 3) { a[i + 1].y = 1; m[i][j] = 2; i++; } return a[2].x; }",
+        );
+        let [y, m] = &found.arrays[..] else { panic!("{found:?}") };
+        assert_eq!((y.offset, y.stride, y.lengths[0]), (4, 8, 10));
+        assert_eq!((m.offset, m.stride, m.lengths[0]), (0, 4, 24));
+        let factors: Vec<i128> = m.uses[0].parts.iter().map(|part| part.factor).collect();
+        assert_eq!(factors, [6, 1], "rows have six elements");
+        assert_eq!(found.cells.len(), 1, "a[2].x has a fixed address");
+    }
+
+    #[test]
+    fn sizes_and_rows_of_allocated_arrays_and_which_are_summed() {
+        let found = layout(
+            "extern void *malloc(unsigned); int main(void) { int m = 3, n = 4, i = 0, s = 0; int a[m][n];
+            short *b = malloc(n * sizeof(short)); while (i < 3) { a[i][1] = i; b[i] = 1; s += b[i]; i++; } return s; }",
+        );
+        let [a, b] = &found.arrays[..] else { panic!("{found:?}") };
+        let products =
+            |index: &Index| index.parts.iter().map(|part| part.product.len()).collect::<Vec<_>>();
+        assert_eq!((a.stride, products(&a.sizes[0])), (4, vec![2]), "m times n elements");
+        assert_eq!(a.uses[0].rows().count(), 1, "a row begins at i times n");
+        assert_eq!((b.stride, products(&b.sizes[0])), (2, vec![1]));
+        assert_eq!((a.summed, b.summed), (false, true));
+    }
+
+    #[test]
+    fn arrays_passed_as_parameters() {
+        let found = layout(
+            "int g[9]; void f(int *p) { for (int i = 0; i < 9; i++) p[i] = i; } int main(void) { f(g); return 0; }",
+        );
+        let bases: Vec<bool> =
+            found.arrays.iter().map(|array| matches!(array.base, Base::Address(_))).collect();
+        assert_eq!(bases, [false, true]);
+    }
+}

@@ -1,0 +1,7 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A heuristic view of memory as arrays and cells, which quantified candidates refer to.
+
+pub(crate) mod address;
+pub(crate) mod layout;
+pub(crate) mod pointers;
+pub(crate) mod prefix_sums;

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Sums of the first elements of arrays, for loops that add up an array: "sum = S(n) - S(i)".
+//!
+//! S(n) is the sum of the elements of one array of the layout with indices from 0 to n - 1, as a number of [`BITS`] bits
+//! that wraps around. It is a function of the state: of the content of the array's region and of where the array begins. In
+//! formulas it is a read at n of an array symbol of its own, about which only instances of S(0) = 0 and
+//! S(n + 1) = S(n) + a\[n\] are known. Where neither the region nor the beginning of the array has changed it is the same
+//! function, otherwise a new one, which differs by what the elements in front of n were changed by. Compare prefix sums as
+//! ghost variables in Leino, Monahan, *Reasoning about Comprehensions with First-Order SMT Solvers* (SAC 2009).
+
+use std::collections::BTreeSet;
+use std::iter::once;
+
+use cfa::ir::Op;
+use cpa_predicate::Manager;
+use itertools::Itertools;
+use rustc_hash::FxHashMap;
+use smt::{BvBin, PathFormula, Sort, SymId, TermId, Terms};
+
+use crate::memory::address::Base;
+use crate::memory::layout::{Array, Layout, region_symbol};
+use crate::system::Segments;
+use crate::terms::{INDEX, abs_at_most, apply, in_range, number, pointer_bits, resize};
+
+/// Bits of sums.
+pub(crate) const SUM_WIDTH: u32 = 64;
+
+/// The arrays whose sums a term speaks about, by their positions in the layout.
+fn summed(terms: &Terms, term: TermId) -> impl Iterator<Item = (usize, SymId)> {
+    let number = |symbol: SymId| {
+        Some((terms.symbol_name(symbol).strip_prefix("sum!")?.parse().ok()?, symbol))
+    };
+    terms.symbols(term).into_iter().filter_map(move |(symbol, _)| number(symbol))
+}
+
+/// The sum of the elements of an array before an index of [`INDEX`] bits.
+pub(crate) fn prefix_sum(terms: &mut Terms, at: usize, index: TermId) -> TermId {
+    let symbol =
+        terms.symbol(&format!("sum!{at}"), Sort::Array { index: INDEX, element: SUM_WIDTH });
+    let sums = terms.var(symbol, 0);
+    terms.select(sums, index)
+}
+
+/// A write of an element in the first segment of an unrolling.
+struct ElementWrite {
+    /// That it is on the way.
+    guard: TermId,
+    /// Of the element, with [`INDEX`] bits.
+    index: TermId,
+    /// That this is the index of what is written.
+    exact: TermId,
+    /// The new value minus the old one, of [`BITS`] bits.
+    delta: TermId,
+}
+
+/// How many writes of elements a sum is followed through.
+const CHANGES: usize = 8;
+
+/// The SSA indices of the prefix-sum symbols that a path changes.
+type Versions = FxHashMap<SymId, u32>;
+
+/// What is known about sums on the way of an unrolling.
+pub(crate) struct PrefixSums {
+    /// For each array whose sums occur: position in the layout, symbol, symbol of its region.
+    arrays: Vec<(usize, SymId, SymId)>,
+    layout: Layout,
+}
+
+impl PrefixSums {
+    /// For some facts.
+    pub(crate) fn of(manager: &mut Manager, facts: impl Iterator<Item = TermId>) -> Self {
+        let arrays = facts.flat_map(|fact| summed(&manager.terms, fact)).unique().collect_vec();
+        let program = manager.encoder.program();
+        let layout = if arrays.is_empty() { Layout::default() } else { Layout::of(program) };
+        let with_region = |(at, symbol): (usize, _)| {
+            Some((at, symbol, region_symbol(manager, layout.arrays[at].region)?))
+        };
+        Self { arrays: arrays.into_iter().filter_map(with_region).collect(), layout }
+    }
+
+    /// The instances of the symbols at the end of a path, if it is not the one of the start: `fresh`.
+    pub(crate) fn at(&self, manager: &mut Manager, path: &PathFormula, fresh: u32) -> Versions {
+        let mut instances = FxHashMap::default();
+        for &(at, symbol, memory) in &self.arrays {
+            let base = match self.layout.arrays[at].base {
+                Base::Address(_) => None,
+                Base::Pointer(var) => Some(manager.encoder.symbol(&mut manager.terms, var)),
+            };
+            let terms = &mut manager.terms;
+            if once(memory).chain(base).any(|part| path.value(terms, part) != terms.var(part, 0)) {
+                instances.insert(symbol, fresh);
+            }
+        }
+        instances
+    }
+
+    /// A fact at the end of a path whose sums have the instances that [`at`](Self::at) found.
+    pub(crate) fn renamed(terms: &mut Terms, fact: TermId, instances: &Versions) -> TermId {
+        if instances.is_empty() {
+            return fact;
+        }
+        terms.substitute(fact, &mut |terms, symbol, number| {
+            Some(terms.var(symbol, *instances.get(&symbol).filter(|_| number == 0)?))
+        })
+    }
+
+    /// That sums of no elements are zero, for the symbols at the end of a path.
+    pub(crate) fn zero(&self, terms: &mut Terms, instances: &Versions) -> Vec<TermId> {
+        let zero = number(terms, 0, INDEX);
+        let mut facts = Vec::new();
+        for (_, symbol, _) in &self.arrays {
+            let sums = terms.var(*symbol, instances.get(symbol).copied().unwrap_or(0));
+            let none = terms.select(sums, zero);
+            facts.push(terms.eq(none, zero));
+        }
+        facts
+    }
+
+    /// A value at the end of a path through the first segment of an unrolling, with the instances of symbols that [`at`](Self::at)
+    /// found, in terms of the sums at the start, as far as it is known how the elements change.
+    pub(crate) fn across_writes(
+        &self,
+        manager: &mut Manager,
+        steps: &Segments,
+        (path, instances): (&PathFormula, &Versions),
+        mut value: TermId,
+    ) -> TermId {
+        for &(at, symbol, _) in &self.arrays {
+            let Some(&instance) = instances.get(&symbol) else { continue };
+            let array = &self.layout.arrays[at];
+            let base = array.base.term(manager);
+            let (after, before) =
+                (manager.terms.var(symbol, instance), manager.terms.var(symbol, 0));
+            let reads = manager.terms.reads(value).into_iter();
+            let counts: BTreeSet<TermId> =
+                reads.filter(|read| read.0 == after).map(|read| read.1).collect();
+            if counts.is_empty() || path.instantiate(&mut manager.terms, base) != base {
+                continue;
+            }
+            let Some(changes) = changes(manager, steps, array) else { continue };
+            // Distinct indices up to this magnitude have distinct addresses.
+            let limit = (1i128 << (pointer_bits(manager) - 2)) / array.stride - 1;
+            let terms = &mut manager.terms;
+            for count in counts {
+                let (old, new) = (terms.select(before, count), terms.select(after, count));
+                // The low bits depend on low bits alone, of which little is left where elements change by as much as others.
+                for bits in [array.ty.bits, SUM_WIDTH] {
+                    let [old, new] = [old, new].map(|sum| terms.extract(bits - 1, 0, sum));
+                    let sum = sum_after(terms, limit, &changes, [count, old, new]);
+                    let followed = terms.replace(value, new, sum);
+                    if followed != value {
+                        value = followed;
+                        break;
+                    }
+                }
+            }
+        }
+        value
+    }
+
+    /// That one more element is added, at the start of an unrolling and for some indices of the array of a region.
+    pub(crate) fn steps(
+        &self,
+        manager: &mut Manager,
+        indices: &FxHashMap<SymId, Vec<TermId>>,
+    ) -> Vec<TermId> {
+        let mut facts = Vec::new();
+        for &(at, symbol, memory) in &self.arrays {
+            let array = &self.layout.arrays[at];
+            for &index in indices.get(&memory).into_iter().flatten() {
+                let element = array.element(manager, index, (1, 0));
+                let terms = &mut manager.terms;
+                let element = resize(terms, element, array.ty, SUM_WIDTH);
+                let sums = terms.var(symbol, 0);
+                let next = apply(terms, BvBin::Add, index, 1);
+                let (before, after) = (terms.select(sums, index), terms.select(sums, next));
+                let more = terms.bv_bin(BvBin::Add, before, element);
+                let grows = terms.eq(after, more);
+                let valid = in_range(terms, index, next);
+                facts.push(terms.implies(valid, grows));
+            }
+        }
+        facts
+    }
+}
+
+/// What the first segment of an unrolling does to the elements of an array; none if it may do something else to them.
+fn changes(manager: &mut Manager, steps: &Segments, array: &Array) -> Option<Vec<ElementWrite>> {
+    let program = steps.unrolling.program();
+    let mut changes = Vec::new();
+    for (id, op) in steps.operations(true) {
+        let (addr, value) = match *op {
+            Op::Store { addr, value, region } if region == array.region => (addr, value),
+            Op::Alloc { region, .. } | Op::Zero { region, .. } if region == array.region => {
+                return None;
+            }
+            Op::Free { .. } => return None,
+            _ => continue,
+        };
+        let access = steps.pointers.access(program, array.region, addr)?;
+        let is_element = array.contains(&access) && program.exprs.ty(value).bits == array.ty.bits;
+        if !is_element || changes.len() == CHANGES {
+            return None;
+        }
+        let index = access.index.term(manager)?;
+        let Manager { terms, encoder, .. } = manager;
+        let addr = encoder.value(terms, addr).ok()?;
+        let old = encoder.read(terms, array.region, addr, array.ty.bits);
+        let new = encoder.value(terms, value).ok()?;
+        let [old, new] = [old, new].map(|value| resize(terms, value, array.ty, SUM_WIDTH));
+        let delta = terms.bv_bin(BvBin::Sub, new, old);
+        let path = steps.unrolling.path(id);
+        let [addr, index, delta] = [addr, index, delta].map(|term| path.instantiate(terms, term));
+        // This address uses the base pointer of the initial state.
+        let at = array.address(manager, index, (1, 0));
+        changes.push(ElementWrite {
+            guard: path.pc,
+            index,
+            exact: manager.terms.eq(addr, at),
+            delta,
+        });
+    }
+    Some(changes)
+}
+
+/// The sum of the first elements of an array, `count` in number, after changes, if it was `old` before; `new` if it is
+/// not known of one of the changes that it is one of that element alone. The low bits of sums are sums, too.
+fn sum_after(
+    terms: &mut Terms,
+    limit: i128,
+    changes: &[ElementWrite],
+    [count, old, new]: [TermId; 3],
+) -> TermId {
+    let bits = terms.width(old);
+    let nothing = number(terms, 0, bits);
+    let (mut sum, mut known) = (old, abs_at_most(terms, count, limit));
+    for change in changes {
+        let near = abs_at_most(terms, change.index, limit);
+        let single = terms.and(change.exact, near);
+        let single = terms.implies(change.guard, single);
+        known = terms.and(known, single);
+        let inside = in_range(terms, change.index, count);
+        let counts = terms.and(change.guard, inside);
+        let delta = terms.extract(bits - 1, 0, change.delta);
+        let delta = terms.ite(counts, delta, nothing);
+        sum = terms.bv_bin(BvBin::Add, sum, delta);
+    }
+    terms.ite(known, sum, new)
+}
+
+/// Whether the sums that a fact speaks about, if any, are the same functions at the end of a path as at its start.
+pub fn preserves_sums(manager: &mut Manager, path: &PathFormula, fact: TermId) -> bool {
+    let sums = PrefixSums::of(manager, std::iter::once(fact));
+    sums.at(manager, path, 1).is_empty()
+}

@@ -1,0 +1,335 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Values of variables and memory at cut points in concrete runs with random inputs.
+//!
+//! A candidate that some run refutes need not be tried, and equations that hold in all runs are good candidates. The runs are
+//! those of the concrete machine; a run ends where its behaviour is undefined.
+
+use std::collections::BTreeSet;
+
+use cfa::Program;
+use cfa::ids::{NodeId, VarId};
+use cfa::ir::IntTy;
+use cfa::liveness::Current;
+use cfa::machine::Machine;
+use cpa_core::{Cx, Stop};
+use itertools::Itertools;
+use rand::{RngExt, SeedableRng};
+use rand_pcg::Pcg64Mcg;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::cutpoints::Cutpoint;
+use crate::memory::layout::{Array, Layout};
+use crate::sampling::Sampler;
+use crate::system::TransitionSystem;
+
+/// How many jumps backwards a run has.
+const STEPS: u32 = 400;
+/// How often a short run that ends is made again with other last inputs, and how many jumps that may cost all of them together.
+const RETRIES: u32 = 8;
+/// After how many runs in which nothing new was seen there are no more.
+const STALE: u32 = 100;
+/// These runs are long, so that they come behind loops over large arrays.
+const LONG: std::ops::Range<u32> = 20..30;
+/// How many jumps backwards all long runs have together, and by what factor more if there are arrays.
+const LONG_STEPS: u32 = 6_000_000;
+const WITH_ARRAYS: u32 = 3;
+/// Next to how many computed indices elements are looked at.
+const USES: usize = 6;
+/// How many of them may come from one short run, so that they differ in the inputs, too.
+const KEPT_PER_RUN: usize = 12;
+/// The same for long runs, which look far, and how many these are chosen from.
+const KEPT_PER_LONG: usize = 10;
+const SEEN_PER_LONG: usize = 400;
+/// From how many times as many the samples are chosen where there are arrays, and which part of them are those with rare values.
+const OVERSAMPLING: usize = 4;
+const RARE: usize = 3;
+/// How many samples differ in nothing but variables whose values are not current.
+const DUPLICATES: usize = 3;
+/// Bytes of memory that a run may use.
+const MAX_BYTES: usize = 64 << 20;
+/// The maximum length of a sampled prefix sum.
+const MAX_SUMMANDS: i128 = 1 << 17;
+
+/// What was seen at a visit of a cut point.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Sample {
+    /// Values of the variables that the runs use.
+    pub(crate) vars: FxHashMap<VarId, i128>,
+    /// Values of the layout's cells.
+    pub(crate) cells: Vec<Option<i128>>,
+    /// Some elements of each of the layout's arrays, by their index.
+    pub(crate) arrays: Vec<Vec<(i128, i128)>>,
+    /// Sums of the first elements of each of them that is summed, by the number of elements.
+    pub(crate) sums: Vec<Vec<(i128, i128)>>,
+}
+
+impl Sample {
+    /// The element of an array of the layout with an index, if it is known.
+    pub(crate) fn element(&self, array: usize, index: i128) -> Option<i128> {
+        let elements = &self.arrays[array];
+        let found = elements.binary_search_by_key(&index, |element| element.0).ok()?;
+        Some(elements[found].1)
+    }
+}
+
+/// Which samples are taken.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct SamplingPlan {
+    /// How many runs are made.
+    runs: u32,
+    /// How many samples are kept for a cut point.
+    kept: usize,
+    /// Whether some runs are long; if not, inputs vary more.
+    long_runs: bool,
+}
+
+/// Some, also behind long loops.
+pub(crate) const DEEP: SamplingPlan = SamplingPlan { runs: 1500, kept: 60, long_runs: true };
+/// Many of short runs, which show what bounds the values.
+pub(crate) const BROAD: SamplingPlan = SamplingPlan { runs: 1500, kept: 2000, long_runs: false };
+
+/// The samples for each cut point, which differ, and in more than in variables that are not current there; with cells and elements
+/// of arrays if a layout is given.
+pub(crate) fn sample_loops(
+    cx: &Cx,
+    system: &TransitionSystem,
+    current: &Current,
+    layout: &Layout,
+    plan: SamplingPlan,
+) -> Result<Vec<Vec<Sample>>, Stop> {
+    let TransitionSystem { program, targets, cutpoints, .. } = system;
+    let mut samples = vec![Vec::new(); system.steps.len()];
+    let of_point = |point: &Cutpoint| {
+        let named = program.vars.iter().positions(|var| !var.temporary).map(VarId::new);
+        named.partition(|&var| point.sees(program, var, |node| current.contains(node, var)))
+    };
+    // The variables that are current, and the others.
+    let vars: Vec<(Vec<VarId>, Vec<VarId>)> = cutpoints.iter().map(of_point).collect();
+    // What the others are in samples that are alike.
+    let mut duplicates: Vec<FxHashMap<Vec<i128>, FxHashSet<Vec<i128>>>> =
+        vec![FxHashMap::default(); vars.len()];
+    let loops = &program.loops;
+    let Some(mut sampler) = Sampler::new(program, targets, &loops.heads, MAX_BYTES) else {
+        return Ok(samples);
+    };
+    // The heads of the loops in each loop.
+    let within = |head: NodeId| -> Vec<NodeId> {
+        let is_within =
+            |inner: &NodeId| *inner != head && loops.around(*inner).any(|outer| outer.head == head);
+        loops.heads.iter().copied().filter(is_within).collect()
+    };
+    let within: FxHashMap<NodeId, Vec<NodeId>> =
+        loops.heads.iter().map(|&head| (head, within(head))).collect();
+    sampler.inputs.boundary_values = !plan.long_runs;
+    sampler.inputs.monotone = !layout.arrays.is_empty();
+    let mut long = LONG_STEPS * if layout.arrays.is_empty() { 1 } else { WITH_ARRAYS };
+    let mut stale = 0;
+    let capacity = if layout.arrays.is_empty() { plan.kept } else { OVERSAMPLING * plan.kept };
+    for number in 0..plan.runs {
+        let all_have = |some| samples.iter().all(|seen: &Vec<Sample>| seen.len() >= some);
+        if all_have(capacity) || stale >= STALE && !(plan.long_runs && number < LONG.end) {
+            break;
+        }
+
+        let is_long = plan.long_runs && LONG.contains(&number);
+        if is_long && all_have(plan.kept) {
+            sampler.inputs.next_run();
+            continue;
+        }
+        // One that does not come to an end leaves some for the others.
+        let limit = if is_long { (long / (LONG.end - number) * 2).min(long) } else { STEPS };
+        let mut visits: FxHashMap<NodeId, u32> = FxHashMap::default();
+        let mut seen: FxHashMap<usize, Vec<Sample>> = FxHashMap::default();
+        let steps =
+            sampler.run(cx, limit, if is_long { 0 } else { RETRIES }, |machine, head| {
+                let visit = visits.entry(head).or_default();
+                *visit += 1;
+                // The first visits of each run, and later ones now and then.
+                let is_seen = if is_long {
+                    // Inner loops begin anew.
+                    for &inner in &within[&head] {
+                        visits.insert(inner, 0);
+                    }
+                    // A loop that was jumped into may not have been visited at its head.
+                    let is_rare =
+                        |head| visits.get(head).is_none_or(|&visit| is_rare(visit, number));
+                    loops.around(head).all(|one| is_rare(&one.head))
+                } else {
+                    *visit < 6
+                        || visit.is_multiple_of(7) && *visit <= 400
+                        || visit.is_power_of_two()
+                };
+                if is_seen
+                    && let Some(number) = cutpoints.number(machine.active_calls(), head)
+                    && samples[number].len() < capacity
+                {
+                    let of_run = seen.entry(number).or_default();
+                    if of_run.len() < if is_long { SEEN_PER_LONG } else { KEPT_PER_RUN } {
+                        let sample = snapshot(program, machine, layout);
+                        let (current, others) = &vars[number];
+                        let duplicates =
+                            duplicates[number].entry(key(current, &sample)).or_default();
+                        if duplicates.len() < DUPLICATES
+                            && duplicates.insert(values(others, &sample).collect())
+                        {
+                            of_run.push(sample);
+                        }
+                    }
+                }
+            })?;
+        long -= if is_long { steps } else { 0 };
+        stale = if seen.values().all(Vec::is_empty) { stale + 1 } else { 0 };
+        for (number, of_run) in seen {
+            let kept = of_run.len().min(if is_long { KEPT_PER_LONG } else { KEPT_PER_RUN });
+            let kept = kept.min(capacity - samples[number].len());
+            samples[number].extend(spread(of_run, kept));
+        }
+    }
+    let points = samples.into_iter().zip(&vars);
+    Ok(points.map(|(seen, (current, _))| subsample(seen, current, plan.kept)).collect())
+}
+
+/// A variable, whether its value is negative, and the position of the value's first bit.
+type Class = (VarId, bool, Option<u32>);
+
+/// So many of the samples, in their order: some in which one of the variables has a value as in few others, such as a mode that is
+/// seldom reached, and the others evenly spread.
+fn subsample(samples: Vec<Sample>, vars: &[VarId], kept: usize) -> Vec<Sample> {
+    if samples.len() <= kept {
+        return samples;
+    }
+    // Values of the same sign and size are alike.
+    let classes = |sample: &Sample| -> Vec<Class> {
+        let values = vars.iter().filter_map(|var| Some((*var, *sample.vars.get(var)?)));
+        values.map(|(var, value)| (var, value < 0, value.unsigned_abs().checked_ilog2())).collect()
+    };
+    let counts = samples.iter().flat_map(classes).counts();
+    let frequency = |&at: &usize| classes(&samples[at]).iter().map(|class| counts[class]).min();
+    let mut order = (0..samples.len()).sorted_by_cached_key(frequency).collect_vec();
+    let others = order.drain(kept / RARE..).sorted().collect();
+    order.extend(spread(others, kept - kept / RARE));
+    order.into_iter().sorted().map(|at| samples[at].clone()).collect()
+}
+
+/// Picks `count` evenly spaced items, including the last.
+fn spread<T>(items: Vec<T>, count: usize) -> impl Iterator<Item = T> {
+    let total = items.len();
+    let pick = move |(at, item)| ((at + 1) * count / total > at * count / total).then_some(item);
+    items.into_iter().enumerate().filter_map(pick)
+}
+
+/// Values of variables, where there are some.
+fn values<'a>(vars: &'a [VarId], sample: &'a Sample) -> impl Iterator<Item = i128> + 'a {
+    vars.iter().map(|var| sample.vars.get(var).copied().unwrap_or(i128::MIN))
+}
+
+/// What tells samples apart: these variables, and memory.
+fn key(vars: &[VarId], sample: &Sample) -> Vec<i128> {
+    let mut key: Vec<i128> = values(vars, sample).collect();
+    key.extend(sample.cells.iter().map(|cell| cell.unwrap_or(i128::MIN)));
+    for (index, value) in sample.arrays.iter().chain(&sample.sums).flatten() {
+        key.extend([index, value]);
+    }
+    key
+}
+
+/// Whether a visit is one of some at growing distances, which differ from run to run: 1, 2, 4, 8 and so on, 1, 3, 7, 15 and so
+/// on, or 1, 4, 10, 22 and so on.
+fn is_rare(visit: u32, run: u32) -> bool {
+    let mut next = 1;
+    while next < visit {
+        next = 2 * next + run % 3;
+    }
+    next == visit
+}
+
+/// What can be seen now.
+fn snapshot(program: &Program, machine: &Machine, layout: &Layout) -> Sample {
+    let vars: FxHashMap<VarId, i128> = (0..program.vars.len())
+        .map(VarId::new)
+        .filter_map(|var| Some((var, machine.variable(program, var)?)))
+        .collect();
+    let cells =
+        layout.cells.iter().map(|cell| machine.peek(cell.address(&vars)?, cell.ty)).collect();
+    let arrays =
+        layout.arrays.iter().map(|array| elements(program, machine, array, &vars)).collect();
+    let sums = layout.arrays.iter().map(|array| prefix_sums(machine, array, &vars)).collect();
+    Sample { vars, cells, arrays, sums }
+}
+
+/// Sums of the elements before indices that variables hold, and of all elements.
+fn prefix_sums(
+    machine: &Machine,
+    array: &Array,
+    vars: &FxHashMap<VarId, i128>,
+) -> Vec<(i128, i128)> {
+    let Some(start) = array.start(vars).filter(|_| array.summed) else { return Vec::new() };
+    let counts = vars.values().chain(&array.lengths).filter(|n| (0..=MAX_SUMMANDS).contains(n));
+    let (mut sum, mut done) = (0i64, 0);
+    let advance = |&count: &i128| {
+        for index in std::mem::replace(&mut done, count)..count {
+            let addr = u64::try_from(start + index * array.stride).ok()?;
+            sum = sum.wrapping_add(machine.peek(addr, array.ty)? as i64);
+        }
+        Some((count, sum.into()))
+    };
+    counts.sorted().dedup().map_while(advance).collect()
+}
+
+/// The first elements of an array, those next to where variables and computed indices point to, and some of a few large indices.
+fn elements(
+    program: &Program,
+    machine: &Machine,
+    array: &Array,
+    vars: &FxHashMap<VarId, i128>,
+) -> Vec<(i128, i128)> {
+    let Some(start) = array.start(vars) else { return Vec::new() };
+    let uses = array.uses.iter().take(USES).flat_map(|index| index.rows().chain([index.clone()]));
+    let centres = array.indices.iter().map(|var| vars.get(var).copied());
+    let centres = centres.chain(uses.map(|index| index.value(program, vars))).flatten();
+    let mut indices: BTreeSet<i128> = centres.flat_map(|at| at - 2..=at + 1).chain(0..8).collect();
+    indices.extend(array.lengths.iter().flat_map(|length| [length / 2, length - 1]));
+    let element = |index: i128| {
+        let addr = index.checked_mul(array.stride)?.checked_add(start)?;
+        let addr = u64::try_from(addr).ok()?;
+        let value = match machine.peek(addr, array.ty) {
+            None if machine.is_unwritten(addr, array.ty) => any_value(addr, array.ty),
+            known => known?,
+        };
+        Some((index, value))
+    };
+    indices.into_iter().filter_map(element).collect()
+}
+
+/// What stands for a value that was never written: everything about it that is no accident is true of all values. Different ones
+/// at different addresses, small ones in one of four cases.
+fn any_value(addr: u64, ty: IntTy) -> i128 {
+    let mut random = Pcg64Mcg::seed_from_u64(addr);
+    let bound: i64 = if random.random_ratio(1, 4) { 3 } else { 1 << 55 };
+    ty.wrap(random.random_range(-bound..=bound).into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rare_values_are_chosen() {
+        let mode = VarId::new(0);
+        let sample = |number: i128| {
+            let value = if number == 77 { -1 } else { 1 };
+            Sample {
+                vars: FxHashMap::from_iter([(mode, value)]),
+                cells: vec![Some(number)],
+                ..Sample::default()
+            }
+        };
+        let all: Vec<Sample> = (0..100).map(sample).collect();
+        let some = subsample(all.clone(), &[mode], 10);
+        assert_eq!(some.len(), 10);
+        assert!(some.contains(&sample(77)));
+        assert!(some.contains(&sample(99)), "the others are spread");
+        assert!(some.is_sorted_by_key(|sample| sample.cells[0]));
+        assert_eq!(subsample(all.clone(), &[mode], 100), all);
+    }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Runs the generators of loop invariants in order of increasing cost, each followed by Houdini.
+
+use cpa_core::{Cx, Stop};
+use cpa_interval::dataflow::PRECISIONS;
+
+use crate::generators::intervals::Intervals;
+use crate::generators::partitioning::{Partitioning, has_modes};
+use crate::generators::polyhedra::Polyhedra;
+use crate::generators::sampled::Sampled;
+use crate::generators::{Generators, LoopContext};
+use crate::houdini::Candidates;
+use crate::houdini::loops::Arithmetic;
+use crate::system::TransitionSystem;
+
+/// Which generators run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Strategy {
+    /// None.
+    Nothing,
+    /// The interval analysis.
+    DataFlow,
+    /// The interval analysis and all sample-based generators.
+    Induction,
+}
+
+/// Produces increasingly strong loop invariants.
+pub struct InvariantGenerator {
+    /// The transition system with the invariants proved so far.
+    pub context: LoopContext,
+    /// The generators that have yet to finish.
+    pub generators: Generators,
+    /// The first generator's candidates before Houdini, and those that it has not dropped yet.
+    pending: Option<(Candidates, Candidates)>,
+}
+
+impl InvariantGenerator {
+    /// Schedules the generators of a strategy.
+    pub fn new(system: TransitionSystem, strategy: Strategy) -> Self {
+        let context = LoopContext::new(system);
+        let [coarse, fine] = PRECISIONS.map(|precision| Box::new(Intervals(precision)));
+        let mut generators: Generators = Vec::new();
+        match strategy {
+            Strategy::Nothing => {}
+            Strategy::DataFlow => generators = vec![coarse, fine],
+            Strategy::Induction => {
+                generators =
+                    vec![Box::new(Sampled::Equations), coarse, Box::new(Sampled::Scalars), fine];
+                if context.has_bitvectors() && context.has_memory() {
+                    generators.push(Box::new(Sampled::Memory));
+                }
+                generators.push(Box::new(Polyhedra));
+                // In a state machine, the control states matter most.
+                let at = if has_modes(&context.system.program) { 2 } else { generators.len() };
+                generators.insert(at, Box::new(Partitioning));
+                if context.has_bitvectors() {
+                    generators.push(Box::new(Sampled::Conditional));
+                }
+            }
+        }
+        Self { context, generators, pending: None }
+    }
+
+    /// Runs generators until the invariants change. Returns `false` if all are exhausted first.
+    ///
+    /// # Errors
+    /// If the budget runs out; a later call resumes.
+    pub fn strengthen(&mut self, cx: &mut Cx) -> Result<bool, Stop> {
+        let before = self.context.system.invariants.clone();
+        while !self.generators.is_empty() && self.context.system.invariants == before {
+            self.advance(cx)?;
+        }
+        Ok(self.context.system.invariants != before)
+    }
+
+    /// Generates the candidates of the first generator or, if they exist, proves them.
+    fn advance(&mut self, cx: &mut Cx) -> Result<(), Stop> {
+        let system = &mut self.context.system;
+        if let Some((tried, left)) = &mut self.pending {
+            let before = system.invariants.clone();
+            system.prove(cx, left)?;
+            let progress = system.invariants != before;
+            subtract(tried, left);
+            let next =
+                self.generators[0].follow_up(&mut self.context, std::mem::take(tried), progress);
+            self.generators.splice(..1, next);
+            self.pending = None;
+            return Ok(());
+        }
+        system.extend(cx, 1)?;
+        system.entry.extend(cx, &system.cutpoints, 1)?;
+        let mut candidates = self.generators[0].generate(cx, &mut self.context)?;
+        if candidates.is_empty() {
+            self.generators.remove(0);
+            return Ok(());
+        }
+        let system = &mut self.context.system;
+        let known = system.invariants.iter().map(|&x| system.manager.borrow().terms.conjuncts(x));
+        subtract(&mut candidates, &known.collect());
+        let (tried, left) = self.pending.insert((candidates.clone(), candidates.clone()));
+        // Whatever is provable without bit-blasting a divider is cheap and may suffice.
+        if system.only_divides() {
+            system.houdini(cx, &mut candidates, Arithmetic::Uninterpreted)?;
+            subtract(left, &candidates);
+            tried.clone_from(left);
+        }
+        Ok(())
+    }
+}
+
+fn subtract(from: &mut Candidates, removed: &Candidates) {
+    from.iter_mut().zip(removed).for_each(|(list, gone)| list.retain(|fact| !gone.contains(fact)));
+}
