@@ -16,7 +16,7 @@ use cfa::ir::Op;
 use cfa::{Blocks, Program};
 use cpa_core::{Cx, Step, Stop};
 use cpa_predicate::Manager;
-use invgen::{Signature, Unsupported};
+use invgen::Signature;
 use rustc_hash::FxHashMap;
 use smt::{PathFormula, Sort, Stmt, SymId, TermId, Terms};
 

@@ -109,6 +109,11 @@ impl KInduction {
         &self.base
     }
 
+    /// The k for which the step case held, if it did.
+    pub fn proved(&self) -> Option<u32> {
+        self.proved
+    }
+
     fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
         let mut k = self.base.bound().max(self.options.base.first);
         loop {

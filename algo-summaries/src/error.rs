@@ -3,8 +3,6 @@
 
 use cpa_core::Stop;
 
-use cpa_core::Stop;
-
 /// The result of a step that may exhaust the budget or leave the supported fragment.
 pub(crate) type Result<T> = std::result::Result<T, Stop>;
 

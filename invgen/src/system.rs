@@ -21,7 +21,8 @@ use crate::memory::pointers::Pointers;
 
 /// The unrolling from one cut point, or from the program entry, over a number of segments.
 pub struct Segments {
-    pub(crate) unrolling: Unrolling,
+    /// The unrolled program.
+    pub unrolling: Unrolling,
     /// For each complete segment, the cut points at which it ends, with their nodes.
     ends: Vec<Vec<(usize, ArgId)>>,
     first_errors: Vec<TermId>,
@@ -124,13 +125,14 @@ impl TransitionSystem {
         let start = |Cutpoint { calls, head }| Start::Anywhere { calls, node: head };
         let (entry, starts) = (from(Start::Entry), cutpoints.iter().cloned().map(start));
         let steps = starts.map(from).collect();
+        let invariants = vec![TermId::TRUE; cutpoints.iter().len()];
         Ok(Self {
             program: Arc::clone(program),
             targets: targets.clone(),
             manager: Rc::clone(manager),
             entry,
             steps,
-            invariants: vec![TermId::TRUE; cutpoints.iter().len()],
+            invariants,
             cutpoints,
         })
     }

@@ -52,7 +52,7 @@ impl Executor<'_> {
                     guesses =
                         self.arg_extremum(lp, (state, base), (*var, &now), &seen, unsolved)?;
                 }
-                summary.add_extrema(guesses, failed);
+                add_extrema(&mut summary.extrema, guesses, failed);
             }
         }
         Ok(())
@@ -217,7 +217,11 @@ impl Executor<'_> {
         let explored = self.iteration(lp.scope, state)?;
         if let [state] = &explored.back[..] {
             for var in lp.vars {
-                summary.add_extrema(self.extrema_within(lp, *var, state, &unsolved)?, failed);
+                add_extrema(
+                    &mut summary.extrema,
+                    self.extrema_within(lp, *var, state, &unsolved)?,
+                    failed,
+                );
             }
         }
         self.set_guess(was_guessing);
@@ -359,12 +363,11 @@ impl Executor<'_> {
     }
 }
 
-impl Summary {
-    fn add_extrema(&mut self, guesses: Vec<Extremum>, failed: &Failed) {
-        for guess in guesses {
-            if !failed.extrema.contains(&guess) && !self.extrema.contains(&guess) {
-                self.extrema.push(guess);
-            }
+/// Adds the guesses that are new and have not failed before.
+fn add_extrema(known: &mut Vec<Extremum>, guesses: Vec<Extremum>, failed: &Failed) {
+    for guess in guesses {
+        if !failed.extrema.contains(&guess) && !known.contains(&guess) {
+            known.push(guess);
         }
     }
 }

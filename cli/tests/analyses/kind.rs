@@ -51,9 +51,8 @@ fn example_7_is_proved_with_k_1() {
         assert_eq!(run.kind().proved(), Some(1), "{encoding}");
         // Figure 6: from the loop head twice through the body. The formula of the second target, e14, is unsatisfiable; the
         // bit-vector encoding folds it to false.
-        let step = run.kind().step().unwrap();
-        let [unrolling] = step.unrollings() else { panic!("there is one loop") };
-        let graph = unrolling.unrolling();
+        let [step] = &run.kind().system().unwrap().steps[..] else { panic!("there is one loop") };
+        let graph = &step.unrolling;
         assert_eq!(graph.bound(), 2);
         let targets = graph.arg().ids().filter(|&id| graph.arg().target(id).is_some());
         let visits: Vec<u32> = targets.map(|id| graph.visits(id)).collect();
