@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How long proofs by contracts of recursive functions take: sums, whose contracts are linear, and functions that call each
-//! other. The size is the number of parameters, or of functions.
+//! Benchmarks of contract inference, by the number of parameters or of mutually recursive
+//! functions.
 
 use std::cell::RefCell;
 use std::fmt::Write;
@@ -14,7 +14,7 @@ use cpa_predicate::region::Library;
 use cpa_predicate::{Encoding, Manager};
 use criterion::{BenchmarkId, Criterion};
 
-/// Makes functions, and what is checked in `main`, in some size.
+/// Generates a program of a given size.
 type Text = fn(usize) -> String;
 
 /// The sum of the parameters, counted down in the first one.

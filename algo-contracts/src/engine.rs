@@ -20,7 +20,7 @@ use crate::hoare::{Proof, post, pre};
 use crate::tabulation::Evaluator;
 use crate::vcgen::Failure;
 
-/// Kinds of candidates, in the order in which they are tried, with the time for one query about them.
+/// The candidate families in order, each with its timeout per query.
 const STAGES: [(ContractTemplate, Duration); 5] = [
     (ContractTemplate::Linear, Duration::from_millis(800)),
     (ContractTemplate::Congruences, Duration::from_secs(8)),
@@ -34,7 +34,7 @@ pub struct Contracts {
     program: Arc<Program>,
     targets: BTreeSet<NodeId>,
     manager: Rc<RefCell<Manager>>,
-    /// What was found out before the last call was stopped.
+    /// The state from which an interrupted run resumes.
     progress: Option<Progress>,
     candidates: usize,
     verdict: Option<Verdict>,
@@ -44,14 +44,14 @@ struct Progress {
     signatures: BTreeMap<FuncId, Signature>,
     samples: Activations,
     proof: Proof,
-    /// How many stages have made their candidates, and how many are done.
+    /// The numbers of families that have been generated and that have been checked.
     proposed: usize,
     done: usize,
 }
 
 impl Contracts {
-    /// An analysis that shows that no target can be reached. The manager
-    /// encodes numbers as bit-vectors.
+    /// Creates an engine that tries to prove `targets` unreachable. It gives up unless `manager`
+    /// uses bit-vectors.
     pub fn new(
         program: &Arc<Program>,
         targets: &BTreeSet<NodeId>,
@@ -118,7 +118,7 @@ impl Contracts {
         Ok(Verdict::Unknown(self.reason(owner, failure)))
     }
 
-    /// Why a problem that is not excluded ends the analysis.
+    /// Explains a failure that could not be excluded.
     fn reason(&self, owner: Option<FuncId>, failure: Failure) -> Reason {
         let place = |edge| self.program.location(self.program.edge(edge).span).to_string();
         match failure {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Proves contracts inductive, together, and with them that nothing bad happens.
+//! Hoare's rule for recursion (1971): each body is checked against its contract, assuming the
+//! contracts of all callees. See docs/soundness.md.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,20 +15,20 @@ use smt::{TermId, Terms};
 
 use crate::vcgen::{Body, Failure, Values, encode_body};
 
-/// The bodies of a program with what is known and tried about their contracts.
+/// The verification conditions of a program, with proved and candidate contracts.
 pub(crate) struct Proof {
-    /// The program from its entry on, and the functions with contracts that it can call.
+    /// The main program (`None`) and the recursive functions reachable from it.
     pub(crate) bodies: BTreeMap<Option<FuncId>, Body>,
-    /// Facts that were proved inductive together.
+    /// The proved facts, indexed by [`pre`] and [`post`].
     pub(crate) proved: Candidates,
-    /// Facts that are tried now.
+    /// The current candidates, indexed likewise.
     pub(crate) tried: Candidates,
-    /// Questions to the solver.
+    /// The number of batched queries.
     pub(crate) iterations: u64,
 }
 
 impl Proof {
-    /// The formulas of all bodies; no contract says anything yet.
+    /// Encodes all bodies, with trivial contracts.
     pub(crate) fn new(
         cx: &Cx,
         manager: &mut Manager,
@@ -52,7 +53,7 @@ impl Proof {
         Ok(Self { bodies, proved: nothing.clone(), tried: nothing, iterations: 0 })
     }
 
-    /// Drops candidates until all that are left are inductive, which are proved then. Who was stopped goes on here.
+    /// Runs Houdini and moves the surviving candidates to the proved facts. Resumable.
     pub(crate) fn establish(
         &mut self,
         cx: &Cx,
@@ -122,7 +123,7 @@ impl Proof {
     }
 }
 
-/// A fact about a call with the values of its atoms.
+/// Substitutes actuals for formals.
 fn instance(terms: &mut Terms, fact: TermId, values: &Values) -> TermId {
     terms.substitute(fact, &mut |_, symbol, _| {
         Some(*values.get(&symbol).expect("facts are about the atoms of their function"))

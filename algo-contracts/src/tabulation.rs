@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What recursive functions return for given arguments, by their formulas: each call is computed once, so that functions whose
-//! runs take long are known for more arguments than their runs show. Nothing here needs to be right.
+//! Memoised evaluation of recursive functions on their verification conditions. It yields samples
+//! for arguments on which execution takes exponential time. The results are untrusted.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,29 +14,29 @@ use smt::{SymId, Term, TermId, Terms};
 
 use crate::vcgen::{Body, Values};
 
-/// How many times a body is evaluated.
+/// The maximum number of body evaluations.
 const EVALUATIONS: usize = 6_000;
-/// How many calls may wait for others.
+/// The maximum recursion depth.
 const DEPTH: usize = 2_000;
-/// After how many evaluations the limits are checked.
+/// The number of evaluations between budget checks.
 const CHECK: usize = 64;
 
-/// A call: the function, and the values of the atoms before it.
+/// A function with its inputs.
 type CallKey = (FuncId, Vec<i128>);
 
 /// The values of SSA variables.
 type Bindings = FxHashMap<(SymId, u32), TermId>;
 
-/// Computes calls.
+/// Evaluates calls with an explicit stack.
 pub(crate) struct Evaluator<'a> {
     bodies: &'a BTreeMap<Option<FuncId>, Body>,
     signatures: &'a BTreeMap<FuncId, Signature>,
-    /// The values of the atoms behind calls.
+    /// The outputs of completed calls.
     known: BTreeMap<CallKey, Vec<i128>>,
     left: usize,
 }
 
-/// What the evaluation of a body came to.
+/// The outputs of a body, or a call that must be evaluated first.
 enum Evaluated {
     Returns(Vec<i128>),
     Needs(CallKey),
@@ -50,7 +50,8 @@ impl<'a> Evaluator<'a> {
         Self { bodies, signatures, known: BTreeMap::new(), left: EVALUATIONS }
     }
 
-    /// The call of a function with these values of its atoms; none if it does not end soon, or depends on something else.
+    /// Evaluates a call. Returns `None` if that is too expensive or the inputs do not determine the
+    /// outputs.
     pub(crate) fn call(
         &mut self,
         cx: &Cx,
@@ -111,7 +112,7 @@ impl<'a> Evaluator<'a> {
                 let value = number(terms, value, formal.ty);
                 bound.insert((sym, index), value);
             }
-            // What is left of the condition is that the call returned.
+            // Only the literal `returned` remains of the path condition.
             let returned = value(terms, &bound, call.returned);
             let Term::Var { sym, index } = *terms.get(returned) else { return None };
             bound.insert((sym, index), Terms::tru());

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Formulas of bodies: all executions of a function, from any state at its entry, in which calls of recursive functions are
-//! open. Other called functions are part of the formula.
+//! Verification conditions of function bodies, from an arbitrary entry state.
 //!
-//! At the head of a loop everything that the loop may write takes any value, and its last iteration follows, the one that leaves
-//! it or meets the event.
-//!
-//! A call gives any value to what the callee returns and to the global variables that it may write. A condition of its own,
-//! `returned`, is part of the path conditions behind the call; who assumes something about the values assumes it where
-//! `returned` holds, so nothing is assumed about calls that are not on the path.
+//! Non-recursive callees are inlined. A loop is replaced by a havoc of the variables it writes,
+//! followed by its last iteration. A recursive call havocs its outputs and adds a fresh literal
+//! `returned` to the path condition. That literal guards the postcondition, so nothing is assumed
+//! about calls that are off the path or do not return.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,45 +17,46 @@ use invgen::Signature;
 use rustc_hash::FxHashMap;
 use smt::{PathFormula, Sort, Stmt, SymId, TermId, Terms};
 
-/// How many edges a body may have, with the functions that are part of it.
+/// The maximum number of edges in a body after inlining.
 const MAX_EDGES: u32 = 20_000;
-/// After how many edges the limits are checked.
+/// The number of edges between budget checks.
 const CHECK: u32 = 64;
 
-/// Values of the atoms of a contract, by their symbols.
+/// The actual values of a contract's formals, by symbol.
 pub(crate) type Values = FxHashMap<SymId, TermId>;
 
 /// A call of a recursive function.
 pub(crate) struct Call {
     pub(crate) callee: FuncId,
-    /// When it happens.
+    /// The path condition of the call.
     pub(crate) condition: TermId,
-    /// That it happens and that it returned.
+    /// The path condition after its return.
     pub(crate) returned: TermId,
-    /// What the contract of the callee is about.
+    /// The actual inputs and outputs.
     pub(crate) values: Values,
 }
 
-/// What must not happen in a body.
+/// An event that must be unreachable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Failure {
     /// A target is reached.
     Error,
-    /// Something is not supported.
+    /// An unsupported construct is reached.
     Unsupported(EdgeId, String),
 }
 
-/// The formula of a body.
+/// The verification conditions of a body.
 #[derive(Default)]
 pub(crate) struct Body {
     pub(crate) calls: Vec<Call>,
-    /// Problems with the conditions under which they occur.
+    /// The failures with their path conditions.
     pub(crate) failures: Vec<(Failure, TermId)>,
-    /// When the function returns, one for each way to its end, and the values of its own contract's atoms then.
+    /// The path condition and the values of the formals for each edge into the exit.
     pub(crate) exits: Vec<(TermId, Values)>,
 }
 
-/// The formula of the program from its entry on, or of a recursive function; `loops` tells what each loop may write.
+/// Encodes a recursive function, or the program from its entry if `func` is `None`. `loops`
+/// provides the write sets of loops.
 pub(crate) fn encode_body(
     cx: &Cx,
     manager: &mut Manager,
@@ -110,11 +108,11 @@ struct VcGenerator<'a> {
 }
 
 impl VcGenerator<'_> {
-    /// All paths from a location to the end of its function, in the order of its locations, so that paths that meet do so
-    /// before they go on. The formulas of the ways to the end of the function.
+    /// Encodes all paths from `start` in reverse postorder, merging at joins. Returns the path
+    /// formulas at the function's exit.
     fn traverse(&mut self, start: NodeId, path: PathFormula) -> Result<Vec<PathFormula>, Stop> {
         let program = self.program;
-        // A target at the end of the function is met like any other one.
+        // An exit that is a target is treated as a target.
         let exit = program.func(program.node(start).func).body.map(|body| body.exit);
         let exit = exit.filter(|exit| !self.targets.contains(exit));
         if Some(start) == exit {
@@ -150,7 +148,7 @@ impl VcGenerator<'_> {
                         "{place}: contracts do not support a loop with several entries"
                     )));
                 }
-                // Branching is deterministic, so paths that meet have no common execution.
+                // Branching is deterministic, so merged paths are mutually exclusive.
                 let met = worklist
                     .remove(&position)
                     .map(|(_, other)| other.merge(&mut self.manager.terms, &next, true));
@@ -160,7 +158,7 @@ impl VcGenerator<'_> {
         Ok(ends)
     }
 
-    /// Gives any value to variables.
+    /// Assigns arbitrary values.
     fn havoc(&mut self, path: &mut PathFormula, vars: &BTreeSet<VarId>) {
         let terms = &mut self.manager.terms;
         for &var in vars {
@@ -169,7 +167,7 @@ impl VcGenerator<'_> {
         }
     }
 
-    /// The path behind an edge; none if nothing comes behind it.
+    /// The path formula after an edge; `None` if the path ends there.
     fn follow(&mut self, edge: EdgeId, path: &PathFormula) -> Result<Option<PathFormula>, Stop> {
         self.edges += 1;
         if self.edges.is_multiple_of(CHECK) {
@@ -187,7 +185,7 @@ impl VcGenerator<'_> {
                     .push((Failure::Unsupported(edge, construct.to_string()), path.pc));
                 Ok(None)
             }
-            // Nothing is known about memory, so it can hold anything.
+            // Memory is not modelled.
             Op::Load { var, .. } | Op::Alloc { var, .. } => {
                 let terms = &mut self.manager.terms;
                 let symbol = self.manager.encoder.symbol(terms, *var);
@@ -241,7 +239,7 @@ impl VcGenerator<'_> {
         let mut path = path.clone();
         let mut assigned = None;
         for (at, formal) in signature.after.iter().enumerate() {
-            // What is returned goes into a symbol of the call's own, because the variable may be one of the caller.
+            // The result needs a fresh symbol: the caller may use the same return variable.
             let own = at == 0 && signature.returns;
             let terms = &mut self.manager.terms;
             let symbol = match own {
@@ -254,7 +252,7 @@ impl VcGenerator<'_> {
                 assigned = result.map(|result| (result, terms.var(symbol, 0)));
             }
         }
-        // The variable that takes the result may be one that the callee writes.
+        // Assign the result last, since the callee may also write its destination.
         let terms = &mut self.manager.terms;
         if let Some((result, value)) = assigned {
             let symbol = self.manager.encoder.symbol(terms, result);

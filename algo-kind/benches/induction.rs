@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How long proofs by k-induction take, questions to the solver included: without auxiliary invariants, where k has to grow;
-//! with those of the data-flow analysis; and with those that are guessed and proved together. The size is the number of
-//! variables.
+//! Benchmarks of k-induction by the number of variables: without invariants, with intervals, and
+//! with Houdini.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -16,10 +15,10 @@ use cpa_predicate::{Encoding, Manager};
 use criterion::{BenchmarkId, Criterion};
 use invgen::Strategy;
 
-/// Makes the body of `main` in some size.
+/// Generates the body of `main` for a given size.
 type Body = fn(usize) -> String;
 
-/// A value goes round in some variables, so that as many steps are needed.
+/// A value rotates through the variables, so k must reach their number.
 fn ring(size: usize) -> String {
     let set: String = (0..size).map(|at| format!("int x{at} = {at}; ")).collect();
     let shift: String = (1..size).map(|at| format!("x{} = x{at}; ", at - 1)).collect();

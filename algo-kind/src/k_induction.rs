@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! k-induction with iterative deepening.
-//!
-//! Follows *A Unifying View*, section 4.2 and Algorithm 3: base case and forward condition are bounded model checking; the
-//! step case is repeated when the invariants became stronger.
+//! Iterative-deepening k-induction (Beyer, Dangl and Wendler, 2018, Algorithm 3). Bounded model
+//! checking provides the base case and the forward condition; the step case is repeated whenever
+//! the invariants become stronger.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -23,7 +22,7 @@ use smt::TermId;
 
 use crate::step_case::{errors_contain, holds, holds_algebraically};
 
-/// How k-induction works.
+/// The configuration of k-induction.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Options {
     /// The base case.
@@ -32,7 +31,7 @@ pub struct Options {
     pub invariants: Strategy,
 }
 
-/// Where the wall time went, besides the base case.
+/// Wall time outside the base case.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 struct Times {
     /// Building the formulas of the step case.
@@ -43,19 +42,20 @@ struct Times {
     invariants: Duration,
 }
 
-/// How hard the step case is tried.
+/// The decision procedure for the step case.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Method {
-    /// For one segment, with products as polynomials, if there are products.
+    /// Polynomial reasoning over one segment; for nonlinear programs only.
     Algebraic,
-    /// For k segments, by a solver.
+    /// SMT solving over k + 1 segments.
     Solver,
 }
 
-/// The least time for the queries of one step case; with time they get more.
+/// The minimum timeout of a step-case query; it grows with the elapsed time.
 const STEP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The same for the first step case of programs with products, which either holds as polynomials or needs invariants.
+/// The timeout of the first query for a nonlinear program, which is either trivial or needs
+/// invariants.
 const FIRST_TIMEOUT: Duration = Duration::from_millis(50);
 
 /// k-induction on one program.
@@ -66,12 +66,12 @@ pub struct KInduction {
     times: Times,
     /// The k for which the step case held.
     proved: Option<u32>,
-    /// The last invariants with which the step case was tried with products as polynomials.
+    /// The invariants of the last algebraic attempt.
     tried: Option<Vec<TermId>>,
 }
 
 impl KInduction {
-    /// Proves that `targets` are not reached, or finds a run to one.
+    /// Creates a resumable engine for the reachability of `targets`.
     pub fn new(
         program: &Arc<Program>,
         targets: &BTreeSet<NodeId>,
@@ -80,7 +80,7 @@ impl KInduction {
     ) -> Self {
         let system = TransitionSystem::new(program, targets, manager);
         if system.is_err() {
-            // Without a step case there is nothing to be in step with, and visits of loop heads do not bound recursion.
+            // Only the base case remains, and visits of loop heads do not bound recursion.
             options.base.counting = Counting::Iterations;
         }
         let base = Bmc::new(program, targets, manager, options.base.clone());
@@ -120,7 +120,7 @@ impl KInduction {
             if let Some(verdict) = self.base.violation(cx, k)? {
                 return Ok(verdict);
             }
-            // That nothing is left to unroll is hard to tell where there are products.
+            // For nonlinear programs, this is cheaper than the forward condition.
             if self.step_case(cx, k, Method::Algebraic)? {
                 return Ok(Verdict::True);
             }
@@ -137,7 +137,7 @@ impl KInduction {
         }
     }
 
-    /// Whether the step case holds for `k`, with what is known or with what the generator finds out now.
+    /// Whether the step case holds for `k`, strengthening the invariants as needed.
     fn step_case(&mut self, cx: &mut Cx, k: u32, method: Method) -> Result<bool, Stop> {
         let Ok(generator) = &mut self.generator else { return Ok(false) };
         if self.base.open().is_some() {
@@ -158,7 +158,7 @@ impl KInduction {
         loop {
             let system = &mut generator.context.system;
             begin = cx.elapsed();
-            // Circuits for products come last, but for what needs no invariants.
+            // Postpone bit-blasting of products, apart from one brief attempt.
             let holds = match method {
                 Method::Algebraic if self.tried.as_deref() == Some(system.invariants()) => false,
                 Method::Algebraic if self.tried.is_none() => {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The step case: from any state at a cut point that satisfies the invariants, k safe segments imply that the next one is safe.
+//! The step case: from any state at a cut point that satisfies the invariants, k safe segments
+//! imply that the next one is safe.
 //!
-//! An iteration is a segment between any two loop heads, so nested, consecutive and called loops need no special treatment. See docs/soundness.md.
+//! An iteration is a segment between any two loop heads, so nested, consecutive and called loops
+//! need no special treatment. See docs/soundness.md.
 
 use std::time::Duration;
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How long proofs by summaries of loops take: sums of variables, whose polynomials grow in degree, and arrays that are
-//! written and read by one loop after the other. The size is the degree, or the number of arrays.
+//! Benchmarks of loop summaries, by the degree of a polynomial recurrence or the number of arrays.
 
 use std::fmt::Write;
 use std::sync::Arc;
@@ -10,7 +9,7 @@ use cfa::{Options, Property, Source};
 use cpa_core::{Cx, Engine, Verdict};
 use criterion::{BenchmarkId, Criterion};
 
-/// Makes the body of `main` in some size.
+/// Generates the body of `main` for a given size.
 type Body = fn(usize) -> String;
 
 /// Each variable sums up the one before, so that the last one is a polynomial of that degree.

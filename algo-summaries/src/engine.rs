@@ -13,7 +13,7 @@ use crate::executor::Executor;
 use crate::state::State;
 use crate::term::store::CondId;
 
-/// Verification by summaries of loops.
+/// Verification by loop summaries.
 pub struct Summaries {
     program: Arc<Program>,
     targets: BTreeSet<NodeId>,
@@ -25,12 +25,12 @@ pub struct Summaries {
 }
 
 impl Summaries {
-    /// An analysis that shows that no target can be reached.
+    /// Creates an engine that tries to prove `targets` unreachable.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
         Summaries { program, targets, attempts: 0, queries: 0, terms: 0, verdict: None }
     }
 
-    /// Shows that no target can be reached, or says why not.
+    /// Proves the targets unreachable, or stops with a reason.
     fn attempt(&mut self, cx: &Cx, peel: bool) -> Result<()> {
         self.attempts += 1;
         let program = Arc::clone(&self.program);

@@ -6,7 +6,7 @@ use cpa_core::Stop;
 /// The result of a step that may exhaust the budget or leave the supported fragment.
 pub(crate) type Result<T> = std::result::Result<T, Stop>;
 
-/// What stops the analysis, for a message.
+/// Stops the analysis with a reason.
 pub(crate) fn gave_up<T>(what: impl Into<String>) -> Result<T> {
     Err(Stop::GaveUp(what.into()))
 }

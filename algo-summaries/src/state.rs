@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Symbolic states, and names for what is not known in them.
+//! Symbolic states, and the names of their unknowns.
 
 use std::collections::BTreeMap;
 
@@ -9,40 +9,40 @@ use rustc_hash::FxHashMap;
 use crate::term::polynomial::Poly;
 use crate::term::store::{ArrayId, CondId, CondKind, Name, TermStore};
 
-/// An object: those with fixed addresses by their position, others behind them in the order of their discovery.
+/// An object: static ones by index, then allocated ones in order of discovery.
 pub(crate) type ObjectId = u32;
 
 /// The part of an object that belongs to a region.
 pub(crate) type Cells = (ObjectId, RegionId);
 
-/// How large a new object is.
+/// The shape of an allocated object.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Extent {
     /// In bytes.
     pub(crate) size: Poly,
-    /// The dimensions of an array of arrays with lengths that are not constant, the outermost first: how many rows there
-    /// are, and how many bytes each has. Its cells are numbered with [`PITCH`](crate::eval::PITCH) between the rows.
+    /// The dimensions of a variable-length array, outermost first: the number of rows and the bytes
+    /// per row. Rows are [`PITCH`] indices apart.
     pub(crate) rows: Vec<(Poly, Poly)>,
 }
 
-/// A set of executions that are at the same location: values as functions of inputs and iterations, and what holds.
+/// A symbolic state: values as functions of inputs and iteration counters, and a path condition.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct State {
     pub(crate) vars: BTreeMap<VarId, Poly>,
     pub(crate) memory: BTreeMap<Cells, ArrayId>,
     pub(crate) facts: Vec<CondId>,
-    /// The calls that have not returned.
+    /// The call stack.
     pub(crate) calls: Vec<EdgeId>,
-    /// The new objects that may exist; all objects that one operation makes in a loop are one.
+    /// The allocated objects; one entry covers all iterations of an allocation site in a loop.
     pub(crate) objects: BTreeMap<ObjectId, Extent>,
-    /// Loops whose first iteration is executed by itself at present.
+    /// The loops whose peeled first iteration is being executed.
     pub(crate) peeled: Vec<NodeId>,
-    /// What is known of elements at all positions; the facts say it, too.
+    /// The array relations among the facts.
     pub(crate) relations: Vec<Relation<ArrayId>>,
 }
 
 impl State {
-    /// Adds what holds; conjunctions by their parts.
+    /// Adds the conjuncts of a condition to the path condition.
     pub(crate) fn assume(&mut self, terms: &TermStore, cond: CondId) {
         match terms.cond(cond) {
             CondKind::True => {}
@@ -53,40 +53,40 @@ impl State {
     }
 }
 
-/// What a name stands for, in its context.
+/// The origin of an unknown.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Origin {
-    /// What an operation gives: an input, the address of a new object.
+    /// The result of an edge: an input or an allocation.
     Result(EdgeId),
-    /// A variable without value.
+    /// An uninitialised variable.
     Variable(VarId),
-    /// What is in an object before anything is known of it.
+    /// The initial contents of an object.
     Initial(Cells),
-    /// The iteration of a loop.
+    /// An iteration counter.
     Iteration(NodeId),
-    /// The number of iterations before a loop is left in a way: the location behind it, and which path leads there.
+    /// A trip count, by loop head, exit location and exit path.
     Count(NodeId, NodeId, usize),
     /// A variable at the start of an iteration.
     VariableAt(NodeId, VarId),
-    /// What is in an object at the start of an iteration.
+    /// An array at the start of an iteration.
     ContentsAt(NodeId, Cells),
-    /// What is in an object when a loop is left: in which way out.
+    /// An array at a loop exit, by exit path.
     ContentsAfter(NodeId, usize, Cells),
-    /// An element with a constant position at the start of an iteration.
+    /// An element with an invariant index at the start of an iteration.
     ElementAt(NodeId, Cells, usize),
 }
 
-/// The names; the context of a name are the calls and first iterations that it is in.
+/// Interns origins together with their context: the call stack and the peeled loops.
 #[derive(Default)]
 pub(crate) struct Names {
     names: FxHashMap<(Origin, Vec<u32>), Name>,
 }
 
 impl Names {
-    /// The name of something in the context of a state.
+    /// The name of an origin in the context of a state.
     pub(crate) fn name(&mut self, origin: Origin, state: &State) -> Name {
         let calls = state.calls.iter().map(|call| call.index() as u32);
-        // Calls and marks are told apart by what is between them.
+        // A separator keeps the encoding injective.
         let peeled = state.peeled.iter().map(|mark| mark.index() as u32);
         let context = calls.chain([u32::MAX]).chain(peeled).collect();
         let next = self.names.len() as Name;
@@ -94,19 +94,19 @@ impl Names {
     }
 }
 
-/// Positions are below it.
+/// The exclusive upper bound of quantified indices.
 pub(crate) const POSITIONS: i128 = 1 << 100;
 
-/// At each position, [`Pool::position`], of the domain, the elements of the members are one of the tuples.
+/// For every index [`TermStore::position`] in the domain, the members equal one of the tuples.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Relation<A> {
     pub(crate) domain: CondId,
-    /// Arrays, and where in them.
+    /// Arrays, each with an index.
     pub(crate) members: Vec<(A, Poly)>,
     pub(crate) tuples: Vec<Vec<Poly>>,
 }
 
-/// The objects that a loop makes have common contents: element `c` of the object of iteration `r` has position `r * PITCH + c`.
-/// It is not less than the number of bytes of any object of which an element is accessed. The rows of arrays of arrays whose
-/// lengths are not constant are numbered in the same way.
+/// The distance between rows in a flattened array: element `c` of row `r` has index `r * PITCH +
+/// c`. Rows are objects allocated in a loop, or rows of a variable-length array. Accesses are
+/// proved to stay below it.
 pub(crate) const PITCH: i128 = 1 << 40;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Totals: what is known of sums over all elements. Summands by cases are added up case by case, where the cases are intervals, single
-//! numbers or remainders; relations between elements ([`crate::relations`]) bound sums by the sums of the least and greatest values.
+//! Lemmas about sums over arrays. Conditional summands are split into intervals, points and residue
+//! classes; array relations bound a sum by the sums of their extreme tuples.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -15,12 +15,12 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayId, AtomKind, CondId, CondKind, TermStore};
 use crate::term::substitution::Substitution;
 
-/// The most cases that summands are divided into.
+/// The maximum number of case splits per sum.
 const CASES: usize = 400;
-/// The most sums of one kind that are looked at.
+/// The maximum number of sums, and of combinations, considered.
 const SUMS: usize = 24;
 
-/// The sums that conditions speak about, and linear combinations of them.
+/// The sums in a set of conditions, and their linear combinations.
 #[derive(Default)]
 struct Occurrences {
     sums: BTreeSet<Atom>,
@@ -67,23 +67,23 @@ impl Occurrences {
     }
 }
 
-/// A sum over a variable, or over two of which the second one's bound may depend on the first one.
+/// A single or double sum; the inner bound may depend on the outer variable.
 struct Nest {
     /// Variables and their bounds.
     variables: Vec<(Atom, Poly)>,
     body: Poly,
-    /// The facts, and that the variables are within their bounds.
+    /// The facts, followed by the bounds of the variables.
     facts: Vec<CondId>,
 }
 
 impl Nest {
-    /// How many facts there are that are not about the variables; the others come last.
+    /// The number of facts that precede the bounds.
     fn known(&self) -> usize {
         self.facts.len() - self.variables.len()
     }
 }
 
-/// The greatest distance by which the positions of a sum are shifted.
+/// The maximum shift of a summation index.
 const SHIFT: i128 = 4;
 
 /// A summation over `hole` in `0..upper`, where the facts imply that `upper` is not negative.
@@ -97,7 +97,7 @@ struct Summation<'a> {
 }
 
 impl Executor<'_> {
-    /// The facts of a state with what follows for the sums that they speak about; nothing if that is no more.
+    /// The facts of a state, strengthened by lemmas about their sums; `None` if there are none.
     pub(crate) fn totals(&mut self, state: &State) -> Result<Option<Vec<CondId>>> {
         let mut found = Occurrences::default();
         for fact in &state.facts {
@@ -130,7 +130,7 @@ impl Executor<'_> {
         Ok(more.then_some(facts))
     }
 
-    /// A sum without cases, as far as they can be told apart.
+    /// Eliminates conditionals from a sum where possible.
     fn sum_total(&mut self, facts: &[CondId], atom: Atom, fuel: &Cell<usize>) -> Result<Poly> {
         let AtomKind::Sum(number, body, upper) = self.terms.kind(atom).clone() else {
             return Ok(Poly::atom(atom));
@@ -143,7 +143,7 @@ impl Executor<'_> {
         self.total(Summation { facts, hole, upper: &upper, fuel }, &body)
     }
 
-    /// The sum of `body` for all values of `hole` from 0 to before `upper`, which is not negative.
+    /// Sums `body`, splitting on its conditionals.
     fn total(&mut self, sum: Summation, body: &Poly) -> Result<Poly> {
         let Summation { facts, hole, upper, fuel } = sum;
         let mut inside = facts.to_vec();
@@ -167,8 +167,7 @@ impl Executor<'_> {
         self.by_case(sum, cond, (yes, no))
     }
 
-    /// A sum whose parts begin with the first element of what they speak about: `a[i + 1]` for all `i` is `a[i]` without the first
-    /// and with the next one.
+    /// Sums with normalised indices: a sum of `a[i + 1]` becomes one of `a[i]` plus boundary terms.
     fn sum_from_start(&mut self, body: &Poly, hole: Atom, upper: &Poly) -> Result<Poly> {
         let (summands, divisor) = body.parts();
         let mut sum = Poly::constant(0);
@@ -186,7 +185,7 @@ impl Executor<'_> {
         sum.over(divisor)
     }
 
-    /// The least number that is added to the variable in a position or a parameter.
+    /// The least constant offset of the variable in an index or argument.
     fn skipped(&self, part: &Poly, hole: Atom) -> Option<i128> {
         let kinds = self.terms.subterms(part, CondId::TRUE).into_iter().map(|x| self.terms.kind(x));
         let reads =
@@ -216,7 +215,7 @@ impl Executor<'_> {
         if let CondKind::Zero(value) | CondKind::AtMostZero(value) = &kind
             && let Some((atom, inner, if_so, if_not)) = self.case_in(value, &|_| true)
         {
-            // A comparison of values by cases.
+            // Split on a conditional inside the comparison first.
             let mut on = |value: &Poly| -> Result<Poly> {
                 let cond = self.terms.subst_cond(cond, atom, value)?;
                 let (yes, no) =
@@ -272,7 +271,7 @@ impl Executor<'_> {
         self.sum_from_start(&body, hole, upper)
     }
 
-    /// A value by cases that is wanted and in a value, but not in what is said about a variable of its own.
+    /// The first conditional outside binders that satisfies `wanted`.
     fn case_in(
         &self,
         value: &Poly,
@@ -292,7 +291,7 @@ impl Executor<'_> {
         })
     }
 
-    /// The sum of `yes` up to before `end`, and of `no` from there on.
+    /// The sum of `yes` below `end` and of `no` from there on.
     fn up_to(&mut self, sum: Summation, end: &Poly, yes: &Poly, no: &Poly) -> Result<Poly> {
         let (mut facts, mut outside) = (sum.facts.to_vec(), Vec::new());
         for (low, high, body) in [(end, &Poly::constant(0), no), (sum.upper, end, yes)] {
@@ -313,7 +312,7 @@ impl Executor<'_> {
         Ok(outside.into_iter().rfold(total, |rest, (cond, case)| self.terms.ite(cond, case, rest)))
     }
 
-    /// Which numbers make a value 0, if it says that a remainder is one number: the first one that is not negative, and the step.
+    /// Solves a congruence `value == 0` for `hole`: the least non-negative solution and the period.
     fn progression(&mut self, value: &Poly, hole: Atom) -> Result<Option<(i128, i128)>> {
         let [atom] = value.atoms()[..] else { return Ok(None) };
         let (Some((sign @ (1 | -1), rest)), AtomKind::Mod(inner, step)) =
@@ -336,7 +335,7 @@ impl Executor<'_> {
         })
     }
 
-    /// The sums of a combination as one, if they go over the same numbers and no bound is negative.
+    /// Fuses a combination of sums with equal, non-negative bounds.
     fn nest(&mut self, facts: &[CondId], combination: &Poly) -> Result<Option<Nest>> {
         let mut nest =
             Nest { variables: Vec::new(), body: combination.clone(), facts: facts.to_vec() };
@@ -371,7 +370,7 @@ impl Executor<'_> {
         Ok((!nest.variables.is_empty()).then_some(nest))
     }
 
-    /// What a relation between elements says about a combination of sums.
+    /// The bounds that a relation implies for a combination of sums.
     fn bounded_by(
         &mut self,
         facts: &[CondId],
@@ -385,7 +384,7 @@ impl Executor<'_> {
             [row, column] => row.scale(PITCH)?.plus(column)?,
             _ => return Ok(Vec::new()),
         };
-        // The relation at the position that the variables stand for.
+        // Instantiate the relation at the summation index.
         let position = self.terms.position();
         let mut here = Substitution::new([(position, index.clone())]);
         let domain = here.cond(&mut self.terms, relation.domain)?;
@@ -459,10 +458,10 @@ impl Executor<'_> {
         Ok(total)
     }
 
-    /// The body with the variables turned to another position, if that maps the positions of the sum one to one.
+    /// The body reindexed by `other`, if that is an involution of the summation range.
     fn permuted(&mut self, nest: &Nest, other: &Poly) -> Result<Option<Poly>> {
-        let table = nest.variables.len() == 2;
-        let offset = Coordinates::of(other, table)?;
+        let matrix = nest.variables.len() == 2;
+        let offset = Coordinates::of(other, matrix)?;
         let to: Vec<Poly> = offset.row.into_iter().chain([offset.column]).collect();
         let map: FxHashMap<Atom, Poly> =
             nest.variables.iter().map(|(hole, _)| *hole).zip(to.iter().cloned()).collect();
@@ -478,7 +477,8 @@ impl Executor<'_> {
         Ok(Some(permutation.poly(&mut self.terms, &nest.body)?))
     }
 
-    /// If summands differ from one of their values at one place at the most: what the sum is then.
+    /// The possible values of a sum whose summands deviate from a base value at no more than one
+    /// index.
     fn single_deviation(
         &mut self,
         nest: &Nest,
@@ -516,7 +516,7 @@ impl Executor<'_> {
             let total = self.nest_total(nest, base)?;
             let mut cases = vec![self.terms.equal(whole, &total)?];
             for difference in differences {
-                // The variables stand for the place.
+                // The summation variables serve as Skolem constants for that index.
                 let mut parts = nest.facts[nest.known()..].to_vec();
                 parts.push(self.terms.equal(whole, &total.plus(&difference)?)?);
                 cases.push(self.terms.and(parts));

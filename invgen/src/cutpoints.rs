@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The cut points of a program: its loop heads, each in every context of calls in which it is executed.
-//!
-//! Every execution is a sequence of segments without loops between visits of cut points. Without recursion there are
-//! finitely many contexts; where there are too many, k-induction is not applicable.
+//! Cut points (Floyd, 1967): the loop heads of a program in all their calling contexts. They split
+//! every execution of a non-recursive program into loop-free segments.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -12,15 +10,15 @@ use cfa::ir::{Edge, Op, Scope};
 use indexmap::IndexSet;
 use itertools::Itertools;
 
-/// The greatest number of contexts.
+/// The maximum number of calling contexts.
 const MAX_CONTEXTS: usize = 5000;
-/// The greatest number of cut points.
+/// The maximum number of cut points.
 const MAX_CUTPOINTS: usize = 300;
 
-/// A loop head below calls.
+/// A loop head in a calling context.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
 pub struct Cutpoint {
-    /// The calls, the outermost first.
+    /// The call stack, outermost first.
     pub calls: Vec<EdgeId>,
     /// The loop head.
     pub head: NodeId,

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Terms paired with their sampled values, and the equations that those values satisfy.
 //!
-//! Equations are the null space of the sample matrix (Sharma, Gupta, Hariharan, Aiken, Liang and Nori, *A Data Driven Approach for Algebraic Loop Invariants*, 2013).
+//! Equations are the null space of the sample matrix (Sharma, Gupta, Hariharan, Aiken, Liang and
+//! Nori, *A Data Driven Approach for Algebraic Loop Invariants*, 2013).
 
 use std::iter::once;
 
@@ -88,7 +89,8 @@ impl Observable {
         manager.terms.eq(rest, residue)
     }
 
-    /// Those of `self op other` and `other op self` that hold in all samples, for `<` or `<=` on mathematical integers. Operands of different types require bit-vectors.
+    /// Those of `self op other` and `other op self` that hold in all samples, for `<` or `<=` on
+    /// mathematical integers. Operands of different types require bit-vectors.
     pub(crate) fn orderings(&self, manager: &mut Manager, op: CmpOp, other: &Self) -> Vec<TermId> {
         let gap = i128::from(op == CmpOp::Lt);
         let mut found = Vec::new();

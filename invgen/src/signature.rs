@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a contract of a function can speak about: its parameters, the global variables that it or a called function uses, what
-//! it returns, and what it leaves in the global variables that are written.
+//! The inputs and outputs of recursive functions: parameters, result, and the global variables that
+//! they or their callees read or write.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,8 +10,7 @@ use cfa::ir::{IntTy, Op, Scope};
 use cpa_predicate::Manager;
 use smt::{Sort, SymId};
 
-/// A number before or after a call, with the symbol that stands for it in contracts. Before the call that is the symbol of the
-/// variable itself.
+/// An input or output. An input has the symbol of its variable, an output a fresh one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Formal {
     /// The program variable.
@@ -20,24 +19,24 @@ pub struct Formal {
     pub symbol: SymId,
     /// Its type.
     pub ty: IntTy,
-    /// Whether candidates are about it.
+    /// Whether candidates may mention it.
     pub numeric: bool,
 }
 
-/// The atoms of a function.
+/// The formals of a function's contract.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Signature {
-    /// The parameters and the global variables when the function is entered; parameters first.
+    /// The inputs: parameters, then global variables.
     pub before: Vec<Formal>,
-    /// What it returns, if it does, and the global variables that may be written, when it returns.
+    /// The outputs: the result, if any, then the written global variables.
     pub after: Vec<Formal>,
     /// The number of parameters.
     pub params: usize,
-    /// Whether the first atom of `after` is what the function returns.
+    /// Whether the first output is the result.
     pub returns: bool,
 }
 
-/// The signatures of the functions that can call themselves.
+/// The signatures of all directly or mutually recursive functions.
 pub fn signatures(manager: &mut Manager, program: &Program) -> BTreeMap<FuncId, Signature> {
     let (mut used, mut written) =
         (vec![BTreeSet::new(); program.funcs.len()], vec![BTreeSet::new(); program.funcs.len()]);
@@ -77,7 +76,7 @@ pub fn signatures(manager: &mut Manager, program: &Program) -> BTreeMap<FuncId, 
         };
         let before =
             data.params.iter().chain(used.union(&written)).map(|&var| formal(var, false)).collect();
-        // Who returns something gives a value to a variable that has no name in the source.
+        // The return variable is a temporary, but candidates may mention it.
         let result = data
             .ret
             .map(|ret| Formal { numeric: program.var(ret).float.is_none(), ..formal(ret, true) });

@@ -78,7 +78,7 @@ pub(crate) fn has_polynomials(manager: &Manager) -> bool {
     manager.encoder.encoding() == Encoding::Bitvector && exprs.ids().any(is_product)
 }
 
-/// What the program assumes, and truth values that it assigns or passes to a function, which may check them.
+/// Branch conditions, and Boolean expressions that are assigned or passed as arguments.
 pub(super) fn tested(program: &Program) -> impl Iterator<Item = ExprId> {
     program.edges.iter().flat_map(move |edge| {
         let (exprs, assumed) = match &edge.op {
@@ -91,7 +91,7 @@ pub(super) fn tested(program: &Program) -> impl Iterator<Item = ExprId> {
     })
 }
 
-/// Whether a node is the head of a loop that one of its edges leaves.
+/// Whether a node is a loop head with an exit edge.
 pub(crate) fn ends_loop(program: &Program, node: NodeId) -> bool {
     let leaves = |&edge: &EdgeId| {
         program.loops.around(program.edge(edge).dst).all(|around| around.head != node)
@@ -99,7 +99,7 @@ pub(crate) fn ends_loop(program: &Program, node: NodeId) -> bool {
     program.loops.is_head(node) && program.node(node).leaving.iter().any(leaves)
 }
 
-/// Whether a temporary variable is computed once, outside of loops, and not loaded, such as the size of an array.
+/// Whether a temporary is assigned once, outside loops, and never loaded, like an array's size.
 pub(crate) fn is_fixed(program: &Program, temporary: VarId) -> bool {
     let mut assigned = program
         .edges
@@ -113,13 +113,13 @@ pub(crate) fn is_fixed(program: &Program, temporary: VarId) -> bool {
     once && assigned.next().is_none() && !loaded
 }
 
-/// Variables that get a value once, outside of loops, and parameters that keep theirs.
+/// The variables assigned once and outside loops, including unmodified parameters.
 pub(super) fn single_assignment_variables(program: &Program) -> BTreeSet<VarId> {
     let parameters = program.funcs.iter().flat_map(|func| &func.params).map(|&var| (var, 1));
     let mut writes: FxHashMap<VarId, u32> = parameters.collect();
     for edge in &program.edges {
         if let Some(var) = edge.op.written() {
-            // In a loop it may get several values.
+            // An assignment in a loop counts twice.
             *writes.entry(var).or_default() +=
                 1 + u32::from(program.loops.innermost(edge.src).is_some());
         }
@@ -129,7 +129,7 @@ pub(super) fn single_assignment_variables(program: &Program) -> BTreeSet<VarId> 
     writes.into_iter().filter(single_assignment).map(|(var, _)| var).collect()
 }
 
-/// What a temporary variable that is assigned once holds; any other expression is itself.
+/// The definition of a single-assignment temporary; otherwise the expression itself.
 pub(crate) fn definition(program: &Program, id: ExprId) -> ExprId {
     let ExprKind::Var(temporary) = program.exprs.get(id).kind else { return id };
     let mut assigned = program.edges.iter().filter_map(|edge| match edge.op {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A program as a transition system whose transitions are loop-free segments between cut points (large-block encoding; Beyer, Cimatti, Griggio, Keremoglu and Sebastiani, 2009).
+//! A program as a transition system whose transitions are loop-free segments between cut points
+//! (large-block encoding; Beyer, Cimatti, Griggio, Keremoglu and Sebastiani, 2009).
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -137,7 +138,8 @@ impl TransitionSystem {
         })
     }
 
-    /// The formula that holds at every visit of each cut point. The symbol `index!` is universally quantified.
+    /// The formula that holds at every visit of each cut point. The symbol `index!` is universally
+    /// quantified.
     pub fn invariants(&self) -> &[TermId] {
         &self.invariants
     }

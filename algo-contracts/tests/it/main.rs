@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Programs that contracts prove, programs that they must not prove, and random ones.
+//! Precision and soundness tests of contract inference.
 
 mod proofs;
 mod random;
@@ -14,7 +14,7 @@ use cpa_core::{Cx, Engine, Verdict};
 use cpa_predicate::region::Library;
 use cpa_predicate::{Encoding, Manager};
 
-/// What contracts say about whether `reach_error` is called.
+/// The verdict on the reachability of `reach_error`.
 fn verdict(text: &str) -> String {
     let source = Source { name: "t.c".into(), text: text.into() };
     let program =

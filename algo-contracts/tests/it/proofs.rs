@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Programs of which some are safe, each with twins that are not.
+//! Safe programs, each with unsafe mutants.
 
 use crate::{proved, verdict};
 
@@ -11,7 +11,7 @@ fn is_proved(text: &str) -> bool {
     proved(&format!("{PROLOGUE}{text}"))
 }
 
-/// The first one is proved, the others have executions that reach an error.
+/// Asserts that the first program is proved and that its unsafe mutants are not.
 fn only_the_first(texts: &[&str]) {
     for (at, text) in texts.iter().enumerate() {
         assert_eq!(is_proved(text), at == 0, "{text}");
@@ -37,7 +37,7 @@ fn a_sum_is_linear() {
 }
 
 #[test]
-fn overflow_is_no_wrap_around() {
+fn signed_overflow_wraps() {
     let with = |ty: &str| {
         format!(
             "{ty} id({ty} x) {{ if (x == 0) return 0; {ty} r = id(x - 1) + 1; return r > 7 ? 7 : r; }}
@@ -50,8 +50,8 @@ fn overflow_is_no_wrap_around() {
 }
 
 #[test]
-fn loops_leave_anything_in_what_they_write() {
-    // Around the calls.
+fn loops_havoc_their_writes() {
+    // A loop around the calls.
     let around = |test: &str| {
         format!(
             "int f(int n) {{ if (n <= 0) return 0; return f(n - 1) + 2; }}
@@ -60,7 +60,7 @@ fn loops_leave_anything_in_what_they_write() {
         )
     };
     only_the_first(&[&around("r == 2 * n"), &around("r == 2 * n && k == 5"), &around("r < 100")]);
-    // In a function, also through a called one that is not recursive, and around another loop.
+    // Nested loops in a recursive function, with a write in an inlined callee.
     let inside = |test: &str| {
         format!(
             "int g; void bump(void) {{ g = g < 50 ? g + 1 : 0; }}
@@ -70,7 +70,7 @@ fn loops_leave_anything_in_what_they_write() {
         )
     };
     only_the_first(&[&inside("r == 7 && i >= n"), &inside("g != 3"), &inside("j >= n + 1")]);
-    // What a loop adds up may overflow.
+    // The accumulator may wrap around.
     let text = "int f(int n) { int s = 0; if (n == 0) return 0; for (int i = 0; i < 9; i++) s += n; return f(n / 2); }
                 int main(void) { check(f(input()) == 0); return 0; }";
     assert!(is_proved(text));
@@ -78,7 +78,7 @@ fn loops_leave_anything_in_what_they_write() {
 }
 
 #[test]
-fn functions_that_call_each_other() {
+fn mutual_recursion() {
     let with = |test: &str| {
         format!(
             "int even(int n); int odd(int n) {{ if (n == 0) return 0; return even(n - 1); }}
@@ -94,7 +94,7 @@ fn functions_that_call_each_other() {
 }
 
 #[test]
-fn results_go_into_calls() {
+fn nested_recursion() {
     let with = |limit: i32, test: &str| {
         format!(
             "int f(int x) {{ return x > {limit} ? x - 7 : f(f(x + 8)); }}
@@ -110,7 +110,7 @@ fn results_go_into_calls() {
 }
 
 #[test]
-fn errors_inside_are_excluded_by_what_holds_at_calls() {
+fn preconditions_exclude_errors() {
     let with = |bound: &str| {
         format!(
             "int gcd(int a, int b) {{ if (a <= 0 || b <= 0) reach_error();
@@ -122,8 +122,8 @@ fn errors_inside_are_excluded_by_what_holds_at_calls() {
 }
 
 #[test]
-fn an_error_behind_a_call_that_does_not_return_is_none_but_one_before_it_is() {
-    // The contract of a function that never returns is false behind its calls, not before them.
+fn errors_around_diverging_calls() {
+    // The postcondition `false` of a diverging function applies only after its calls.
     let with = |body: &str| {
         format!(
             "int never(int n) {{ return never(n); }} int f(int n) {{ if (n > 3) {{ {body} }} return n < 0 ? 0 : f(n - 1); }}
@@ -184,7 +184,7 @@ fn the_result_overwrites_what_the_callee_wrote() {
 }
 
 #[test]
-fn what_is_not_supported_is_not_passed_over() {
+fn unsupported_constructs_are_reported() {
     let main = "int main(void) { check(f(input() & 7) >= 0); return 0; }";
     let reason = |text: &str| verdict(&format!("{PROLOGUE}{text}{main}"));
     let of_loop = reason(
@@ -202,7 +202,7 @@ fn what_is_not_supported_is_not_passed_over() {
 
 #[test]
 fn a_contract_that_holds_in_samples_only_is_dropped() {
-    // Nothing below a million tells that there is another case.
+    // Small samples do not reveal the other case.
     let with = |test: &str| {
         format!(
             "int f(int n) {{ if (n > 7654321) return 5; return n <= 0 ? 0 : f(n - 1); }}
@@ -222,7 +222,7 @@ fn main_may_call_itself() {
     only_the_first(&[&with("depth <= 3"), &with("depth <= 2"), &with("depth == 0")]);
 }
 
-/// The range of arguments is small, so that each value of one has a fact of its own.
+/// A small argument range is tabulated.
 #[test]
 fn few_values_of_an_argument() {
     let fibonacci = |bad: &str| {
@@ -252,7 +252,7 @@ fn few_values_of_an_argument() {
         &ackermann("m == 3 && n == 23 && r != 67108861"),
         &ackermann("m == 3 && n > 20 && r == 16777213"),
     ]);
-    // The least number goes down until it overflows.
+    // Negative arguments recurse until they wrap around.
     let overflow = fibonacci("r < 0").replace("n < 1", "n == 0");
     assert!(!is_proved(&overflow));
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random recursive functions: an error at a result that an execution has must not be proved unreachable.
+//! Differential testing: no result of a random recursive function may be proved unreachable.
 
 use std::fmt::Write as _;
 
@@ -7,9 +7,9 @@ use cfa::machine::Random;
 
 use crate::proved;
 
-/// Arguments are between its negation and itself.
+/// The maximum magnitude of arguments.
 const RANGE: i64 = 4;
-/// Calls that may be active, and steps of an execution.
+/// The limits on call depth and steps.
 const DEPTH: u32 = 200;
 const STEPS: u32 = 20_000;
 
@@ -24,11 +24,11 @@ enum Value {
 
 enum Statement {
     Assign(usize, Value),
-    /// Puts the result of a function into a variable.
+    /// Assigns the result of a call.
     Call(usize, usize, Value, Value),
     /// Returns if a comparison holds.
     Return(Value, &'static str, Value, Value),
-    /// Does something that many times.
+    /// A loop with a constant trip count.
     Repeat(u32, Vec<Statement>),
 }
 
@@ -37,7 +37,7 @@ struct Function {
     last: Value,
 }
 
-/// An execution; none where a number leaves its type, or after too many steps.
+/// A reference interpreter; it fails on overflow or at its limits.
 struct Run<'a> {
     functions: &'a [Function],
     global: i64,
@@ -74,7 +74,7 @@ impl Run<'_> {
         }
     }
 
-    /// What is returned, if something is.
+    /// Returns the function's result if a statement returns.
     fn statements(
         &mut self,
         list: &[Statement],
@@ -122,9 +122,9 @@ impl Run<'_> {
     }
 }
 
-struct Author(Random);
+struct ProgramGenerator(Random);
 
-impl Author {
+impl ProgramGenerator {
     fn value(&mut self, depth: u32) -> Value {
         match self.0.below(if depth > 1 { 4 } else { 8 }) {
             0 => Value::Constant([0, 1, 2, 3, -1, 7][self.0.below(6)]),
@@ -136,7 +136,7 @@ impl Author {
         }
     }
 
-    /// The first parameter less something, so that recursion often ends.
+    /// A decreasing argument, so that recursion usually terminates.
     fn less(&mut self) -> Value {
         let by = 1 + self.0.below(2) as i64;
         Value::Binary('-', Box::new(Value::Variable(0)), Box::new(Value::Constant(by)))
@@ -216,11 +216,11 @@ fn program_text(functions: &[Function], check: &str) -> String {
 }
 
 #[test]
-fn what_executions_return_is_not_excluded() {
+fn actual_results_are_not_excluded() {
     let (mut asked, mut excluded, mut proofs) = (0, 0, 0);
     for seed in 1..=16u64 {
-        let mut author = Author(Random::new(seed));
-        let functions = [author.function(), author.function()];
+        let mut generator = ProgramGenerator(Random::new(seed));
+        let functions = [generator.function(), generator.function()];
         let mut results: Vec<Option<(i64, i64)>> = Vec::new();
         for a in -RANGE..=RANGE {
             for b in -RANGE..=RANGE {
@@ -244,7 +244,7 @@ fn what_executions_return_is_not_excluded() {
             asked += 1;
             assert!(!proved(&text), "an execution has this result:\n{text}");
         }
-        // What no execution has may be proved to be unreachable, and sometimes is.
+        // Precision: some unreachable results are excluded.
         if results.iter().all(Option::is_some) {
             excluded += 1;
             proofs += u32::from(proved(&program_text(&functions, &format!("x > {greatest}"))));

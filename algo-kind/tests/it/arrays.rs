@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Facts about all elements of arrays, and programs that differ a little, for which they do not hold.
+//! Quantified array invariants, with unsafe mutants.
 
 use crate::proves;
 
 #[test]
-fn what_is_copied_on_a_condition() {
+fn conditional_copy() {
     let text = |test: &str| {
         format!(
             "int b[1000]; int main(void) {{ int i = 0, j = 0;
@@ -46,7 +46,7 @@ fn neighbours() {
 }
 
 #[test]
-fn the_least_is_where_it_was_found() {
+fn index_of_minimum() {
     let text = |first: &str| {
         format!(
             "int a[100]; int main(void) {{ int n = __VERIFIER_nondet_int(); assume(n > 0 && n <= 100);
@@ -60,7 +60,7 @@ fn the_least_is_where_it_was_found() {
 }
 
 #[test]
-fn the_greatest_goes_to_the_end() {
+fn bubble_pass() {
     let text = |end: &str| {
         format!(
             "int a[1000]; int main(void) {{ int i; for (i = 0; i < 1000; i++) a[i] = __VERIFIER_nondet_int();
@@ -73,7 +73,7 @@ fn the_greatest_goes_to_the_end() {
 }
 
 #[test]
-fn what_is_in_front_is_not_greater_than_the_first_one_behind() {
+fn partitioned_prefix() {
     let text = |test: &str| {
         format!(
             "int a[1000]; int main(void) {{ int n = __VERIFIER_nondet_int(); assume(n >= 1 && n <= 1000); int i, k;
@@ -88,8 +88,8 @@ fn what_is_in_front_is_not_greater_than_the_first_one_behind() {
 }
 
 #[test]
-fn no_run_comes_behind_the_loop() {
-    // What is known of the elements in front of i holds behind the loop, too.
+fn unsampled_cut_point() {
+    // The invariant for the prefix still holds after the loop.
     let text = |first: &str| {
         format!(
             "int a[100000]; int main(void) {{ int i, k, x;
@@ -104,7 +104,7 @@ fn no_run_comes_behind_the_loop() {
 }
 
 #[test]
-fn a_loop_that_is_jumped_into() {
+fn irreducible_loop() {
     let text = |most: u32| {
         format!(
             "int a[1000]; int main(void) {{ int i = 0, j = 0; if (__VERIFIER_nondet_int()) goto inner;
@@ -133,8 +133,8 @@ fn while_a_flag_is_clear() {
 }
 
 #[test]
-fn a_value_that_is_also_stored() {
-    // The search cannot miss the value behind the others.
+fn sentinel_search() {
+    // The sentinel ends the search.
     let text = |last: &str| {
         format!(
             "int a[1001]; int main(void) {{ int n = __VERIFIER_nondet_int(), key = __VERIFIER_nondet_int(), i;
@@ -149,7 +149,7 @@ fn a_value_that_is_also_stored() {
 }
 
 #[test]
-fn bounds_that_are_compared_with_bounds() {
+fn transitive_bounds() {
     let text = |step: &str| {
         format!(
             "int a[1000]; int main(void) {{ int n = __VERIFIER_nondet_int(), key = __VERIFIER_nondet_int(), i;
@@ -180,7 +180,7 @@ fn conditions_about_the_index() {
 }
 
 #[test]
-fn one_condition_or_another_one() {
+fn disjunctive_element_facts() {
     let text = |second: &str| {
         format!(
             "int a[1000]; int main(void) {{ int i;
@@ -198,7 +198,7 @@ fn one_condition_or_another_one() {
 }
 
 #[test]
-fn what_is_kept_in_place_and_what_was_passed_as_an_argument() {
+fn in_place_filter_with_argument() {
     let text = |test: &str| {
         format!(
             "int keep(int *a, int n, int v) {{ int w = 0; for (int r = 0; r < n; r++)
@@ -213,7 +213,7 @@ fn what_is_kept_in_place_and_what_was_passed_as_an_argument() {
 }
 
 #[test]
-fn growing_elements_and_the_order_of_neighbours() {
+fn monotone_arrays() {
     let text = |least: i32| {
         format!(
             "int a[1000]; int main(void) {{ int n = __VERIFIER_nondet_int(); assume(n >= 2 && n <= 1000); a[0] = 0;
@@ -227,7 +227,7 @@ fn growing_elements_and_the_order_of_neighbours() {
 }
 
 #[test]
-fn parts_of_an_object_to_which_a_variable_points() {
+fn fields_through_a_pointer() {
     let text = |step: i32| {
         format!(
             "extern void *malloc(unsigned); struct ref {{ int closed, count; }};

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Facts about variables that hold where a condition does.
+//! Conditional invariants.
 
 use crate::proves;
 
 #[test]
-fn what_a_mode_says_about_other_variables() {
+fn mode_dependent_facts() {
     let text = |least: i32| {
         format!(
             "int open, jobs; int start(void) {{ if (open) return -1; open = 1; jobs = 0; return 0; }}
@@ -32,13 +32,13 @@ fn differences_of_ordered_variables_do_not_wrap() {
     };
     assert!(proves(&text("x = x - y;", "x % 6 == 0 && x > 0")));
     assert!(!proves(&text("x = x - y;", "x % 12 == 0")));
-    // The order is that of other values.
+    // The ordering applies to different values.
     assert!(!proves(&text("y = 6 * __VERIFIER_nondet_int(); x = x - y;", "x % 6 == 0")));
     assert!(!proves(&text("x = x - y; x = x - y;", "x > 0")));
     assert!(!proves(&text("check(y - x > 0); x = x - y;", "1")));
 }
 
-/// A condition at the head of a loop that another one leaves.
+/// The branch at the loop head is not the exit condition.
 #[test]
 fn up_and_down_again() {
     let text = |test: &str| {

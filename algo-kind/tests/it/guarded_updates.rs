@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What held when a variable got its value.
+//! Invariants from guarded updates.
 
 use crate::proves;
 
-/// A search for the first number that is not less than a key by bisection, with the condition of its branch and its last claim.
+/// A binary search for a lower bound, parameterised by its branch condition and assertion.
 fn bisection(test: &str, claim: &str) -> String {
     format!(
         "int main(void) {{ int n = __VERIFIER_nondet_int(), key = __VERIFIER_nondet_int(); assume(n > 0 && n <= 1000);
@@ -31,7 +31,7 @@ fn elements_beside_the_bounds_of_a_bisection() {
 }
 
 #[test]
-fn positions_of_the_last_find() {
+fn last_occurrence() {
     let text = |start: i32| {
         format!(
             "int main(void) {{ int n = __VERIFIER_nondet_int(), key = __VERIFIER_nondet_int(); assume(n > 0 && n <= 1000);
@@ -45,8 +45,8 @@ fn positions_of_the_last_find() {
 }
 
 #[test]
-fn elements_that_one_of_two_exceeds() {
-    // What two indices that approach each other have passed is not greater than one of the elements in between.
+fn two_pivots() {
+    // Each element outside two converging indices is bounded by one between them.
     let text = |step: &str| {
         format!(
             "int main(void) {{ int n = __VERIFIER_nondet_int(); assume(n > 1 && n <= 1000);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What the tests share.
+//! Precision and soundness tests of k-induction, one module per family of invariants.
 
 mod arrays;
 mod conditions;
@@ -38,7 +38,7 @@ fn proves(text: &str) -> bool {
     *outcome.verdict() == Verdict::True
 }
 
-/// A program with some functions in front that programs use.
+/// Loads a program with a common prelude.
 fn load(text: &str) -> Arc<Program> {
     let head = "void abort(void); void reach_error(void); int __VERIFIER_nondet_int(void);
         short __VERIFIER_nondet_short(void); unsigned __VERIFIER_nondet_uint(void);
@@ -51,7 +51,7 @@ fn load(text: &str) -> Arc<Program> {
     )
 }
 
-/// Bit-vectors.
+/// A manager with the bit-vector encoding.
 fn manager(program: &Arc<Program>) -> Rc<RefCell<Manager>> {
     let manager = Manager::new(program, Encoding::Bitvector, Library::default());
     Rc::new(RefCell::new(manager.expect("bit-vectors are exact")))

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Facts about the elements of several arrays with the same index, such as the members of structures.
+//! Invariants of parallel arrays and arrays of structures.
 
 use crate::proves;
 
 #[test]
-fn what_is_not_used_is_zero() {
+fn unused_slots_are_zero() {
     let text = |free: &str| {
         format!(
             "int used[10], held[10]; int main(void) {{ while (__VERIFIER_nondet_int()) {{
@@ -17,7 +17,7 @@ fn what_is_not_used_is_zero() {
     assert!(!proves(&text("used[i] = 0; if (i != 7) held[i] = 0;")));
 }
 
-/// The places of a pool are taken in a loop of their own.
+/// A separate loop allocates the slots.
 #[test]
 fn members_of_structures_that_are_in_use() {
     let text = "struct place { int used, owner, refs; } pool[16];
@@ -34,9 +34,9 @@ fn members_of_structures_that_are_in_use() {
     assert!(proves(text));
 }
 
-/// An index of -1 says that there is no such element; few runs come to the last states.
+/// The index -1 means none; few executions reach the last states.
 #[test]
-fn the_one_that_is_running() {
+fn index_of_running_task() {
     let text = "int state[8], level[8], waits[8]; int main(void) { int cur = -1; while (__VERIFIER_nondet_int()) {
         int e = __VERIFIER_nondet_int(), t = __VERIFIER_nondet_int(); assume(t >= 0 && t < 8);
         switch (e) {

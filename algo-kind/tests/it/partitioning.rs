@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Programs that are in one of a few modes: which ones exclude each other, and what holds in each.
+//! State partitioning by control variables.
 
 use crate::proves;
 
-/// Two threads that take turns by Peterson's protocol, or by a part of it, and count in a variable that they share.
+/// Two threads increment a shared counter under Peterson's protocol, or a part of it.
 fn threads(wait: &str, claim: &str) -> String {
     let thread = |me: u32, other: u32| {
         let wait = wait.replace('O', &other.to_string());
@@ -26,16 +26,16 @@ fn threads(wait: &str, claim: &str) -> String {
 }
 
 #[test]
-fn threads_that_exclude_each_other() {
+fn mutual_exclusion() {
     let peterson = "wantO && turn == O";
     assert!(proves(&threads(peterson, "shared == done")));
     assert!(!proves(&threads(peterson, "shared < 1000")));
-    // Who only waits for its turn loses updates.
+    // Waiting only for the turn loses updates.
     assert!(!proves(&threads("turn == O && wantO == 2", "shared == done")));
 }
 
 #[test]
-fn modes_that_only_some_inputs_lead_to() {
+fn rarely_sampled_modes() {
     let text = |last: &str| {
         format!(
             "int main(void) {{ unsigned mode = 0, other = 0, key = 0, sum = 0, twice = 0;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Arrays that pointers go along, and programs that differ a little, for which the facts do not hold.
+//! Arrays traversed by pointers, with unsafe mutants.
 
 use crate::proves;
 
@@ -50,7 +50,7 @@ fn members_of_an_element() {
 }
 
 #[test]
-fn what_a_function_returns_is_within_its_string() {
+fn returned_pointer_stays_in_string() {
     let text = |end: &str| {
         format!(
             "void *malloc(unsigned); char *end(char *s) {{ while (*s) s++; return s; }}
@@ -80,7 +80,7 @@ fn pieces_of_an_object() {
     assert!(!proves(&text(1000)));
 }
 
-/// Runs that show what to look for have arguments to read.
+/// Sampling must supply command-line arguments.
 #[test]
 fn arguments_of_the_program() {
     let text = "int digit(char c) { return c >= '0' && c <= '9' ? c - '0' : 36; }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What excludes violations whatever the inputs are: loops that an input ends, with a property after them.
+//! Weakest preconditions, for loops with a nondeterministic exit.
 
 use crate::proves;
 
-/// A ring of `n` slots with its ends and its filling, and what is claimed behind the loop.
+/// A ring buffer of `n` slots with an assertion after the loop.
 fn ring(claim: &str) -> String {
     format!(
         "int main(void) {{ int n = __VERIFIER_nondet_int(), h = 0, t = 0, c = 0; assume(n >= 1 && n <= 1000000);
@@ -17,14 +17,14 @@ fn ring(claim: &str) -> String {
 }
 
 #[test]
-fn the_ends_of_a_ring_tell_its_filling() {
+fn ring_buffer_occupancy() {
     let empty = "if (t >= h) check(c == t - h || (c == n && t == h));";
     assert!(proves(&ring(&format!("{empty} else check(c == t + n - h);"))));
-    // Without the other half it does not follow, and this is not always so.
+    // One disjunct alone is not invariant.
     assert!(!proves(&ring("check(t < h || c == t - h);")));
 }
 
-/// Two counters that an input exchanges; the loop is left by another input in the middle.
+/// One input swaps two counters; another exits the loop midway.
 #[test]
 fn inputs_choose_between_steps() {
     let text = |claim: &str| {
@@ -38,9 +38,9 @@ fn inputs_choose_between_steps() {
     assert!(!proves(&text("a == 7 && b == 12")));
 }
 
-/// No run shows that there are days, but what is said of the end of the loop is true of each iteration.
+/// The samples miss the invariant, but relaxing the postcondition finds it.
 #[test]
-fn what_holds_at_the_end_holds_of_the_counter() {
+fn constant_relaxation() {
     let text = |end: u32| {
         format!(
             "int main(void) {{ int n = __VERIFIER_nondet_int(); assume(n >= 0 && n <= 1000000);

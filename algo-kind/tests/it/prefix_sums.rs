@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Sums of the elements of arrays while elements change, and programs that differ a little, for which they do not hold.
+//! Prefix sums under writes, with unsafe mutants.
 
 use crate::proves;
 
@@ -19,7 +19,7 @@ fn a_histogram_has_as_many_entries_as_there_were_values() {
 }
 
 #[test]
-fn what_is_moved_from_one_element_to_another() {
+fn transfers_preserve_the_sum() {
     let text = |last: u32, amount: &str| {
         format!(
             "unsigned a[20]; int main(void) {{ unsigned total = 0;
@@ -32,12 +32,12 @@ fn what_is_moved_from_one_element_to_another() {
         )
     };
     assert!(proves(&text(20, "x")));
-    // What is moved behind the last one is lost.
+    // An amount moved past the last element is lost.
     assert!(!proves(&text(21, "x")));
 }
 
 #[test]
-fn elements_of_another_size_in_the_same_place() {
+fn type_punned_elements() {
     let text = |write: &str| {
         format!(
             "union {{ unsigned a[20]; unsigned char b[80]; }} u; int main(void) {{ unsigned total = 0;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Values of expressions and places of accesses in a symbolic state.
+//! Symbolic evaluation of expressions.
 //!
-//! A machine integer is the mathematical one in the range of its type: after each operation it is shown that the result is
-//! in the range, or it is wrapped explicitly. Addresses are the exception: they are kept modulo 2^bits, as a sum that
-//! begins with the address of an object, and each access shows that the sum lies within that object.
+//! Machine integers are mathematical integers: each result is proved to fit its type or is wrapped
+//! explicitly. Addresses are an object's base plus an offset, modulo the address width.
 
 use cfa::ids::ExprId;
 use cfa::ir::{BinOp, ExprKind, UnOp};
@@ -17,7 +16,7 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{AtomKind, CondId, TermStore};
 
 impl Executor<'_> {
-    /// The address of an object that a sum begins with; fails for what is made of addresses in another way.
+    /// The base of an address; `None` for an integer. Gives up on other uses of addresses.
     pub(crate) fn base(&self, value: &Poly) -> Result<Option<Atom>> {
         if !self.terms.has_address(value) {
             return Ok(None);
@@ -33,7 +32,7 @@ impl Executor<'_> {
         }
     }
 
-    /// Whether a value is an address, or by cases one of several addresses or 0.
+    /// Whether a value is an address, or a conditional over addresses and null.
     pub(crate) fn is_pointer(&self, value: &Poly) -> bool {
         let of_case = |case: &Poly| case.as_constant() == Some(0) || self.is_pointer(case);
         match value.as_atom().map(|atom| self.terms.kind(atom)) {
@@ -42,12 +41,12 @@ impl Executor<'_> {
         }
     }
 
-    /// A result as a value of its type.
+    /// Converts a mathematical result to a value of `ty`.
     pub(crate) fn fit(&mut self, state: &State, mut value: Poly, ty: IntTy) -> Result<Poly> {
         let is_address = self.is_pointer(&value)
             || match self.base(&value) {
                 Err(_) if self.guess => {
-                    // Such as the distance between two pointers of which one is not known in this round.
+                    // For example, a pointer difference with one side still unsolved.
                     value = self.terms.without_addresses(&value)?;
                     false
                 }
@@ -70,7 +69,8 @@ impl Executor<'_> {
         Ok(self.terms.wrap(&value, ty))
     }
 
-    /// The value of an expression. With `modular`, and for a type as wide as addresses, only modulo 2^bits.
+    /// Evaluates an expression. With `modular`, an address-sized result is exact only modulo its
+    /// width.
     pub(crate) fn value(&mut self, state: &State, id: ExprId, modular: bool) -> Result<Poly> {
         let expr = self.program.exprs.get(id).clone();
         let ty = expr.ty;
@@ -96,7 +96,7 @@ impl Executor<'_> {
             ExprKind::Unary(UnOp::BitNot, arg) => {
                 let arg = self.value(state, arg, false)?;
                 self.require_integer(&arg)?;
-                // The greatest value of an unsigned type has all bits.
+                // The value with all bits set.
                 let ones = if ty.signed { -1 } else { ty.max() };
                 Poly::constant(ones).minus(&arg)
             }
@@ -138,7 +138,7 @@ impl Executor<'_> {
             }
             ExprKind::Cast(arg) => {
                 let from = self.program.exprs.ty(arg);
-                // What is known modulo 2^bits of a wide type is known modulo those of a narrow one, not the other way round.
+                // A congruence survives narrowing, but not widening.
                 let value = self.value(state, arg, modular && from.bits >= ty.bits)?;
                 fit(self, value)
             }
@@ -146,7 +146,7 @@ impl Executor<'_> {
         }
     }
 
-    /// Refuses addresses.
+    /// Gives up on addresses.
     fn require_integer(&self, value: &Poly) -> Result<()> {
         if self.terms.has_address(value) {
             gave_up("an address is used as a number")
@@ -155,7 +155,7 @@ impl Executor<'_> {
         }
     }
 
-    /// Whether an expression is not 0.
+    /// The condition that an expression is non-zero.
     pub(crate) fn cond(&mut self, state: &State, id: ExprId) -> Result<CondId> {
         match self.program.exprs.get(id).kind.clone() {
             ExprKind::Cmp(op, left, right) => {
@@ -200,7 +200,7 @@ impl Executor<'_> {
         }
     }
 
-    /// Compares an address with 0 or with another one in the same object.
+    /// Compares an address with null or with an address in the same object.
     fn compare_addresses(
         &mut self,
         state: &State,
@@ -223,7 +223,7 @@ impl Executor<'_> {
             .filter(|base| other.as_constant() == Some(0) || self.base(other) == Ok(Some(*base)));
         let Some(base) = same else {
             if self.guess {
-                // One of the pointers is not known in this round.
+                // One pointer is still unsolved.
                 let (a, b) = (self.terms.without_addresses(a)?, self.terms.without_addresses(b)?);
                 return self.compare(state, op, &a, &b);
             }
@@ -231,7 +231,7 @@ impl Executor<'_> {
         };
         let distance = pointer.minus(&Poly::atom(base))?;
         if other.as_constant() == Some(0) && equality {
-            // A new object does not lie at 0, nor does its end.
+            // No address within an object, or one past its end, is null.
             let inside = distance.as_constant() == Some(0)
                 || self.guess
                 || self.reaches(state, base, &distance)?;

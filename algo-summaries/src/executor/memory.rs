@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The memory model of the symbolic executor: one array per object and region. Every access must be proved aligned and in bounds.
+//! The memory model of the symbolic executor: one array per object and region. Every access must be
+//! proved aligned and in bounds.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,7 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayId, ArrayKind, AtomKind, TermStore};
 
 impl Executor<'_> {
-    /// Whether a distance from the start of an object stays in it, or is that of its end.
+    /// Whether an offset is provably within an object or one past its end.
     pub(super) fn reaches(&mut self, state: &State, base: Atom, distance: &Poly) -> Result<bool> {
         let (AtomKind::Base(object) | AtomKind::Row(object, _)) = *self.terms.kind(base) else {
             return Ok(false);
@@ -26,7 +27,7 @@ impl Executor<'_> {
             .map_or(Ok(false), |extent| self.in_bounds(state, distance, 0, &extent.size))
     }
 
-    /// Whether what begins at a distance from the start of something and is so long stays inside of it.
+    /// Whether `distance..distance + length` provably lies in `0..size`.
     fn in_bounds(
         &mut self,
         state: &State,
@@ -39,7 +40,7 @@ impl Executor<'_> {
         Ok(self.holds(state, begins)? && self.holds(state, ends)?)
     }
 
-    /// The objects with fixed addresses of which a part may lie in the region.
+    /// The static objects that may overlap a region.
     pub(crate) fn fixed_objects(
         &self,
         region: RegionId,
@@ -49,7 +50,7 @@ impl Executor<'_> {
         self.program.region(region).objects.iter().filter_map(of).map(|at| at as ObjectId)
     }
 
-    /// What is in the part of an object.
+    /// The current array of an object in a region.
     pub(crate) fn contents(&mut self, state: &State, cells: Cells) -> ArrayId {
         if let Some(array) = state.memory.get(&cells) {
             return *array;
@@ -63,7 +64,7 @@ impl Executor<'_> {
         self.terms.intern_array(ArrayKind::Unknown(name, Vec::new(), ty))
     }
 
-    /// The cell of an access: which part of which object, and its position there.
+    /// Resolves an access to an array and an index.
     pub(crate) fn locate(
         &mut self,
         state: &State,
@@ -73,7 +74,7 @@ impl Executor<'_> {
     ) -> Result<(Cells, Poly)> {
         let mut address = self.value(state, addr, true)?;
         if self.is_pointer(&address) {
-            // The facts may tell which case it is.
+            // The path condition may resolve a conditional pointer.
             address = self.simplify(&state.facts, &address)?;
         }
         let program = self.program;
@@ -106,7 +107,7 @@ impl Executor<'_> {
             None => {
                 match (self.fixed(state, &address, region, bytes)?, state.objects.keys().next()) {
                     (Some((object, distance)), _) => (object, None, distance),
-                    // The pointer becomes known in the next round.
+                    // A later pass solves the pointer.
                     (None, Some(&object)) if self.guess => (object, None, address),
                     _ => return gave_up("an access may be out of bounds"),
                 }
@@ -115,7 +116,7 @@ impl Executor<'_> {
         let column = if self.terms.is_multiple(&distance, bytes)? {
             distance.over(bytes)?
         } else if self.guess {
-            // Where a pointer is that moves becomes known in the next round.
+            // A later pass solves the offset.
             distance
         } else {
             return gave_up("an access may be misaligned");
@@ -127,7 +128,7 @@ impl Executor<'_> {
         Ok(((object, region), index))
     }
 
-    /// The number of the row of an array of arrays that an access stays inside of, and its distance from the start of the row.
+    /// Splits an offset into a flattened row index and an offset in the row, if provably in bounds.
     fn row(
         &mut self,
         state: &State,
@@ -138,7 +139,7 @@ impl Executor<'_> {
         let (mut number, mut rest) = (Poly::constant(0), distance);
         for (at, (count, length)) in rows.iter().enumerate() {
             let (mut row, mut within) = rest.divided(length)?;
-            // What is counted from the end of a row looks like something in front of the next one.
+            // An offset from the end of a row appears as a negative offset into the next.
             if within.has_negative() && !self.in_bounds(state, &within, 1, length)? {
                 let (before, from_end) = (row.offset(-1)?, within.plus(length)?);
                 if self.in_bounds(state, &from_end, 1, length)? {
@@ -160,14 +161,13 @@ impl Executor<'_> {
         Ok(is_inside.then_some((number, rest)))
     }
 
-    /// Whether a number is not greater than the distance between rows in the contents.
+    /// Whether a value is provably at most [`PITCH`].
     fn fits(&mut self, state: &State, number: &Poly) -> Result<bool> {
         let fits = self.terms.at_most(number, &Poly::constant(PITCH))?;
         self.holds(state, fits)
     }
 
-    /// Whether an access with this distance from the start of a new object, or of one of the objects that a loop made,
-    /// stays inside, or has no other object that it could meet.
+    /// Whether an access to an allocated object is in bounds, or cannot alias any other object.
     fn inside_new(
         &mut self,
         state: &State,
@@ -181,7 +181,7 @@ impl Executor<'_> {
         };
         let inside = self.in_bounds(state, distance, bytes, size)?;
         if is_row {
-            // A row that is longer than the distance of rows in the contents would reach into the next one.
+            // An offset beyond the pitch would alias the next row.
             return Ok(inside && self.fits(state, &distance.offset(bytes)?)?);
         }
         let alone = state.objects.len() == 1 && self.program.region(region).objects.is_empty();
@@ -189,7 +189,7 @@ impl Executor<'_> {
         Ok(inside || alone && self.in_bounds(state, distance, bytes, &space)?)
     }
 
-    /// The object with a fixed address that an access stays inside of, and the distance from its start.
+    /// The static object that provably contains an access, and the offset in it.
     fn fixed(
         &mut self,
         state: &State,
@@ -213,8 +213,8 @@ impl Executor<'_> {
         Ok(None)
     }
 
-    /// How large a new object is. The size of an array of arrays is the number of rows times the size of a row; so is that of a
-    /// table in an object of the heap, "`a[i * n + j]`".
+    /// The shape of a new object. A size that is a product indicates rows, also for heap objects
+    /// indexed as `a[i * n + j]`.
     pub(super) fn extent(
         &mut self,
         state: &State,
@@ -244,7 +244,7 @@ impl Executor<'_> {
         Ok(extent)
     }
 
-    /// The element at a position, as far as the facts tell.
+    /// Reads an element and simplifies it under the path condition.
     pub(crate) fn element(&mut self, state: &State, array: ArrayId, index: &Poly) -> Result<Poly> {
         let (prover, facts) = (&mut self.prover, &state.facts);
         let mut decide = |terms: &mut TermStore, cond| prover.decides(terms, facts, cond);
@@ -252,7 +252,7 @@ impl Executor<'_> {
         self.simplify(&state.facts, &value)
     }
 
-    /// Clears a part of an object.
+    /// Zeroes a part of an object.
     pub(super) fn clear(
         &mut self,
         state: &mut State,
@@ -275,7 +275,7 @@ impl Executor<'_> {
                 state.memory.insert((object, region), self.terms.intern_array(ArrayKind::Zero));
                 return Ok(());
             }
-            // All of a new object; nothing is said of a part of a cell at its end.
+            // The whole object; a trailing partial element is left alone.
             let count = match self.terms.is_multiple(&size, bytes)? {
                 true => size.over(bytes)?,
                 false => self.terms.div(&size, bytes)?,
@@ -289,7 +289,7 @@ impl Executor<'_> {
         if count == 0 {
             return Ok(());
         }
-        // Inside of an object are all its cells if the first and the last one are.
+        // The first and the last element being in bounds suffices.
         let (cells, index) = self.locate(state, addr, bits, region)?;
         if state.objects.contains_key(&cells.0) {
             return gave_up("new objects that are cleared are not summarised");
@@ -304,7 +304,7 @@ impl Executor<'_> {
         self.clear_cells(state, cells, index, &Poly::constant(count))
     }
 
-    /// Clears so many cells, which are not fewer than 0.
+    /// Zeroes a non-negative number of elements.
     fn clear_cells(
         &mut self,
         state: &mut State,
@@ -320,7 +320,7 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// The type that elements are taken to have.
+    /// The element type of an array.
     pub(crate) fn cell_type(&self, cells: Cells) -> IntTy {
         IntTy {
             bits: self.program.region(cells.1).width.unwrap_or(8),
@@ -328,7 +328,7 @@ impl Executor<'_> {
         }
     }
 
-    /// The elements that were stored since the contents were `base`, the last one first; none if something else happened.
+    /// The stores on top of `base`, latest first; `None` if there are other updates.
     pub(crate) fn stores(&self, array: ArrayId, base: ArrayId) -> Option<Vec<(Poly, Poly)>> {
         let mut stores = Vec::new();
         let mut at = array;

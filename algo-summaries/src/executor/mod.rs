@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The walk along the paths of a program, or of the body of a loop, with symbolic states. Calls are entered; loops are
-//! passed by their summaries.
+//! The symbolic executor (King, 1976). It enumerates paths, inlines calls and summarises loops.
 
 mod expressions;
 mod memory;
@@ -23,33 +22,33 @@ use crate::state::{Names, ObjectId, Origin, State};
 use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{AtomKind, TermStore};
 
-/// The most paths of one walk.
+/// The maximum number of paths per exploration.
 const PATHS: usize = 400;
-/// The greatest depth of calls.
+/// The maximum call depth.
 const CALLS: usize = 60;
-/// The most terms.
+/// The maximum size of the term store.
 const TERMS: usize = 400_000;
 
-/// The part of a program that a walk stays in: the body of a loop.
+/// The loop body to which an exploration is confined.
 pub(crate) struct LoopBody {
     pub(crate) head: NodeId,
     pub(crate) body: FxHashSet<NodeId>,
-    /// The number of calls at the head.
+    /// The call depth at the head.
     pub(crate) depth: usize,
 }
 
-/// Where a walk ended.
+/// The final states of an exploration.
 #[derive(Default)]
 pub(crate) struct Explored {
-    /// At the head of the loop again.
+    /// At back edges.
     pub(crate) back: Vec<State>,
-    /// Outside of the loop, before anything happened there.
+    /// At the destinations of exit edges.
     pub(crate) exits: Vec<(NodeId, State)>,
-    /// At a target, as far as is known.
+    /// At targets; not necessarily feasible.
     pub(crate) hits: Vec<State>,
 }
 
-/// A walk with everything that it knows.
+/// The symbolic executor with its term store and prover.
 pub(crate) struct Executor<'a> {
     pub(crate) program: &'a Program,
     pub(crate) targets: &'a BTreeSet<NodeId>,
@@ -59,23 +58,23 @@ pub(crate) struct Executor<'a> {
     pub(crate) prover: Prover<'a>,
     pub(crate) names: Names,
     pub(crate) signed: Vec<bool>,
-    /// Variables that may say how long the rows of tables in a region are, see [`row_lengths`].
+    /// The presumed row lengths of each region; see [`row_lengths`].
     row_lengths: BTreeSet<(RegionId, VarId)>,
     /// Whether the first iteration of each loop is peeled.
     pub(crate) peel: bool,
-    /// The objects that stand for all those that an operation makes in a loop, and those with rows.
-    pub(crate) tables: BTreeSet<ObjectId>,
-    /// What the loops change, by their heads.
+    /// The multidimensional objects, including those allocated in a loop.
+    pub(crate) matrices: BTreeSet<ObjectId>,
+    /// The cached mod sets, by loop head.
     pub(crate) changes: FxHashMap<NodeId, Rc<ModSet>>,
-    /// The iterations of the loops around, the outermost first.
+    /// The counters of the enclosing loops, outermost first.
     pub(crate) iterations: Vec<Atom>,
-    /// Whether closed forms are guessed at present: results are taken not to leave their types.
+    /// Whether closed forms are being guessed, which ignores overflow and bounds.
     pub(crate) guess: bool,
     pub(crate) cx: &'a Cx,
 }
 
 impl<'a> Executor<'a> {
-    /// A walk that has not begun.
+    /// Creates an executor.
     pub(crate) fn new(
         cx: &'a Cx,
         program: &'a Program,
@@ -93,7 +92,7 @@ impl<'a> Executor<'a> {
             signed: signed_regions(program),
             row_lengths: row_lengths(program),
             peel,
-            tables: BTreeSet::new(),
+            matrices: BTreeSet::new(),
             changes: FxHashMap::default(),
             iterations: Vec::new(),
             guess: false,
@@ -101,7 +100,7 @@ impl<'a> Executor<'a> {
         }
     }
 
-    /// The parameters of what depends on the iterations around.
+    /// The enclosing iteration counters, as arguments of unknowns.
     pub(crate) fn parameters(&self) -> Vec<Poly> {
         self.iterations.iter().map(|atom| Poly::atom(*atom)).collect()
     }
@@ -113,7 +112,7 @@ impl<'a> Executor<'a> {
         self.cx.check()
     }
 
-    /// Follows all paths from a location; within a scope until they leave it or are at its head again.
+    /// Explores all paths from a location; within a loop body, up to its exits and back edges.
     pub(crate) fn explore(
         &mut self,
         from: NodeId,
@@ -177,7 +176,7 @@ impl<'a> Executor<'a> {
         Ok(explored)
     }
 
-    /// Goes back to where a function was called, if `node` is its exit; elsewhere the execution has ended.
+    /// Returns to the caller if `node` is the callee's exit; otherwise the execution ends.
     fn returned(
         &mut self,
         state: &mut State,
@@ -203,14 +202,15 @@ impl<'a> Executor<'a> {
         Ok(Some(edge.dst))
     }
 
-    /// Any value of the type, the same in the same iterations.
+    /// An uninterpreted function of the enclosing iteration counters.
     pub(crate) fn unknown(&mut self, origin: Origin, state: &State, ty: IntTy) -> Poly {
         let name = self.names.name(origin, state);
         let parameters = self.parameters();
         self.terms.input(name, parameters, Interval::of_type(ty))
     }
 
-    /// Does what an edge says; nothing if no execution gets behind it. Tells where it is if the analysis gives up there.
+    /// Executes an edge; `None` if it is infeasible. A reason for giving up gains the source
+    /// location.
     pub(crate) fn step(&mut self, state: &mut State, id: EdgeId) -> Result<Option<NodeId>> {
         let span = self.program.edge(id).span;
         self.operation(state, id).map_err(|stop| match stop {
@@ -263,7 +263,7 @@ impl<'a> Executor<'a> {
                     && self.terms.has_address(&value)
                     && let Some((_, yes, no)) = self.terms.as_ite(&value)
                 {
-                    // One of several addresses, as long as it is not known which.
+                    // While guessing, pick one of the possible addresses.
                     value = if self.terms.has_address(&yes) { yes } else { no };
                 }
                 let value = if self.terms.has_address(&value) {
@@ -278,7 +278,7 @@ impl<'a> Executor<'a> {
                 let (cells, index) = self.locate(state, *addr, ty.bits, *region)?;
                 let mut value = self.value(state, *value, false)?;
                 if !self.terms.has_address(&value) {
-                    // What is not known of contents is that they are of the type that they are read with.
+                    // Unknown arrays are assumed to hold values of their element type.
                     value = self.fit(state, value, self.cell_type(cells))?;
                 }
                 let array = self.contents(state, cells);
@@ -299,7 +299,7 @@ impl<'a> Executor<'a> {
                     _ => return gave_up("irregular allocation in a loop is not summarised"),
                 };
                 if !extent.rows.is_empty() || !self.iterations.is_empty() {
-                    self.tables.insert(object);
+                    self.matrices.insert(object);
                 }
                 state.objects.insert(object, extent);
                 let base = self.terms.atom(base);
@@ -314,8 +314,8 @@ impl<'a> Executor<'a> {
     }
 }
 
-/// The variables that others are multiplied with in the addresses of a region, and those that are passed for them: the `n` of
-/// "`a[i * n + j]`".
+/// The variables used as factors in a region's addresses, like `n` in `a[i * n + j]`, and those
+/// copied to them.
 fn row_lengths(program: &Program) -> BTreeSet<(RegionId, VarId)> {
     let exprs = &program.exprs;
     let mut found = BTreeSet::new();
@@ -358,7 +358,7 @@ pub(crate) fn signed_regions(program: &Program) -> Vec<bool> {
     signed
 }
 
-/// What a loop may change.
+/// The variables and regions that a loop may modify.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ModSet {
     pub(crate) vars: BTreeSet<VarId>,

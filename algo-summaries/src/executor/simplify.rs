@@ -12,7 +12,7 @@ use crate::term::store::{AtomKind, CondId, CondKind, TermStore};
 use crate::term::substitution::Substitution;
 
 impl Executor<'_> {
-    /// Whether the facts of the state imply the condition.
+    /// Whether the state provably satisfies `cond`.
     pub(crate) fn holds(&mut self, state: &State, cond: CondId) -> Result<bool> {
         self.follows(&state.facts, cond)
     }
@@ -42,7 +42,7 @@ impl Executor<'_> {
         self.terms.in_range(x, end).and_then(|cond| self.follows(facts, cond))
     }
 
-    /// A value by cases, each simplified with what holds there; one value if it is right in both cases.
+    /// Simplifies each branch of a conditional under its condition, and merges them if they agree.
     fn branches(&mut self, facts: &[CondId], cond: CondId, yes: &Poly, no: &Poly) -> Result<Poly> {
         let not = self.terms.not(cond)?;
         let [if_so, if_not] = [cond, not].map(|case| [facts, &[case]].concat());
@@ -60,7 +60,7 @@ impl Executor<'_> {
         Ok(self.terms.ite(cond, yes, no))
     }
 
-    /// A value in which the facts decide conditions.
+    /// Folds the conditionals and remainders that the facts decide.
     pub(crate) fn simplify(&mut self, facts: &[CondId], value: &Poly) -> Result<Poly> {
         let mut map = FxHashMap::default();
         for atom in value.atoms() {
@@ -93,7 +93,8 @@ impl Executor<'_> {
         }
     }
 
-    /// A value in which the facts decide conditions, and columns of tables are known to be such.
+    /// Like [`simplify`](Self::simplify), but also removes nested remainders by [`PITCH`] and
+    /// decided parts of conditions.
     pub(crate) fn simplify_deep(&mut self, facts: &[CondId], value: &Poly) -> Result<Poly> {
         let mut map = FxHashMap::default();
         for atom in self.terms.subterms(value, CondId::TRUE) {
@@ -118,7 +119,7 @@ impl Executor<'_> {
         Substitution::new(map).poly(&mut self.terms, &value)
     }
 
-    /// A condition without the parts that the facts decide.
+    /// Folds the literals that the facts decide.
     fn simplify_cond(&mut self, facts: &[CondId], cond: CondId) -> Result<CondId> {
         match self.terms.cond(cond).clone() {
             ref kind @ (CondKind::And(ref parts) | CondKind::Or(ref parts)) => {

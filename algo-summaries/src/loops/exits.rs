@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The states behind a loop: after a number of iterations that all went on, the next one takes a way out.
+//! Loop exits: `n` iterations take a back edge, and iteration `n` takes an exit path.
 
 use cfa::ids::NodeId;
 use cfa::ir::Op;
@@ -14,12 +14,12 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayKind, CondId, CondKind};
 use crate::term::substitution::Substitution;
 
-/// The most edges between the head of a loop and the ways out of it.
+/// The maximum number of edges in a loop condition.
 const CONDITIONS: usize = 32;
 
 impl Executor<'_> {
-    /// Walks along the body once. An iteration after which the loop is left at its head for certain, as those that set a flag
-    /// which the loop's condition asks for, happens once at most, as the last one: it is a part of the way out.
+    /// Executes the body once. A path after which the loop condition must fail, for example because
+    /// it sets a flag, is treated as an exit path.
     pub(crate) fn iteration(&mut self, scope: &LoopBody, state: State) -> Result<Explored> {
         let mut explored = self.explore(scope.head, state, Some(scope))?;
         if explored.back.len() > 1 {
@@ -33,7 +33,7 @@ impl Executor<'_> {
         Ok(explored)
     }
 
-    /// The ways out from the head, if no execution goes on there.
+    /// The exits from the loop head, if the state cannot enter the body.
     fn forced_exits(
         &mut self,
         scope: &LoopBody,
@@ -65,7 +65,7 @@ impl Executor<'_> {
         Ok(Some(exits))
     }
 
-    /// The states behind the loop, and those at targets in it.
+    /// The states after the loop, and those at targets inside it.
     pub(crate) fn leave(&mut self, lp: &Loop, solved: Solved) -> Result<Exits> {
         let Solved { explored, base, essential, summary } = solved;
         let paths =
@@ -86,14 +86,14 @@ impl Executor<'_> {
             exits.extend(states.into_iter().map(|state| (node, state)));
         }
         for (at, state) in explored.hits.into_iter().enumerate() {
-            // Told apart from the ways out by the location.
+            // The head as location distinguishes these counters from those of exits.
             let exit = (lp.scope.head, at);
             hits.extend(self.exit_states(lp, &summary, state, exit, (continues, stops))?);
         }
         Ok((exits, hits))
     }
 
-    /// The states after a number of iterations that all went on, when the next one takes the given way.
+    /// The states of an exit path taken in the first iteration, and in a later one.
     fn exit_states(
         &mut self,
         lp: &Loop,
@@ -147,7 +147,7 @@ impl Executor<'_> {
         self.excluded(&state.facts, CondId::TRUE)
     }
 
-    /// A state with the number of iterations put in.
+    /// Substitutes `count` for the iteration counter.
     fn after(&mut self, lp: &Loop, state: &State, count: &Poly) -> Result<State> {
         let map = [(lp.time, count.clone())];
         let mut after = state.clone();
@@ -176,7 +176,7 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// The state of a first iteration, in which what is unknown at the start of iterations is what it was before the loop.
+    /// Replaces the unknowns of iteration 0 by their values before the loop.
     fn at_first(&mut self, lp: &Loop, summary: &Summary, mut state: State) -> Result<State> {
         let (head, before) = (lp.scope.head, lp.before);
         let mut parameters = self.parameters();
@@ -211,7 +211,7 @@ impl Executor<'_> {
         Ok(state)
     }
 
-    /// The value of an atom that the facts leave no choice for.
+    /// The value of an atom, if the facts determine it.
     fn determined(&mut self, facts: &[CondId], symbol: Atom) -> Result<Option<Poly>> {
         let (mut lower, mut upper) = (Vec::new(), Vec::new());
         for fact in facts {

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Variables that iterations only change on some condition: the least or the greatest of the values seen so far, as in
-//! `if (a[i] < m) m = a[i];`, where the least element is, as in `if (a[i] < a[m]) m = i;`, and where something was seen last, as in
-//! `if (a[i] == x) last = i;`. They have no closed form, but after `t` iterations what would have changed them is not true of
-//! any of the iterations before.
+//! Quantified invariants for conditionally updated variables: minima and maxima (`if (a[i] < m) m =
+//! a[i];`), their indices (`if (a[i] < a[m]) m = i;`) and last occurrences.
 //!
-//! As for closed forms, guessing may be careless: what is excluded is read off one iteration, and that the facts at `t` lead to
-//! those at `t + 1` is shown on every path through the body.
+//! These have no closed form, but the update condition is false for all earlier iterations. That is
+//! guessed from one iteration and proved by induction.
 
 use std::collections::BTreeSet;
 use std::iter::once;
@@ -20,7 +18,7 @@ use crate::term::polynomial::Poly;
 use crate::term::store::{AtomKind, CondId, CondKind};
 use crate::term::substitution::Substitution;
 
-/// How many parts of facts are looked at for bounds, and how many bounds are tried.
+/// The maximum number of subformulas searched for bounds, and of bounds tried.
 const PARTS: usize = 200;
 const BOUNDS: usize = 6;
 
@@ -28,7 +26,7 @@ const BOUNDS: usize = 6;
 type Tracked<'a> = (VarId, &'a Poly);
 
 impl Executor<'_> {
-    /// Guesses what is excluded of variables without a closed form.
+    /// Guesses invariants for the variables without a closed form.
     pub(crate) fn guess_extrema(
         &mut self,
         lp: &Loop,
@@ -58,18 +56,17 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// The number that a variable is before the loop.
+    /// The integer value of a variable before the loop.
     fn initial_value(&self, lp: &Loop, var: VarId) -> Option<Poly> {
         lp.before.vars.get(&var).filter(|old| !self.terms.has_address(old)).cloned()
     }
 
-    /// That a value is less, or greater.
+    /// `value < other` for a minimum, `value > other` for a maximum.
     fn exceeds(&mut self, least: bool, value: &Poly, other: &Poly) -> Result<CondId> {
         if least { self.terms.less(value, other) } else { self.terms.less(other, value) }
     }
 
-    /// If what the variable gets is never beyond what it is: it is the least or the greatest of the values seen, and of the one
-    /// before the loop.
+    /// The guesses for a variable whose update is monotone.
     fn min_or_max(
         &mut self,
         lp: &Loop,
@@ -84,7 +81,7 @@ impl Executor<'_> {
                 let mut guesses = vec![Extremum { var, cond: excluded, of: Quantifier::None(1) }];
                 guesses.extend(self.bounded_by_initial(lp, least, (var, now))?);
                 guesses.extend(self.bounded_by_constants(state, least, (var, now))?);
-                // Within other loops it would cost more than it brings.
+                // The existential invariant is too expensive in inner loops.
                 if self.iterations.len() == 1 {
                     let cond = self.terms.equal(now, seen)?;
                     guesses.push(Extremum { var, cond, of: Quantifier::One });
@@ -95,7 +92,7 @@ impl Executor<'_> {
         Ok(Vec::new())
     }
 
-    /// That the value before the loop is not beyond the variable.
+    /// The guess that the initial value bounds the variable.
     fn bounded_by_initial(
         &mut self,
         lp: &Loop,
@@ -107,7 +104,7 @@ impl Executor<'_> {
         Ok(Some(Extremum { var, cond: excluded, of: Quantifier::Number }))
     }
 
-    /// That the variable is not beyond a number that elements are compared with everywhere: it is one of them.
+    /// The guesses that constant bounds on the elements also bound the variable.
     fn bounded_by_constants(
         &mut self,
         state: &State,
@@ -125,7 +122,7 @@ impl Executor<'_> {
                     let constant = difference.constant_part();
                     let rest = difference.offset(-constant)?;
                     let negated = rest.scale(-1)?;
-                    // What is excluded is less than the bound, or more.
+                    // The comparison occurs negated, so adjust the bound.
                     if rest.as_atom().is_some() {
                         bounds.insert(if least { 1 - constant } else { -constant });
                     } else if negated.as_atom().is_some() {
@@ -143,9 +140,8 @@ impl Executor<'_> {
         Ok(guesses)
     }
 
-    /// If the variable gets something that only depends on the iteration: what triggers that is true of no iteration before, if
-    /// it depends on the variable; if not, of none that would have given it more. The variable stays between what it was and
-    /// what the last iteration may have given it.
+    /// The guesses for a variable that records an affine function of the iteration: no earlier
+    /// iteration would improve it, and it lies between its initial and its latest possible value.
     fn arg_extremum(
         &mut self,
         lp: &Loop,
@@ -181,7 +177,7 @@ impl Executor<'_> {
         }
         let excluded = self.terms.and(about_var);
         guesses.push(Extremum { var, cond: excluded, of: Quantifier::None(1) });
-        // What the variable was before the loop is as if an iteration had given it that.
+        // Treat the initial value as the result of a virtual iteration.
         if let Some(old) = self.initial_value(lp, var).filter(|_| step.abs() == 1) {
             let iteration = old.minus(&start)?.scale(step)?;
             let excluded = self.instantiate(lp, (excluded, now), &iteration, now)?;
@@ -190,7 +186,7 @@ impl Executor<'_> {
         Ok(guesses)
     }
 
-    /// A condition on a variable and an iteration for another iteration and value.
+    /// Instantiates a condition at an iteration and a value of the variable.
     fn instantiate(
         &mut self,
         lp: &Loop,
@@ -203,8 +199,8 @@ impl Executor<'_> {
             .cond(&mut self.terms, cond)
     }
 
-    /// Guesses which variables are extrema because loops within the iteration make them so. What these find is known only where
-    /// nothing is careless.
+    /// Lifts the extrema of inner loops. They are only inferred in exact mode, so the body is
+    /// executed again.
     pub(crate) fn guess_extrema_within(
         &mut self,
         lp: &Loop,
@@ -228,8 +224,7 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// What a variable is an extremum of if a loop within the iteration makes it one: the values seen there in all iterations,
-    /// numbered through.
+    /// Flattens an inner loop's extremum over all outer iterations.
     fn extrema_within(
         &mut self,
         lp: &Loop,
@@ -246,7 +241,7 @@ impl Executor<'_> {
                 continue;
             };
             let CondKind::AtMostZero(value) = self.terms.cond(body).clone() else { continue };
-            // If the number of places is none, they are numbered as the elements of rows of such a length are.
+            // A symbolic trip count is flattened like a variable-length row.
             let constant = upper.as_constant();
             let width = constant.unwrap_or(PITCH);
             let Some((sign @ (1 | -1), rest)) = value.linear_in(after) else { continue };
@@ -261,7 +256,7 @@ impl Executor<'_> {
             let mut subst = Substitution::new(map);
             let seen = subst.poly(&mut self.terms, &seen)?;
             let upper = subst.poly(&mut self.terms, &upper)?;
-            // A counter that such a loop ends with is no value that was seen there.
+            // An inner loop's counter is not an extremum of data.
             let reads =
                 |atom| matches!(self.terms.kind(atom), AtomKind::Element(..) | AtomKind::Input(..));
             if width > 1
@@ -284,7 +279,7 @@ impl Executor<'_> {
         Ok(Vec::new())
     }
 
-    /// What is so after a number of iterations, when the variable has the given value.
+    /// The invariant after `count` iterations, for a given value of the variable.
     fn extremum_fact(
         &mut self,
         lp: &Loop,
@@ -319,7 +314,7 @@ impl Executor<'_> {
         }
     }
 
-    /// Adds what is known of extrema at the start of an iteration.
+    /// Assumes the invariants at the start of an iteration.
     pub(crate) fn assume_extrema(
         &mut self,
         lp: &Loop,
@@ -337,14 +332,14 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// Whether what is excluded before the first iteration is, and at the end of each iteration if it was at the start.
+    /// Checks initiation and consecution.
     pub(crate) fn extremum_holds(
         &mut self,
         lp: &Loop,
         back: &[State],
         extremum: &Extremum,
     ) -> Result<bool> {
-        // There is no iteration before the first one.
+        // The quantified forms hold trivially at iteration 0.
         if extremum.of == Quantifier::Number {
             let Some(old) = self.initial_value(lp, extremum.var) else { return Ok(false) };
             let fact = self.extremum_fact(lp, extremum, &old, &Poly::constant(0))?;

@@ -10,7 +10,8 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::CondId;
 
 impl Executor<'_> {
-    /// Drops the closed forms that do not hold at the end of an iteration for certain; says whether there were any.
+    /// Drops the parts of the summary that are not provably inductive. Returns whether there were
+    /// any.
     pub(super) fn refute(
         &mut self,
         lp: &Loop,
@@ -74,13 +75,13 @@ impl Executor<'_> {
         Ok(failed.count() > known)
     }
 
-    /// Whether a closed form says for the first iteration what was before the loop.
+    /// The base case: whether a closed form equals `old` at iteration 0.
     fn begins(&mut self, lp: &Loop, form: &Poly, old: &Poly) -> Result<bool> {
         let first = self.terms.subst(form, lp.time, &Poly::constant(0))?;
         self.equal_at(lp.time, &lp.before.facts, &first, old)
     }
 
-    /// Whether two values are equal at every iteration; the first one is looked at by itself.
+    /// Whether two values are provably equal, splitting off iteration 0 if necessary.
     fn equal_at(
         &mut self,
         time: Atom,
@@ -107,7 +108,7 @@ impl Executor<'_> {
         self.follows(&[facts, &[later]].concat(), equal)
     }
 
-    /// Whether each path through the body writes what the layers say, and nothing else.
+    /// Whether every path performs exactly the given writes.
     fn layers_hold(
         &mut self,
         lp: &Loop,
@@ -117,8 +118,8 @@ impl Executor<'_> {
         writes: &[Write],
     ) -> Result<bool> {
         let base = start.memory[&cells];
-        if let [write @ Write { table: Some(table), .. }] = writes {
-            return self.table_holds(lp, (cells, base), back, (write, table));
+        if let [write @ Write { matrix: Some(matrix), .. }] = writes {
+            return self.flattened_holds(lp, (cells, base), back, (write, matrix));
         }
         let moves = |write: &Write| self.terms.depends(&write.start, lp.time);
         if writes.iter().any(moves) {
@@ -136,7 +137,7 @@ impl Executor<'_> {
                 let index = write.start.plus(&now.scale(write.stride)?)?;
                 let mut found = stores.iter().position(|(at, _)| *at == index);
                 if found.is_none() {
-                    // On this path it may be the same position in other words.
+                    // The indices may be equal only under the path condition.
                     for (at, (other, _)) in stores.iter().enumerate() {
                         let same = self.terms.equal(other, &index)?;
                         if self.holds(state, same)? {
@@ -163,7 +164,7 @@ impl Executor<'_> {
         Ok(true)
     }
 
-    /// Whether each path through the body writes to the named positions only; drops their closed forms that do not hold.
+    /// Whether every path writes only the listed indices. Drops their non-inductive closed forms.
     fn elements_hold(
         &mut self,
         lp: &Loop,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Limits of loops that go on while two values differ: if their distance has a closed form that comes closer to 0 by the
-//! same number in each iteration, they are equal once, and no iteration is behind that. And limits of loops that are left
-//! behind their bodies: every iteration but the first begins as the one before went on.
+//! Inductive bounds on the iteration counter. A loop guarded by `x != y` cannot pass the iteration
+//! at which an affine difference reaches zero; in a do-while loop, the previous iteration satisfied
+//! the guard.
 
 use cfa::CmpOp;
 use cfa::ids::ExprId;
@@ -15,11 +15,11 @@ use crate::state::State;
 use crate::term::polynomial::Poly;
 use crate::term::store::{CondId, CondKind};
 
-/// The most limits of a loop.
+/// The maximum number of bounds per loop.
 const LIMITS: usize = 3;
 
 impl Executor<'_> {
-    /// Guesses numbers of iterations that are not passed.
+    /// Guesses bounds from the conditions of the back edges.
     pub(crate) fn guess_limits(
         &mut self,
         lp: &Loop,
@@ -58,7 +58,7 @@ impl Executor<'_> {
                 }
                 Poly::atom(lp.time).minus(&rest.over(-step)?)?
             } else if step > 0 {
-                // The iteration before went on, too.
+                // The guard held in the previous iteration.
                 distance.offset(-step)?
             } else {
                 continue;
@@ -73,7 +73,7 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// Whether the loop is left at its head, before anything is done.
+    /// Whether the loop tests its condition before any side effect.
     fn tested_at_head(&self, lp: &Loop) -> bool {
         let program = self.program;
         let mut open = vec![lp.scope.head];
@@ -92,7 +92,7 @@ impl Executor<'_> {
         false
     }
 
-    /// Whether there are comparisons for equality in the loop, or of results that may have wrapped around.
+    /// Whether the loop tests an equality, or compares a sum that may wrap around.
     fn conditions_wrap(&self, lp: &Loop) -> bool {
         let exprs = &self.program.exprs;
         let sum = |value: ExprId| {
@@ -109,7 +109,7 @@ impl Executor<'_> {
             .any(|op| matches!(*op, Op::Assume { cond, .. } if wraps(cond)))
     }
 
-    /// That no limit was passed is known at the start of iteration `t`.
+    /// Assumes the bounds at the start of an iteration.
     pub(crate) fn assume_limits(
         &mut self,
         lp: &Loop,
@@ -124,7 +124,7 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// Whether a limit is not passed before the loop, and not by an iteration that begins within it.
+    /// Checks initiation and consecution of a bound.
     pub(crate) fn limit_holds(&mut self, lp: &Loop, back: &[State], excess: &Poly) -> Result<bool> {
         let first = self.within(lp, excess, &Poly::constant(0))?;
         if !self.follows(&lp.before.facts, first)? {
@@ -135,7 +135,7 @@ impl Executor<'_> {
         try_all(back, |state| self.holds(state, within))
     }
 
-    /// That a limit was not passed after so many iterations.
+    /// The bound after `count` iterations.
     fn within(&mut self, lp: &Loop, excess: &Poly, count: &Poly) -> Result<CondId> {
         let excess = self.terms.subst(excess, lp.time, count)?;
         self.terms.at_most(&excess, &Poly::constant(0))

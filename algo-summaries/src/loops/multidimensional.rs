@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Loops whose iterations each write a row or a column of a table by loops within them.
+//! Loop flattening for nests that write a multidimensional array by rows or by columns.
 
 use crate::error::Result;
 use crate::executor::Executor;
@@ -10,8 +10,7 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayId, ArrayKind, CondId, TermStore, Writes};
 use crate::term::substitution::Substitution;
 
-/// What is written over the places of a layer from `first` on: for place `first + s`, where `s` is the variable, the value if
-/// the guard holds.
+/// Guarded writes to the offsets `first + variable` of a layer, for `variable` in `0..length`.
 struct Patch {
     first: Poly,
     length: Poly,
@@ -21,14 +20,14 @@ struct Patch {
 }
 
 impl Executor<'_> {
-    /// Contents with what the iterations before iteration `time` write.
+    /// The array after the iterations before `time`.
     pub(crate) fn layer_at(
         &mut self,
         array: ArrayId,
         write: &Write,
         time: Atom,
     ) -> Result<ArrayId> {
-        match &write.table {
+        match &write.matrix {
             None => self.terms.layer(array, &Poly::atom(time), write, time),
             Some(Flattening::Rows { length }) => {
                 self.terms.layer(array, &Poly::atom(time).scale(*length)?, write, time)
@@ -46,9 +45,8 @@ impl Executor<'_> {
         }
     }
 
-    /// What an iteration writes by a loop within it, if the positions of all iterations can be numbered through: the rows or the
-    /// columns of a table.
-    pub(crate) fn guess_table(
+    /// Guesses a flattened write for an array that an inner loop fills.
+    pub(crate) fn guess_flattened(
         &mut self,
         lp: &Loop,
         ends: &Ends,
@@ -58,7 +56,7 @@ impl Executor<'_> {
     ) -> Result<bool> {
         for state in ends.states {
             for (start, stride) in self.layer_starts(state.memory[&cells], now)? {
-                // Rows and columns alike go in the direction in which the iterations go.
+                // Orient the inner writes in the direction of the outer loop.
                 let step = start.linear_in(lp.time).map_or(0, |(step, _)| step);
                 if step.signum() == stride.signum()
                     && let Some(layer) =
@@ -72,7 +70,7 @@ impl Executor<'_> {
         Ok(false)
     }
 
-    /// The same for one layer that an iteration writes.
+    /// Flattens one inner layer.
     fn guess_rows(
         &mut self,
         lp: &Loop,
@@ -87,7 +85,7 @@ impl Executor<'_> {
         if step == 0 || moves(&self.terms, &start) || unsolved.in_poly(&self.terms, &start) {
             return Ok(false);
         }
-        let (table, stride, divisor) = if let Some(length) = multiple(step, inner.stride) {
+        let (matrix, stride, divisor) = if let Some(length) = multiple(step, inner.stride) {
             (Flattening::Rows { length }, inner.stride, length)
         } else if let Some(distance) = multiple(inner.stride, step) {
             if moves(&self.terms, &upper) || unsolved.in_poly(&self.terms, &upper) {
@@ -97,11 +95,11 @@ impl Executor<'_> {
         } else {
             return Ok(false);
         };
-        // The number of the write tells iteration and place within it.
+        // Recover the outer iteration and the inner offset from the flat index.
         let number = Poly::atom(lp.time);
         let (quotient, rest) =
             (self.terms.div(&number, divisor)?, self.terms.modulo(&number, divisor)?);
-        let (iteration, offset) = match table {
+        let (iteration, offset) = match matrix {
             Flattening::Rows { .. } => (quotient, rest),
             Flattening::Columns { .. } => (rest, quotient),
         };
@@ -118,25 +116,25 @@ impl Executor<'_> {
         {
             return Ok(false);
         }
-        let write = Write { start, stride, value, guard, table: Some(table) };
+        let write = Write { start, stride, value, guard, matrix: Some(matrix) };
         summary.cells.insert(cells, ArrayForm::Layers(vec![write]));
         Ok(true)
     }
 
-    /// Whether each path through the body writes the next row or column of a layer by a loop within it.
-    pub(crate) fn table_holds(
+    /// Whether every path writes exactly the next row or column.
+    pub(crate) fn flattened_holds(
         &mut self,
         lp: &Loop,
         (cells, base): (Cells, ArrayId),
         back: &[State],
-        (write, table): (&Write, &Flattening),
+        (write, matrix): (&Write, &Flattening),
     ) -> Result<bool> {
         if self.terms.depends(&write.start, lp.time) {
             return Ok(false);
         }
         let time = Poly::atom(lp.time);
-        // The number of the first write of the iteration, and how far the next one is.
-        let (first, distance) = match table {
+        // The flat index of the iteration's first write, and the step to the next.
+        let (first, distance) = match matrix {
             Flattening::Rows { length } => (time.scale(*length)?, 1),
             Flattening::Columns { distance, .. } => (time.clone(), *distance),
         };
@@ -146,8 +144,8 @@ impl Executor<'_> {
             let layer =
                 self.one_layer(&state.facts, state.memory[&cells], base, (&start, stride))?;
             let Some((upper, inner)) = layer else { return Ok(false) };
-            // How many there may be, and what makes all numbers different.
-            let (length, disjoint) = match table {
+            // The maximum number of writes, and the condition that makes flattening injective.
+            let (length, disjoint) = match matrix {
                 Flattening::Rows { length } => {
                     let length = Poly::constant(*length);
                     let fits = self.terms.at_most(&upper, &length)?;
@@ -162,7 +160,7 @@ impl Executor<'_> {
             if !self.holds(state, disjoint)? {
                 return Ok(false);
             }
-            // What the loop within writes is what the layer says, and it writes nothing else.
+            // The inner writes must coincide with the flattened ones.
             let hole = self.terms.hole();
             let offset = Poly::atom(hole);
             let number = first.plus(&offset.scale(distance)?)?;
@@ -191,8 +189,8 @@ impl Executor<'_> {
         Ok(true)
     }
 
-    /// What was written since the contents were `base`, as one layer with this start and stride, if layers and single elements
-    /// cover or continue one another.
+    /// Fuses the updates on top of `base` into one layer with this start and stride, if they
+    /// overlap or adjoin.
     fn one_layer(
         &mut self,
         facts: &[CondId],
@@ -230,7 +228,7 @@ impl Executor<'_> {
         self.patched(facts, under, Patch { first, length, variable, value, guard })
     }
 
-    /// The same writes, the last one first.
+    /// The same writes in reverse order.
     fn reversed(&mut self, upper: &Poly, writes: &Writes) -> Result<Writes> {
         let last = upper.offset(-1)?;
         let start = writes.position(&last)?;
@@ -243,8 +241,8 @@ impl Executor<'_> {
         Ok(Writes { depth, start, stride: -writes.stride, value, guard })
     }
 
-    /// Where one layer with all that was written since the contents were `base` may begin, and its stride, the first write
-    /// first; none if there is no layer. At the end the beginnings of the layers from their other ends.
+    /// The possible starts and strides of a fused layer: in execution order, then reversed. Empty
+    /// if there is no layer.
     fn layer_starts(&self, array: ArrayId, base: ArrayId) -> Result<Vec<(Poly, i128)>> {
         let (mut starts, mut ends, mut stride) = (Vec::new(), Vec::new(), None);
         let mut at = array;
@@ -266,7 +264,7 @@ impl Executor<'_> {
         Ok(starts.chain(ends.into_iter().rev()).collect())
     }
 
-    /// A layer of which a part was written again, or which was made longer.
+    /// Overwrites or extends a layer.
     fn patched(
         &mut self,
         facts: &[CondId],

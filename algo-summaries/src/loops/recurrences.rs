@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Guesses of closed forms from what one iteration does. Nothing here has to be right: see [`crate::loops`].
+//! Extracts and solves recurrences for variables and arrays (Henzinger, Hottelier, Kovács and
+//! Rybalchenko, *Aligators for Arrays*, 2010). The solutions are guesses that `induction` checks.
 
 use std::collections::BTreeSet;
 
@@ -16,21 +17,20 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayId, AtomKind, CondId, TermStore};
 use crate::term::substitution::Substitution;
 
-/// An array that a loop writes: its contents at the start of an iteration and before the loop, and where iterations write.
+/// An array at the start of an iteration and before the loop, with its writes.
 struct WrittenArray {
     now: ArrayId,
     old: ArrayId,
     writes: Vec<Write>,
 }
 
-/// How many iterations later than the second one the first write comes to the same position, times the stride; none if that is
-/// not the same for all positions.
+/// The dependence distance from `other` to `one`, times the stride, if it is constant.
 fn delay(one: &Write, other: &Write) -> Result<Option<i128>> {
     let later = other.start.minus(&one.start)?.as_constant();
     Ok(later.filter(|_| one.stride == other.stride).map(|later| later * one.stride.signum()))
 }
 
-/// Sorts the writes of an iteration such that they are in order, if that can be done.
+/// Sorts writes so that a later one in the list overwrites an earlier one.
 fn sort(writes: Vec<Write>) -> Result<Vec<Write>> {
     let mut sorted: Vec<Write> = Vec::new();
     for write in writes {
@@ -47,7 +47,7 @@ fn sort(writes: Vec<Write>) -> Result<Vec<Write>> {
 }
 
 impl Executor<'_> {
-    /// Adds closed forms; says whether there are more than before.
+    /// Extends the summary. Returns whether it grew.
     pub(crate) fn guess_more(
         &mut self,
         lp: &Loop,
@@ -92,8 +92,7 @@ impl Executor<'_> {
         Ok(more)
     }
 
-    /// Whether of two writes to the same position, up to the iteration of which the facts are known, the one of the later
-    /// iteration comes last.
+    /// Whether the order of the list agrees with execution order wherever two writes collide.
     pub(crate) fn in_order(
         &mut self,
         time: Atom,
@@ -106,7 +105,7 @@ impl Executor<'_> {
         })
     }
 
-    /// Whether one write is not in this iteration where the other one was in an earlier one, or is in this one.
+    /// Whether `now` in this iteration avoids all indices of `earlier` up to this iteration.
     fn disjoint(
         &mut self,
         time: Atom,
@@ -124,7 +123,7 @@ impl Executor<'_> {
         self.excluded(&facts, same)
     }
 
-    /// A closed form as the manner of guessing wants it.
+    /// Wraps a closed form if the mode requires it.
     fn apply_overflow(&mut self, mode: Overflow, form: Poly, ty: IntTy) -> Poly {
         if mode == Overflow::Wrapped && !self.terms.has_address(&form) {
             self.terms.wrap(&form, ty)
@@ -133,7 +132,7 @@ impl Executor<'_> {
         }
     }
 
-    /// One value for all ends.
+    /// Merges the values of all paths into a conditional.
     fn merged(&mut self, ends: &Ends, values: Vec<Poly>) -> Option<Poly> {
         let mut values = values.into_iter().zip(&ends.conds).rev();
         let (mut merged, _) = values.next()?;
@@ -148,7 +147,7 @@ impl Executor<'_> {
         Some(merged)
     }
 
-    /// `value - now`, also below conditions.
+    /// `value - now`, distributed over conditionals.
     fn increment(&mut self, value: &Poly, now: &Poly) -> Result<Poly> {
         if let Some((cond, yes, no)) = self.terms.as_ite(&value) {
             let (yes, no) = (self.increment(&yes, now)?, self.increment(&no, now)?);
@@ -157,7 +156,7 @@ impl Executor<'_> {
         value.minus(now)
     }
 
-    /// The value at the start of iteration `t` of something that is `old` before the loop, and becomes `new` where it was `now`.
+    /// Solves the recurrence with initial value `old` that takes `now` to `new`.
     fn closed_form(
         &mut self,
         lp: &Loop,
@@ -202,7 +201,7 @@ impl Executor<'_> {
         Ok(None)
     }
 
-    /// What the iterations write into an array of which nothing is known yet.
+    /// Guesses the form of an unsolved array.
     fn guess_cells(
         &mut self,
         lp: &Loop,
@@ -216,7 +215,7 @@ impl Executor<'_> {
         let mut stores = Vec::new();
         for state in ends.states {
             let Some(mut found) = self.stores(state.memory[&cells], now) else {
-                return self.guess_table(lp, ends, (cells, now), unsolved, summary);
+                return self.guess_flattened(lp, ends, (cells, now), unsolved, summary);
             };
             found.reverse();
             stores.push(found);
@@ -247,7 +246,7 @@ impl Executor<'_> {
         for index in &positions {
             let Some((stride, start)) = self.terms.affine_in(index, time) else { return Ok(false) };
             let Some((value, guard)) = self.written(ends, &stores, index) else { return Ok(false) };
-            writes.push(Write { start, stride, value, guard, table: None });
+            writes.push(Write { start, stride, value, guard, matrix: None });
         }
         writes = sort(writes)?;
         if !self.in_order(time, &ends.facts, &writes)? {
@@ -273,7 +272,7 @@ impl Executor<'_> {
         Ok(true)
     }
 
-    /// Where the iterations write into an array of which nothing is known yet; what they write does not matter here.
+    /// The written indices of another unsolved array, if all are affine.
     fn written_array(
         &mut self,
         lp: &Loop,
@@ -299,8 +298,8 @@ impl Executor<'_> {
         Ok(Some(WrittenArray { now, old, writes }))
     }
 
-    /// Where a position that does not change is on some path the same as one that does, as `a[n]` if `i == n` is as `a[i]`, it is
-    /// replaced by that.
+    /// Replaces an invariant index by a moving one that equals it on the path, such as `a[n]` by
+    /// `a[i]` under `i == n`.
     fn same_positions(
         &mut self,
         lp: &Loop,
@@ -325,7 +324,7 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// What is written to a position, and on which condition.
+    /// The value written to an index, and its guard.
     fn written(
         &mut self,
         ends: &Ends,
@@ -350,8 +349,8 @@ impl Executor<'_> {
         Some((value, guard))
     }
 
-    /// Replaces what is read from arrays that the loop writes by what was there before the loop, or by a closed form if each
-    /// iteration adds something to what the one before wrote. The first family is that of the write itself.
+    /// Eliminates reads of arrays that the loop writes: by the initial contents, or by a sum for a
+    /// dependence of distance one. `arrays[0]` is the target of `write`.
     fn resolve_reads(
         &mut self,
         lp: &Loop,
@@ -413,7 +412,7 @@ impl Executor<'_> {
             let first = self.element(lp.before, arrays[0].old, &first)?;
             let next = time.offset(1)?;
             write.value = if carries(&self.terms, &increment) {
-                // The first iteration may begin anew.
+                // The first iteration may reset the accumulator.
                 let mut facts = ends.facts.clone();
                 facts.push(self.terms.at_most(&Poly::constant(1), &time)?);
                 let later = self.simplify(&facts, &write.value)?;
@@ -432,7 +431,7 @@ impl Executor<'_> {
         Ok(true)
     }
 
-    /// Closed forms of elements with constant positions.
+    /// Guesses closed forms for elements at invariant indices.
     fn guess_elements(
         &mut self,
         lp: &Loop,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Relations between elements of arrays that loops write at positions of which nothing is known, such as inputs: at every position the
-//! elements are a tuple of a few, each a function of the position.
+//! Invariants for arrays written at data-dependent indices: at every index, a few related elements
+//! equal one of finitely many tuples.
 //!
-//! The tuples are guessed: those before the loop, and what an iteration makes of one of them if it comes to the position. That
-//! there is no other one is shown by induction, for a position of which nothing is known ([`crate::loops`]).
+//! The tuples are guessed by closing the initial one under the loop's updates, and proved by
+//! induction for an arbitrary index.
 
 use std::iter::once;
 use std::time::Duration;
@@ -19,15 +19,15 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayId, ArrayKind, AtomKind, CondId, CondKind, TermStore};
 use crate::term::substitution::Substitution;
 
-/// The most tuples.
+/// The maximum number of tuples.
 const TUPLES: usize = 6;
-/// The most elements of a tuple.
+/// The maximum arity of a tuple.
 const MEMBERS: usize = 4;
-/// The same for those that much depends on.
+/// The timeout for proving a relation.
 const TIMEOUT: Duration = Duration::from_millis(1500);
 
 impl Relation<ArrayId> {
-    /// The same after a replacement.
+    /// Applies a substitution.
     pub(crate) fn substituted(
         &self,
         terms: &mut TermStore,
@@ -45,7 +45,7 @@ impl Relation<ArrayId> {
         Ok(new)
     }
 
-    /// That it holds at the position.
+    /// The body of the quantified invariant.
     pub(crate) fn at_position(&self, terms: &mut TermStore) -> Result<CondId> {
         let mut elements = Vec::new();
         for (array, at) in &self.members {
@@ -56,7 +56,7 @@ impl Relation<ArrayId> {
         Ok(terms.or(vec![outside, related]))
     }
 
-    /// That it holds at all positions.
+    /// The quantified invariant.
     pub(crate) fn everywhere(&self, terms: &mut TermStore) -> Result<CondId> {
         let holds = self.at_position(terms)?;
         let fails = terms.not(holds)?;
@@ -67,7 +67,7 @@ impl Relation<ArrayId> {
 }
 
 impl Relation<Cells> {
-    /// The same of the contents that the arrays have in a state.
+    /// The relation over the arrays of a state.
     pub(crate) fn in_state(&self, executor: &mut Executor, state: &State) -> Relation<ArrayId> {
         let member = |(cells, at): &(Cells, Poly)| (executor.contents(state, *cells), at.clone());
         let members = self.members.iter().map(member).collect();
@@ -75,22 +75,22 @@ impl Relation<Cells> {
     }
 }
 
-/// Whether some elements are one of the tuples.
+/// The condition that the elements equal one of the tuples.
 fn one_of(terms: &mut TermStore, elements: &[Poly], tuples: &[Vec<Poly>]) -> Result<CondId> {
     let cases = tuples.iter().map(|tuple| terms.all_equal(elements, tuple)).try_collect()?;
     Ok(terms.or(cases))
 }
 
-/// A position that is looked at: in a table its row and its column.
+/// An index, split into row and column for a multidimensional array.
 pub(crate) struct Coordinates {
     pub(crate) row: Option<Poly>,
     pub(crate) column: Poly,
 }
 
 impl Coordinates {
-    /// Row and column of a position in a table; the column is what has small coefficients.
-    pub(crate) fn of(index: &Poly, table: bool) -> Result<Coordinates> {
-        if !table {
+    /// Splits an index; the column takes the small coefficients.
+    pub(crate) fn of(index: &Poly, matrix: bool) -> Result<Coordinates> {
+        if !matrix {
             return Ok(Coordinates { row: None, column: index.clone() });
         }
         let row = index.map(|_, c| (c + PITCH / 2).div_euclid(PITCH))?;
@@ -99,32 +99,32 @@ impl Coordinates {
     }
 }
 
-/// What an input must be, if there is one, and what must hold.
+/// An optional binding of an input, and a side condition.
 type Unifier = (Option<(Atom, Poly)>, CondId);
 
-/// What an iteration does when it comes to a position.
+/// The effect of an iteration that hits an index.
 struct Update {
-    /// On which condition.
+    /// Its guard.
     guard: CondId,
-    /// The elements after it.
+    /// The resulting elements.
     elements: Vec<Poly>,
 }
 
-/// Guesses about the elements of a group of arrays.
+/// A loop with data-dependent writes.
 struct ScatterLoop<'g> {
     lp: &'g Loop<'g>,
     /// The contents at the start of the iteration.
     now: FxHashMap<Cells, ArrayId>,
-    /// The ends of an iteration with what was stored, the last one first.
+    /// The back-edge states with their stores, latest first.
     ends: Vec<(&'g State, Vec<(Cells, Poly)>)>,
-    /// How many facts held at the start of the iteration.
+    /// The number of facts at the start of the iteration.
     base: usize,
-    table: bool,
+    matrix: bool,
     offset: Coordinates,
 }
 
 impl Executor<'_> {
-    /// Guesses a relation between the arrays whose contents are not known; says whether there is one.
+    /// Guesses a relation between the unsolved arrays. Returns whether it found one.
     pub(crate) fn guess_relations(
         &mut self,
         lp: &Loop,
@@ -157,17 +157,17 @@ impl Executor<'_> {
             stored.retain(|(cells, _)| now.contains_key(cells));
         }
         let objects = ends.iter().flat_map(|(_, stored)| stored).map(|(cells, _)| cells.0);
-        let Ok(table) = objects.map(|object| self.tables.contains(&object)).all_equal_value()
+        let Ok(matrix) = objects.map(|object| self.matrices.contains(&object)).all_equal_value()
         else {
             return Ok(false);
         };
-        let offset = if table {
+        let offset = if matrix {
             let (row, column) = (self.terms.hole(), self.terms.hole());
             Coordinates { row: Some(Poly::atom(row)), column: Poly::atom(column) }
         } else {
             Coordinates { row: None, column: Poly::atom(self.terms.position()) }
         };
-        let guess = ScatterLoop { lp, now, ends, base, table, offset };
+        let guess = ScatterLoop { lp, now, ends, base, matrix, offset };
         let Some(members) = self.members(&guess)? else { return Ok(false) };
         let Some(updates) = self.updates(&guess, &members)? else { return Ok(false) };
         let domain = self.domain(&guess, &updates)?;
@@ -177,7 +177,7 @@ impl Executor<'_> {
         let mut relation = Relation { domain, members, tuples };
         if let (Some(row), Some(column)) =
             (guess.offset.row.as_ref().and_then(Poly::as_atom), guess.offset.column.as_atom())
-            && table
+            && matrix
         {
             let position = Poly::atom(self.terms.position());
             let to = [
@@ -197,13 +197,13 @@ impl Executor<'_> {
         Ok(true)
     }
 
-    /// Whether a value is of the present iteration only.
+    /// Whether a value depends on the iteration.
     fn is_local(&self, guess: &ScatterLoop, poly: &Poly) -> bool {
         self.terms.depends(poly, guess.lp.time)
     }
 
-    /// What inputs of an iteration must be for `value` to be `wanted`; `None` if that cannot be told. Where nothing in the value depends on
-    /// the iteration, that is a condition.
+    /// Solves `value == wanted` for an input of the iteration, or returns it as a side condition if
+    /// it is loop-invariant.
     fn unify(
         &mut self,
         guess: &ScatterLoop,
@@ -227,14 +227,14 @@ impl Executor<'_> {
         Ok(Some((None, self.terms.equal(value, wanted)?)))
     }
 
-    /// For which inputs an iteration comes to the place with this store, and on which condition.
+    /// The inputs and the condition under which a store hits `to`.
     fn unify_store(
         &mut self,
         guess: &ScatterLoop,
         index: &Poly,
         to: &Coordinates,
     ) -> Result<Option<(Substitution, CondId)>> {
-        let at = Coordinates::of(index, guess.table)?;
+        let at = Coordinates::of(index, guess.matrix)?;
         let mut map = FxHashMap::default();
         let mut conds = Vec::new();
         if let (Some(row), Some(wanted)) = (&at.row, &to.row) {
@@ -250,7 +250,7 @@ impl Executor<'_> {
         Ok(Some((Substitution::new(map), cond)))
     }
 
-    /// The elements that iterations write together with the one at a position: all stores, seen from one of them.
+    /// The elements that are written together, relative to the first store.
     fn members(&mut self, guess: &ScatterLoop) -> Result<Option<Vec<(Cells, Poly)>>> {
         let stored: Vec<(Cells, Poly)> =
             guess.ends.iter().flat_map(|(_, stored)| stored.iter().rev().cloned()).collect();
@@ -269,7 +269,7 @@ impl Executor<'_> {
         Ok((members.len() <= MEMBERS).then_some(members))
     }
 
-    /// The tuples before the loop, and all that iterations make of them.
+    /// The closure of the initial tuple under the updates.
     fn tuples(
         &mut self,
         guess: &ScatterLoop,
@@ -279,7 +279,7 @@ impl Executor<'_> {
     ) -> Result<Option<Vec<Vec<Poly>>>> {
         let mut facts = guess.lp.before.facts.clone();
         facts.extend(self.terms.parts(domain, true));
-        if guess.table {
+        if guess.matrix {
             facts.push(self.terms.less(&guess.offset.column, &Poly::constant(PITCH))?);
         }
         let mut first = Vec::new();
@@ -324,7 +324,7 @@ impl Executor<'_> {
         Ok(Some(tuples))
     }
 
-    /// The bounds that a position has in each iteration that looks at it, whether it writes there or not.
+    /// The bounds on the index that all paths share.
     fn domain(&mut self, guess: &ScatterLoop, updates: &[Update]) -> Result<CondId> {
         let (Some(first), Some(mut seen)) = (updates.first(), self.anchor(guess)?) else {
             return Ok(CondId::TRUE);
@@ -345,14 +345,14 @@ impl Executor<'_> {
         Ok(self.terms.and(parts))
     }
 
-    /// The iteration as it is when its first store comes to the position.
+    /// The substitution under which the first store hits the quantified index.
     fn anchor(&mut self, guess: &ScatterLoop) -> Result<Option<Substitution>> {
         let first = guess.ends.iter().find_map(|(_, stored)| stored.last().cloned());
         let Some((_, index)) = first else { return Ok(None) };
         Ok(self.unify_store(guess, &index, &guess.offset)?.map(|(subst, _)| subst))
     }
 
-    /// What iterations do when one of their stores comes to one of the members.
+    /// The effects of all stores that can hit a member.
     fn updates(
         &mut self,
         guess: &ScatterLoop,
@@ -362,14 +362,14 @@ impl Executor<'_> {
         for (state, stored) in &guess.ends {
             for (cells, index) in stored {
                 for (_, at) in members.iter().filter(|(other, _)| other == cells) {
-                    let to = Coordinates::of(at, guess.table)?;
+                    let to = Coordinates::of(at, guess.matrix)?;
                     let Some((mut subst, when)) = self.unify_store(guess, index, &to)? else {
                         return Ok(None);
                     };
                     let mut conds = vec![when];
                     for fact in &state.facts[guess.base..] {
                         let fact = subst.cond(&mut self.terms, *fact)?;
-                        // What depends on other inputs may hold or not.
+                        // Drop conditions on other inputs.
                         let zeros = members.iter().map(|(cells, at)| {
                             let element = AtomKind::Element(guess.now[cells], at.clone());
                             (self.terms.atom(element), Poly::constant(0))
@@ -392,7 +392,7 @@ impl Executor<'_> {
         Ok(Some(updates))
     }
 
-    /// Whether a relation holds before the loop and is kept by each iteration.
+    /// Checks initiation and consecution.
     pub(crate) fn relation_holds(
         &mut self,
         lp: &Loop,
@@ -412,8 +412,8 @@ impl Executor<'_> {
         let mut facts = state.facts.clone();
         let position = self.terms.position();
         let mut at = Poly::atom(position);
-        if relation.members.iter().any(|(cells, _)| self.tables.contains(&cells.0)) {
-            // Each position has a row and a column.
+        if relation.members.iter().any(|(cells, _)| self.matrices.contains(&cells.0)) {
+            // Every index decomposes into a row and a column.
             let (row, column) = (Poly::atom(self.terms.hole()), Poly::atom(self.terms.hole()));
             facts.push(self.terms.less(&column, &Poly::constant(PITCH))?);
             at = row.scale(PITCH)?.plus(&column)?;
@@ -430,7 +430,7 @@ impl Executor<'_> {
         result
     }
 
-    /// Adds a relation between the contents that the arrays have in a state.
+    /// Assumes a relation in a state.
     pub(crate) fn relate(&mut self, state: &mut State, relation: &Relation<Cells>) -> Result<()> {
         let relation = relation.in_state(self, state);
         let fact = relation.everywhere(&mut self.terms)?;
@@ -441,8 +441,7 @@ impl Executor<'_> {
 }
 
 impl Executor<'_> {
-    /// Replaces contents of which relations hold by others of which the same relations hold: what the last iteration wrote is told
-    /// by them, too.
+    /// Abstracts the arrays at an exit to fresh ones that satisfy the same relations.
     pub(super) fn forget_last(
         &mut self,
         lp: &Loop,

@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Summaries of loops: closed forms are guessed from one iteration, and shown by induction.
+//! The guess-and-check loop that infers a summary.
 //!
-//! An iteration is executed from the state at its start, in which every variable and every array that the loop may change is
-//! a closed form in the number `t` of iterations before it, or unknown as a function of `t`. What holds at the first iteration holds by
-//! the shape of the forms; that the forms at `t` lead to those at `t + 1` is shown on every path through the body, with
-//! exact arithmetic, and forms for which it cannot be shown are dropped. So guessing may be careless.
-//!
-//! Recurrences as in Farzan, Kincaid, *Compositional Recurrence Analysis* (2015), for arrays as in Henzinger, Hottelier, Kovács,
-//! Rybalchenko, *Aligators for Arrays* (2010).
+//! The body is executed from the state at iteration `t`, in which each modified variable and array
+//! is a closed form or an uninterpreted function of `t`. Forms that are not inductive under exact
+//! arithmetic are dropped, so guessing need not be sound.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -26,21 +22,21 @@ use crate::state::{Cells, Extent, ObjectId, Origin, State};
 use crate::term::polynomial::Poly;
 use crate::term::store::{ArrayId, ArrayKind, AtomKind};
 
-/// The most iterations that are executed to guess.
+/// The maximum number of guessing passes per attempt.
 const GUESSES: usize = 8;
-/// The most attempts to show what was guessed.
+/// The maximum number of induction attempts.
 const ATTEMPTS: usize = 8;
 
-/// How often a loop is begun again because it makes objects.
+/// The maximum number of restarts caused by allocations in the loop.
 const RESTARTS: usize = 4;
 
-/// Objects that a loop makes.
+/// The objects that a loop allocates.
 type Allocations = BTreeMap<ObjectId, Extent>;
 
 /// A result, or newly discovered objects, which require a restart.
 type Attempt<T> = std::result::Result<T, Allocations>;
 
-/// What the edges of a loop and the functions called there may change.
+/// The mod set of a loop, including its callees.
 fn changes(program: &Program, body: &FxHashSet<NodeId>) -> ModSet {
     let mut changes = ModSet::default();
     let mut nodes: Vec<NodeId> = body.iter().copied().collect();
@@ -69,7 +65,7 @@ fn changes(program: &Program, body: &FxHashSet<NodeId>) -> ModSet {
 }
 
 impl Executor<'_> {
-    /// Passes a loop: all ways out of it, with the states there.
+    /// Executes a whole loop by its summary.
     pub(crate) fn summarise(&mut self, state: State, id: LoopId) -> Result<Exits> {
         let program = self.program;
         let found = program.loops.get(id);
@@ -121,7 +117,7 @@ impl Executor<'_> {
         gave_up("the objects that a loop makes could not be found")
     }
 
-    /// The objects that the states of a walk have and those before the loop do not, or with other sizes.
+    /// The objects that are new or resized relative to the entry state.
     fn allocations(&self, lp: &Loop, explored: &Explored) -> Allocations {
         let others = explored.exits.iter().map(|(_, state)| state).chain(&explored.hits);
         let objects = explored.back.iter().chain(others).flat_map(|state| &state.objects);
@@ -129,8 +125,7 @@ impl Executor<'_> {
         new.map(|(object, extent)| (*object, extent.clone())).collect()
     }
 
-    /// Finds closed forms, and walks along the body once more with those that are shown. If the loop makes objects of which
-    /// the state before it does not know, those are the result.
+    /// Infers a summary and executes the body under it.
     fn solve(&mut self, lp: &Loop) -> Result<Attempt<Solved>> {
         let exact = !self.guess;
         let mut summary = Summary::default();
@@ -167,13 +162,13 @@ impl Executor<'_> {
         solved.map(Ok).map_or_else(|| gave_up("no closed form of a loop is inductive"), Ok)
     }
 
-    /// Begins or ends to guess.
+    /// Switches between guessing and exact mode.
     pub(crate) fn set_guess(&mut self, guess: bool) {
         self.guess = guess;
         self.prover.coarse = guess;
     }
 
-    /// Walks along the body with the closed forms that are known; ends with new objects, if there are any.
+    /// Executes the body under the current summary.
     fn execute_body(&mut self, lp: &Loop, summary: &Summary) -> Result<Attempt<Pass>> {
         let (start, unsolved) = self.state_at(lp, summary)?;
         let explored = self.iteration(lp.scope, start.clone())?;
@@ -185,8 +180,7 @@ impl Executor<'_> {
         })
     }
 
-    /// Guesses until nothing new is found; the last walk along the body if it was made with all guesses. Ends with new
-    /// objects, if there are any.
+    /// Guesses until a fixpoint. Returns the last pass if it reflects all closed forms.
     fn guess_all(
         &mut self,
         lp: &Loop,
@@ -201,7 +195,7 @@ impl Executor<'_> {
                 Err(allocations) => return Ok(Err(allocations)),
             };
             if pass.explored.back.is_empty() {
-                // There is one iteration at most, and before it is as before the loop.
+                // The body runs at most once, so everything keeps its initial value.
                 for var in lp.vars.iter().filter(|var| !failed.vars.contains(var)) {
                     if let Some(old) = lp.before.vars.get(var) {
                         summary.vars.entry(*var).or_insert_with(|| old.clone());
@@ -230,7 +224,7 @@ impl Executor<'_> {
         Ok(Ok(None))
     }
 
-    /// The state at the start of iteration `t`, and what is unknown there.
+    /// The state at the start of iteration `t`, with its unsolved parts.
     pub(crate) fn state_at(&mut self, lp: &Loop, summary: &Summary) -> Result<(State, Unsolved)> {
         let (head, before) = (lp.scope.head, lp.before);
         let mut state = before.clone();
@@ -290,7 +284,7 @@ impl Executor<'_> {
         Ok((state, unsolved))
     }
 
-    /// Whether a location is the head of a loop within the loop.
+    /// Whether `head` belongs to an inner loop.
     fn is_within(&self, lp: &Loop, head: NodeId) -> bool {
         head != lp.scope.head && lp.scope.body.contains(&head)
     }
@@ -307,7 +301,7 @@ impl Executor<'_> {
         self.terms.intern_array(ArrayKind::Unknown(name, self.parameters(), self.cell_type(cells)))
     }
 
-    /// Adds that the closed form of a variable has values of its type only.
+    /// Assumes that a closed form lies in the range of its type.
     fn assume_type_bounds(&mut self, state: &mut State, form: &Poly, ty: IntTy) -> Result<()> {
         if !self.guess && !self.terms.has_address(form) {
             let above = self.terms.at_most(&Poly::constant(ty.min()), form)?;
@@ -319,7 +313,7 @@ impl Executor<'_> {
     }
 }
 
-/// A walk along the body.
+/// One execution of the body.
 struct Pass {
     start: State,
     unsolved: Unsolved,

@@ -12,63 +12,63 @@ use crate::term::arrays::Write;
 use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayId, AtomKind, CondId, TermStore};
 
-/// How closed forms are guessed.
+/// The treatment of overflow while guessing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Overflow {
-    /// As if nothing wrapped around.
+    /// Assume that nothing wraps around.
     Ignored,
-    /// From exact values.
+    /// Use exact values.
     Exact,
-    /// As if nothing wrapped around before the end: the closed form is wrapped.
+    /// Solve over the integers, then wrap the closed form.
     Wrapped,
 }
 
-/// Ways out of a loop, and states at targets in it.
+/// The states at a loop's exits, and at targets inside it.
 pub(crate) type Exits = (Vec<(NodeId, State)>, Vec<State>);
 
-/// What is known about an array at the start of iteration `t`.
+/// The closed form of an array at iteration `t`.
 #[derive(Clone, Debug)]
 pub(crate) enum ArrayForm {
-    /// The contents before the loop with what the iterations wrote.
+    /// The initial array overlaid with strided writes.
     Layers(Vec<Write>),
-    /// The contents before the loop with new elements at positions that do not change: closed forms, where they are known.
+    /// The initial array updated at invariant indices, with closed forms where known.
     Elements(Vec<(Poly, Option<Poly>)>),
 }
 
-/// The closed forms of a loop; what is missing is unknown.
+/// The closed forms and invariants of a loop; everything else it modifies is unknown.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Summary {
     pub(crate) vars: BTreeMap<VarId, Poly>,
     pub(crate) cells: BTreeMap<Cells, ArrayForm>,
-    /// What holds of elements of arrays without a closed form.
+    /// Invariants of arrays without a closed form.
     pub(crate) relations: Vec<Relation<Cells>>,
-    /// Variables without a closed form that hold the least or the greatest value seen.
+    /// Invariants of variables without a closed form.
     pub(crate) extrema: Vec<Extremum>,
-    /// What is at most 0 at the start of every iteration, and grows with their number.
+    /// Increasing functions of `t` that are at most 0 at the start of every iteration.
     pub(crate) limits: Vec<Poly>,
 }
 
-/// A loop that is being summarised: where it is, what the state before it is, what it may change.
+/// A loop being summarised, with its entry state and mod set.
 pub(crate) struct Loop<'s> {
     pub(crate) scope: &'s LoopBody,
     pub(crate) before: &'s State,
     pub(crate) vars: &'s BTreeSet<VarId>,
     pub(crate) cells: Vec<Cells>,
-    /// The number of iterations before the present one.
+    /// The iteration counter `t`, starting at 0.
     pub(crate) time: Atom,
 }
 
-/// The last walk along the body.
+/// A summary with the final execution of the body.
 pub(crate) struct Solved {
     pub(crate) explored: Explored,
-    /// How many facts held at the start of the iteration.
+    /// The number of facts at the start of the iteration.
     pub(crate) base: usize,
-    /// How many of them are not only about the types of values.
+    /// The number of facts that precede the type bounds.
     pub(crate) essential: usize,
     pub(crate) summary: Summary,
 }
 
-/// The closed forms that could not be shown.
+/// The guesses that were not inductive.
 #[derive(Default)]
 pub(crate) struct Failed {
     pub(crate) vars: BTreeSet<VarId>,
@@ -91,7 +91,7 @@ impl Failed {
         self.elements.extend(other.elements);
     }
 
-    /// Whether there is nothing else instead of one of them.
+    /// Whether some failed closed form has no replacement in the summary.
     pub(crate) fn lacks(&self, summary: &Summary) -> bool {
         let element = |(cells, at): &(Cells, usize)| match summary.cells.get(cells) {
             Some(ArrayForm::Elements(elements)) => {
@@ -106,7 +106,7 @@ impl Failed {
     }
 }
 
-/// What is known of a variable and the iterations before.
+/// An invariant that relates a variable to earlier iterations.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct Extremum {
     pub(crate) var: VarId,
@@ -115,24 +115,24 @@ pub(crate) struct Extremum {
     pub(crate) of: Quantifier,
 }
 
-/// Of which iterations a condition is known not to hold, or to hold.
+/// How the condition of an [`Extremum`] is quantified.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Quantifier {
-    /// Of none of those before. Each has so many places, more than one if a loop within it looks at them; the condition is then
-    /// about iteration `k div places` and place `k mod places`.
+    /// It holds for no earlier iteration. With a width above 1, `k` ranges over a flattened nest:
+    /// outer iteration `k div width`, inner iteration `k mod width`.
     None(i128),
-    /// It does not hold of the number of iterations so far.
+    /// It is false for the current iteration count.
     Number,
-    /// Of one of those before, unless the variable is what it was before the loop.
+    /// It holds for some earlier iteration, or the variable has its initial value.
     One,
 }
 
-/// What is unknown at the start of an iteration.
+/// The values and arrays without a closed form at the start of an iteration.
 #[derive(Default)]
 pub(crate) struct Unsolved {
     pub(crate) atoms: FxHashSet<Atom>,
     pub(crate) arrays: FxHashSet<ArrayId>,
-    /// How many facts are known there that are not only about the types of values.
+    /// The number of facts that precede the type bounds.
     pub(crate) essential: usize,
 }
 
@@ -142,12 +142,12 @@ impl Unsolved {
         !self.in_poly(terms, poly) && !terms.has_address(poly)
     }
 
-    /// Whether a value depends on something unknown.
+    /// Whether a value depends on something unsolved.
     pub(crate) fn in_poly(&self, terms: &TermStore, poly: &Poly) -> bool {
         terms.mentions(poly, &|atom| self.is(terms, atom))
     }
 
-    /// Whether a condition depends on something unknown but the given one.
+    /// Whether a condition depends on something unsolved other than `known`.
     pub(crate) fn in_cond_but(&self, terms: &TermStore, cond: CondId, known: Atom) -> bool {
         terms.mentions_in_cond(cond, &|atom| atom != known && self.is(terms, atom))
     }
@@ -162,19 +162,19 @@ impl Unsolved {
     }
 }
 
-/// What a round of guesses starts with.
+/// The context of one guessing pass.
 pub(crate) struct Guess<'r> {
     pub(crate) unsolved: &'r Unsolved,
     pub(crate) failed: &'r Failed,
     pub(crate) mode: Overflow,
-    /// How many facts held at the start of the iteration.
+    /// The number of facts at the start of the iteration.
     pub(crate) base: usize,
 }
 
-/// The ends of an iteration: on which condition, and in which state.
+/// The states at the back edges, with their path conditions.
 pub(crate) struct Ends<'b> {
     pub(crate) states: &'b [State],
     pub(crate) conds: Vec<CondId>,
-    /// What holds at all of them.
+    /// The facts that all share.
     pub(crate) facts: Vec<CondId>,
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Over-approximate encoding into quantifier-free integer arithmetic, with heuristic quantifier instantiation and Ackermann's reduction.
+//! Over-approximate encoding into quantifier-free integer arithmetic, with heuristic quantifier
+//! instantiation and Ackermann's reduction.
 
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,13 +18,13 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayId, AtomKind, CondId, CondKind, Name, TermStore};
 use crate::term::substitution::Substitution;
 
-/// The most instances of quantified conditions in a query.
+/// The maximum number of quantifier instances per query.
 const INSTANCES: usize = 60;
 
-/// How often instances are made for what instances brought.
+/// The number of instantiation passes.
 const PASSES: usize = 2;
 
-/// The most pairs of elements that a query compares.
+/// The maximum number of congruence axioms per query.
 const PAIRS: usize = 400;
 
 /// The state that successive queries share.
@@ -34,7 +35,8 @@ pub(super) struct Encoder {
 }
 
 impl Encoder {
-    /// Formulas that are satisfiable if `facts` are. `known` must follow from the facts. A `coarse` encoding has fewer instances and no congruence axioms.
+    /// Formulas that are satisfiable if `facts` are. `known` must follow from the facts. A `coarse`
+    /// encoding has fewer instances and no congruence axioms.
     pub(super) fn encode(
         &mut self,
         terms: &mut TermStore,
@@ -80,18 +82,18 @@ fn applications(terms: &TermStore, atoms: impl IntoIterator<Item = Atom>) -> Vec
     found.map(|((_, arguments, atom), function)| (function, arguments, atom)).collect()
 }
 
-/// What belongs to one query.
+/// The state of encoding one query.
 struct Query<'a> {
     smt: &'a mut Terms,
     bodies: &'a mut FxHashMap<(CondId, Poly), CondId>,
     terms: &'a mut TermStore,
-    /// The ranges of atoms that follow from the facts.
+    /// The intervals that the facts imply.
     known: FxHashMap<Atom, Interval>,
-    /// What is known of the variables.
+    /// Side constraints on the introduced variables.
     axioms: Vec<TermId>,
-    /// The atoms that occur.
+    /// The encoded atoms.
     seen: FxHashMap<Atom, TermId>,
-    /// The quantified conditions that occur, with their truth values.
+    /// The quantified conditions with their proxy literals.
     quantified: BTreeMap<CondId, TermId>,
 }
 
@@ -151,7 +153,7 @@ impl Query<'_> {
         term
     }
 
-    /// A variable with the range of the atom.
+    /// An SMT variable constrained to the atom's interval.
     fn symbol(&mut self, atom: Atom) -> TermId {
         let symbol = self.smt.symbol(&format!("a{}", atom.0), Sort::Int);
         let term = self.smt.var(symbol, 0);
@@ -196,8 +198,8 @@ impl Query<'_> {
         }
     }
 
-    /// Instances of the quantified conditions: where one holds, for a number of its own; where it does not, for the
-    /// iterations that touch an element of the query, and for the last one.
+    /// Skolemises positive existentials, and instantiates negative ones at matching terms and at
+    /// their last value.
     fn instances(&mut self, facts: &[CondId], coarse: bool) -> Result<()> {
         let (mut done, mut skolemised) = (BTreeSet::new(), BTreeSet::new());
         let (passes, limit) = if coarse { (1, INSTANCES / 2) } else { (PASSES, INSTANCES) };
@@ -249,7 +251,7 @@ impl Query<'_> {
         })
     }
 
-    /// A condition in which columns of tables, and other remainders of numbers that are small, are told by what is known of them.
+    /// Simplifies `x mod m` to `x` where intervals allow it.
     fn drop_remainders(&mut self, cond: CondId) -> Result<CondId> {
         let mut map = FxHashMap::default();
         for atom in self.terms.subterms(&Poly::constant(0), cond) {
@@ -262,8 +264,7 @@ impl Query<'_> {
         if map.is_empty() { Ok(cond) } else { Substitution::new(map).cond(self.terms, cond) }
     }
 
-    /// Elements of the same array at the same position are equal, and so is what has the same name and parameters, or the same
-    /// operator and operands.
+    /// Ackermann's reduction: equal arguments imply equal results.
     fn congruences(&mut self) -> Result<()> {
         let ground = applications(self.terms, self.seen.keys().copied());
         for (a, b) in ground.iter().tuple_combinations().filter(|(a, b)| a.0 == b.0).take(PAIRS) {
@@ -278,7 +279,7 @@ impl Query<'_> {
     }
 }
 
-/// That a value is in the range, multiplied by `factor`.
+/// The constraints `low * factor <= value <= high * factor`.
 fn bounded(smt: &mut Terms, value: TermId, range: Interval, factor: TermId) -> Vec<TermId> {
     let [low, high] = [range.lower(), range.upper()].map(|c| Some(smt.int_mul_const(c?, factor)));
     let low = low.map(|low| smt.int_le(low, value));
@@ -296,7 +297,8 @@ fn wrapped(smt: &mut Terms, value: TermId, ty: IntTy) -> TermId {
     smt.int_sub(rest, half)
 }
 
-/// The values of `bound` for which the body reads one of the elements, or one of the inputs.
+/// E-matching modulo linear arithmetic: the values of `bound` that turn an application in `body`
+/// into a ground one.
 fn matches(
     terms: &mut TermStore,
     body: CondId,

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What follows from the facts of a state: by intervals where that is enough, else by a solver for integers.
-//!
-//! A query is unsatisfiable if its translation is, because the translation only forgets: elements and sums are variables
-//! with what is known of them, quantified conditions are truth values with some of their instances. So "follows" is
-//! certain, and "does not follow" means nothing.
+//! Sound but incomplete entailment checking: by intervals first, then by SMT over the integers. A
+//! negative answer carries no information.
 
 mod encoding;
 
@@ -20,17 +17,17 @@ use crate::error::Result;
 use crate::prover::encoding::Encoder;
 use crate::term::store::{CondId, CondKind, TermStore};
 
-/// Wall time for one query.
+/// The default timeout of a query.
 const QUERY: Duration = Duration::from_millis(300);
 
-/// Decides what follows.
+/// A caching entailment checker.
 pub(crate) struct Prover<'a> {
     encoder: Encoder,
     solver: Z3Solver,
-    /// By facts, condition, and whether the answer is coarse.
+    /// Answers by facts, condition and coarseness.
     answers: FxHashMap<(Vec<CondId>, CondId, bool), bool>,
     pub(crate) queries: u64,
-    /// Whether less is asked of quantified facts, and equal positions need not have equal elements: for guesses.
+    /// Whether to use the cheaper, weaker encoding; set while guessing.
     pub(crate) coarse: bool,
     cx: &'a Cx,
     /// The timeout of a query.
@@ -38,7 +35,7 @@ pub(crate) struct Prover<'a> {
 }
 
 impl<'a> Prover<'a> {
-    /// A prover that stops when there is no time left.
+    /// Creates a prover that observes the budget of `cx`.
     pub(crate) fn new(cx: &'a Cx) -> Self {
         Prover {
             encoder: Encoder { smt: Terms::new(), bodies: FxHashMap::default() },
@@ -55,7 +52,7 @@ impl<'a> Prover<'a> {
         }
     }
 
-    /// Whether the condition certainly holds where all facts hold.
+    /// Whether the facts provably imply `cond`.
     pub(crate) fn follows(
         &mut self,
         terms: &mut TermStore,
@@ -69,7 +66,7 @@ impl<'a> Prover<'a> {
         self.excluded(terms, facts, negated)
     }
 
-    /// Whether the condition certainly holds, or certainly does not, where all facts hold.
+    /// The truth value of `cond`, if the facts provably determine it.
     pub(crate) fn decides(
         &mut self,
         terms: &mut TermStore,
@@ -82,7 +79,7 @@ impl<'a> Prover<'a> {
         Ok(self.excluded(terms, facts, cond)?.then_some(false))
     }
 
-    /// Whether no state has all facts and the condition.
+    /// Whether the facts provably contradict `cond`.
     pub(crate) fn excluded(
         &mut self,
         terms: &mut TermStore,

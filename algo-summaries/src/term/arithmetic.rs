@@ -11,7 +11,7 @@ use crate::term::polynomial::Poly;
 use crate::term::store::{AtomKind, CondId, CondKind, TermStore};
 use crate::term::substitution::Substitution;
 
-/// How many remainders of a value are looked at.
+/// The maximum number of remainders eliminated in a divisibility test.
 const REMAINDERS: usize = 8;
 
 impl TermStore {
@@ -48,8 +48,8 @@ impl TermStore {
         self.ite(cond, Poly::constant(1), Poly::constant(0))
     }
 
-    /// Division, shifts and bit operators on numbers of a type, as in C but without wrap-around; without a closed form it is
-    /// opaque, also for divisors that may be 0.
+    /// C division, shifts and bitwise operators, before wrap-around. The result is uninterpreted if
+    /// it has no closed form or may be undefined.
     pub(crate) fn operation(&mut self, op: BinOp, a: &Poly, b: &Poly, ty: IntTy) -> Result<Poly> {
         match (op, b.as_constant()) {
             (BinOp::Div | BinOp::Rem, Some(divisor)) if divisor > 0 => {
@@ -83,13 +83,13 @@ impl TermStore {
         self.term(AtomKind::Opaque(op, a.clone(), b.clone(), ty))
     }
 
-    /// The quotient by a positive number, rounded down.
+    /// Floor division by a positive constant.
     pub(crate) fn div(&mut self, value: &Poly, divisor: i128) -> Result<Poly> {
         let rest = self.modulo(value, divisor)?;
         value.minus(&rest)?.over(divisor)
     }
 
-    /// Whether a value is known to be a multiple of a number; a remainder `x mod m` differs from `x` by a multiple of `m`.
+    /// Whether a value is provably divisible, using that `x mod m` is congruent to `x`.
     pub(crate) fn is_multiple(&self, value: &Poly, of: i128) -> Result<bool> {
         let mut value = value.clone();
         for _ in 0..REMAINDERS {
@@ -110,7 +110,7 @@ impl TermStore {
         Ok(false)
     }
 
-    /// The remainder for that.
+    /// The Euclidean remainder by a positive constant.
     pub(crate) fn modulo(&mut self, value: &Poly, divisor: i128) -> Result<Poly> {
         if divisor == 1 {
             return Ok(Poly::constant(0));
@@ -123,7 +123,7 @@ impl TermStore {
         if self.interval(&rest).leq(Interval::new(0, divisor - 1)) {
             return Ok(rest);
         }
-        // The remainder by a multiple has the same remainder as the number.
+        // `(x mod km) mod m` equals `x mod m`.
         if by == 1 {
             for atom in rest.atoms() {
                 if let AtomKind::Mod(inner, multiple) = self.kind(atom)
@@ -138,7 +138,7 @@ impl TermStore {
         Ok(self.term(AtomKind::Mod(rest, divisor)))
     }
 
-    /// The value of the type that is congruent.
+    /// Reduces a value into the range of a type.
     pub(crate) fn wrap(&mut self, value: &Poly, ty: IntTy) -> Poly {
         if let Some(constant) = value.as_constant() {
             return Poly::constant(ty.wrap(constant));
@@ -146,7 +146,7 @@ impl TermStore {
         if self.interval(value).fits(ty) {
             return value.clone();
         }
-        // Modulo 2^bits, factors that were wrapped to at least as many bits are what they were before, but not within other atoms.
+        // Top-level wraps to at least this width are redundant.
         let mut unwrapped = FxHashMap::default();
         let mut changed = false;
         for atom in value.atoms() {

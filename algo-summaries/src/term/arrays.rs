@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Reading and writing contents of arrays.
-//!
-//! What loops wrote is a function of the position (Bradley, Manna, Sipma, *What's Decidable About Arrays?*, have such
-//! functions as quantified formulas); as every position is read through [`Pool::read`], no quantifier is left.
+//! Array reads and writes. A loop's writes form a lambda term over the index, which
+//! [`TermStore::read`] beta-reduces, so no quantifier arises.
 
 use crate::error::Result;
 use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayId, ArrayKind, AtomKind, CondId, TermStore, Writes};
 
-/// Says whether a condition is known to hold, or known not to hold.
+/// An oracle for the truth value of a condition.
 pub(crate) type Decide<'d> = &'d mut dyn FnMut(&mut TermStore, CondId) -> Result<Option<bool>>;
 
-/// Decides what is constant, and asks for the rest.
+/// Consults the oracle unless the condition is constant.
 fn known(terms: &mut TermStore, cond: CondId, decide: Decide) -> Result<Option<bool>> {
     match TermStore::as_truth(cond) {
         Some(truth) => Ok(Some(truth)),
@@ -25,7 +23,7 @@ impl TermStore {
         self.read(array, index, &mut |_, _| Ok(None))
     }
 
-    /// The element at a position.
+    /// The element at an index, by read-over-write.
     pub(crate) fn read(&mut self, array: ArrayId, index: &Poly, decide: Decide) -> Result<Poly> {
         match self.array(array).clone() {
             ArrayKind::Unknown(..) => Ok(self.term(AtomKind::Element(array, index.clone()))),
@@ -71,7 +69,7 @@ impl TermStore {
         }
     }
 
-    /// The iteration that writes to a position, if the condition holds; no other one does.
+    /// The only iteration that can write to an index, and the condition that the stride hits it.
     pub(crate) fn iteration(&mut self, writes: &Writes, index: &Poly) -> Result<(Poly, CondId)> {
         let sign = writes.stride.signum();
         let distance = index.minus(&writes.start)?.scale(sign)?;
@@ -81,7 +79,7 @@ impl TermStore {
         Ok((self.div(&distance, stride)?, hits))
     }
 
-    /// The contents with one element replaced. Elements that are replaced again are forgotten where that is certain.
+    /// Stores one element, dropping an earlier store that it provably overwrites.
     pub(crate) fn write(
         &mut self,
         array: ArrayId,
@@ -109,8 +107,8 @@ impl TermStore {
         }
     }
 
-    /// The contents after the writes of the first iterations of a loop, in whose value and guard `variable` is the number of the
-    /// iteration.
+    /// The array after the first `upper` iterations; `variable` is the iteration counter in
+    /// `write`.
     pub(crate) fn layer(
         &mut self,
         base: ArrayId,
@@ -128,30 +126,30 @@ impl TermStore {
     }
 }
 
-/// What each iteration of a loop writes, see [`Writes`].
+/// The write of one iteration, with a free iteration counter; compare [`Writes`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Write {
     pub(crate) start: Poly,
     pub(crate) stride: i128,
     pub(crate) value: Poly,
     pub(crate) guard: CondId,
-    /// Which of these writes an iteration stands for if a loop within it makes them; if not, the one with its number.
-    pub(crate) table: Option<Flattening>,
+    /// The flattening, if an inner loop performs the writes.
+    pub(crate) matrix: Option<Flattening>,
 }
 
-/// How the writes of a loop within a loop are numbered.
+/// The numbering of the writes of a loop nest.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Flattening {
-    /// Iteration `t` makes the ones from `t * length`, one behind the other.
+    /// Row-major: iteration `t` performs the writes from `t * length` on.
     Rows {
-        /// How many an iteration makes at the most.
+        /// The maximum number of writes per iteration.
         length: i128,
     },
-    /// Iteration `t`, which is less than the distance, makes the ones with the numbers `t + distance * place`.
+    /// Column-major: iteration `t < distance` performs the writes `t + distance * offset`.
     Columns {
-        /// How far they are apart.
+        /// The length of a row.
         distance: i128,
-        /// How many there are in an iteration.
+        /// The number of writes per iteration.
         height: Poly,
     },
 }
@@ -159,6 +157,6 @@ pub(crate) enum Flattening {
 impl Write {
     /// An unconditional write.
     pub(crate) fn new(start: Poly, stride: i128, value: Poly) -> Self {
-        Self { start, stride, value, guard: CondId::TRUE, table: None }
+        Self { start, stride, value, guard: CondId::TRUE, matrix: None }
     }
 }

@@ -9,7 +9,7 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{AtomKind, CondId, CondKind, TermStore};
 
 impl TermStore {
-    /// Whether a value satisfies a test, if it is one of two constants, one where some condition holds.
+    /// Reduces a test on a two-valued conditional to its condition.
     fn by_cases(&mut self, value: &Poly, test: &dyn Fn(i128) -> bool) -> Option<CondId> {
         let [atom] = value.atoms()[..] else { return None };
         let (coefficient, rest) = value.linear_in(atom)?;
@@ -24,7 +24,7 @@ impl TermStore {
         }
     }
 
-    /// Whether the value is at most 0.
+    /// The condition `value <= 0`.
     pub(crate) fn at_most_zero(&mut self, value: &Poly) -> Result<CondId> {
         let range = self.interval(value);
         if range.high <= 0 || range.low > 0 {
@@ -37,19 +37,19 @@ impl TermStore {
         Ok(self.intern_cond(CondKind::AtMostZero(whole)))
     }
 
-    /// Whether `left` is at most `right`.
+    /// The condition `left <= right`.
     pub(crate) fn at_most(&mut self, left: &Poly, right: &Poly) -> Result<CondId> {
         let difference = left.minus(right)?;
         self.at_most_zero(&difference)
     }
 
-    /// Whether `left` is less than `right`.
+    /// The condition `left < right`.
     pub(crate) fn less(&mut self, left: &Poly, right: &Poly) -> Result<CondId> {
         let difference = left.minus(right)?.offset(1)?;
         self.at_most_zero(&difference)
     }
 
-    /// Whether two values are equal.
+    /// The condition `left == right`.
     pub(crate) fn equal(&mut self, left: &Poly, right: &Poly) -> Result<CondId> {
         let difference = left.minus(right)?;
         let range = self.interval(&difference);
@@ -130,7 +130,7 @@ impl TermStore {
             [one] => return one,
             _ => {}
         }
-        // (a || b) && (a || c) is a || (b && c), and the other way round.
+        // Factor out common operands by distributivity.
         let inner: Vec<Vec<CondId>> =
             all.iter().map(|part| self.parts(*part, !conjunction)).collect();
         let mut common = inner[0].clone();
@@ -148,7 +148,7 @@ impl TermStore {
         self.junction(common, !conjunction)
     }
 
-    /// What a condition is the conjunction or disjunction of.
+    /// The conjuncts or disjuncts of a condition.
     pub(crate) fn parts(&self, cond: CondId, conjunction: bool) -> Vec<CondId> {
         match self.cond(cond) {
             CondKind::And(parts) if conjunction => parts.clone(),
@@ -157,7 +157,7 @@ impl TermStore {
         }
     }
 
-    /// Whether the condition, in which `variable` is the variable, holds for one of its values from 0 to before `upper`.
+    /// The condition that `body` holds for some `variable` in `0..upper`.
     pub(crate) fn exists(&mut self, body: CondId, variable: Atom, upper: &Poly) -> Result<CondId> {
         if body == CondId::FALSE || self.interval(upper).high <= 0 {
             return Ok(CondId::FALSE);

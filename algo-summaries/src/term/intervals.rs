@@ -7,11 +7,11 @@ use rustc_hash::FxHashMap;
 use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{AtomKind, CondId, CondKind, TermStore};
 
-/// How deep sums and cases are looked into for their ranges.
+/// The maximum depth of interval evaluation in sums and conditionals.
 const DEPTH: u32 = 6;
 
 impl TermStore {
-    /// The same, also within sums and cases, whose variables have the bounds of their sums.
+    /// An interval for the value, using `known` inside sums and conditionals too.
     pub(crate) fn interval_given(
         &self,
         poly: &Poly,
@@ -32,7 +32,7 @@ impl TermStore {
             match self.kind(atom) {
                 AtomKind::Sum(number, body, upper) => {
                     let count = self.interval_to_depth(upper, known, depth);
-                    // Below 0 a sum is what the recurrence says.
+                    // The body's interval assumes a non-negative variable.
                     if count.low < 0 {
                         return range;
                     }

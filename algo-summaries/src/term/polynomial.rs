@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Polynomials over atoms with rational coefficients: sums of products in a normal form, so that equal polynomials are
-//! equal as data.
+//! Size-limited polynomials with rational coefficients: a [`Polynomial`] over a common denominator.
 //!
-//! The values that stand for numbers of a program are integers whenever the atoms have the values that they stand for; the
-//! denominators come from closed forms of sums such as `n * (n - 1) / 2`.
+//! Program values are integer-valued; denominators arise from closed forms like `n * (n - 1) / 2`.
 
 use cpa_core::Stop;
 use num_integer::gcd;
@@ -12,25 +10,25 @@ use numeric::ring::Integers;
 
 use crate::error::Result;
 
-/// What a polynomial is made of; the pool knows what it stands for.
+/// An indeterminate, defined in the term store.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Atom(pub(crate) u32);
 
-/// The most summands of a polynomial.
+/// The maximum number of terms.
 const SUMMANDS: usize = 120;
-/// The greatest degree.
+/// The maximum degree.
 const DEGREE: usize = 12;
-/// The greatest magnitude of a coefficient, so that negation and the bounds of intervals cannot overflow.
+/// The maximum magnitude of a coefficient, which leaves headroom for negation and rounding.
 const COEFFICIENT: u128 = 1 << 120;
 
-/// A polynomial. Divisor and coefficients have no common factor, no coefficient is zero.
+/// A polynomial in lowest terms, with a positive divisor.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Poly {
     divisor: i128,
     summands: Polynomial<Atom, i128>,
 }
 
-/// What is said where numbers or polynomials get too large.
+/// Gives up on overflow or an exceeded size limit.
 fn too_large<T>(value: Option<T>) -> Result<T> {
     value.ok_or_else(|| Stop::GaveUp("a closed form got too large".to_string()))
 }
@@ -51,7 +49,7 @@ impl Poly {
         self.summands.as_constant().filter(|_| self.divisor == 1)
     }
 
-    /// The atom that it is.
+    /// The atom, if the polynomial is a single one.
     pub(crate) fn as_atom(&self) -> Option<Atom> {
         if let (&[atom], 1) = self.as_term()? { Some(atom) } else { None }
     }
@@ -72,12 +70,12 @@ impl Poly {
         Poly::from_parts(map_coefficients(&self.summands, f), self.divisor)
     }
 
-    /// The summands and what their sum is divided by.
+    /// The numerator and the denominator.
     pub(crate) fn parts(&self) -> (&Polynomial<Atom, i128>, i128) {
         (&self.summands, self.divisor)
     }
 
-    /// The polynomial with these summands.
+    /// Reduces a fraction to lowest terms and enforces the size limits.
     fn from_parts(mut summands: Polynomial<Atom, i128>, divisor: i128) -> Result<Poly> {
         let small = summands.values().all(|c| c.unsigned_abs() <= COEFFICIENT);
         too_large(
@@ -113,18 +111,18 @@ impl Poly {
         self.plus_scaled(-1, other)
     }
 
-    /// The product with a number.
+    /// The product with a constant.
     pub(crate) fn scale(&self, factor: i128) -> Result<Poly> {
         Poly::constant(0).plus_scaled(factor, self)
     }
 
-    /// The quotient by a number other than 0, exact.
+    /// The rational quotient by a non-zero constant.
     pub(crate) fn over(&self, divisor: i128) -> Result<Poly> {
         let whole = too_large(self.divisor.checked_mul(divisor.abs()))?;
         Poly::from_parts(too_large(self.summands.scale(Integers, divisor.signum()))?, whole)
     }
 
-    /// The sum with a number.
+    /// The sum with a constant.
     pub(crate) fn offset(&self, value: i128) -> Result<Poly> {
         self.plus(&Poly::constant(value))
     }
@@ -136,8 +134,7 @@ impl Poly {
         Poly::from_parts(product, too_large(self.divisor.checked_mul(other.divisor))?)
     }
 
-    /// Quotient and rest of a division by a product of atoms and what is added to it, such that no summand of the rest is a
-    /// multiple of that product.
+    /// Multivariate division with remainder, by the leading term of `by`.
     pub(crate) fn divided(&self, by: &Poly) -> Result<(Poly, Poly)> {
         let (mut quotient, mut rest) = (Poly::constant(0), self.clone());
         let Some((lead, &factor)) = by.summands.iter().max_by_key(|term| term.0.len()) else {
@@ -158,8 +155,7 @@ impl Poly {
         Ok((quotient, rest))
     }
 
-    /// A product of two atoms and a positive constant as an atom, and the constant times the other one, which is to be one that
-    /// `is_second` chooses.
+    /// Splits `c * x * y` with positive `c` into `x` and `c * y`, where `is_second` selects `y`.
     pub(crate) fn split_product(&self, is_second: impl Fn(Atom) -> bool) -> Option<(Poly, Poly)> {
         let (&[one, other], factor @ 1..) = self.as_term()? else { return None };
         let (first, second) =
@@ -177,8 +173,8 @@ impl Poly {
         (0..exponent).try_fold(Poly::constant(1), |power, _| power.times(self))
     }
 
-    /// A polynomial without a divisor or common factor that is at most 0, or with `bound` not set is 0, where this one is. Without
-    /// `bound` also whether it can be 0: the number without atoms must be a multiple of what the other coefficients are multiples of.
+    /// The primitive polynomial for the constraint `self <= 0` (with `bound`) or `self == 0`, and
+    /// whether the equation passes the GCD test.
     pub(crate) fn primitive(&self, bound: bool) -> (Poly, bool) {
         let others = || self.summands.iter().filter(|(monomial, _)| !monomial.is_empty());
         let common = others().fold(0, |common, (_, coefficient)| gcd(common, *coefficient));
@@ -204,8 +200,7 @@ impl Poly {
         atoms
     }
 
-    /// The number before the atom and the rest, if the atom stands alone in one summand and nowhere else, and the divisor
-    /// is 1.
+    /// Writes an integer polynomial as `c * atom + rest`, where `atom` is not a factor in `rest`.
     pub(crate) fn linear_in(&self, atom: Atom) -> Option<(i128, Poly)> {
         let coefficient = *self.summands.get(&[atom][..])?;
         let mut rest = self.summands.clone();
@@ -248,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_that_do_not_fit_are_refused() {
+    fn overflow_gives_up() {
         let large = Poly::constant(i128::MAX);
         assert!(large.plus(&large).is_err());
         assert!(large.times(&large).is_err());

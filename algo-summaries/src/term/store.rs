@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What atoms, contents of arrays and conditions are: hash-consed, built through simplifying constructors.
+//! The store of hash-consed atoms, arrays and conditions. All values are integers.
 //!
-//! Every value is an integer. Terms with a bound variable (sums, layers of arrays, quantified conditions) hold a body in
-//! which [`AtomKind::Bound`] stands for it. Its number is none of those of the terms within the body: it is one above all
-//! of them, and those in which it occurs are then numbered above it. The numbers follow from the structure, so bodies that are equal up
-//! to names are equal as data. No replacement captures a name: bodies are opened with an atom of their own
-//! ([`AtomKind::Hole`]) and closed again.
+//! Binders are locally nameless. A variable [`AtomKind::Bound`] is numbered above all binders in
+//! its body when it is closed, so alpha-equivalent terms are identical. Substitution opens a body
+//! with a fresh [`AtomKind::Hole`] and closes it again, which avoids capture.
 
 use cfa::IntTy;
 use cfa::ir::BinOp;
@@ -16,7 +14,7 @@ use numeric::Interval;
 use crate::error::Result;
 use crate::term::polynomial::{Atom, Poly};
 
-/// Contents of an array: a function from positions to values.
+/// An array: a function from indices to values.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct ArrayId(u32);
 
@@ -28,19 +26,19 @@ impl CondId {
     pub(crate) const FALSE: Self = Self(0);
     pub(crate) const TRUE: Self = Self(1);
 
-    /// A number that no other condition has.
+    /// A unique index.
     pub(crate) fn number(self) -> u32 {
         self.0
     }
 }
 
-/// What stands where something is not known: the same name with the same parameters is the same value.
+/// The name of an uninterpreted function.
 pub(crate) type Name = u32;
 
-/// What an atom stands for.
+/// The definition of an atom.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum AtomKind {
-    /// The number of iterations that were made before the present one, of a loop in its context.
+    /// The iteration counter of a loop in its context.
     Iteration(Name),
     /// The variable of an opened body; not negative.
     Hole(u32),
@@ -48,39 +46,39 @@ pub(crate) enum AtomKind {
     Bound(u32),
     /// The address of an object.
     Base(u32),
-    /// The address of one of the objects that a loop makes: the one of the given iteration.
+    /// The address of the object that a loop allocates in the given iteration.
     Row(u32, Poly),
-    /// A value of which only the range is known, as a function of the parameters: an input, a number of iterations.
+    /// An uninterpreted function with a known interval, such as an input or a trip count.
     Input(Name, Vec<Poly>, Interval),
-    /// An element of contents that are not known.
+    /// An element of an unknown array.
     Element(ArrayId, Poly),
-    /// The sum of the body for all values of the bound variable from 0 to before the bound.
+    /// A sum: bound variable, body and exclusive upper bound.
     Sum(u32, Poly, Poly),
-    /// The first value where the condition holds, else the second.
+    /// If-then-else.
     Ite(CondId, Poly, Poly),
-    /// The value of the type that is congruent modulo 2^bits.
+    /// Reduction into the range of a type.
     Wrap(Poly, IntTy),
-    /// The remainder of a division by a positive number, not negative.
+    /// The Euclidean remainder by a positive constant.
     Mod(Poly, i128),
-    /// The result of an operator of which only the type is known.
+    /// An uninterpreted machine operator.
     Opaque(BinOp, Poly, Poly, IntTy),
 }
 
-/// What is in an array.
+/// The definition of an array.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum ArrayKind {
-    /// Anything, as a function of the parameters; elements have the type.
+    /// An uninterpreted function of the parameters, with an element type.
     Unknown(Name, Vec<Poly>, IntTy),
     /// Zeros.
     Zero,
-    /// The contents with one element replaced: position, value.
+    /// An array updated at an index with a value.
     Store(ArrayId, Poly, Poly),
-    /// The contents with what the iterations of a loop wrote.
+    /// An array overlaid with the writes of a number of iterations.
     Layer(ArrayId, Poly, Writes),
 }
 
-/// What a loop writes: iteration `s` writes `value` to position `start + stride * s` if `guard` holds; in value and guard
-/// [`AtomKind::Bound`] with the number `depth` stands for `s`. The stride is not 0, so no position is written twice.
+/// A loop's writes: iteration `s` stores `value` at `start + stride * s` if `guard` holds. `s` is
+/// the bound variable `depth`. The stride is non-zero, so indices are distinct.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Writes {
     pub(crate) depth: u32,
@@ -97,7 +95,7 @@ impl Writes {
     }
 }
 
-/// What a condition is.
+/// The definition of a condition.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum CondKind {
     /// Always.
@@ -108,13 +106,13 @@ pub(crate) enum CondKind {
     AtMostZero(Poly),
     /// The value is 0.
     Zero(Poly),
-    /// The other one does not hold.
+    /// Negation.
     Not(CondId),
-    /// All hold.
+    /// Conjunction.
     And(Vec<CondId>),
-    /// One holds.
+    /// Disjunction.
     Or(Vec<CondId>),
-    /// The body holds for a value of the bound variable from 0 to before the bound.
+    /// Bounded existential quantification: variable, body and exclusive upper bound.
     Exists(u32, CondId, Poly),
 }
 
@@ -122,7 +120,7 @@ struct AtomInfo {
     range: Interval,
     /// The greatest number of a bound variable.
     depth: u32,
-    /// Whether it is made of an address.
+    /// Whether it contains an address.
     address: bool,
 }
 
@@ -156,7 +154,7 @@ impl AtomKind {
 }
 
 impl TermStore {
-    /// A pool with the constants.
+    /// A store with the Boolean constants.
     pub(crate) fn new() -> TermStore {
         let mut terms = TermStore::default();
         terms.intern_cond(CondKind::False);
@@ -164,17 +162,17 @@ impl TermStore {
         terms
     }
 
-    /// The condition that always or never holds.
+    /// A Boolean constant.
     pub(crate) fn truth(value: bool) -> CondId {
         CondId(u32::from(value))
     }
 
-    /// What the condition is, if it is constant.
+    /// The value of a Boolean constant.
     pub(crate) fn as_truth(cond: CondId) -> Option<bool> {
         (cond.0 < 2).then_some(cond.0 == 1)
     }
 
-    /// How many things there are.
+    /// The number of interned terms.
     pub(crate) fn size(&self) -> usize {
         self.atoms.len() + self.arrays.len() + self.conds.len()
     }
@@ -191,12 +189,12 @@ impl TermStore {
         &self.conds[cond.0 as usize]
     }
 
-    /// Whether a value is made of an address.
+    /// Whether a value contains an address.
     pub(crate) fn has_address(&self, poly: &Poly) -> bool {
         poly.atoms().iter().any(|atom| self.infos[atom.0 as usize].address)
     }
 
-    /// The summands without addresses in them.
+    /// Drops the terms that contain addresses.
     pub(crate) fn without_addresses(&self, poly: &Poly) -> Result<Poly> {
         let is_address = |atom: &Atom| self.infos[atom.0 as usize].address;
         poly.map(|monomial, c| if monomial.iter().any(is_address) { 0 } else { c })
@@ -218,7 +216,7 @@ impl TermStore {
         poly.atoms().iter().map(|atom| self.infos[atom.0 as usize].depth).max().unwrap_or(0)
     }
 
-    /// An atom, with its range and the greatest number of a bound variable in it.
+    /// Interns an atom without simplification.
     pub(crate) fn atom(&mut self, kind: AtomKind) -> Atom {
         if let Some(index) = self.atoms.get_index_of(&kind) {
             return Atom(index as u32);
@@ -253,7 +251,7 @@ impl TermStore {
         Atom(self.atoms.insert_full(kind).0 as u32)
     }
 
-    /// Contents of an array.
+    /// Interns an array without simplification.
     pub(crate) fn intern_array(&mut self, kind: ArrayKind) -> ArrayId {
         let of = |array: &ArrayId| self.array_depths[array.0 as usize];
         let depth = match &kind {
@@ -292,12 +290,12 @@ impl TermStore {
         CondId(index as u32)
     }
 
-    /// What a value is in, whatever is known about a state.
+    /// An interval that contains the value in every state.
     pub(crate) fn interval(&self, poly: &Poly) -> Interval {
         self.interval_with(poly, &|_| Interval::TOP)
     }
 
-    /// The same, where more is known about atoms.
+    /// An interval for the value, given intervals for its top-level atoms.
     pub(crate) fn interval_with(&self, poly: &Poly, known: &dyn Fn(Atom) -> Interval) -> Interval {
         let (summands, divisor) = poly.parts();
         let mut sum = Interval::constant(0);
@@ -314,23 +312,23 @@ impl TermStore {
         Interval::new(low, sum.upper().map_or(sum.high, |high| high.div_euclid(divisor)))
     }
 
-    /// A value of which only the range is known.
+    /// An application of an uninterpreted function.
     pub(crate) fn input(&mut self, name: Name, parameters: Vec<Poly>, range: Interval) -> Poly {
         self.term(AtomKind::Input(name, parameters, range))
     }
 
-    /// A new variable for a body.
+    /// A fresh non-negative variable.
     pub(crate) fn hole(&mut self) -> Atom {
         self.holes += 1;
         self.atom(AtomKind::Hole(self.holes))
     }
 
-    /// The position that a relation between elements speaks about, see [`crate::relations`]; no other variable is it.
+    /// The reserved variable that array relations quantify over.
     pub(crate) fn position(&mut self) -> Atom {
         self.atom(AtomKind::Hole(0))
     }
 
-    /// `value` and `guard` as bodies: with a bound variable in place of the atom, and its number.
+    /// Binds `variable` in `value` and `guard`. Returns the binder's number and both bodies.
     pub(crate) fn close(
         &mut self,
         value: &Poly,

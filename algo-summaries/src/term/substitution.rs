@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What occurs where, and replacement of atoms.
+//! Occurrence checks and capture-avoiding substitution.
 
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -8,7 +8,7 @@ use crate::error::Result;
 use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayId, ArrayKind, AtomKind, CondId, CondKind, TermStore, Writes};
 
-/// A search through everything that something is made of.
+/// A depth-first traversal that visits shared subterms once.
 struct Traversal<'p> {
     terms: &'p TermStore,
     seen: FxHashSet<Atom>,
@@ -17,13 +17,13 @@ struct Traversal<'p> {
 }
 
 impl<'p> Traversal<'p> {
-    /// A search that has seen nothing yet.
+    /// Starts a traversal.
     pub(crate) fn new(terms: &'p TermStore) -> Self {
         let (seen, seen_arrays, seen_conds) = Default::default();
         Traversal { terms, seen, seen_arrays, seen_conds }
     }
 
-    /// Whether an atom that `wanted` accepts occurs in what was not seen before.
+    /// Whether an unvisited atom of a value satisfies `wanted`.
     pub(crate) fn poly(&mut self, poly: &Poly, wanted: &dyn Fn(Atom) -> bool) -> bool {
         poly.atoms().into_iter().any(|atom| self.atom(atom, wanted))
     }
@@ -44,7 +44,7 @@ impl<'p> Traversal<'p> {
         found || terms.kind(atom).operands().any(|poly| self.poly(poly, wanted))
     }
 
-    /// The same in the contents of an array.
+    /// Likewise for an array.
     pub(crate) fn array(&mut self, array: ArrayId, wanted: &dyn Fn(Atom) -> bool) -> bool {
         if !self.seen_arrays.insert(array) {
             return false;
@@ -68,7 +68,7 @@ impl<'p> Traversal<'p> {
         }
     }
 
-    /// The same in a condition.
+    /// Likewise for a condition.
     pub(crate) fn cond(&mut self, cond: CondId, wanted: &dyn Fn(Atom) -> bool) -> bool {
         if !self.seen_conds.insert(cond) {
             return false;
@@ -88,7 +88,7 @@ impl<'p> Traversal<'p> {
     }
 }
 
-/// A simultaneous replacement of atoms by values.
+/// A memoised simultaneous substitution of values for atoms.
 pub(crate) struct Substitution {
     /// The substituted atoms and the results so far.
     memo: FxHashMap<Atom, Poly>,
@@ -97,18 +97,18 @@ pub(crate) struct Substitution {
 }
 
 impl Substitution {
-    /// The replacement of these atoms.
+    /// Creates the substitution.
     pub(crate) fn new(map: impl IntoIterator<Item = (Atom, Poly)>) -> Self {
         let (arrays, conds) = Default::default();
         Substitution { memo: map.into_iter().collect(), arrays, conds }
     }
 
-    /// Replaces contents of arrays, too.
+    /// Also substitutes an array.
     pub(crate) fn and_array(&mut self, array: ArrayId, by: ArrayId) {
         self.arrays.insert(array, by);
     }
 
-    /// The value after the replacement.
+    /// Applies the substitution to a value.
     pub(crate) fn poly(&mut self, terms: &mut TermStore, poly: &Poly) -> Result<Poly> {
         let mut changed = false;
         for atom in poly.atoms() {
@@ -180,7 +180,7 @@ impl Substitution {
         polys.iter().map(|poly| self.poly(terms, poly)).collect()
     }
 
-    /// The contents after the replacement.
+    /// Applies the substitution to an array.
     pub(crate) fn array(&mut self, terms: &mut TermStore, array: ArrayId) -> Result<ArrayId> {
         if let Some(new) = self.arrays.get(&array) {
             return Ok(*new);
@@ -212,7 +212,7 @@ impl Substitution {
         Ok(new)
     }
 
-    /// The condition after the replacement.
+    /// Applies the substitution to a condition.
     pub(crate) fn cond(&mut self, terms: &mut TermStore, cond: CondId) -> Result<CondId> {
         if let Some(new) = self.conds.get(&cond) {
             return Ok(*new);
@@ -259,7 +259,8 @@ impl TermStore {
         self.mentions_in_cond(cond, &|other| other == atom)
     }
 
-    /// Writes a value as `factor * atom + rest`, where `factor` is not zero and `rest` is independent of `atom`.
+    /// Writes a value as `factor * atom + rest`, where `factor` is not zero and `rest` is
+    /// independent of `atom`.
     pub(crate) fn affine_in(&self, poly: &Poly, atom: Atom) -> Option<(i128, Poly)> {
         poly.linear_in(atom).filter(|(_, rest)| !self.depends(rest, atom))
     }
@@ -272,39 +273,39 @@ impl TermStore {
         traversal.seen.into_iter().sorted().collect()
     }
 
-    /// Whether an atom that `wanted` accepts occurs in a value.
+    /// Whether an atom of a value satisfies `wanted`, at any depth.
     pub(crate) fn mentions(&self, poly: &Poly, wanted: &dyn Fn(Atom) -> bool) -> bool {
         Traversal::new(self).poly(poly, wanted)
     }
 
-    /// Whether one occurs in a condition.
+    /// Whether an atom of a condition satisfies `wanted`, at any depth.
     pub(crate) fn mentions_in_cond(&self, cond: CondId, wanted: &dyn Fn(Atom) -> bool) -> bool {
         Traversal::new(self).cond(cond, wanted)
     }
 
-    /// The value with one atom replaced.
+    /// Substitutes one atom in a value.
     pub(crate) fn subst(&mut self, poly: &Poly, atom: Atom, value: &Poly) -> Result<Poly> {
         Substitution::new([(atom, value.clone())]).poly(self, poly)
     }
 
-    /// The condition with one atom replaced.
+    /// Substitutes one atom in a condition.
     pub(crate) fn subst_cond(&mut self, cond: CondId, atom: Atom, value: &Poly) -> Result<CondId> {
         Substitution::new([(atom, value.clone())]).cond(self, cond)
     }
 
-    /// A body with the atom in place of its bound variable.
+    /// Substitutes `hole` for the bound variable of a body.
     pub(crate) fn open(&mut self, body: &Poly, number: u32, hole: Atom) -> Result<Poly> {
         let bound = self.atom(AtomKind::Bound(number));
         self.subst(body, bound, &Poly::atom(hole))
     }
 
-    /// The same for a condition.
+    /// Opens the body of a quantified condition.
     pub(crate) fn open_cond(&mut self, body: CondId, number: u32, hole: Atom) -> Result<CondId> {
         let bound = self.atom(AtomKind::Bound(number));
         self.subst_cond(body, bound, &Poly::atom(hole))
     }
 
-    /// Value and guard of the writes of an iteration.
+    /// Opens the value and the guard of a loop's writes.
     pub(crate) fn open_writes(&mut self, writes: &Writes, hole: Atom) -> Result<(Poly, CondId)> {
         let value = self.open(&writes.value, writes.depth, hole)?;
         Ok((value, self.open_cond(writes.guard, writes.depth, hole)?))

@@ -8,8 +8,8 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{AtomKind, CondId, TermStore};
 
 impl TermStore {
-    /// The sum of `body`, in which `variable` is the number of the summand, for all numbers from 0 to before `upper`; for an
-    /// `upper` below 0 what the recurrence `sum(n + 1) = sum(n) + body(n)` says.
+    /// The sum of `body` for `variable` in `0..upper`. The recurrence `sum(n + 1) = sum(n) +
+    /// body(n)` extends it to negative bounds.
     pub(crate) fn sum(&mut self, body: &Poly, variable: Atom, upper: &Poly) -> Result<Poly> {
         let (summands, divisor) = body.parts();
         let mut sum = Poly::constant(0);
@@ -26,8 +26,8 @@ impl TermStore {
         sum.over(divisor)
     }
 
-    /// The summands in the other order, if the number of summands occurs in the given ones and not in these: those of a loop that
-    /// counts down are then the same as those of one that counts up.
+    /// Reverses the order of summation if that makes the body independent of the bound, so that
+    /// ascending and descending loops yield the same term.
     fn better_reversed(
         &mut self,
         body: &Poly,
@@ -45,7 +45,7 @@ impl TermStore {
         Ok((!depends(self, &reversed)).then_some(reversed))
     }
 
-    /// A sum without closed form; small constants beside the bound are split off, so that it has one name.
+    /// A sum without a closed form, normalised by peeling small constant offsets off its bound.
     fn opaque_sum(&mut self, body: &Poly, variable: Atom, upper: &Poly) -> Result<Poly> {
         let constant = upper.constant_part();
         let before = upper.offset(-constant)?;
@@ -68,7 +68,8 @@ impl TermStore {
     }
 }
 
-/// `S_k`, the sum of `s^k` for `s` in `0..upper`, by Pascal's identity: `upper^(k+1)` is the sum of `binomial(k+1, j) * S_j` over `j <= k`.
+/// `S_k`, the sum of `s^k` for `s` in `0..upper`, by Pascal's identity: `upper^(k+1)` is the sum of
+/// `binomial(k+1, j) * S_j` over `j <= k`.
 fn power_sum(k: u32, upper: &Poly) -> Result<Poly> {
     let mut sums: Vec<Poly> = Vec::new();
     for n in 1..=k + 1 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Values, contents and conditions as text, for tests and for looking at what goes on.
+//! Tests of the term language, with a printer for expected results.
 
 use cfa::IntTy;
 use itertools::Itertools;
@@ -61,7 +61,7 @@ impl TermStore {
         }
     }
 
-    /// What is in an array: `A3{[n] = 0}`.
+    /// An array: `A3{[n] = 0}`.
     pub(crate) fn show_array(&self, array: ArrayId) -> String {
         match self.array(array) {
             ArrayKind::Unknown(name, parameters, _) => {
@@ -117,7 +117,7 @@ fn never(_: &mut TermStore, _: CondId) -> Result<Option<bool>> {
     Ok(None)
 }
 
-/// Unknown elements, and how many there are.
+/// An unknown array with its length.
 fn elements() -> (TermStore, ArrayId, Poly) {
     let mut terms = TermStore::new();
     let array = terms.intern_array(ArrayKind::Unknown(7, Vec::new(), IntTy::INT));
@@ -153,7 +153,7 @@ fn a_sum_without_closed_form_grows_by_its_last_summand() {
     let last = terms.read(array, &n, &mut never).unwrap();
     assert_eq!(longer.minus(&sum).unwrap(), last);
     assert_eq!(terms.show(&sum), "sum(b1 < x0(): A7()[b1])");
-    // Another name of the bound variable is the same sum.
+    // Alpha-equivalent sums are identical.
     let other = terms.hole();
     let body = terms.read(array, &Poly::atom(other), &mut never).unwrap();
     assert_eq!(terms.sum(&body, other, &n).unwrap(), sum);
@@ -170,7 +170,7 @@ fn a_sum_from_the_end_is_that_from_the_beginning() {
         [forwards, backwards].map(|body| terms.sum(&body, hole, &n).unwrap());
     assert_eq!(terms.show(&backwards), "sum(b1 < x0(): A7()[b1])");
     assert_eq!(forwards, backwards);
-    // One position further it is another sum.
+    // A shifted sum is different.
     let shifted = terms.read(array, &n.minus(&Poly::atom(hole)).unwrap(), &mut never).unwrap();
     assert_ne!(terms.sum(&shifted, hole, &n).unwrap(), forwards);
 }
@@ -182,7 +182,7 @@ fn a_layer_is_read_where_it_was_written() {
     let hole = terms.hole();
     let value = Poly::atom(hole).scale(10).unwrap();
     let write =
-        Write { start: Poly::constant(5), stride: -2, value, guard: CondId::TRUE, table: None };
+        Write { start: Poly::constant(5), stride: -2, value, guard: CondId::TRUE, matrix: None };
     let array = terms.layer(array, &Poly::constant(3), &write, hole).unwrap();
     // Positions 5, 3, 1.
     let read = |terms: &mut TermStore, at| {

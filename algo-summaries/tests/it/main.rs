@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Programs that summaries prove, programs that they must not prove, and random ones.
+//! Precision and soundness tests of loop summaries.
 
 mod mixed;
+mod multidimensional;
 mod proofs;
 mod random;
 mod scattered;
-mod tables;
 
 use std::sync::Arc;
 

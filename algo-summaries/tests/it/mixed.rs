@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random computations with integers of several types: a result that an execution has must not be excluded.
-//!
-//! With the variable `CPA_RANDOM_PROGRAMS` that many programs are tried.
+//! Differential testing of mixed-width arithmetic: no actual result may be excluded.
+//! `CPA_RANDOM_PROGRAMS` sets the number of programs.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -21,14 +20,14 @@ const TYPES: [(&str, &str); 8] = [
     ("unsigned long long", "ulonglong"),
     ("long long", "longlong"),
 ];
-/// Numbers at which something changes.
+/// Boundary values.
 const NUMBERS: [&str; 12] =
     ["1", "2", "3u", "5", "8u", "10", "100", "128", "255", "256u", "65535", "0x80000000"];
 
-/// The executions of each program; the rarest result is one that is likely to be overlooked.
+/// The number of executions per program; the rarest result is checked.
 const RUNS: usize = 24;
 
-/// The inputs in the order in which they are asked for.
+/// A test vector.
 struct Tape(Vec<i128>, usize);
 
 impl Inputs for Tape {
@@ -53,7 +52,7 @@ fn expression(dice: &mut Random, variables: &[String], depth: usize) -> String {
     let mut part = || expression(dice, variables, depth - 1);
     let (one, other, third, fourth) = (part(), part(), part(), part());
     match dice.below(12) {
-        // A value beside a condition about it, as in sums with carry.
+        // A value combined with a condition on it, as in addition with carry.
         0..2 => format!("({one} + ({one} {} {other}) + {third})", dice.pick(&["<", ">=", "=="])),
         2..6 => format!("({one} {} {other})", dice.pick(&["+", "-", "+"])),
         6 => format!("({one} {} {other})", dice.pick(&["<", "<=", "==", "!=", ">"])),
@@ -65,7 +64,7 @@ fn expression(dice: &mut Random, variables: &[String], depth: usize) -> String {
     }
 }
 
-/// A program that computes something with two inputs, their types, and an expression for the result.
+/// A program over two inputs, with their types and the result expression.
 fn computation(dice: &mut Random) -> (String, [&'static str; 2], String) {
     let mut text = "extern void abort(void); void reach_error(void) { abort(); }\n".to_string();
     for (ty, name) in TYPES {
@@ -95,7 +94,7 @@ fn computation(dice: &mut Random) -> (String, [&'static str; 2], String) {
     (text, inputs.map(|(ty, _)| ty), result)
 }
 
-/// The least number that the result, which a last input is compared with, is not above.
+/// The result, as the least upper bound that a final input can take.
 fn result(machine: &mut Machine, inputs: [i128; 2]) -> u64 {
     let (mut least, mut most) = (0, u64::MAX);
     while least < most {
@@ -155,7 +154,7 @@ fn results_of_executions_are_not_excluded() {
 }
 
 #[test]
-fn what_was_wrapped_stays_so_where_it_is_compared() {
+fn comparisons_preserve_wrap_around() {
     let proved = |body: &str| {
         proved(&format!(
             "extern unsigned __VERIFIER_nondet_uint(void); extern void abort(void); void reach_error(void) {{ abort(); }}

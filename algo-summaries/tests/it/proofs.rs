@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Each program comes with a change that makes it wrong.
+//! Safe programs, each with an unsafe mutant.
 
 use crate::proved;
 
@@ -34,7 +34,7 @@ fn arithmetic_that_wraps_around_stays_exact() {
 }
 
 #[test]
-fn results_that_leave_their_type_are_not_taken_for_what_they_are_in_mathematics() {
+fn signed_overflow_wraps() {
     let body = |bound: &str| {
         format!(
             "{HEAD} int main(void) {{ int n = __VERIFIER_nondet_int(); if (n < 0 || n > {bound}) return 0; int s = 0;
@@ -120,7 +120,7 @@ fn each_element_may_depend_on_the_one_before() {
 }
 
 #[test]
-fn something_that_happened_in_some_iteration_is_remembered() {
+fn sticky_flags() {
     let body = "int same = 1; for (int i = 0; i < 1000; i++) { a[i] = __VERIFIER_nondet_int(); b[i] = __VERIFIER_nondet_int(); }
         for (int i = 0; i < 1000; i++) if (a[i] != b[i]) same = 0;
         if (same) { int k = __VERIFIER_nondet_int(); if (0 <= k && k < 1000) check(a[k] == b[k]); }";
@@ -129,7 +129,7 @@ fn something_that_happened_in_some_iteration_is_remembered() {
 }
 
 #[test]
-fn a_search_says_what_it_did_not_find() {
+fn failed_search_implies_absence() {
     let body = "int e = __VERIFIER_nondet_int(); int i = 0;
         for (int j = 0; j < 1000; j++) a[j] = __VERIFIER_nondet_int(); while (i < 1000 && a[i] != e) i++;
         for (int k = 0; k < i; k++) check(a[k] != e);";
@@ -137,7 +137,7 @@ fn a_search_says_what_it_did_not_find() {
 }
 
 #[test]
-fn what_happens_in_the_last_iteration_only_happens_once() {
+fn last_iteration_effects() {
     let body = "int e = __VERIFIER_nondet_int(); int found = 0; int at = -1; int last = 0;
         for (int j = 0; j < 1000; j++) a[j] = __VERIFIER_nondet_int();
         for (int i = 0; i < 1000 && !found; i++) { last = i; if (a[i] == e) { found = 1; at = i; } }
@@ -173,7 +173,7 @@ fn errors_within_loops_are_seen() {
 }
 
 #[test]
-fn loops_around_calls_change_what_the_called_functions_change() {
+fn mod_sets_include_callees() {
     let text = |value: &str| {
         format!(
             "{HEAD} int g; void f(int *p, int n) {{ for (int i = 0; i < n; i++) {{ p[i] = i; g++; }} }}
@@ -185,14 +185,14 @@ fn loops_around_calls_change_what_the_called_functions_change() {
     assert!(!proved(&text("8")));
 }
 
-/// A head for programs whose arrays have an unknown length `n`.
+/// The prologue of programs with arrays of symbolic length `n`.
 const LENGTH: &str =
     "long long n = __VERIFIER_nondet_short(); if (n < 1) return 0; short k, r; long long s = 0; int i, j;
         int *p = malloc(sizeof(int) * n); int *q = malloc(sizeof(int) * n);
         for (i = 0; i < n; i++) { p[i] = 0; q[i] = 0; }
         while (1) { k = __VERIFIER_nondet_short(); if (k < 0 || k >= n) return 0;";
 
-/// The end of such programs.
+/// The matching epilogue.
 const TOTAL: &str =
     "if (__VERIFIER_nondet_int()) break; } for (i = 0; i < n; i++) s += p[i] + q[i];";
 
@@ -220,14 +220,14 @@ fn elements_that_depend_on_how_often_they_were_written_have_no_relation() {
     let body =
         format!("{LENGTH} p[k] = p[k] + 1; q[n - 1 - k] = 0; {TOTAL} check(s <= 100000000);");
     assert!(!proved(&format!("{HEAD} int main(void) {{ {body} return 0; }}")));
-    // The sum of both is 0, but for elements that wrapped around.
+    // The sum is 0 unless an element wraps around.
     let body = format!(
         "{LENGTH} p[k] = p[k] + k; q[n - 1 - k] = q[n - 1 - k] - k; {TOTAL} check(s == 0);"
     );
     assert!(!proved(&format!("{HEAD} int main(void) {{ {body} return 0; }}")));
 }
 
-/// A head for programs with a table of `n` rows.
+/// The prologue of programs with a matrix of `n` rows.
 pub(crate) const TABLE: &str =
     "long long n = __VERIFIER_nondet_short(); if (n < 2) return 0; short k, r; long long s = 0; int i, j;
         int **t = malloc(sizeof(int *) * n); for (i = 0; i < n; i++) t[i] = malloc(sizeof(int) * n);
@@ -238,11 +238,11 @@ pub(crate) const VISIT: &str =
     "while (1) { r = __VERIFIER_nondet_short(); k = __VERIFIER_nondet_short();
         if (r < 0 || r >= n || k < 0 || k >= n) return 0;";
 
-/// The end of such programs.
+/// The matching epilogue.
 pub(crate) const CELLS: &str = "if (__VERIFIER_nondet_int()) break; } for (i = 0; i < n; i++) for (j = 0; j < n; j++) s += t[i][j];";
 
 #[test]
-fn rows_that_a_loop_makes_are_a_table() {
+fn rows_allocated_in_a_loop() {
     let body = format!(
         "{TABLE} for (i = 0; i < n; i++) for (j = 0; j < n; j++) t[i][j] = i - j;
         for (i = 0; i < n; i++) for (j = 0; j < n; j++) check(t[i][j] + t[j][i] == 0);"
@@ -266,7 +266,7 @@ fn rows_that_a_loop_makes_are_a_table() {
 }
 
 #[test]
-fn pointers_may_lead_to_something_or_nowhere() {
+fn nullable_pointers() {
     let text = |test: &str, made: &str| {
         format!(
             "{HEAD} struct S {{ int n; int *p; }}; struct S *t[100];
@@ -282,7 +282,7 @@ fn pointers_may_lead_to_something_or_nowhere() {
 }
 
 #[test]
-fn rows_are_not_told_apart_by_distance() {
+fn offsets_do_not_separate_rows() {
     let text = |size: &str, index: &str| {
         format!(
             "{HEAD} int main(void) {{ int **t = malloc(sizeof(int *) * 3); for (int i = 0; i < 3; i++) t[i] = malloc({size});
@@ -295,7 +295,7 @@ fn rows_are_not_told_apart_by_distance() {
 }
 
 #[test]
-fn what_is_written_to_two_cells_cancels_out() {
+fn opposite_updates_cancel() {
     let rows = format!(
         "{TABLE} {VISIT} t[r][k] = (r == k) ? -1 : t[r][k];
         t[n - 1 - r][k] = (r == k) ? 1 : t[n - 1 - r][k]; {CELLS} check(s == 0 || s == 1);"
@@ -358,7 +358,7 @@ fn the_greatest_element_is_one_of_them_also_of_a_permutation() {
     right_and_wrong(&swapped, "a[0] = a[1]", "a[0] = 7");
     let rotated = body("for (int i = 0; i < n - 1; i++) a[i] = a[i + 1]; a[n - 1] = first;");
     right_and_wrong(&rotated, "a[n - 1] = first", "a[n - 1] = 4");
-    // What is no element may stay: the number from before.
+    // The initial value may survive without being an element.
     let from = body("a[0] = a[1]; a[1] = first;")
         .replace("int m = a[0]", "int m = 5")
         .replace("int k = a[0]", "int k = 5");
@@ -366,7 +366,7 @@ fn the_greatest_element_is_one_of_them_also_of_a_permutation() {
 }
 
 #[test]
-fn one_path_may_name_a_position_in_other_words() {
+fn path_dependent_index_equality() {
     let body = "int m = __VERIFIER_nondet_int(); if (m < 0 || m >= 1000) return 0;
         for (int i = 0; i < 1000; i++) if (i == m) a[m] = 3; else a[i] = i;
         for (int i = 0; i < 1000; i++) check(a[i] == i || i == m);";
@@ -393,7 +393,7 @@ fn no_value_is_beyond_the_extremum_of_all() {
     right_and_wrong(body, "a[i] < least", "a[i] < least && i != 5");
 }
 
-/// A position instead of a value: of the least element, and of the last one of some kind.
+/// The index of the minimum, and of the last occurrence.
 #[test]
 fn positions_have_extrema() {
     let body = "for (int i = 0; i < 1000; i++) a[i] = __VERIFIER_nondet_int(); int least = 0;
@@ -410,7 +410,7 @@ fn positions_have_extrema() {
     right_and_wrong(body, "a[i] == x) last = i;", "a[i] == x && i != 7) last = i;");
 }
 
-/// What is read in an iteration of an array that the same iteration writes is what was there before the loop.
+/// A read before the write of the same iteration sees the initial contents.
 #[test]
 fn arrays_are_swapped() {
     let body = "for (int i = 0; i < 1000; i++) { a[i] = 2 * i; b[i] = i + 7; }
@@ -461,7 +461,7 @@ fn loops_write_from_both_ends() {
         for (int i = 0; i < n; i++) { a[2 * n - 1 - i] = 7; a[i] = i; }
         for (int i = 0; i < 2 * n; i++) check(i < n ? a[i] == i : a[i] == 7);";
     right_and_wrong(body, "a[i] == 7", "a[i] == 8");
-    // The ends meet: the later iteration is the one that counts.
+    // Where the writes collide, the later iteration wins.
     right_and_wrong(body, "a[2 * n - 1 - i]", "a[2 * n - 2 - i]");
     right_and_wrong(body, "i < n; i++) { a", "i <= n; i++) { a");
 }
@@ -477,7 +477,7 @@ fn loops_mirror_one_half() {
 }
 
 #[test]
-fn rows_begin_anew() {
+fn accumulators_reset_per_row() {
     let body = "for (int i = 0; i < 300; i++) for (int j = 0; j < 3; j++)
             if (j == 0) a[3 * i + j] = 5; else a[3 * i + j] = a[3 * i + j - 1] + 2;
         for (int i = 0; i < 900; i++) check(a[i] == 5 + 2 * (i % 3));";
@@ -537,7 +537,7 @@ fn elements_are_written_with_the_other_sign() {
 }
 
 #[test]
-fn loops_may_be_left_behind_their_bodies() {
+fn do_while_loops() {
     let body = "int n = __VERIFIER_nondet_int(); if (n <= 0 || n > 1000) return 0; int i = 0;
         do { a[i] = 2 * i; i++; } while (i < n); i = 0; do { check(a[i] == 2 * i); i++; } while (i < n);";
     right_and_wrong(body, "n > 1000", "n > 1001");

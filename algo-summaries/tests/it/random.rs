@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random programs with loops over arrays: an error that an execution reaches must not be proved unreachable.
-//!
-//! With the variable `CPA_RANDOM_PROGRAMS` that many programs are tried.
+//! Differential testing on random array loops: no reachable error may be excluded.
+//! `CPA_RANDOM_PROGRAMS` sets the number of programs.
 
 use std::fmt::Write as _;
 
@@ -11,7 +10,7 @@ use crate::proved;
 
 /// The number of elements of each array.
 const LENGTH: usize = 16;
-/// The most rows and columns of the table.
+/// The maximum dimension of the matrix.
 const TABLE: usize = 6;
 
 #[derive(Clone)]
@@ -24,13 +23,13 @@ enum Value {
     Binary(char, Box<Value>, Box<Value>),
 }
 
-/// A position in an array: a sum of counters, the second one times a number, and a number.
+/// An index that is affine in the loop counters.
 #[derive(Clone, Copy)]
 struct Place {
     counter: usize,
     other: Option<(usize, i32)>,
     offset: i32,
-    /// In a table: counted from the last row or column.
+    /// Counted from the last row or column.
     from_end: bool,
 }
 
@@ -64,7 +63,7 @@ enum Statement {
         flag: bool,
         body: Vec<Statement>,
     },
-    /// A pointer walks along an array; what it points to becomes more by a value.
+    /// A pointer traverses an array and increments each element.
     Walk {
         array: usize,
         number: usize,
@@ -73,7 +72,7 @@ enum Statement {
     },
 }
 
-/// The numbers that a loop goes through: up to a number or `n`, while they are less, or while they differ.
+/// The loop condition: `<` or `!=`, against a constant or `n`.
 #[derive(Clone, Copy)]
 struct Steps {
     from: i32,
@@ -82,7 +81,7 @@ struct Steps {
     while_less: bool,
 }
 
-/// Longer loops have no end.
+/// Longer loops count as diverging.
 const MOST_STEPS: usize = 40;
 
 impl Steps {
@@ -103,13 +102,13 @@ impl Steps {
 const VARIABLES: [&str; 4] = ["n", "x", "s", "t"];
 const ARRAYS: [&str; 2] = ["a", "b"];
 
-/// What a program does with wrap-around; none if it leaves an array.
+/// A reference interpreter with wrap-around; it fails on an out-of-bounds access.
 #[derive(Clone, Default)]
 struct Memory {
     variables: [i32; 4],
     counters: Vec<i32>,
     arrays: [[i32; LENGTH]; 2],
-    /// Nothing is known of a cell before it is written.
+    /// Cells start uninitialised.
     table: [[Option<i32>; TABLE]; TABLE],
 }
 
@@ -194,7 +193,7 @@ impl Memory {
     }
 }
 
-struct Author {
+struct ProgramGenerator {
     dice: Random,
     counters: usize,
     open: Vec<usize>,
@@ -202,7 +201,7 @@ struct Author {
     table: bool,
 }
 
-impl Author {
+impl ProgramGenerator {
     fn value(&mut self, depth: usize) -> Value {
         match self.dice.below(if depth > 2 { 5 } else { 8 }) {
             0 => Value::Constant([0, 1, 2, -1, 5, 100][self.dice.below(6)]),
@@ -222,7 +221,7 @@ impl Author {
         }
     }
 
-    /// In loops within loops often one in a table with short rows.
+    /// In loop nests, often a flattened two-dimensional index.
     fn place(&mut self) -> Place {
         let counter = self.open[self.dice.below(self.open.len())];
         let offset = [0, 0, 0, 1, -1][self.dice.below(5)];
@@ -380,7 +379,8 @@ fn show(statements: &[Statement], text: &mut String) {
     }
 }
 
-/// A program that runs the statements with any `n` from 1 to 6 and any `x`, and calls `reach_error` in the given case. The table is
+/// A program that runs the statements with any `n` from 1 to 6 and any `x`, and calls `reach_error`
+/// in the given case. The table is
 /// an array of arrays, or its rows are numbered in an object of the heap.
 fn program(statements: &[Statement], case: &str, heap: bool) -> String {
     let head = format!(
@@ -403,7 +403,7 @@ fn program(statements: &[Statement], case: &str, heap: bool) -> String {
 }
 
 #[test]
-fn what_an_execution_does_is_not_excluded() {
+fn reachable_errors_are_not_excluded() {
     let programs = std::env::var("CPA_RANDOM_PROGRAMS")
         .ok()
         .and_then(|number| number.parse().ok())
@@ -414,7 +414,7 @@ fn what_an_execution_does_is_not_excluded() {
             break;
         }
         let table = seed % 3 == 0;
-        let mut author = Author {
+        let mut generator = ProgramGenerator {
             dice: Random::new(seed),
             counters: 0,
             open: Vec::new(),
@@ -423,19 +423,20 @@ fn what_an_execution_does_is_not_excluded() {
         };
         let mut statements: Vec<Statement> = Vec::new();
         if table {
-            statements.push(author.fill());
+            statements.push(generator.fill());
         }
-        author.table = table;
-        statements.extend((0..=author.dice.below(3)).map(|_| author.repeat(0)));
-        let (n, x) = (1 + author.dice.below(TABLE) as i32, [0, 3, -7, 1000][author.dice.below(4)]);
+        generator.table = table;
+        statements.extend((0..=generator.dice.below(3)).map(|_| generator.repeat(0)));
+        let (n, x) =
+            (1 + generator.dice.below(TABLE) as i32, [0, 3, -7, 1000][generator.dice.below(4)]);
         let mut memory = Memory { variables: [n, x, 0, 1], ..Memory::default() };
-        // A program that leaves its arrays has no meaning.
+        // Out-of-bounds accesses are undefined.
         if memory.run(&statements).is_none() {
             continue;
         }
-        let at = author.dice.below(8);
-        let (row, column) = (at % TABLE, author.dice.below(TABLE));
-        let (what, value) = match author.dice.below(if table { 6 } else { 3 }) {
+        let at = generator.dice.below(8);
+        let (row, column) = (at % TABLE, generator.dice.below(TABLE));
+        let (what, value) = match generator.dice.below(if table { 6 } else { 3 }) {
             3.. if row.max(column) < n as usize && memory.table[row][column].is_some() => {
                 (format!("m[{row}][{column}]"), memory.table[row][column].unwrap_or(0))
             }
@@ -445,7 +446,7 @@ fn what_an_execution_does_is_not_excluded() {
         };
         // Written such that no literal is out of range.
         let (high, low) = (value / 2, value - value / 2);
-        // For one input alone, since what is false of it may be possible for others.
+        // Fix the input, since another one may produce this result.
         let heap = seed % 2 == 0;
         let wrong = program(
             &statements,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random programs whose loops write at positions that are inputs, to arrays and to tables whose rows are made in a loop: an
-//! error that an execution reaches must not be proved unreachable.
+//! Differential testing on loops that write at input-dependent indices: no reachable error may be
+//! excluded.
 
 use std::fmt::Write as _;
 
@@ -91,7 +91,7 @@ impl Program {
         Program { table, first: [dice.below(3) as i32, 0], writes }
     }
 
-    /// What an execution makes of the sums of the arrays, when it comes to these positions.
+    /// The sums of the arrays after an execution with these indices.
     fn run(&self, n: i32, visits: &[(i32, i32)]) -> i64 {
         let rows = if self.table { n } else { 1 };
         let mut arrays =
@@ -177,7 +177,7 @@ fn sums_that_an_execution_has_are_not_excluded() {
         let sum = program.run(n, &visits);
         let text = program.text(&format!("n == {n} && s == {sum}"));
         assert!(!proved(&text), "proved, but n = {n} and {visits:?} reach the error:\n{text}");
-        // 32,767 rows with elements of that size are the most.
+        // At most 32,767 such rows fit.
         strong += usize::from(proved(&program.text("s > 40000000000000 || s < -40000000000000")));
     }
     assert!(strong >= 8, "sums are bounded in {strong} programs only");

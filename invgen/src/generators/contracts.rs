@@ -20,31 +20,31 @@ use crate::signature::{Formal, Signature};
 use crate::syntax::constants_of;
 use crate::terms::{abs_at_most, apply, at_least, at_most, equals, inverse, nontrivial};
 
-/// How many constants numbers are compared with, and where conditions divide the arguments.
+/// The number of constants tried as bounds, and as split points.
 const CONSTANTS: usize = 32;
 const SPLIT_POINTS: usize = 12;
-/// How many of the closest constants are bounds; also where conditions divide the arguments.
+/// The number of tightest bounds kept, without and with a guard.
 const CLOSEST: usize = 6;
 const CLOSEST_GUARDED: usize = 2;
-/// How many numbers before and after a call are looked at.
+/// The maximum number of inputs, and of outputs, in candidates.
 const ATOMS: usize = 8;
-/// How many of the arguments are divided by conditions or multiplied.
+/// The number of inputs that are split on or multiplied.
 const SPLIT_INPUTS: usize = 3;
-/// How many moduli there are, and how great they may be.
+/// The maximum number and size of moduli.
 const MODULI: usize = 3;
 const GREATEST_MODULUS: i128 = 64;
-/// How many values a parameter has at most whose values are looked at one by one, if it is the only one and if it is not.
+/// The maximum number of tabulated values, for unary and for other functions.
 const TABLE: i128 = 64;
 const CASES: i128 = 8;
-/// Other parameters have values up to it in the calls that are computed for these.
+/// The greatest value of the other inputs during tabulation.
 const GRID: i128 = 6;
-/// How many calls are computed.
+/// The maximum number of tabulated calls.
 const CALLS: usize = 400;
-/// Bits of the numbers that other parameters may be less than.
+/// The exponents of power-of-two bounds on the other inputs.
 const BITS: [u32; 9] = [8, 12, 16, 20, 24, 26, 28, 29, 30];
-/// Bits that coefficients and sums may add.
+/// Extra bits that keep sums with small coefficients from overflowing.
 const HEADROOM: u32 = 8;
-/// The greatest width of a constant.
+/// The maximum width of a bit-vector.
 const WIDEST: u32 = 128;
 
 /// A family of contract candidates. It generates two lists: preconditions, then postconditions.
@@ -122,7 +122,8 @@ fn numeric_atoms(atoms: &[Formal]) -> impl Iterator<Item = usize> {
     atoms.iter().positions(|atom| atom.numeric).take(ATOMS)
 }
 
-/// All input vectors with the given values at `narrow` and small ones elsewhere, unless there are too many.
+/// All input vectors with the given values at `narrow` and small ones elsewhere, unless there are
+/// too many.
 fn grid(signature: &Signature, narrow: usize, values: &RangeInclusive<i128>) -> Vec<Vec<i128>> {
     let mut axes = vec![0..=0; signature.before.len()];
     for (rank, at) in numeric_atoms(&signature.before).enumerate() {
@@ -290,7 +291,8 @@ impl Contract<'_> {
         }
     }
 
-    /// The residues of `y` and `y ± x`, and the value of `y` for each residue of `x`, for outputs `y` and inputs `x`.
+    /// The residues of `y` and `y ± x`, and the value of `y` for each residue of `x`, for outputs
+    /// `y` and inputs `x`.
     fn congruences(&mut self, calls: &Calls, modulus: i128) {
         let terms = &mut self.manager.terms;
         for y in &calls.outputs {
@@ -314,7 +316,8 @@ impl Contract<'_> {
         }
     }
 
-    /// Equations that express an output by `features`, with the precondition that the result fits its type; and linear equations between the inputs.
+    /// Equations that express an output by `features`, with the precondition that the result fits
+    /// its type; and linear equations between the inputs.
     fn equations(&mut self, features: &[Feature], calls: &Calls) {
         let (terms, is_linear) = (&mut self.manager.terms, features.iter().all(Feature::is_linear));
         for y in &calls.outputs {
@@ -356,7 +359,8 @@ fn exact_width(features: &[Feature], headroom: u32) -> u32 {
     (features.iter().map(Feature::bits).fold(0, u32::max) + headroom).min(WIDEST)
 }
 
-/// Divisibility of a sum without a division: the product with the inverse of an odd modulus is small exactly for its multiples (Warren, *Hacker's Delight*, section 10-17).
+/// Divisibility of a sum without a division: the product with the inverse of an odd modulus is
+/// small exactly for its multiples (Warren, *Hacker's Delight*, section 10-17).
 fn divisible(terms: &mut Terms, features: &[Feature], factors: &[i128], modulus: i128) -> TermId {
     let (width, twos) = (exact_width(features, 2), modulus.trailing_zeros());
     let (sum, odd) = (affine(terms, features, factors, width), modulus >> twos);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Candidates from a data-flow analysis with intervals and congruences (Beyer, Dangl and Wendler, *Boosting k-Induction with Continuously-Refined Invariants*, 2015).
+//! Candidates from a data-flow analysis with intervals and congruences (Beyer, Dangl and Wendler,
+//! *Boosting k-Induction with Continuously-Refined Invariants*, 2015).
 
 use cfa::Program;
 use cfa::ir::CmpOp;

@@ -22,7 +22,8 @@ pub struct Bound {
     pub most: i128,
 }
 
-/// The candidates of each cut point, given constraints by loop head. Constraints that the types of their variables cannot express are dropped.
+/// The candidates of each cut point, given constraints by loop head. Constraints that the types of
+/// their variables cannot express are dropped.
 pub fn encode_bounds(
     system: &TransitionSystem,
     bounds: &BTreeMap<NodeId, Vec<Bound>>,

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a program does next often depends on variables with few values: program counters of threads, flags, modes. Which values
-//! they have at the same time excludes what cannot happen together, and equations between other variables hold where one of them
-//! has a certain value: "`shared == reg0` while `pc0 == 4`".
+//! State partitioning by control variables such as flags, modes and program counters (Jeannet,
+//! *Dynamic Partitioning in Linear Relation Analysis*, 2003).
 //!
-//! A partition of the states by control as in Jeannet, *Dynamic Partitioning in Linear Relation Analysis* (2003). Samples show
-//! most combinations of values, models the others: as long as a segment leads from known combinations to a new one, that is
-//! added.
+//! The candidates are the set of reachable joint valuations, and guarded equations such as `pc ==
+//! 4` implies `shared == local`. Samples provide most valuations; model enumeration closes the set
+//! under the transition relation.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -28,36 +27,36 @@ use crate::syntax::{branch_vars, enumerations};
 use crate::system::{Segments, TransitionSystem};
 use crate::templates::Templates;
 
-/// How many values a variable has at most in samples, and how many combinations of them there are.
+/// The maximum number of values of a control variable, and of joint valuations.
 const VALUES: usize = 12;
 const VALUATIONS: usize = 256;
-/// One in so many of them may be seen once only.
+/// At most one in this many valuations may be sampled only once.
 const ONCE: usize = 8;
-/// A mode has at least so many values, and there are so many of them.
+/// The minimum number of values of a mode variable, and of such variables in a state machine.
 const MODE: usize = 3;
 const MODES: usize = 2;
-/// How many facts may depend on each value.
+/// The maximum number of equations per guard.
 const FACTS: usize = 24;
-/// How many models are looked at, and how many more for combinations in samples; the time for each.
+/// Enumeration is limited to `MODELS` models plus one per `MODELS_FOR` sampled valuations.
 const MODELS: usize = 10;
 const MODELS_FOR: usize = 4;
 const TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Whether there are variables that get constants only and several of them, as program counters and modes do.
+/// Whether the program looks like a state machine.
 pub(crate) fn has_modes(program: &Program) -> bool {
     enumerations(program).values().filter(|values| values.len() >= MODE).count() >= MODES
 }
 
-/// The combinations of values that variables have at a cut point.
+/// The joint valuations of the control variables at a cut point.
 struct ControlStates {
-    /// The variables at the cut point.
+    /// The control variables.
     atoms: Vec<TermId>,
-    /// Their values, as constants.
+    /// The valuations, as constants.
     rows: BTreeSet<Vec<TermId>>,
 }
 
 impl ControlStates {
-    /// That the variables have one of the combinations of values.
+    /// The disjunction of the valuations.
     fn cases(&self, terms: &mut Terms) -> TermId {
         if self.atoms.is_empty() {
             return Terms::tru();
@@ -71,8 +70,8 @@ impl ControlStates {
         terms.or_all(&cases)
     }
 
-    /// Adds a combination. A variable with a value that no sample shows has too many, and is given up. Answers whether more is
-    /// possible now.
+    /// Adds a valuation, projecting out each variable that takes an unsampled value. Returns
+    /// whether the set grew.
     fn add(&mut self, mut row: Vec<TermId>) -> bool {
         let count = self.atoms.len();
         for at in (0..self.atoms.len()).rev() {
@@ -86,10 +85,10 @@ impl ControlStates {
     }
 }
 
-/// A cut point and values of its variables.
+/// A cut point with values of its control variables.
 type Valuation = (usize, Vec<TermId>);
 
-/// Adds combinations until no segment leads out of them; gives all of them up if that takes too long.
+/// Closes the sets under the transition relation, or drops them all if that is too expensive.
 fn close(cx: &Cx, system: &TransitionSystem, controls: &mut [ControlStates]) -> Result<(), Stop> {
     let manager = &mut *system.manager.borrow_mut();
     let mut waiting = VecDeque::from(system.sources());
@@ -121,7 +120,7 @@ fn close(cx: &Cx, system: &TransitionSystem, controls: &mut [ControlStates]) -> 
     Ok(())
 }
 
-/// Combinations at ends of a segment that are not known there, each with its cut point.
+/// Looks for successor valuations that are not in the sets yet.
 fn new_valuations(
     cx: &Cx,
     manager: &mut Manager,
@@ -164,7 +163,8 @@ fn new_valuations(
     ask(cx, manager, &formulas, Some(TIMEOUT), read)
 }
 
-/// Generates the reachable control states, and equations guarded by the value of a control variable.
+/// Generates the reachable control states, and equations guarded by the value of a control
+/// variable.
 pub(crate) struct Partitioning;
 
 impl CandidateGenerator for Partitioning {
@@ -206,7 +206,8 @@ fn partition(mut templates: Templates) -> (ControlStates, Vec<TermId>) {
     (ControlStates { atoms: control.iter().map(|x| x.term).collect(), rows }, found)
 }
 
-/// Greedily selects cells and branch variables with few values. Most joint valuations must be sampled repeatedly, which indicates that few are missing (the Good-Turing estimate).
+/// Greedily selects cells and branch variables with few values. Most joint valuations must be
+/// sampled repeatedly, which indicates that few are missing (the Good-Turing estimate).
 fn control_variables(templates: &Templates, atoms: &[Observable]) -> Vec<Observable> {
     let Templates { program, samples, .. } = templates;
     let tests =

@@ -1,12 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Linear inequalities between two to four variables that hold in sample runs and that enough of the samples meet with
-//! equality to span the border of what was seen: facets of the samples' convex hull, as far as their coefficients are small
-//! or constants of the program.
-//!
-//! Convex polyhedra as in Cousot, Halbwachs, *Automatic Discovery of Linear Restraints Among Variables of a Program* (POPL
-//! 1978), but guessed from samples in a few directions, as in the templates of Sankaranarayanan, Sipma, Manna, *Scalable
-//! Analysis of Linear Systems Using Mathematical Programming* (VMCAI 2005). Numbers are mathematical ones: sums have so many
-//! bits that nothing overflows.
+//! Template polyhedra (Sankaranarayanan, Sipma and Manna, 2005) fitted to samples: the facets of
+//! their convex hull over two to four variables, with small or program constants as coefficients.
 
 use std::collections::BTreeSet;
 use std::iter::once;
@@ -28,29 +22,30 @@ use crate::syntax::constants_of;
 use crate::templates::Templates;
 use crate::terms::{at_most, equals};
 
-/// Between how many variables inequalities of two, three and four are looked for.
+/// The number of variables considered for inequalities with two, three and four terms.
 const DIMENSIONS: [usize; 3] = [8, 6, 5];
-/// Coefficients that are tried in any case.
+/// The coefficients that are always tried.
 const COEFFICIENTS: [i128; 2] = [2, 3];
-/// The greatest constant of the program that is tried as a coefficient, the bits that coefficients and sums add, and how many there are.
+/// The greatest coefficient, the extra bits that sums need, and the number of program constants
+/// tried.
 const MAX_FACTOR: i128 = 1023;
 const SUM_BITS: u32 = 13;
 const CONSTANTS: usize = 4;
-/// How many inequalities are tried.
+/// The maximum number of inequalities per cut point.
 const MAX_FACETS: usize = 48;
-/// Between how many variables equations are at most.
+/// The maximum number of variables in an equation.
 const MAX_TERMS: usize = 5;
-/// Fewer samples say nothing.
+/// The minimum number of distinct samples.
 const SAMPLES: usize = 10;
 
-/// An inequality: the sum of the variables times their coefficients is at most the bound.
+/// The constraint `sum of coefficient * variable <= bound`.
 struct Inequality {
     terms: Vec<(usize, i128)>,
     bound: i128,
 }
 
 impl Inequality {
-    /// Simple ones come first: few variables, small coefficients and bounds.
+    /// A sort key that prefers few variables, small coefficients and small bounds.
     fn weight(&self) -> (usize, i128, i128) {
         (self.terms.len(), self.terms.iter().map(|term| term.1.abs()).sum(), self.bound.abs())
     }
@@ -133,7 +128,7 @@ fn hull(mut templates: Templates) -> Vec<TermId> {
     facts
 }
 
-/// The inequality with a direction, if it is a facet of the samples: those that meet it with equality span a hyperplane.
+/// The supporting half-space with this normal, if the samples on its boundary span a hyperplane.
 fn facet(rows: &[Vec<i128>], subset: &[usize], direction: &[i128]) -> Option<Inequality> {
     let value = |row: &Vec<i128>| -> i128 {
         subset.iter().zip(direction).map(|(&at, factor)| row[at] * factor).sum()
@@ -146,7 +141,7 @@ fn facet(rows: &[Vec<i128>], subset: &[usize], direction: &[i128]) -> Option<Ine
     let project =
         |row: &&Vec<i128>| std::iter::once(1).chain(subset.iter().map(|&at| row[at])).collect();
     let points: Vec<Vec<i128>> = tight.iter().map(project).sorted().dedup().collect();
-    // Comparisons of two variables are tried anyway.
+    // The scalar templates already cover plain comparisons.
     let is_comparison = subset.len() == 2 && bound == 0 && direction[0] + direction[1] == 0;
     (points.len() > subset.len() && independent(&points).len() == subset.len() && !is_comparison)
         .then(|| Inequality {
@@ -155,8 +150,8 @@ fn facet(rows: &[Vec<i128>], subset: &[usize], direction: &[i128]) -> Option<Ine
         })
 }
 
-/// Calls `visit` for vectors of small coprime coefficients: at most one of them is not 1 or -1, or two of two and three;
-/// four variables have no other ones.
+/// Enumerates the template normals. Two coefficients may be any coprime pair; of three, at most one
+/// differs from ±1; of four, none does.
 fn directions(size: usize, coefficients: &[i128], visit: &mut dyn FnMut(&[i128])) {
     let mut magnitudes: Vec<Vec<i128>> = vec![vec![1; size]];
     for (at, &factor) in iproduct!(0..size, coefficients).filter(|_| size < 4) {
@@ -204,7 +199,7 @@ mod tests {
         }
         let found = facets(&rows, &[0, 1, 2], &[2, 3]);
         assert!(found.contains(&(vec![-3, -1, 1], 0)), "{found:?}");
-        // No inequality is answered that a sample violates.
+        // All samples satisfy all facets.
         for (direction, bound) in &found {
             let value =
                 |row: &Vec<i128>| row.iter().zip(direction).map(|(x, a)| x * a).sum::<i128>();

@@ -55,7 +55,8 @@ impl CandidateGenerator for Sampled {
             (facts, templates.fallbacks)
         };
         let found: Vec<_> = context.map_points(layout, samples, instantiate);
-        // A cut point that no execution reached inherits the memory facts of those that were reached.
+        // A cut point that no execution reached inherits the memory facts of those that were
+        // reached.
         let (candidates, fallbacks) = context.map_points(layout, samples, |at, mut templates| {
             let (mut facts, mut fallbacks) = found[at].clone();
             let mut fits = |fact| {
@@ -99,7 +100,8 @@ impl CandidateGenerator for Weakened {
     }
 }
 
-/// Replaces failed candidates by their fallbacks. The other failed memory facts are retried, since they may depend on a fallback.
+/// Replaces failed candidates by their fallbacks. The other failed memory facts are retried, since
+/// they may depend on a fallback.
 fn weaken(context: &mut LoopContext, mut failed: Candidates) -> Generators {
     let (terms, mut found) = (&context.system.manager.borrow().terms, false);
     for (failed, fallbacks) in failed.iter_mut().zip(&mut context.fallbacks) {

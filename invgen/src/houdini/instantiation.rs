@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Facts about all indices, without quantifiers: where they are used, for the indices of the elements that an unrolling
-//! reads; where they are proved, for an arbitrary index, and for those of the elements that were written in a case each.
+//! Quantifier instantiation and Skolemisation for array invariants (Flanagan and Qadeer, 2002).
 //!
-//! Flanagan, Qadeer, *Predicate Abstraction for Software Verification* (POPL 2002), section 5. The cases are no assumption:
-//! an index is one of those that were written or none of them. In such a case the index is a term of the program, so the
-//! element is what was written, and polynomials in the index meet their equals in [`smt`]'s normal form.
+//! Assumptions are instantiated at the accessed indices. Goals are proved for a Skolem index, with
+//! one case per written index: there the read simplifies to the stored value, and polynomials in
+//! the index cancel syntactically.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,15 +19,15 @@ use crate::memory::prefix_sums::PrefixSums;
 use crate::system::Segments;
 use crate::terms::{INDEX, any_index, apply, index_symbol};
 
-/// For how many indices facts about one region of memory are used.
+/// The maximum number of instances per region.
 const INSTANCES: usize = 20;
-/// How many written indices are told apart.
+/// The maximum number of case splits per region.
 const WRITTEN: usize = 8;
 
-/// Indices of accesses by the array symbols of the regions of memory.
+/// The accessed indices, by the array symbol of their region.
 type Indices = FxHashMap<SymId, Vec<TermId>>;
 
-/// The indices of the elements that are read, or written, on the way of an unrolling; of its first segment only if `first`.
+/// The indices that an unrolling reads or writes.
 fn accesses(manager: &mut Manager, steps: &Segments, first_only: bool, written: bool) -> Indices {
     let limit = if written { WRITTEN } else { INSTANCES };
     let mut found = Indices::default();
@@ -50,8 +49,7 @@ fn accesses(manager: &mut Manager, steps: &Segments, first_only: bool, written: 
     found
 }
 
-/// The indices of all arrays that a fact speaks about; none if it does not speak about all elements of an array. A fact about
-/// neighbours matters for each of them.
+/// The indices at which to instantiate a fact; none if it is not quantified.
 fn relevant(terms: &mut Terms, indices: &Indices, fact: TermId) -> BTreeSet<TermId> {
     let index = index_symbol(terms);
     let symbols = terms.symbols(fact);
@@ -66,7 +64,7 @@ fn relevant(terms: &mut Terms, indices: &Indices, fact: TermId) -> BTreeSet<Term
     found
 }
 
-/// Whether a fact about all indices speaks about several elements of an array for one of them.
+/// Whether a quantified fact reads one array at several indices.
 fn relates_neighbours(terms: &mut Terms, fact: TermId) -> bool {
     if !terms.has_array(fact) {
         return false;
@@ -78,13 +76,14 @@ fn relates_neighbours(terms: &mut Terms, fact: TermId) -> bool {
     })
 }
 
-/// A fact for one index.
+/// Instantiates a fact at one index.
 fn instance(terms: &mut Terms, fact: TermId, at: TermId) -> TermId {
     let index = index_symbol(terms);
     terms.substitute(fact, &mut |_, symbol, number| (symbol == index && number == 0).then_some(at))
 }
 
-/// Extends `facts` by the instances of their quantified conjuncts at all indices that `steps` reads.
+/// Extends `facts` by the instances of their quantified conjuncts at all indices that `steps`
+/// reads.
 pub fn with_instances(
     manager: &mut Manager,
     steps: &Segments,
@@ -95,7 +94,7 @@ pub fn with_instances(
     with_instances_at(manager, &indices, facts, None)
 }
 
-/// Facts with those about all indices for some of them, and for `more` indices.
+/// Extends `facts` by their instances at `indices` and `more`, and by the axioms of prefix sums.
 fn with_instances_at(
     manager: &mut Manager,
     indices: &Indices,
@@ -131,7 +130,7 @@ pub(crate) struct Goals<'a> {
 }
 
 impl<'a> Goals<'a> {
-    /// For candidates.
+    /// Prepares the goals for these candidates.
     pub(super) fn new(manager: &mut Manager, steps: &'a Segments, candidates: &Candidates) -> Self {
         let written = accesses(manager, steps, true, true);
         let sums = PrefixSums::of(manager, candidates.iter().flatten().copied());
@@ -159,8 +158,8 @@ impl<'a> Goals<'a> {
         with_instances_at(manager, &indices, facts, next)
     }
 
-    /// For each of some candidates, that it does not hold at the end of a path for some index. No other end has the same
-    /// number.
+    /// The negation of each candidate at the end of `path`. `number` must be positive and unique to
+    /// the path.
     pub(super) fn negations(
         &mut self,
         manager: &mut Manager,
@@ -183,7 +182,7 @@ impl<'a> Goals<'a> {
     fn skolemise(&self, terms: &mut Terms, candidate: TermId, value: TermId) -> TermId {
         let mut others = terms.not(value);
         if relates_neighbours(terms, candidate) {
-            // The neighbours of the cases would need instances of their own.
+            // Case splits would need further instances for their neighbours.
             return others;
         }
         let index = any_index(terms, INDEX);

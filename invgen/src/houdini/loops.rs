@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Houdini for loop invariants, simultaneously at all cut points.
 //!
-//! The surviving candidates hold initially and are preserved by every segment, so they hold at every visit of their cut point.
+//! The surviving candidates hold initially and are preserved by every segment, so they hold at
+//! every visit of their cut point.
 
 use std::time::Duration;
 
@@ -29,7 +30,9 @@ pub(crate) enum Arithmetic {
 }
 
 impl TransitionSystem {
-    /// Adds the mutually inductive candidates to the invariants and drops the others. Multipliers are expensive to bit-blast, so a nonlinear problem is split: first the linear candidates with uninterpreted products, then the rest algebraically.
+    /// Adds the mutually inductive candidates to the invariants and drops the others. Multipliers
+    /// are expensive to bit-blast, so a nonlinear problem is split: first the linear candidates
+    /// with uninterpreted products, then the rest algebraically.
     pub(crate) fn prove(&mut self, cx: &Cx, candidates: &mut Candidates) -> Result<(), Stop> {
         let is_linear =
             |term: &TermId| !smt_algebra::has_product(&self.manager.borrow().terms, *term);

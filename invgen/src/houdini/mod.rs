@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Which of many claims do not follow from assumptions: the step of Flanagan, Leino, *Houdini, an Annotation Assistant for
-//! ESC/Java* (2001), that is repeated until all claims follow that are left.
+//! Houdini (Flanagan and Leino, *Houdini, an Annotation Assistant for ESC/Java*, 2001): drop
+//! refuted candidates until the remaining ones are mutually inductive.
 
 pub(crate) mod instantiation;
 pub(crate) mod loops;
@@ -15,7 +15,7 @@ use cpa_predicate::Manager;
 use itertools::Itertools;
 use smt::{TermId, Value};
 
-/// How many single claims the solver may leave unanswered before all that are left count as failing.
+/// After this many undecided claims, all remaining ones count as failing.
 const MAX_UNANSWERED: u32 = 6;
 
 /// The candidate invariants of each program point.
@@ -26,7 +26,9 @@ pub type Candidate = (usize, TermId);
 
 /// Shrinks `candidates` to a mutually inductive subset.
 ///
-/// `refute` checks one verification condition and returns candidates that it fails to establish; it may return none only if it establishes all. `assumes` tells whether a condition assumes the candidates of a point, and must therefore be rechecked when they shrink.
+/// `refute` checks one verification condition and returns candidates that it fails to establish; it
+/// may return none only if it establishes all. `assumes` tells whether a condition assumes the
+/// candidates of a point, and must therefore be rechecked when they shrink.
 ///
 /// # Errors
 /// The first error of `refute`. The remaining candidates are then unproved; a later call resumes.
@@ -63,7 +65,8 @@ pub struct Batch<K> {
 }
 
 impl<K: Copy + PartialEq> Batch<K> {
-    /// Returns some claims that are invalid or undecided within `timeout` per query, and none only if all are valid.
+    /// Returns some claims that are invalid or undecided within `timeout` per query, and none only
+    /// if all are valid.
     ///
     /// # Errors
     /// If the budget runs out.
@@ -81,7 +84,8 @@ impl<K: Copy + PartialEq> Batch<K> {
         self.claims.iter().map(|claim| claim.1).collect()
     }
 
-    /// Checks the disjunction `any` of the negations briefly, then the claims one by one, then `any` for the full time: either form can be much easier than the other.
+    /// Checks the disjunction `any` of the negations briefly, then the claims one by one, then
+    /// `any` for the full time: either form can be much easier than the other.
     fn escalate(
         &self,
         cx: &Cx,

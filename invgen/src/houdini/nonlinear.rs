@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What follows in formulas about products of unknowns, without circuits for them.
-//!
-//! A formula is contradictory if each of its cases is, as polynomials modulo 2^width or with free variables for the products,
-//! about which there are lemmas ([`smt_algebra`]). That misses contradictions that need more of multiplication, but it
-//! is soon over, so many candidates for invariants can be tried that would each cost a solver its whole time.
+//! Refutes nonlinear formulas without bit-blasting: by polynomial rewriting modulo `2^width`, or
+//! with uninterpreted products and lemmas ([`smt_algebra`]). This is incomplete, but cheap enough
+//! to try many candidates.
 
 use std::time::Duration;
 
@@ -12,12 +10,12 @@ use cpa_core::{Cx, Stop};
 use cpa_predicate::Manager;
 use smt::{TermId, Terms};
 
-/// The time for a query without products.
+/// The timeout of a linearised query.
 const TIMEOUT: Duration = Duration::from_millis(250);
-/// The most cases that a solver is asked about.
+/// The maximum number of cases sent to the solver.
 const CASES: usize = 12;
 
-/// Whether a case is found to have no model, whatever the products are that its lemmas leave open.
+/// Whether a case is unsatisfiable with uninterpreted products and their lemmas.
 fn refuted(cx: &Cx, manager: &mut Manager, case: TermId) -> Result<bool, Stop> {
     let more = smt_algebra::consequences(&mut manager.terms, case);
     let all = manager.terms.and_all(&more);
@@ -29,7 +27,8 @@ fn refuted(cx: &Cx, manager: &mut Manager, case: TermId) -> Result<bool, Stop> {
     Ok(ask(cx, manager, &[free], Some(TIMEOUT), |_, _| ())? == Answer::Unsat)
 }
 
-/// Whether `formula` is shown unsatisfiable. With `lemmas`, a case that remains open is retried with the conjectures that follow from it.
+/// Whether `formula` is shown unsatisfiable. With `lemmas`, a case that remains open is retried
+/// with the conjectures that follow from it.
 ///
 /// # Errors
 /// If the budget runs out.
@@ -55,7 +54,7 @@ pub fn is_unsat(
     Ok(true)
 }
 
-/// The formula with those facts that help with products and are found to follow from it.
+/// Conjoins the conjectures about products that provably follow from the formula.
 fn with_lemmas(cx: &Cx, manager: &mut Manager, formula: TermId) -> Result<TermId, Stop> {
     let mut formula = formula;
     let mut simple = manager.terms.conjuncts(formula);
@@ -63,7 +62,7 @@ fn with_lemmas(cx: &Cx, manager: &mut Manager, formula: TermId) -> Result<TermId
     let mut simple = manager.terms.and_all(&simple);
     for conjecture in smt_algebra::conjectures(&mut manager.terms, formula) {
         let not = manager.terms.not(conjecture);
-        // Mostly what is known without products is enough.
+        // The linear conjuncts usually suffice.
         let (few, all) = (manager.terms.and(simple, not), manager.terms.and(formula, not));
         if ask(cx, manager, &[few], Some(TIMEOUT), |_, _| ())? == Answer::Unsat
             || is_unsat(cx, manager, all, false)?
@@ -75,8 +74,8 @@ fn with_lemmas(cx: &Cx, manager: &mut Manager, formula: TermId) -> Result<TermId
     Ok(formula)
 }
 
-/// Claims, given by their negations, that are not found to follow from the assumptions. Those that were found to follow serve
-/// for the others.
+/// The claims, given as negations, that could not be proved. Proved claims are assumed for the
+/// others.
 pub(crate) fn unproved<K: Copy>(
     cx: &Cx,
     manager: &mut Manager,

@@ -13,15 +13,15 @@ use smt::{BvBin, TermId};
 
 use crate::terms::{INDEX, apply, inverse, number, pointer_bits, resize, variable};
 
-/// How many bytes next to an object constants may be that are meant for it.
+/// A constant within this many bytes of an object is presumed to address it.
 const NEAR: i128 = 64;
 
-/// Where an array begins.
+/// The base address of an array or cell.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Base {
-    /// At a fixed address.
+    /// A fixed address.
     Address(i128),
-    /// Where a variable points to.
+    /// The value of a pointer variable.
     Pointer(VarId),
 }
 
@@ -34,7 +34,7 @@ impl Base {
         }
     }
 
-    /// Whether it can be mentioned where variables can.
+    /// Whether the base is a constant or a variable in scope.
     pub(crate) fn is_in_scope(self, in_scope: &dyn Fn(VarId) -> bool) -> bool {
         match self {
             Base::Address(_) => true,
@@ -50,7 +50,7 @@ impl Base {
     }
 }
 
-/// An index as it is computed: a constant and multiples of expressions, and perhaps where a pointer points to.
+/// An index: a constant, plus scaled expressions, plus optionally the position of a cursor.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Index {
     pub(crate) constant: i128,
@@ -58,13 +58,13 @@ pub(crate) struct Index {
     pub(crate) cursor: Option<Cursor>,
 }
 
-/// A pointer that goes from element to element: so many elements behind the beginning.
+/// A pointer that traverses an array; its position is `(pointer - base) / stride`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Cursor {
     pub(crate) pointer: VarId,
-    /// Where the elements begin.
+    /// The base of the array.
     pub(crate) base: Base,
-    /// Bytes between elements.
+    /// The distance between elements, in bytes.
     pub(crate) stride: i128,
 }
 
@@ -107,12 +107,12 @@ impl Index {
         Some(terms.bv_bin(BvBin::Add, sum, steps))
     }
 
-    /// Whether two are at the same distance everywhere.
+    /// Whether two indices differ by a constant.
     pub(crate) fn is_parallel(&self, other: &Index) -> bool {
         (&self.parts, self.cursor) == (&other.parts, other.cursor)
     }
 
-    /// The value in a state, as a mathematical number but for what the parts' own types do; none if a variable's is missing.
+    /// The value in a concrete state, if it is defined.
     pub(crate) fn value(&self, program: &Program, vars: &FxHashMap<VarId, i128>) -> Option<i128> {
         let mut sum = self.constant;
         for part in &self.parts {
@@ -136,7 +136,7 @@ impl Index {
         Some(sum)
     }
 
-    /// The index as a mathematical sum, as if no part of it wrapped around: for guesses.
+    /// Strips casts and hoists constants, ignoring wrap-around.
     pub(crate) fn without_conversions(&self, program: &Program) -> Index {
         let mut index = Index { parts: Vec::new(), ..*self };
         for part in &self.parts {
@@ -166,7 +166,7 @@ impl Index {
         index
     }
 
-    /// The variable that the index is, but for a constant and conversions.
+    /// The variable that equals the index up to a constant and casts.
     pub(crate) fn variable(&self, program: &Program) -> Option<VarId> {
         match &self.parts[..] {
             [part] if part.factor == 1 && self.cursor.is_none() => match part.product[..] {
@@ -177,14 +177,14 @@ impl Index {
         }
     }
 
-    /// The products of several expressions among the parts: where rows begin.
+    /// The nonlinear summands, which are the row starts of a multidimensional array.
     pub(crate) fn rows(&self) -> impl Iterator<Item = Index> {
         let products = self.parts.iter().filter(|part| part.product.len() > 1);
         products.map(|part| Index { constant: 0, parts: vec![part.clone()], cursor: None })
     }
 }
 
-/// An address in parts.
+/// An address as a constant plus presumed pointers plus scaled indices.
 #[derive(Default)]
 pub(super) struct Address {
     pub(super) constant: i128,
@@ -206,8 +206,8 @@ impl Address {
     }
 }
 
-/// The object that an address with this constant is in when it is an address in a region. The constant of `a[i - 1]` is
-/// before the object, where another one may be.
+/// The object that an address with this constant part refers to. In `a[i - 1]`, the constant lies
+/// before the object, possibly inside another.
 pub(super) fn object_at(program: &Program, region: RegionId, constant: i128) -> Option<&Object> {
     let distance = |object: &&Object| {
         let (start, end) =
@@ -219,7 +219,7 @@ pub(super) fn object_at(program: &Program, region: RegionId, constant: i128) -> 
     near.or_else(|| program.objects.iter().find(|object| distance(object) == 0))
 }
 
-/// Adds `factor` times an expression to the parts of an address.
+/// Adds `factor * id` to an address.
 fn split(program: &Program, id: ExprId, factor: i128, out: &mut Address) {
     let expr = program.exprs.get(id);
     let constant = |id: ExprId| program.exprs.as_const(id).map(|value| signed(value, expr.ty));
@@ -247,7 +247,7 @@ fn split(program: &Program, id: ExprId, factor: i128, out: &mut Address) {
     }
 }
 
-/// An index before its conversion to the unsigned type of its size, which addresses are computed with.
+/// Strips a cast from signed to unsigned of the same width.
 fn as_number(program: &Program, id: ExprId) -> ExprId {
     match program.exprs.get(id).kind {
         ExprKind::Cast(inner) => {
@@ -258,7 +258,7 @@ fn as_number(program: &Program, id: ExprId) -> ExprId {
     }
 }
 
-/// A multiple of an expression, of which constant summands are moved out as long as that does not change its value.
+/// Like [`split`], but a variable is an index rather than a pointer.
 fn split_scaled(program: &Program, id: ExprId, factor: i128, out: &mut Address) {
     match program.exprs.get(id).kind {
         ExprKind::Binary(BinOp::Add | BinOp::Sub | BinOp::Mul, ..) => {
@@ -269,7 +269,7 @@ fn split_scaled(program: &Program, id: ExprId, factor: i128, out: &mut Address) 
     }
 }
 
-/// Multiplies a part with an expression, whose own factors are told apart.
+/// Multiplies a summand by an expression, flattening products.
 fn multiply(program: &Program, id: ExprId, part: &mut Summand) {
     let expr = program.exprs.get(id);
     match expr.kind {
@@ -286,7 +286,7 @@ fn signed(value: i128, ty: IntTy) -> i128 {
     IntTy { signed: true, ..ty }.wrap(value)
 }
 
-/// Constants of the size of addresses stay as they are; those close to the greatest value are negative offsets.
+/// Reads constants near the top of the address space as negative offsets.
 fn signed_if_negative(value: i128, ty: IntTy) -> i128 {
     if value > ty.max() - (1 << 24) { signed(value, ty) } else { value }
 }

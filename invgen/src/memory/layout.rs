@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What the memory of a program looks like, judged by the addresses in it: arrays with their element sizes and indices, and
-//! cells, which do not move.
-//!
-//! Nothing is proved here. An array that is none, or that is missed, costs candidates, not soundness.
+//! Recovers arrays and scalar cells from a program's address expressions. This is a heuristic:
+//! mistakes cost precision, not soundness.
 
 use std::collections::BTreeSet;
 
@@ -18,17 +16,17 @@ use crate::memory::pointers::{Access, Pointers};
 use crate::syntax::{definition, single_assignment_variables};
 use crate::terms::{INDEX_TY, apply, pointer_bits, resize};
 
-/// How many cells are looked at.
+/// The maximum number of cells.
 const CELLS: usize = 8;
-/// How many arrays are looked at.
+/// The maximum number of arrays.
 const ARRAYS: usize = 16;
 
-/// A place in memory with a fixed address, or at a fixed distance from where a variable points to that is set once.
+/// A location at a fixed address, or at a fixed offset from a single-assignment pointer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Cell {
     pub(crate) region: RegionId,
     pub(crate) base: Base,
-    /// Bytes from the base.
+    /// The offset from the base, in bytes.
     pub(crate) offset: i128,
     pub(crate) ty: IntTy,
 }
@@ -41,32 +39,32 @@ impl Cell {
         manager.encoder.read(&mut manager.terms, self.region, addr, self.ty.bits)
     }
 
-    /// Where it is in a state.
+    /// The address in a concrete state.
     pub(crate) fn address(&self, vars: &FxHashMap<VarId, i128>) -> Option<u64> {
         u64::try_from(self.base.address(vars)?.checked_add(self.offset)?).ok()
     }
 }
 
-/// Elements of one size at equal distances.
+/// Equally spaced elements of one type.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Array {
     pub(crate) region: RegionId,
     pub(crate) base: Base,
-    /// Bytes from the base to the first element.
+    /// The offset of the first element, in bytes.
     pub(crate) offset: i128,
-    /// Bytes between elements.
+    /// The distance between elements, in bytes.
     pub(crate) stride: i128,
     /// The type of elements.
     pub(crate) ty: IntTy,
-    /// Variables in indices.
+    /// The variables in its indices.
     pub(crate) indices: BTreeSet<VarId>,
-    /// How the program computes indices.
+    /// The indices at which it is accessed.
     pub(crate) uses: Vec<Index>,
-    /// The number of elements, where the object is allocated.
+    /// Its symbolic lengths, from allocations.
     pub(crate) sizes: Vec<Index>,
-    /// The number of elements, as far as it is fixed.
+    /// Its constant lengths.
     pub(crate) lengths: Vec<i128>,
-    /// Whether elements are added to something.
+    /// Whether its elements occur in additions.
     pub(crate) summed: bool,
 }
 
@@ -120,7 +118,7 @@ pub(crate) struct Layout {
 }
 
 impl Layout {
-    /// What the accesses of a program show.
+    /// Infers the layout from all loads and stores.
     pub(crate) fn of(program: &Program) -> Self {
         let mut layout = Layout::default();
         let pointers = Pointers::of(program);
@@ -148,7 +146,7 @@ impl Layout {
         }
     }
 
-    /// Finds the parts of objects to which variables point that are set once.
+    /// Finds the fields accessed through single-assignment pointers.
     fn cells_of_objects(&mut self, program: &Program) {
         let single_assignment = single_assignment_variables(program);
         for (addr, region, ty) in accesses(program) {
@@ -192,7 +190,7 @@ impl Layout {
         }
     }
 
-    /// Finds out how many elements allocated arrays have.
+    /// Finds the lengths of allocated arrays.
     fn find_sizes(&mut self, program: &Program) {
         for edge in &program.edges {
             let Op::Alloc { var, size, .. } = edge.op else { continue };
@@ -235,7 +233,7 @@ impl Layout {
         }
     }
 
-    /// Arrays that are accessed through parameters and copies of pointers begin where the originals point to.
+    /// Adds an array for each pointer that is copied or passed to the base of a known one.
     fn aliases(&mut self, program: &Program) {
         let sources: Vec<(VarId, ExprId)> = program.assigned().collect();
         let mut next = 0;
@@ -258,7 +256,7 @@ impl Layout {
     }
 }
 
-/// The addresses that a program reads or writes, with their regions and the types of the values.
+/// The address, region and type of every load and store.
 fn accesses(program: &Program) -> impl Iterator<Item = (ExprId, RegionId, IntTy)> {
     program.edges.iter().filter_map(|edge| match edge.op {
         Op::Load { var, addr, region } => Some((addr, region, program.var(var).ty)),

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What pointers point to: the elements that addresses seem to be computed for.
-//!
-//! As everything about the layout of memory a guess, see [`memory`](super::memory).
+//! Heuristically resolves addresses to array elements, following pointer assignments.
 
 use std::collections::BTreeSet;
 
@@ -14,14 +12,14 @@ use rustc_hash::FxHashMap;
 use crate::memory::address::{Address, Base, Cursor, Index, object_at};
 use crate::syntax::single_assignment_variables;
 
-/// An address as an element of an array.
+/// An address read as an array element.
 pub(crate) struct Access {
     pub(crate) base: Base,
-    /// Bytes from the base to the first element, and between elements.
+    /// The offset of the first element and the distance between elements, in bytes.
     pub(super) offset: i128,
     pub(super) stride: i128,
     pub(crate) index: Index,
-    /// The number of elements, as far as it is fixed.
+    /// Its constant lengths.
     pub(super) lengths: Vec<i128>,
 }
 
@@ -47,20 +45,20 @@ impl Access {
     }
 }
 
-/// What variables are set to that may point to elements.
+/// The definitions of all pointer-sized variables.
 pub(crate) struct Pointers {
     set: FxHashMap<VarId, Vec<ExprId>>,
-    /// Those that are set once.
+    /// The variables that are assigned once.
     single_assignment: BTreeSet<VarId>,
-    /// Those that get addresses of objects, or what is computed from others.
+    /// The variables that are derived from an object's address.
     certain: BTreeSet<VarId>,
 }
 
-/// Through how many variables a pointer is followed.
+/// The maximum length of a chain of pointer copies.
 const FOLLOWED: usize = 6;
 
 impl Pointers {
-    /// The pointers of a program.
+    /// Collects the definitions in a program.
     pub(crate) fn of(program: &Program) -> Self {
         let mut set: FxHashMap<VarId, Vec<ExprId>> = FxHashMap::default();
         let bits = program.machine.size_type().bits;
@@ -75,7 +73,7 @@ impl Pointers {
         Self { set, single_assignment: single_assignment_variables(program), certain }
     }
 
-    /// The array that an address seems to be computed for.
+    /// The array element that an address presumably refers to.
     pub(crate) fn access(
         &self,
         program: &Program,
@@ -102,10 +100,10 @@ impl Pointers {
         let mut parts = Address::of(program, addr);
         let object = object_at(program, region, parts.constant);
         if object.is_some() {
-            // What is added to the address of an object is no pointer.
+            // A variable added to an object's address is an index.
             parts.demote(|_| true);
         } else if parts.pointers.len() > 1 {
-            // Indices of characters are not scaled.
+            // Indices into byte arrays are unscaled.
             parts.demote(|var| !self.certain.contains(&var));
         }
         (parts, object)
@@ -115,7 +113,7 @@ impl Pointers {
         self.set.get(&pointer).map_or(&[], |values| &values[..])
     }
 
-    /// What is so many bytes behind where a variable points to that gets the address of an element, `struct s *p = &a[i];`
+    /// Resolves `pointer + more` after a definition like `p = &a[i]`.
     fn element(
         &self,
         program: &Program,
@@ -130,7 +128,7 @@ impl Pointers {
             match (&parts.pointers[..], &parts.scaled[..]) {
                 (&[(next, _)], []) if next != pointer => (pointer, more) = (next, parts.constant),
                 (_, []) => return None,
-                // Steps to the next element.
+                // A self-increment indicates a cursor.
                 _ if parts.pointers.iter().any(|part| part.0 == pointer) => return None,
                 _ => return Access::new(parts, object),
             }
@@ -138,7 +136,7 @@ impl Pointers {
         None
     }
 
-    /// What is so many bytes behind where a variable points to that goes from element to element: `p++`.
+    /// Resolves `pointer + more` for a pointer that advances, as in `p++`.
     fn cursor(
         &self,
         program: &Program,
@@ -192,7 +190,7 @@ impl Pointers {
     }
 }
 
-/// Variables that get addresses: of new objects, of other ones, or what is added to those in such variables.
+/// The variables derived from an allocation or an object's address by pointer arithmetic.
 fn certain_pointers(program: &Program, set: &FxHashMap<VarId, Vec<ExprId>>) -> BTreeSet<VarId> {
     let allocated = program.edges.iter().filter_map(|edge| match edge.op {
         Op::Alloc { var, .. } => Some(var),

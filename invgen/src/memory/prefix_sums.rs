@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Sums of the first elements of arrays, for loops that add up an array: "sum = S(n) - S(i)".
+//! Prefix sums of arrays as ghost functions (Leino and Monahan, *Reasoning about Comprehensions
+//! with First-Order SMT Solvers*, 2009).
 //!
-//! S(n) is the sum of the elements of one array of the layout with indices from 0 to n - 1, as a number of [`BITS`] bits
-//! that wraps around. It is a function of the state: of the content of the array's region and of where the array begins. In
-//! formulas it is a read at n of an array symbol of its own, about which only instances of S(0) = 0 and
-//! S(n + 1) = S(n) + a\[n\] are known. Where neither the region nor the beginning of the array has changed it is the same
-//! function, otherwise a new one, which differs by what the elements in front of n were changed by. Compare prefix sums as
-//! ghost variables in Leino, Monahan, *Reasoning about Comprehensions with First-Order SMT Solvers* (SAC 2009).
+//! `S(n)` is the wrapping sum of the elements `0..n`. It is encoded as an SMT array constrained by
+//! instances of `S(0) = 0` and `S(n + 1) = S(n) + a[n]`. A path that changes the region or the base
+//! yields a new version of `S`, related to the old one by the writes on the path.
 
 use std::collections::BTreeSet;
 use std::iter::once;
@@ -22,10 +20,10 @@ use crate::memory::layout::{Array, Layout, region_symbol};
 use crate::system::Segments;
 use crate::terms::{INDEX, abs_at_most, apply, in_range, number, pointer_bits, resize};
 
-/// Bits of sums.
+/// The width of prefix sums.
 pub(crate) const SUM_WIDTH: u32 = 64;
 
-/// The arrays whose sums a term speaks about, by their positions in the layout.
+/// The layout index and the symbol of each prefix sum in a term.
 fn summed(terms: &Terms, term: TermId) -> impl Iterator<Item = (usize, SymId)> {
     let number = |symbol: SymId| {
         Some((terms.symbol_name(symbol).strip_prefix("sum!")?.parse().ok()?, symbol))
@@ -33,7 +31,7 @@ fn summed(terms: &Terms, term: TermId) -> impl Iterator<Item = (usize, SymId)> {
     terms.symbols(term).into_iter().filter_map(move |(symbol, _)| number(symbol))
 }
 
-/// The sum of the elements of an array before an index of [`INDEX`] bits.
+/// The sum of the elements `0..index` of the layout's array `at`.
 pub(crate) fn prefix_sum(terms: &mut Terms, at: usize, index: TermId) -> TermId {
     let symbol =
         terms.symbol(&format!("sum!{at}"), Sort::Array { index: INDEX, element: SUM_WIDTH });
@@ -43,31 +41,31 @@ pub(crate) fn prefix_sum(terms: &mut Terms, at: usize, index: TermId) -> TermId 
 
 /// A write of an element in the first segment of an unrolling.
 struct ElementWrite {
-    /// That it is on the way.
+    /// The path condition of the write.
     guard: TermId,
-    /// Of the element, with [`INDEX`] bits.
+    /// The presumed index.
     index: TermId,
-    /// That this is the index of what is written.
+    /// The condition that the written address is that of this index.
     exact: TermId,
-    /// The new value minus the old one, of [`BITS`] bits.
+    /// The new value minus the old one.
     delta: TermId,
 }
 
-/// How many writes of elements a sum is followed through.
+/// The maximum number of writes across which a sum is tracked.
 const CHANGES: usize = 8;
 
 /// The SSA indices of the prefix-sum symbols that a path changes.
 type Versions = FxHashMap<SymId, u32>;
 
-/// What is known about sums on the way of an unrolling.
+/// The prefix sums that a set of facts mentions.
 pub(crate) struct PrefixSums {
-    /// For each array whose sums occur: position in the layout, symbol, symbol of its region.
+    /// For each array: its layout index, its sum symbol, and the symbol of its region.
     arrays: Vec<(usize, SymId, SymId)>,
     layout: Layout,
 }
 
 impl PrefixSums {
-    /// For some facts.
+    /// Collects the sums in `facts`.
     pub(crate) fn of(manager: &mut Manager, facts: impl Iterator<Item = TermId>) -> Self {
         let arrays = facts.flat_map(|fact| summed(&manager.terms, fact)).unique().collect_vec();
         let program = manager.encoder.program();
@@ -78,7 +76,7 @@ impl PrefixSums {
         Self { arrays: arrays.into_iter().filter_map(with_region).collect(), layout }
     }
 
-    /// The instances of the symbols at the end of a path, if it is not the one of the start: `fresh`.
+    /// Assigns the version `fresh` to each sum whose region or base the path changes.
     pub(crate) fn at(&self, manager: &mut Manager, path: &PathFormula, fresh: u32) -> Versions {
         let mut instances = FxHashMap::default();
         for &(at, symbol, memory) in &self.arrays {
@@ -94,7 +92,7 @@ impl PrefixSums {
         instances
     }
 
-    /// A fact at the end of a path whose sums have the instances that [`at`](Self::at) found.
+    /// Renames the sums in a fact to the given versions.
     pub(crate) fn renamed(terms: &mut Terms, fact: TermId, instances: &Versions) -> TermId {
         if instances.is_empty() {
             return fact;
@@ -104,7 +102,7 @@ impl PrefixSums {
         })
     }
 
-    /// That sums of no elements are zero, for the symbols at the end of a path.
+    /// The axioms `S(0) = 0` for the given versions.
     pub(crate) fn zero(&self, terms: &mut Terms, instances: &Versions) -> Vec<TermId> {
         let zero = number(terms, 0, INDEX);
         let mut facts = Vec::new();
@@ -116,8 +114,8 @@ impl PrefixSums {
         facts
     }
 
-    /// A value at the end of a path through the first segment of an unrolling, with the instances of symbols that [`at`](Self::at)
-    /// found, in terms of the sums at the start, as far as it is known how the elements change.
+    /// Rewrites the new versions of sums in `value` in terms of the initial ones, where the first
+    /// segment's writes are understood.
     pub(crate) fn across_writes(
         &self,
         manager: &mut Manager,
@@ -143,7 +141,7 @@ impl PrefixSums {
             let terms = &mut manager.terms;
             for count in counts {
                 let (old, new) = (terms.select(before, count), terms.select(after, count));
-                // The low bits depend on low bits alone, of which little is left where elements change by as much as others.
+                // Try the element width first: there, opposite changes cancel syntactically.
                 for bits in [array.ty.bits, SUM_WIDTH] {
                     let [old, new] = [old, new].map(|sum| terms.extract(bits - 1, 0, sum));
                     let sum = sum_after(terms, limit, &changes, [count, old, new]);
@@ -158,7 +156,7 @@ impl PrefixSums {
         value
     }
 
-    /// That one more element is added, at the start of an unrolling and for some indices of the array of a region.
+    /// The axioms `S(n + 1) = S(n) + a[n]` of the initial state, at the given indices.
     pub(crate) fn steps(
         &self,
         manager: &mut Manager,
@@ -184,7 +182,7 @@ impl PrefixSums {
     }
 }
 
-/// What the first segment of an unrolling does to the elements of an array; none if it may do something else to them.
+/// The first segment's writes to an array; `None` if it may modify the region otherwise.
 fn changes(manager: &mut Manager, steps: &Segments, array: &Array) -> Option<Vec<ElementWrite>> {
     let program = steps.unrolling.program();
     let mut changes = Vec::new();
@@ -223,8 +221,8 @@ fn changes(manager: &mut Manager, steps: &Segments, array: &Array) -> Option<Vec
     Some(changes)
 }
 
-/// The sum of the first elements of an array, `count` in number, after changes, if it was `old` before; `new` if it is
-/// not known of one of the changes that it is one of that element alone. The low bits of sums are sums, too.
+/// The sum of `count` elements after the writes, given its `old` value. Falls back to the
+/// unconstrained `new` unless each write hits exactly one element.
 fn sum_after(
     terms: &mut Terms,
     limit: i128,
@@ -248,7 +246,8 @@ fn sum_after(
     terms.ite(known, sum, new)
 }
 
-/// Whether the sums that a fact speaks about, if any, are the same functions at the end of a path as at its start.
+/// Whether `path` leaves all prefix sums in `fact` unchanged. Only then may the fact be
+/// instantiated at its end.
 pub fn preserves_sums(manager: &mut Manager, path: &PathFormula, fact: TermId) -> bool {
     let sums = PrefixSums::of(manager, std::iter::once(fact));
     sums.at(manager, path, 1).is_empty()

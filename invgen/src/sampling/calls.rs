@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Calls of recursive functions in concrete runs with random inputs: a candidate that one of them refutes need not be tried, and
-//! equations that hold for all of them are good candidates.
+//! Samples the inputs and outputs of recursive functions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,29 +11,32 @@ use cpa_core::{Cx, Stop};
 use crate::sampling::Sampler;
 use crate::signature::{Formal, Signature};
 
-/// How many runs are made.
+/// The number of executions.
 const RUNS: u32 = 240;
-/// How many jumps backwards and calls a run has.
+/// The maximum number of steps per execution.
 const STEPS: u32 = 3_000;
-/// How many calls are kept for a function, and how many of them may come from one run.
+/// The maximum number of samples per function, in total and per execution.
 const KEPT: usize = 400;
 const KEPT_PER_RUN: usize = 40;
-/// Bytes of memory that a run may use.
+/// The memory limit of an execution, in bytes.
 const MAX_BYTES: usize = 1 << 20;
 
-/// One call of a function: the values of its atoms.
+/// One call, as values of the formals in its [`Signature`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Activation {
     /// The values on entry.
     pub before: Vec<i128>,
-    /// None if the run ended before it returned.
+    /// The values on return; `None` if the execution ended first.
     pub after: Option<Vec<i128>>,
 }
 
-/// Calls of each function.
+/// The sampled calls of each function.
 pub type Activations = BTreeMap<FuncId, Vec<Activation>>;
 
-/// Calls of the functions with signatures in some runs.
+/// Samples the calls of all functions in `signatures`.
+///
+/// # Errors
+/// If the budget runs out.
 pub fn sample_calls(
     cx: &Cx,
     program: &Program,
@@ -76,7 +78,7 @@ pub fn sample_calls(
                 keep(func, Activation { before, after });
             }
         })?;
-        // The outermost calls are those that differ most from what returned.
+        // Unfinished calls, outermost first: those differ most from the completed ones.
         for (func, before) in open {
             keep(func, Activation { before, after: None });
         }

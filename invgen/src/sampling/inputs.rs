@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Reproducible random inputs, biased towards small values and the program's constants. The distribution changes with each execution (swarm testing; Groce et al., 2012).
+//! Reproducible random inputs, biased towards small values and the program's constants. The
+//! distribution changes with each execution (swarm testing; Groce et al., 2012).
 
 use cfa::Program;
 use cfa::ids::EdgeId;
@@ -93,7 +94,8 @@ impl RandomInputs {
         if let Some((next, slope)) = &mut self.progression {
             return std::mem::replace(next, *next + *slope);
         }
-        // Fixed per execution and edge, so that a branch is rare in one execution and common in another.
+        // Fixed per execution and edge, so that a branch is rare in one execution and common in
+        // another.
         let site = || Pcg64Mcg::seed_from_u64(u64::from(self.run) << 32 | edge.index() as u64);
         if ty.max() == 1 || self.boundary_values && self.run % 3 == 1 {
             let (zeros, total) = ZERO_ODDS[site().random_range(0..ZERO_ODDS.len())];

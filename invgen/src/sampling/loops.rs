@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Values of variables and memory at cut points in concrete runs with random inputs.
-//!
-//! A candidate that some run refutes need not be tried, and equations that hold in all runs are good candidates. The runs are
-//! those of the concrete machine; a run ends where its behaviour is undefined.
+//! Samples variables and memory at cut points.
 
 use std::collections::BTreeSet;
 
@@ -22,49 +19,50 @@ use crate::memory::layout::{Array, Layout};
 use crate::sampling::Sampler;
 use crate::system::TransitionSystem;
 
-/// How many jumps backwards a run has.
+/// The maximum number of steps of a short execution.
 const STEPS: u32 = 400;
-/// How often a short run that ends is made again with other last inputs, and how many jumps that may cost all of them together.
+/// How often a short execution may backtrack.
 const RETRIES: u32 = 8;
-/// After how many runs in which nothing new was seen there are no more.
+/// Sampling stops after this many executions without a new sample.
 const STALE: u32 = 100;
-/// These runs are long, so that they come behind loops over large arrays.
+/// The executions that are long enough to pass loops over large arrays.
 const LONG: std::ops::Range<u32> = 20..30;
-/// How many jumps backwards all long runs have together, and by what factor more if there are arrays.
+/// The total steps of all long executions, and a factor for programs with arrays.
 const LONG_STEPS: u32 = 6_000_000;
 const WITH_ARRAYS: u32 = 3;
-/// Next to how many computed indices elements are looked at.
+/// The number of index expressions around which elements are sampled.
 const USES: usize = 6;
-/// How many of them may come from one short run, so that they differ in the inputs, too.
+/// The maximum number of samples per cut point from one short execution.
 const KEPT_PER_RUN: usize = 12;
-/// The same for long runs, which look far, and how many these are chosen from.
+/// The numbers of samples kept from, and taken in, one long execution.
 const KEPT_PER_LONG: usize = 10;
 const SEEN_PER_LONG: usize = 400;
-/// From how many times as many the samples are chosen where there are arrays, and which part of them are those with rare values.
+/// The oversampling factor for programs with arrays; one in `RARE` kept samples is chosen for
+/// rarity.
 const OVERSAMPLING: usize = 4;
 const RARE: usize = 3;
-/// How many samples differ in nothing but variables whose values are not current.
+/// The maximum number of samples that differ only in dead variables.
 const DUPLICATES: usize = 3;
-/// Bytes of memory that a run may use.
+/// The memory limit of an execution, in bytes.
 const MAX_BYTES: usize = 64 << 20;
 /// The maximum length of a sampled prefix sum.
 const MAX_SUMMANDS: i128 = 1 << 17;
 
-/// What was seen at a visit of a cut point.
+/// A snapshot of the state at a cut point.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Sample {
-    /// Values of the variables that the runs use.
+    /// The values of variables.
     pub(crate) vars: FxHashMap<VarId, i128>,
     /// Values of the layout's cells.
     pub(crate) cells: Vec<Option<i128>>,
-    /// Some elements of each of the layout's arrays, by their index.
+    /// Some elements of each array, sorted by index.
     pub(crate) arrays: Vec<Vec<(i128, i128)>>,
-    /// Sums of the first elements of each of them that is summed, by the number of elements.
+    /// Some prefix sums of each summed array, sorted by length.
     pub(crate) sums: Vec<Vec<(i128, i128)>>,
 }
 
 impl Sample {
-    /// The element of an array of the layout with an index, if it is known.
+    /// An element of an array, if it was sampled.
     pub(crate) fn element(&self, array: usize, index: i128) -> Option<i128> {
         let elements = &self.arrays[array];
         let found = elements.binary_search_by_key(&index, |element| element.0).ok()?;
@@ -72,24 +70,23 @@ impl Sample {
     }
 }
 
-/// Which samples are taken.
+/// The extent of sampling.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct SamplingPlan {
-    /// How many runs are made.
+    /// The number of executions.
     runs: u32,
-    /// How many samples are kept for a cut point.
+    /// The maximum number of samples per cut point.
     kept: usize,
-    /// Whether some runs are long; if not, inputs vary more.
+    /// Whether some executions are long; otherwise inputs include more boundary values.
     long_runs: bool,
 }
 
-/// Some, also behind long loops.
+/// Few samples, including states after long loops.
 pub(crate) const DEEP: SamplingPlan = SamplingPlan { runs: 1500, kept: 60, long_runs: true };
-/// Many of short runs, which show what bounds the values.
+/// Many samples from short executions, for inferring bounds.
 pub(crate) const BROAD: SamplingPlan = SamplingPlan { runs: 1500, kept: 2000, long_runs: false };
 
-/// The samples for each cut point, which differ, and in more than in variables that are not current there; with cells and elements
-/// of arrays if a layout is given.
+/// Collects distinct samples for each cut point, including the memory that `layout` describes.
 pub(crate) fn sample_loops(
     cx: &Cx,
     system: &TransitionSystem,
@@ -103,16 +100,16 @@ pub(crate) fn sample_loops(
         let named = program.vars.iter().positions(|var| !var.temporary).map(VarId::new);
         named.partition(|&var| point.sees(program, var, |node| current.contains(node, var)))
     };
-    // The variables that are current, and the others.
+    // The live and the dead variables of each cut point.
     let vars: Vec<(Vec<VarId>, Vec<VarId>)> = cutpoints.iter().map(of_point).collect();
-    // What the others are in samples that are alike.
+    // The valuations of dead variables seen for each live state.
     let mut duplicates: Vec<FxHashMap<Vec<i128>, FxHashSet<Vec<i128>>>> =
         vec![FxHashMap::default(); vars.len()];
     let loops = &program.loops;
     let Some(mut sampler) = Sampler::new(program, targets, &loops.heads, MAX_BYTES) else {
         return Ok(samples);
     };
-    // The heads of the loops in each loop.
+    // The heads of the loops nested in each loop.
     let within = |head: NodeId| -> Vec<NodeId> {
         let is_within =
             |inner: &NodeId| *inner != head && loops.around(*inner).any(|outer| outer.head == head);
@@ -136,7 +133,7 @@ pub(crate) fn sample_loops(
             sampler.inputs.next_run();
             continue;
         }
-        // One that does not come to an end leaves some for the others.
+        // A non-terminating execution must not use up the whole budget.
         let limit = if is_long { (long / (LONG.end - number) * 2).min(long) } else { STEPS };
         let mut visits: FxHashMap<NodeId, u32> = FxHashMap::default();
         let mut seen: FxHashMap<usize, Vec<Sample>> = FxHashMap::default();
@@ -144,13 +141,13 @@ pub(crate) fn sample_loops(
             sampler.run(cx, limit, if is_long { 0 } else { RETRIES }, |machine, head| {
                 let visit = visits.entry(head).or_default();
                 *visit += 1;
-                // The first visits of each run, and later ones now and then.
+                // Sample the first visits, then increasingly sparse ones.
                 let is_seen = if is_long {
-                    // Inner loops begin anew.
+                    // Restart the counts of inner loops.
                     for &inner in &within[&head] {
                         visits.insert(inner, 0);
                     }
-                    // A loop that was jumped into may not have been visited at its head.
+                    // The head of an irreducible loop may not have been visited.
                     let is_rare =
                         |head| visits.get(head).is_none_or(|&visit| is_rare(visit, number));
                     loops.around(head).all(|one| is_rare(&one.head))
@@ -189,16 +186,15 @@ pub(crate) fn sample_loops(
     Ok(points.map(|(seen, (current, _))| subsample(seen, current, plan.kept)).collect())
 }
 
-/// A variable, whether its value is negative, and the position of the value's first bit.
+/// A variable with the sign and the binary magnitude of its value.
 type Class = (VarId, bool, Option<u32>);
 
-/// So many of the samples, in their order: some in which one of the variables has a value as in few others, such as a mode that is
-/// seldom reached, and the others evenly spread.
+/// Keeps `kept` samples in order: some with rare values, the rest evenly spaced.
 fn subsample(samples: Vec<Sample>, vars: &[VarId], kept: usize) -> Vec<Sample> {
     if samples.len() <= kept {
         return samples;
     }
-    // Values of the same sign and size are alike.
+    // Values are classified by sign and magnitude.
     let classes = |sample: &Sample| -> Vec<Class> {
         let values = vars.iter().filter_map(|var| Some((*var, *sample.vars.get(var)?)));
         values.map(|(var, value)| (var, value < 0, value.unsigned_abs().checked_ilog2())).collect()
@@ -218,12 +214,12 @@ fn spread<T>(items: Vec<T>, count: usize) -> impl Iterator<Item = T> {
     items.into_iter().enumerate().filter_map(pick)
 }
 
-/// Values of variables, where there are some.
+/// The values of variables, with a sentinel for missing ones.
 fn values<'a>(vars: &'a [VarId], sample: &'a Sample) -> impl Iterator<Item = i128> + 'a {
     vars.iter().map(|var| sample.vars.get(var).copied().unwrap_or(i128::MIN))
 }
 
-/// What tells samples apart: these variables, and memory.
+/// The identity of a sample: these variables and its memory.
 fn key(vars: &[VarId], sample: &Sample) -> Vec<i128> {
     let mut key: Vec<i128> = values(vars, sample).collect();
     key.extend(sample.cells.iter().map(|cell| cell.unwrap_or(i128::MIN)));
@@ -233,8 +229,7 @@ fn key(vars: &[VarId], sample: &Sample) -> Vec<i128> {
     key
 }
 
-/// Whether a visit is one of some at growing distances, which differ from run to run: 1, 2, 4, 8 and so on, 1, 3, 7, 15 and so
-/// on, or 1, 4, 10, 22 and so on.
+/// Whether a visit belongs to an exponentially sparse sequence that varies with the execution.
 fn is_rare(visit: u32, run: u32) -> bool {
     let mut next = 1;
     while next < visit {
@@ -243,7 +238,7 @@ fn is_rare(visit: u32, run: u32) -> bool {
     next == visit
 }
 
-/// What can be seen now.
+/// Samples the interpreter's current state.
 fn snapshot(program: &Program, machine: &Machine, layout: &Layout) -> Sample {
     let vars: FxHashMap<VarId, i128> = (0..program.vars.len())
         .map(VarId::new)
@@ -257,7 +252,7 @@ fn snapshot(program: &Program, machine: &Machine, layout: &Layout) -> Sample {
     Sample { vars, cells, arrays, sums }
 }
 
-/// Sums of the elements before indices that variables hold, and of all elements.
+/// The prefix sums whose length is the value of a variable or the length of the array.
 fn prefix_sums(
     machine: &Machine,
     array: &Array,
@@ -276,7 +271,7 @@ fn prefix_sums(
     counts.sorted().dedup().map_while(advance).collect()
 }
 
-/// The first elements of an array, those next to where variables and computed indices point to, and some of a few large indices.
+/// Samples the first, middle and last elements, and those around current indices.
 fn elements(
     program: &Program,
     machine: &Machine,
@@ -301,8 +296,7 @@ fn elements(
     indices.into_iter().filter_map(element).collect()
 }
 
-/// What stands for a value that was never written: everything about it that is no accident is true of all values. Different ones
-/// at different addresses, small ones in one of four cases.
+/// A pseudo-random value for uninitialised memory, determined by the address.
 fn any_value(addr: u64, ty: IntTy) -> i128 {
     let mut random = Pcg64Mcg::seed_from_u64(addr);
     let bound: i64 = if random.random_ratio(1, 4) { 3 } else { 1 << 55 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Dynamic analysis: concrete executions on random inputs (Ernst, Cockrell, Griswold and Notkin, 2001). Samples refute most candidates cheaply and suggest equations.
+//! Dynamic analysis: concrete executions on random inputs (Ernst, Cockrell, Griswold and Notkin,
+//! 2001). Samples refute most candidates cheaply and suggest equations.
 
 pub(crate) mod calls;
 mod inputs;
@@ -47,7 +48,8 @@ impl Sampler {
         })
     }
 
-    /// Runs one execution for at most `limit` steps and returns their number. An execution that ends early backtracks to its last step with fresh inputs, up to `retries` times.
+    /// Runs one execution for at most `limit` steps and returns their number. An execution that
+    /// ends early backtracks to its last step with fresh inputs, up to `retries` times.
     fn run(
         &mut self,
         cx: &Cx,

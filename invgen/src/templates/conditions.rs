@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Branch conditions as candidates, and as guards of conditional invariants (Dodoo, Lin and Ernst, 2003).
+//! Branch conditions as candidates, and as guards of conditional invariants (Dodoo, Lin and Ernst,
+//! 2003).
 
 use cfa::ids::ExprId;
 use cfa::ir::Op;

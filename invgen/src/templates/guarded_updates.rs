@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What held where a variable was assigned in a loop: after "`if (a[m] < key) low = m + 1;`" the variable still is what it was
-//! before the loop, or `a[low - 1] < key`. Searches note positions, bounds and extrema in this way.
+//! Invariants from guarded updates, typical of searches. After `if (a[m] < key) low = m + 1;` in a
+//! loop, either `low` has its initial value or `a[low - 1] < key`.
 //!
-//! A condition in front of the assignment is followed back to where control flow meets, as weakest preconditions are: what was loaded or
-//! assigned in between is put in. The variable that is noted is replaced by the one that it is noted in.
+//! The guards are collected backwards up to the nearest join by weakest preconditions, and then
+//! rewritten in terms of the updated variable.
 
 use cfa::ids::{ExprId, NodeId, VarId};
 use cfa::ir::{ExprKind, Op};
@@ -14,15 +14,15 @@ use smt::{BvBin, Term, TermId};
 use crate::templates::Templates;
 use crate::terms::variable;
 
-/// How many candidates are tried.
+/// The maximum number of candidates.
 const CANDIDATES: usize = 24;
-/// How many edges in front of an assignment are looked at.
+/// The maximum number of edges traversed backwards.
 const STEPS: usize = 24;
-/// How many values a variable may have before the loop.
+/// The maximum number of initial values per variable.
 const STARTS: usize = 3;
 
 impl Templates<'_> {
-    /// Candidates that hold in all samples that can tell.
+    /// The candidates of all assignments in loops.
     pub(super) fn guarded_updates(&mut self) -> Vec<TermId> {
         let (program, mut found) = (self.program, Vec::new());
         for edge in program.edges.iter().filter(|edge| program.loops.innermost(edge.src).is_some())
@@ -44,8 +44,7 @@ impl Templates<'_> {
         found.into_iter().filter(|&fact| self.fits_samples(fact)).take(CANDIDATES).collect()
     }
 
-    /// The conditions that hold before an assignment of a variable plus a constant and are about that variable; in terms
-    /// of what is assigned.
+    /// The guards on `y` before an assignment `var = y + c` at `node`, in terms of `var`.
     fn guards(&mut self, mut node: NodeId, var: VarId, value: ExprId) -> Vec<TermId> {
         let Some((source, before)) = self.invert_update(var, value) else { return Vec::new() };
         let program = self.program;
@@ -92,7 +91,7 @@ impl Templates<'_> {
         let [from, to] = [source, var].map(|var| encoder.symbol(terms, var));
         facts.retain(|&fact| {
             let symbols = terms.symbols(fact);
-            // What a counter is compared with, comparisons of variables say.
+            // The scalar templates already cover the bounds of a counter.
             let informative =
                 if from == to { terms.has_array(fact) } else { !symbols.contains(&(to, 0)) };
             symbols.contains(&(from, 0)) && informative
@@ -103,7 +102,7 @@ impl Templates<'_> {
         facts
     }
 
-    /// The variable that an assigned value is, up to a constant, and its value in terms of the variable that is assigned.
+    /// For `var = y + c`, returns `y` and `var - c`.
     fn invert_update(&mut self, var: VarId, value: ExprId) -> Option<(VarId, TermId)> {
         let term = self.manager.encoder.value(&mut self.manager.terms, value).ok()?;
         let x = variable(self.manager, var);
@@ -119,7 +118,7 @@ impl Templates<'_> {
         })
     }
 
-    /// What else a variable is set to: constants and variables.
+    /// The constants and variables that are also assigned to `var`.
     fn initial_values(&mut self, var: VarId, update: ExprId) -> Vec<TermId> {
         let is_simple = |&value: &ExprId| match self.program.exprs.get(value).kind {
             ExprKind::Const(_) => true,

@@ -81,7 +81,8 @@ impl Templates<'_> {
         self.layout.arrays.iter().any(|array| array.base == Base::Pointer(var))
     }
 
-    /// Whether `var` is in scope and not dead. Only such variables are worth a quantified candidate.
+    /// Whether `var` is in scope and not dead. Only such variables are worth a quantified
+    /// candidate.
     fn is_live(&self, var: VarId) -> bool {
         let exempt = self.program.var(var).temporary || self.is_array_base(var);
         self.point.sees(self.program, var, |node| exempt || self.current.contains(node, var))

@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What excludes that the next two segments go wrong, whatever their inputs are: weakest preconditions of the property.
+//! Weakest preconditions (Dijkstra, 1975) of the property over one and two segments.
 //!
-//! A loop may be left at any time by an input, "`while (nondet()) { ... } assert(c == t - h);`", and then no iteration that
-//! goes on tells that the assertion held before it. Dijkstra's precondition of the way to the assertion (*Guarded Commands*,
-//! 1975) does, for both values of the input. Compare the lifting of counterexamples to induction in Chockler et al.,
-//! *Incremental Formal Verification of Hardware* (FMCAD 2011).
-//!
-//! Inputs are eliminated by taking every condition that depends on them both ways. That is exact if the conditions are about
-//! inputs alone, and too strong otherwise, which the proof of a candidate finds out.
+//! In `while (nondet()) { ... } assert(p);`, the induction hypothesis says nothing about `p`, but
+//! the precondition for all inputs does. Inputs are eliminated by Shannon expansion of the atoms
+//! that mention them. That is exact for atoms over inputs alone, and otherwise too strong.
 
 use itertools::Itertools;
 use smt::{Term, TermId, Terms};
@@ -17,15 +13,15 @@ use crate::system::Segments;
 use crate::templates::Templates;
 use crate::terms::nontrivial;
 
-/// How many conditions on inputs are taken both ways.
+/// The maximum depth of the Shannon expansion.
 const DECISIONS: usize = 6;
-/// The greatest number of nodes of a formula whose inputs are eliminated, and of a candidate.
+/// The maximum number of nodes in an expanded formula, and in a candidate.
 const SIZE: usize = 2000;
 const CLAUSE_SIZE: usize = 120;
-/// How many candidates a cut point gets.
+/// The maximum number of candidates per cut point.
 const CANDIDATES: usize = 16;
 
-/// For each cut point, conditions without inputs under which no violation comes in the first segment, or in the second.
+/// For each cut point, input-free clauses that make the next two segments safe.
 pub(crate) fn weakest_preconditions(terms: &mut Terms, steps: &[Segments]) -> Candidates {
     let safe =
         |step: &Segments| step.first_errors().iter().flat_map(|&bad| clauses(terms, bad)).collect();
@@ -44,7 +40,7 @@ pub(crate) fn weakest_preconditions(terms: &mut Terms, steps: &[Segments]) -> Ca
     steps.iter().zip(first.clone()).map(extend).collect()
 }
 
-/// What excludes `bad` whatever the inputs are, in parts that may hold alone.
+/// The conjuncts of a condition that excludes `bad` for all inputs.
 fn clauses(terms: &mut Terms, bad: TermId) -> Vec<TermId> {
     if terms.size(bad) > SIZE {
         return Vec::new();
@@ -57,11 +53,11 @@ fn clauses(terms: &mut Terms, bad: TermId) -> Vec<TermId> {
     )
 }
 
-/// A formula over the state that implies `t` for all inputs, with at most `decisions` conditions taken both ways.
+/// An input-free formula that implies `t`, using at most `decisions` nested expansions.
 fn for_all_inputs(terms: &mut Terms, t: TermId, decisions: usize) -> TermId {
     let has_input = |t: TermId| terms.symbols(t).into_iter().any(|(_, instance)| instance > 0);
     let open: Vec<TermId> = terms.atoms(t).into_iter().filter(|&atom| has_input(atom)).collect();
-    // An atom may have others in it, in the conditions of its parts.
+    // Atoms can be nested in conditionals, so expand the smallest.
     let Some(atom) = open.into_iter().min_by_key(|&atom| terms.size(atom)) else { return t };
     if decisions == 0 {
         return Terms::fls();
@@ -73,8 +69,7 @@ fn for_all_inputs(terms: &mut Terms, t: TermId, decisions: usize) -> TermId {
     terms.and_all(&both)
 }
 
-/// The disjuncts that read memory at fixed addresses only. What is said of a single element of an array, or of one node of a
-/// list, seldom stays true: of "`while (*p) p++;` leaves `p <= end`" the second part is left.
+/// Drops the disjuncts that read memory at a variable address, since they are rarely invariant.
 fn drop_indexed_reads(terms: &mut Terms, t: TermId) -> TermId {
     let mut disjuncts = terms.disjuncts(t);
     disjuncts
@@ -82,8 +77,8 @@ fn drop_indexed_reads(terms: &mut Terms, t: TermId) -> TermId {
     terms.or_all(&disjuncts)
 }
 
-/// What a condition "unless i < n, P(n)" says of an earlier iteration: P(i), and the same the other way round. Where the loop
-/// ends the two are equal. "Constant relaxation" of Furia, Meyer, *Inferring Loop Invariants Using Postconditions* (2010).
+/// Constant relaxation (Furia and Meyer, *Inferring Loop Invariants Using Postconditions*, 2010):
+/// from "`i < n` or `P(n)`", proposes `P(i)`.
 fn relax_constants(terms: &mut Terms, condition: TermId) -> Vec<TermId> {
     let disjuncts = terms.disjuncts(condition);
     let mut relaxed = Vec::new();
@@ -111,7 +106,7 @@ fn relax_constants(terms: &mut Terms, condition: TermId) -> Vec<TermId> {
 }
 
 impl Templates<'_> {
-    /// The preconditions that are about the state and hold in all samples.
+    /// The preconditions that are expressible here, and their relaxations.
     pub(super) fn relaxed_preconditions(&mut self, preconditions: &[TermId]) -> Vec<TermId> {
         let mut found = preconditions.to_vec();
         found.retain(|&fact| self.can_express(fact, Self::is_usable));

@@ -113,7 +113,8 @@ impl Templates<'_> {
         out
     }
 
-    /// The constants that `var` is compared with or assigned, and the lengths of the arrays it indexes.
+    /// The constants that `var` is compared with or assigned, and the lengths of the arrays it
+    /// indexes.
     fn thresholds(&self, var: VarId) -> Vec<i128> {
         let mut found = constants_of(self.program, |op| match op {
             Op::Assign { var: written, .. } => *written == var,

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random programs with products, quotients and conversions: what k-induction finds to hold at loop heads holds in runs, and no
-//! violation that a run reaches is excluded.
-//!
-//! With the variable `CPA_RANDOM_PROGRAMS` that many programs are tried.
+//! Differential testing on random nonlinear programs: the invariants hold in all executions and
+//! exclude no reachable error. `CPA_RANDOM_PROGRAMS` sets the number of programs.
 
 use std::cell::RefCell;
 use std::fmt::Write;
@@ -21,10 +19,10 @@ use smt::Value;
 
 const RUNS: u32 = 40;
 const JUMPS: u32 = 60;
-/// The first stages are about equations, and about variables.
+/// The number of generators that cover equations and scalars.
 const STAGES: [usize; 4] = [1, 1, 1, 5];
 
-/// Numbers for inputs, small ones more often.
+/// Random inputs, biased towards small values.
 struct Numbers<'r>(&'r mut Random);
 
 impl Inputs for Numbers<'_> {
@@ -48,7 +46,7 @@ const TYPES: [(&str, &str); 5] = [
     ("short", "short"),
 ];
 
-/// A loop that keeps an equation, or nearly, as some steps are wrong and types may lose something.
+/// A loop that preserves an equation, unless a mutation or a truncation breaks it.
 fn program(random: &mut Random) -> String {
     let mut text = String::from("int main(void) { ");
     let wide = random.below(2) == 0;
@@ -107,7 +105,7 @@ fn program(random: &mut Random) -> String {
 /// The values of variables at visits of the loop head.
 type Visits = Vec<Vec<Option<i128>>>;
 
-/// The visits of the only loop head in some runs, and whether a run violates the property behind one.
+/// The states at the loop head in some executions, and whether one then violates the property.
 fn runs(program: &Program, random: &mut Random) -> (Visits, bool) {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { pauses: &program.loops.heads, ..Setup::new(&targets, Storage::Inputs) };
@@ -137,7 +135,7 @@ fn runs(program: &Program, random: &mut Random) -> (Visits, bool) {
     (visits, violated)
 }
 
-/// Whether violations are excluded, and whether there are any in runs.
+/// Returns whether errors are excluded, and whether an execution reaches one.
 fn check(text: &str, stages: usize, random: &mut Random) -> (bool, bool) {
     let program = load(text);
     let (visits, violated) = runs(&program, random);
@@ -191,7 +189,7 @@ fn random_programs() {
     );
 }
 
-/// A program with some functions in front that programs use.
+/// Loads a program with a common prelude.
 fn load(text: &str) -> Arc<Program> {
     let head = "void abort(void); void reach_error(void); int __VERIFIER_nondet_int(void);
         short __VERIFIER_nondet_short(void); unsigned __VERIFIER_nondet_uint(void);
@@ -204,7 +202,7 @@ fn load(text: &str) -> Arc<Program> {
     )
 }
 
-/// Bit-vectors.
+/// A manager with the bit-vector encoding.
 fn manager(program: &Arc<Program>) -> Rc<RefCell<Manager>> {
     let manager = Manager::new(program, Encoding::Bitvector, Library::default());
     Rc::new(RefCell::new(manager.expect("bit-vectors are exact")))

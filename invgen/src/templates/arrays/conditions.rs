@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Conditions of the program, read as facts about all elements in a range: "`a[i] % 2 == 0`" for every index instead of i,
-//! "`a[i] >= i`", "`a[i - 1] <= a[i]`" for all neighbours; also for other arrays with elements of the same type, and one
-//! condition or another one.
+//! Generalises the program's conditions on elements, such as `a[i] % 2 == 0` or `a[i - 1] <= a[i]`,
+//! to all indices of a range, to other arrays of the same type, and to binary disjunctions.
 
 use cfa::eval::eval;
 use cfa::ids::{ExprId, VarId};
@@ -19,21 +18,21 @@ use crate::templates::Templates;
 use crate::templates::arrays::ranges::Row;
 use crate::terms::{any_index, apply};
 
-/// How many conditions are tried.
+/// The maximum number of patterns.
 const CONDITIONS: usize = 12;
-/// In how many samples it is looked at whether a condition could fail.
+/// The number of rows probed when testing a disjunction for being a tautology.
 const OTHERS: usize = 8;
-/// The greatest distance of the elements in a condition.
+/// The maximum distance between the elements of a pattern.
 const REACH: i128 = 3;
 
-/// A condition with the variables that stand for elements.
+/// A condition in which some variables denote array elements.
 pub(super) struct Pattern {
     cond: ExprId,
-    /// Where the array begins, if that is certain.
+    /// The base of the array, if known.
     base: Option<Base>,
-    /// How far the element of each variable is behind the first one.
+    /// Each element variable with its offset from the first element.
     elements: Vec<(VarId, i128)>,
-    /// A variable that stands for the index of the first element minus a number, where the condition is about indices, too.
+    /// A variable in the condition and the offset that makes it the first element's index.
     index: Option<(VarId, i128)>,
     /// The other variables.
     others: Vec<VarId>,
@@ -43,22 +42,22 @@ pub(super) struct Pattern {
 }
 
 impl Pattern {
-    /// Whether the condition is about elements where an array begins.
+    /// Whether the condition originally refers to this array.
     pub(super) fn is_about(&self, array: &Array) -> bool {
         self.base == Some(array.base)
     }
 }
 
-/// A condition that some elements in a range meet.
+/// A pattern that holds for only some elements of a range.
 pub(super) struct Disjunct<'s> {
-    /// The array.
+    /// The index of the array in the layout.
     at: usize,
     pub(super) pattern: &'s Pattern,
     truths: Vec<Option<bool>>,
 }
 
 impl<'s> Disjunct<'s> {
-    /// None if too few truths are known.
+    /// Returns `None` if there is too little evidence.
     pub(super) fn new(at: usize, pattern: &'s Pattern, truths: Vec<Option<bool>>) -> Option<Self> {
         (known(&truths) >= 3).then_some(Disjunct { at, pattern, truths })
     }
@@ -67,16 +66,16 @@ impl<'s> Disjunct<'s> {
 /// The variables that hold elements of arrays.
 pub(super) type Origins = IndexMap<VarId, Origin>;
 
-/// Where the value of a variable may stand in memory.
+/// How a variable relates to memory.
 pub(super) enum Origin {
-    /// It was loaded from the element of an array in a region.
+    /// It is only ever loaded from this element.
     Element(Base, Index),
-    /// It is loaded from arrays or stored in them, somewhere.
+    /// It is loaded from or stored to some element.
     Somewhere,
 }
 
 impl Templates<'_> {
-    /// The conditions of the program in which elements occur.
+    /// The program's conditions on elements.
     pub(super) fn patterns(&self, origins: &Origins) -> Vec<Pattern> {
         let conditions = tested(self.program).unique();
         conditions.filter_map(|cond| self.pattern(origins, cond)).take(CONDITIONS).collect()
@@ -89,8 +88,8 @@ impl Templates<'_> {
             Some(Origin::Element(base, index)) => Some((base, index)),
             _ => None,
         };
-        // A variable that is also stored somewhere is no element where others certainly are. One that was loaded from somewhere
-        // else and has a name is something that elements are compared with.
+        // Prefer loaded temporaries as elements. A named variable loaded from elsewhere, or one
+        // that is merely stored, is then a scalar that elements are compared with.
         let is_temporary = |var: &&VarId| program.var(**var).temporary;
         let first = vars.iter().filter(is_temporary).chain(&vars).find_map(loaded);
         let is_inside = |var: &VarId| match first {
@@ -152,7 +151,7 @@ impl Templates<'_> {
                     let Some(access) = pointers.access(program, region, addr) else { continue };
                     let origin =
                         Origin::Element(access.base, access.index.without_conversions(program));
-                    // A variable that is also something else is no certain element.
+                    // A variable with other definitions need not hold this element.
                     let certain = written[&var] == 1;
                     origins.insert(var, if certain { origin } else { Origin::Somewhere });
                 }
@@ -166,7 +165,7 @@ impl Templates<'_> {
                 _ => {}
             }
         }
-        // Copies of what was loaded.
+        // Propagate through copies.
         for edge in &program.edges {
             if let Op::Assign { var, value } = edge.op
                 && let Some(from) = program.exprs.converted_var(value)
@@ -179,8 +178,8 @@ impl Templates<'_> {
         origins
     }
 
-    /// Whether a condition holds from each index on; nothing where an element is not known, or not in the range, in which also
-    /// the last one that is looked at has to be. None if it has no truth somewhere.
+    /// The pattern's truth value in each row, where all its elements are sampled and in range.
+    /// Returns `None` if it does not apply or is undefined somewhere.
     pub(super) fn truths(
         &self,
         at: usize,
@@ -202,7 +201,7 @@ impl Templates<'_> {
         rows.iter().map(truth).collect()
     }
 
-    /// The condition of a shape or its negation, if the elements in a range agree about it.
+    /// The pattern or its negation, if all rows agree.
     pub(super) fn condition(
         &mut self,
         at: usize,
@@ -216,7 +215,7 @@ impl Templates<'_> {
         self.generalise(at, pattern, truth)
     }
 
-    /// That one or the other one of two conditions or their negations holds, if that is so of the elements in a range.
+    /// The non-trivial clauses over two patterns that hold in all rows.
     pub(super) fn either(
         &mut self,
         rows: &[Row],
@@ -238,7 +237,7 @@ impl Templates<'_> {
         found
     }
 
-    /// Whether one or the other one of two conditions does not hold whatever the elements are.
+    /// Whether some probe values falsify both literals.
     fn is_falsifiable(&self, a: (&Disjunct, bool), b: (&Disjunct, bool), rows: &[Row]) -> bool {
         rows.iter().step_by(rows.len().div_ceil(OTHERS)).any(|&(sample, index, value)| {
             let fails = |(open, truth): (&Disjunct, bool), (first, step): (i128, i128)| {
@@ -255,7 +254,7 @@ impl Templates<'_> {
         })
     }
 
-    /// The condition of a shape, or its negation, about the index k.
+    /// The pattern, or its negation, at the index `k`.
     fn generalise(&mut self, at: usize, pattern: &Pattern, truth: bool) -> Option<TermId> {
         let term = self.manager.encoder.truth(&mut self.manager.terms, pattern.cond).ok()?;
         let mut values = Vec::new();
@@ -274,7 +273,8 @@ impl Templates<'_> {
         Some(if truth { term } else { self.manager.terms.not(term) })
     }
 
-    /// The same if the elements are these, by how far they are behind the index.
+    /// Evaluates a pattern on elements given by offset: `None` if one is missing, `Some(None)` if
+    /// the result is undefined.
     fn truth_with(
         &self,
         pattern: &Pattern,
@@ -300,7 +300,7 @@ impl Templates<'_> {
     }
 }
 
-/// How many truths are known.
+/// The number of defined truth values.
 fn known(truths: &[Option<bool>]) -> usize {
     truths.iter().filter(|truth| truth.is_some()).count()
 }

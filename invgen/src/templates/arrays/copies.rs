@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Elements that are equal to elements of other arrays at indices that depend linearly on theirs.
+//! Strided copies between arrays: `a[k] == b[c * k + d]`.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use crate::templates::arrays::ranges::IndexRange;
 use crate::terms::{INDEX, any_index, apply, in_range};
 
 impl Templates<'_> {
-    /// Equality with elements of other arrays at indices that depend linearly on k, as long as these are below a bound.
+    /// The strided equalities with other arrays that hold on a prefix.
     pub(super) fn strided_copies(
         &mut self,
         at: usize,
@@ -63,7 +63,7 @@ impl Templates<'_> {
                 }
             }
         }
-        // Arrays with few values agree in many ways.
+        // Arrays with few distinct values agree by accident.
         same.len() >= 4
     }
 }

@@ -147,7 +147,7 @@ impl Templates<'_> {
         [CmpOp::Lt, CmpOp::Le].map(|op| element.orderings(self.manager, op, &next)).concat()
     }
 
-    /// Whether the program computes remainders of a constant.
+    /// Whether the program computes remainders modulo this constant.
     fn divides_by(&self, modulus: i128) -> bool {
         let exprs = &self.program.exprs;
         exprs.ids().any(|id| match exprs.get(id).kind {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Universally quantified array invariants, such as `forall k in i..n: a[k] == 2 * k + b[k]` (Flanagan and Qadeer, *Predicate Abstraction for Software Verification*, 2002).
+//! Universally quantified array invariants, such as `forall k in i..n: a[k] == 2 * k + b[k]`
+//! (Flanagan and Qadeer, *Predicate Abstraction for Software Verification*, 2002).
 //!
-//! A candidate pairs an index range with a fact about the element `k`. The quantifier is implicit; see `houdini::instantiation`.
+//! A candidate pairs an index range with a fact about the element `k`. The quantifier is implicit;
+//! see `houdini::instantiation`.
 
 mod conditions;
 mod copies;
@@ -24,19 +26,19 @@ use crate::templates::arrays::pivots::Pivot;
 use crate::templates::arrays::ranges::{IndexRange, Row, is_subrange};
 use crate::templates::{Fallback, Templates};
 
-/// How many candidates a cut point has.
+/// The maximum number of quantified candidates per cut point.
 const CANDIDATES: usize = 200;
 
-/// For how many smaller ranges a fact is tried if it does not hold for larger ones.
+/// The maximum number of fallback ranges per fact.
 const FALLBACKS: usize = 4;
 
-/// How many variables and cells equations are looked for over.
+/// The maximum number of variables, and of cells, in facts about elements.
 const SCALARS: usize = 7;
 
-/// How many arrays facts are looked for at a cut point.
+/// The maximum number of arrays per cut point.
 const ARRAYS: usize = 6;
 
-/// A fact about the element with the index k, with how far it reaches behind it.
+/// A fact about the elements `k..=k + reach`, with `reach`.
 type Fact = (TermId, i128);
 
 /// The maximum number of flag variables.
@@ -130,7 +132,8 @@ impl Templates<'_> {
         Some(Vocabulary { arrays, scalars, patterns, flags, compares_elements })
     }
 
-    /// The facts about the elements of an array in a range that ends at `high`, and those that come after them.
+    /// The facts that hold for the rows of a range ending at `high`: the preferred ones, then
+    /// disjunctions.
     fn facts_in(
         &mut self,
         at: usize,
@@ -159,7 +162,7 @@ impl Templates<'_> {
             }
         }
         let mine = open.len();
-        // Parallel arrays: "what is not used is 0".
+        // Relate parallel arrays, as in `used[k] == 0` implies `value[k] == 0`.
         for &other in arrays.iter().filter(|&&other| other > at && self.are_parallel(at, other)) {
             for pattern in
                 patterns.iter().filter(|pattern| pattern.is_about(&self.layout.arrays[other]))

@@ -15,16 +15,16 @@ use crate::syntax::{branch_vars, constants_of, is_fixed};
 use crate::templates::Templates;
 use crate::terms::{INDEX, INDEX_TY, any_index, apply, at_least};
 
-/// How many variables bound ranges.
+/// The maximum number of variables that bound ranges.
 const BOUNDS: usize = 6;
 
-/// How many ranges are tried for an array.
+/// The maximum number of ranges per array.
 const RANGES: usize = 120;
 
-/// How many pointers that go along an array are compared with what counts its elements.
+/// The maximum number of traversing pointers per array.
 const CURSORS: usize = 3;
 
-/// An element in a sample: the sample, the index and the value.
+/// A sampled element: sample, index and value.
 pub(super) type Row = (usize, i128, i128);
 
 /// A half-open range of indices.
@@ -44,7 +44,7 @@ pub(super) fn is_subrange((low, high): &IndexRange, (from, to): &IndexRange) -> 
 }
 
 impl Templates<'_> {
-    /// Whether the program uses elements of two arrays that have the same index.
+    /// Whether the program accesses both arrays at a common index.
     pub(super) fn are_parallel(&self, one: usize, other: usize) -> bool {
         let (one, other) = (&self.layout.arrays[one], &self.layout.arrays[other]);
         one.uses.iter().any(|index| other.uses.contains(index))

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Tables: arrays of arrays, and those whose rows the program numbers itself. Each program comes with a change that makes it wrong.
+//! Multidimensional arrays, nested or manually flattened, with unsafe mutants.
 
 use crate::proofs::{CELLS, HEAD, TABLE, VISIT, right_and_wrong};
 use crate::proved;
 
 #[test]
-fn tables_are_numbered_through() {
+fn row_major_flattening() {
     let body = "int t[30][40]; int c = __VERIFIER_nondet_int(); for (int i = 0; i < 30; i++) for (int j = 0; j < 40; j++) t[i][j] = c - j;
         for (int i = 0; i < 30; i++) for (int j = 0; j < 40; j++) check(t[i][j] == c - j);";
     right_and_wrong(body, "c - j);", "c - i);");
@@ -13,7 +13,7 @@ fn tables_are_numbered_through() {
 }
 
 #[test]
-fn tables_may_be_filled_column_by_column() {
+fn matrices_may_be_filled_column_by_column() {
     let body = "int t[30][40]; int c = __VERIFIER_nondet_int(); for (int j = 0; j < 40; j++) for (int i = 0; i < 30; i++) t[i][j] = c - j;
         for (int i = 0; i < 30; i++) for (int j = 0; j < 40; j++) check(t[i][j] == c - j);";
     right_and_wrong(body, "c - j);", "c - i);");
@@ -25,7 +25,7 @@ fn tables_may_be_filled_column_by_column() {
         for (int i = 0; i < 30; i++) for (int j = 0; j < 40; j++) check(t[i][j] == (i < 10 || j < 5 ? 1 : 2));";
     right_and_wrong(part, "i < 10 ||", "i < 11 ||");
     right_and_wrong(part, "int j = 5", "int j = 4");
-    // Columns that reach into each other: the later ones win.
+    // Where columns overlap, the later one wins.
     let longer =
         "int t[1200]; for (int j = 0; j < 50; j++) for (int i = 0; i < 20; i++) t[40 * i + j] = j;
         for (int i = 0; i < 20; i++) for (int j = 0; j < 40; j++) check(t[40 * i + j] >= 0);";
@@ -38,7 +38,7 @@ fn tables_may_be_filled_column_by_column() {
 }
 
 #[test]
-fn tables_may_be_transposed() {
+fn matrices_may_be_transposed() {
     let body = "static int s[60][60]; static int t[60][60]; for (int i = 0; i < 60; i++) for (int j = 0; j < 60; j++) s[i][j] = __VERIFIER_nondet_int();
         for (int i = 0; i < 60; i++) for (int j = 0; j < 60; j++) t[j][i] = s[i][j];
         for (int i = 0; i < 60; i++) for (int j = 0; j < 60; j++) check(t[i][j] == s[j][i]);";
@@ -60,7 +60,7 @@ fn cells_of_tables_that_satisfy_conditions_are_counted() {
 }
 
 #[test]
-fn tables_have_extrema() {
+fn matrices_have_extrema() {
     let body = "static int t[30][40]; int seen = __VERIFIER_nondet_int();
         for (int i = 0; i < 30; i++) for (int j = 0; j < 40; j++) t[i][j] = __VERIFIER_nondet_int();
         int least = t[0][0];
@@ -69,7 +69,7 @@ fn tables_have_extrema() {
         int k = __VERIFIER_nondet_int(), l = __VERIFIER_nondet_int();
         if (k < 0 || k >= 30 || l < 0 || l >= 40) return 0; check(t[k][l] >= least);";
     right_and_wrong(body, "t[k][l] >= least", "t[k][l] > least");
-    // What was known is given up in between.
+    // The extremum is reset midway.
     right_and_wrong(
         body,
         "for (int i = 0; i < 30; i++) for (int j = 0; j < 40; j++) if",
@@ -83,7 +83,7 @@ fn tables_have_extrema() {
 }
 
 #[test]
-fn tables_with_rows_of_any_length_have_extrema() {
+fn matrices_with_rows_of_any_length_have_extrema() {
     let body = "int n = __VERIFIER_nondet_int(); int k = __VERIFIER_nondet_int(); if (n < 1 || k < 1 || n > 500 || k > 500) return 0;
         int t[n][k]; for (int i = 0; i < n; i++) for (int j = 0; j < k; j++) t[i][j] = __VERIFIER_nondet_int();
         int most = t[0][0]; for (int i = 0; i < n; i++) for (int j = 0; j < k; j++) if (t[i][j] > most) most = t[i][j];
@@ -98,7 +98,7 @@ fn tables_with_rows_of_any_length_have_extrema() {
 }
 
 #[test]
-fn tables_may_have_rows_of_any_length() {
+fn matrices_may_have_rows_of_any_length() {
     let begin = "int n = __VERIFIER_nondet_int(); int k = __VERIFIER_nondet_int(); if (n < 1 || k < 1 || n > 500 || k > 500) return 0;";
     let transposed = format!(
         "{begin} int t[n][k]; int u[k][n]; for (int i = 0; i < n; i++) for (int j = 0; j < k; j++) t[i][j] = 3 * i - j;
@@ -118,9 +118,9 @@ fn tables_may_have_rows_of_any_length() {
     right_and_wrong(&cube, "j >= 0 && j < k) check", "j >= 0 && j <= k) check");
 }
 
-/// Rows that the program numbers itself, also in functions.
+/// Manually flattened rows, also in callees.
 #[test]
-fn tables_may_lie_in_objects_of_the_heap() {
+fn matrices_may_lie_in_objects_of_the_heap() {
     let begin = "int n = __VERIFIER_nondet_int(); int k = __VERIFIER_nondet_int(); if (n < 1 || k < 1 || n > 500 || k > 500) return 0;";
     let transposed = format!(
         "{begin} int *t = malloc(n * k * sizeof(int)); int *u = malloc(sizeof(int) * k * n);
@@ -138,7 +138,7 @@ fn tables_may_lie_in_objects_of_the_heap() {
     );
     right_and_wrong(&cleared, "j > 0", "j >= 0");
     right_and_wrong(&cleared, "calloc(n * k, sizeof(int))", "malloc(n * k * sizeof(int))");
-    // A table that is filled element by element is none.
+    // A flat traversal has no row structure.
     let flat = format!(
         "{begin} int *t = malloc(sizeof(int) * n * n); for (int i = 0; i < n * n; i++) t[i] = 2 * i;
         for (int i = 0; i < n * n; i++) check(t[i] == 2 * i);"
@@ -156,7 +156,7 @@ fn tables_may_lie_in_objects_of_the_heap() {
 }
 
 #[test]
-fn tables_may_be_filled_from_their_ends() {
+fn matrices_may_be_filled_from_their_ends() {
     let begin =
         "int n = __VERIFIER_nondet_int(); if (n < 1 || n > 500) return 0; int t[n][n]; int u[n][n];
         for (int i = 0; i < n; i++) for (int j = 0; j < n; j++) t[i][j] = __VERIFIER_nondet_int();
@@ -178,7 +178,7 @@ fn tables_may_be_filled_from_their_ends() {
     let turned =
         format!("{begin} u[j][n - 1 - i] = t[i][j]; {end} check(u[i][j] == t[n - 1 - j][i]);");
     right_and_wrong(&turned, "== t[n - 1 - j][i]", "== t[j][i]");
-    // A part of each row, from its end: what is before it is not written.
+    // Only a suffix of each row is written.
     let part = "int n = __VERIFIER_nondet_int(); if (n < 2 || n > 500) return 0; int t[n][n];
         for (int i = 0; i < n; i++) for (int j = 0; j < n; j++) t[i][j] = 0;
         for (int i = 0; i < n; i++) for (int j = 0; j <= i; j++) t[i][n - 1 - j] = 1 + j;
