@@ -104,11 +104,6 @@ impl KInduction {
         self.generator.as_ref().map(|generator| &generator.context.system)
     }
 
-    /// The base case.
-    pub fn base(&self) -> &Bmc {
-        &self.base
-    }
-
     /// The k for which the step case held, if it did.
     pub fn proved(&self) -> Option<u32> {
         self.proved
@@ -199,7 +194,9 @@ impl Engine for KInduction {
     }
 
     fn statistics(&self) -> Statistics {
-        let mut statistics = Statistics::default()
+        let mut statistics = self
+            .base
+            .statistics()
             .with("Time for induction formula creation", self.times.formula)
             .with("Time for induction check", self.times.check)
             .with("Time for invariant generation", self.times.invariants);
@@ -222,6 +219,6 @@ impl Engine for KInduction {
     }
 
     fn graph(&self) -> Option<&Arg> {
-        Some(self.base.graph())
+        Engine::graph(&self.base)
     }
 }

@@ -18,7 +18,6 @@ mod queries;
 mod ranges;
 mod states;
 mod strategies;
-mod subdivision;
 mod summaries;
 
 use std::collections::BTreeSet;
@@ -42,10 +41,8 @@ pub use execution::ExecutionAnalysis;
 pub use exhaustive::ExhaustiveAnalysis;
 pub use kind::KInductionAnalysis;
 pub use loop_invariants::supplied as loop_invariants;
-pub use ranges::RangesAnalysis;
 pub use states::StatesAnalysis;
 pub use strategies::Strategies;
-pub use subdivision::SubdivisionAnalysis;
 pub use summaries::SummariesAnalysis;
 
 /// A configured analysis of one program, whatever its algorithm is.
@@ -107,8 +104,12 @@ pub fn analysis(
         Algorithm::Bmc => Box::new(BmcAnalysis::new(program, targets, config)?),
         Algorithm::Execution => Box::new(ExecutionAnalysis::new(program, targets, config)),
         Algorithm::Exhaustive => Box::new(ExhaustiveAnalysis::new(program, targets, config)?),
-        Algorithm::Subdivision => Box::new(SubdivisionAnalysis::new(program, targets, config)),
-        Algorithm::Ranges => Box::new(RangesAnalysis::new(program, targets)),
+        Algorithm::Subdivision => Box::new(ranges::Adapter(cpa_interval::BranchAndBound::new(
+            program,
+            targets,
+            usize::try_from(config.execution_memory.0).unwrap_or(usize::MAX),
+        ))),
+        Algorithm::Ranges => Box::new(ranges::Adapter(cpa_interval::IntervalProver::new(program, targets))),
         Algorithm::States => Box::new(StatesAnalysis::new(program, targets, config)),
         Algorithm::Summaries => Box::new(SummariesAnalysis::new(program, targets)),
         Algorithm::Contracts => Box::new(ContractsAnalysis::new(&program, &targets, config)?),

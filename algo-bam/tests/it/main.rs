@@ -14,8 +14,8 @@ use cpa_core::{
     Remerge, Step, Verdict,
 };
 use cpa_value::{
-    Machine, MergeKind, Precision, Preference, Sharing, ValueCpa, ValueReducer, ValueRefiner,
-    ValueTracker,
+    MergeKind, Precision, Preference, Sharing, ValueCpa, ValueReducer, ValueRefiner, ValueTracker,
+    ValueTransfer,
 };
 
 struct Setup {
@@ -28,7 +28,7 @@ fn setup(text: &str, strategy: RefinementMode, max_cached: usize) -> Setup {
     let source = Source { name: "t.c".into(), text: text.into() };
     let program = Arc::new(cfa::load(&[source], &Options::default()).unwrap());
     let blocks = Rc::new(Blocks::find(&program, Partitioning::default()));
-    let machine = Rc::new(Machine::new(Arc::clone(&program)));
+    let machine = Rc::new(ValueTransfer::new(Arc::clone(&program)));
     let mut composite = Composite::new(Arc::clone(&program));
     let targets = program.targets(&Property::default_errors());
     let location = composite.add(LocationCpa::new(Arc::clone(&program), targets));

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use algo_contracts::Contracts;
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Cx, Engine, Outcome};
+use cpa_core::{Cx, Outcome};
 
 use super::{Analysis, manager};
 use crate::options::Config;
@@ -39,7 +39,6 @@ impl Analysis for ContractsAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        let own = self.contracts.statistics();
-        own.iter().map(|(label, value)| (label.into(), value.to_string())).collect()
+        self.contracts.statistics()
     }
 }

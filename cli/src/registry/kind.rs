@@ -10,14 +10,14 @@ use std::time::Duration;
 use algo_kind::{KInduction, Options};
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Arg, Counting, Cx, Engine, Exploration, Invariants, Outcome, Stop, cpa_algorithm};
+use cpa_core::{Arg, Counting, Cx, Exploration, Invariants, Outcome, Stop, cpa_algorithm};
 use cpa_predicate::Manager;
 use invgen::Strategy;
 use invgen::generators::octagons::{Bound, encode_bounds};
 use invgen::generators::{CandidateGenerator, LoopContext};
 use invgen::houdini::Candidates;
 
-use super::bmc::{options, statistics};
+use super::bmc::options;
 use super::cegar::waitlist;
 use super::domains::{self, Octagons};
 use super::{Analysis, evidence, manager};
@@ -133,7 +133,7 @@ impl Analysis for KInductionAnalysis {
     }
 
     fn graph(&self) -> Option<&Arg> {
-        Some(self.kind.base().graph())
+        self.kind.graph()
     }
 
     fn invariants(&mut self) -> Invariants {
@@ -141,10 +141,6 @@ impl Analysis for KInductionAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        let own = self.kind.statistics();
-        statistics(self.kind.base())
-            .into_iter()
-            .chain(own.iter().map(|(label, value)| (label.into(), value.to_string())))
-            .collect()
+        self.kind.statistics()
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use algo_summaries::Summaries;
 use cfa::Program;
 use cfa::ids::NodeId;
-use cpa_core::{Cx, Engine, Outcome};
+use cpa_core::{Cx, Outcome};
 
 use super::Analysis;
 
@@ -33,7 +33,6 @@ impl Analysis for SummariesAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        let own = self.summaries.statistics();
-        own.iter().map(|(label, value)| (label.into(), value.to_string())).collect()
+        self.summaries.statistics()
     }
 }

@@ -6,8 +6,9 @@ use cfa::Program;
 use cfa::ir::CmpOp;
 use cpa_core::{Cx, Stop};
 use cpa_interval::dataflow::Precision;
-use cpa_interval::{Env, dataflow};
+use cpa_interval::{SetState, dataflow};
 use cpa_predicate::Manager;
+use numeric::Interval;
 use smt::TermId;
 
 use crate::cutpoints::Cutpoint;
@@ -33,19 +34,19 @@ impl CandidateGenerator for Intervals {
     }
 }
 
-fn encode(manager: &mut Manager, program: &Program, env: &Env) -> Vec<TermId> {
+fn encode(manager: &mut Manager, program: &Program, env: &SetState) -> Vec<TermId> {
     let mut facts = Vec::new();
     for (var, value) in env.iter().filter(|(var, _)| program.var(*var).float.is_none()) {
         let (x, mut cases) = (Observable::of_var(manager, var), Vec::new());
-        for &(low, high) in value.ranges() {
+        for &Interval { low, high } in value.intervals() {
             let mut bounds = Vec::from_iter((low > x.ty.min()).then(|| x.at_least(manager, low)));
             bounds.extend((high < x.ty.max()).then(|| x.compare(manager, CmpOp::Le, high)));
             cases.push(manager.terms.and_all(&bounds));
         }
         facts.push(manager.terms.or_all(&cases));
-        if let Some((modulus, residue)) = value.congruence()
-            && (value.low() >= 0 || modulus.count_ones() == 1)
-            && modulus <= x.ty.max()
+        let (modulus, residue) = (value.congruence().modulus(), value.congruence().residue());
+        if (2..=x.ty.max()).contains(&modulus)
+            && (value.hull().low >= 0 || modulus.count_ones() == 1)
         {
             facts.push(x.congruent(manager, modulus, residue));
         }

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Periodically samples the interpreter's active loops and reports long-running ones.
+
+use cfa::machine::Machine;
+use cfa::{NodeId, Program};
+use cpa_core::{Cx, Progress};
+
+/// Back edges and calls per time slice. It is prime, so samples do not alias with a loop's period.
+pub(crate) const SLICE: u64 = (1 << 14) - 3;
+/// Slices between two samples.
+const SLICES: u64 = 64;
+/// A loop is reported once it spans this many consecutive samples and a tenth of the run.
+const MIN_SAMPLES: u64 = 8;
+/// Runs between two reports.
+const RUNS: u64 = 256;
+/// The number of innermost stack frames searched for loops.
+const MAX_CALLS: usize = 1000;
+
+/// The sampling state of one run.
+#[derive(Clone, Default, Debug)]
+pub(crate) struct ProgressSampler {
+    /// Slices started so far.
+    slices: u64,
+    /// The active loops, outermost first, with the slice in which each was first seen.
+    loops: Vec<(NodeId, u64)>,
+}
+
+impl ProgressSampler {
+    /// Starts a slice and returns its number, from 1.
+    pub(crate) fn next_slice(&mut self) -> u64 {
+        self.slices += 1;
+        self.slices
+    }
+
+    /// Ends a slice and takes a sample if one is due. `runs` counts earlier runs.
+    pub(crate) fn sample(&mut self, cx: &mut Cx, program: &Program, machine: &Machine, runs: u64) {
+        if !self.slices.is_multiple_of(SLICES) || !cx.has_listener() {
+            return;
+        }
+        let since = |head| {
+            self.loops
+                .iter()
+                .find(|(known, _)| *known == head)
+                .map_or(self.slices, |&(_, since)| since)
+        };
+        let active = machine.active_loops(program, MAX_CALLS);
+        self.loops = active.into_iter().map(|head| (head, since(head))).collect();
+        let long = (MIN_SAMPLES * SLICES).max(self.slices / 10);
+        let lasting = self.loops.iter().filter(|&&(_, since)| self.slices - since >= long);
+        let loops = lasting.map(|&(head, since)| (head, (self.slices - since) * SLICE)).collect();
+        cx.report(&Progress::Executed { runs, jumps: self.slices * SLICE, loops });
+    }
+}
+
+/// Reports the number of finished runs if a report is due.
+pub(crate) fn report_runs(cx: &mut Cx, runs: u64) {
+    if runs.is_multiple_of(RUNS) {
+        cx.report(&Progress::Executed { runs, jumps: 0, loops: Vec::new() });
+    }
+}
