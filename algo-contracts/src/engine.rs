@@ -36,6 +36,7 @@ pub struct Contracts {
     manager: Rc<RefCell<Manager>>,
     /// The state from which an interrupted run resumes.
     progress: Option<Progress>,
+    stages: Vec<(ContractTemplate, Duration)>,
     candidates: usize,
     verdict: Option<Verdict>,
 }
@@ -62,9 +63,17 @@ impl Contracts {
             targets: targets.clone(),
             manager: Rc::clone(manager),
             progress: None,
+            stages: STAGES.to_vec(),
             candidates: 0,
             verdict: None,
         }
+    }
+
+    /// Tries only these candidate families after the linear one. Call this before the first run.
+    pub fn restricted_to(mut self, families: &[ContractTemplate]) -> Self {
+        self.stages
+            .retain(|stage| stage.0 == ContractTemplate::Linear || families.contains(&stage.0));
+        self
     }
 
     fn prove(&mut self, cx: &Cx) -> Result<Verdict, Stop> {
@@ -83,7 +92,9 @@ impl Contracts {
         };
         let Progress { signatures, samples, proof, .. } = progress;
         let mut failure = None;
-        for (at, (mut template, timeout)) in STAGES.into_iter().enumerate().skip(progress.done) {
+        for (at, (mut template, timeout)) in
+            self.stages.iter().copied().enumerate().skip(progress.done)
+        {
             if progress.proposed == at {
                 for &func in proof.bodies.keys().flatten() {
                     let points = [pre(func), post(func)];

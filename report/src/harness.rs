@@ -10,13 +10,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use cfa::assertions::{self, AssertionFunction};
+use cfa::cexpr::literal;
 use cfa::ir::{FloatTy, HavocOrigin, Op, Var};
 use cfa::{MOST_ARGUMENTS, Program, Property, VarId, floats};
 use cpa_core::Counterexample;
 
 use crate::inputs::{Input, Origin, inputs};
-use crate::reading;
-use crate::text::literal;
+use crate::{faults, reading};
 
 /// The exit code of a run that reaches the error.
 pub const REACHED: i32 = 107;
@@ -32,6 +32,8 @@ pub struct Harness {
     pub text: String,
     /// How many command-line arguments the program needs.
     pub arguments: usize,
+    /// The option `-Wl,..` with which it must be linked.
+    pub linker_flag: String,
     /// Why an execution may differ from the counterexample.
     pub caveats: Vec<String>,
 }
@@ -43,24 +45,29 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
     if counterexample.memory.values().any(|byte| *byte != 0) {
         caveats.push("memory that was never written holds values other than 0".to_string());
     }
-    let mut text = head(program, &caveats, arguments);
+    caveats.extend(faults::caveats(&inputs));
+    let (wrappers, wrapped) = faults::wrappers(program, &inputs);
+    let linker_flag =
+        wrapped.iter().fold("-Wl,-z,muldefs".to_owned(), |flag, name| flag + ",--wrap=" + name);
+    let mut text = head(program, &caveats, arguments, &linker_flag) + &wrappers;
     error_functions(program, property, &mut text);
     input_functions(program, &inputs, &mut text);
     reading::functions(program, &mut text);
     other_functions(program, property, &mut text);
     entry(program, &inputs, &mut text);
-    Harness { text, arguments, caveats }
+    Harness { text, arguments, linker_flag, caveats }
 }
 
-fn head(program: &Program, caveats: &[String], arguments: usize) -> String {
+fn head(program: &Program, caveats: &[String], arguments: usize, linker_flag: &str) -> String {
     let width = program.machine.long_bits();
     let files: Vec<&str> = own_sources(program).map(|source| source.name.as_str()).collect();
     let files = files.join(" ");
-    let argument = if arguments == 0 { String::new() } else { format!(" with {arguments} arguments") };
+    let argument =
+        if arguments == 0 { String::new() } else { format!(" with {arguments} arguments") };
     let mut text = format!(
         "/* An executable counterexample, written by cpa-verify. Compile and run it{argument}; exit code {REACHED} means that\n   \
          the error was reached.\n\n     \
-         cc -m{width} -w -O0 -fwrapv -ftrivial-auto-var-init=zero -Wl,-z,muldefs -o counterexample HARNESS {files} -lm\n\n   \
+         cc -m{width} -w -O0 -fwrapv -ftrivial-auto-var-init=zero {linker_flag} -o counterexample HARNESS {files} -lm\n\n   \
          -Wl,-z,muldefs lets the functions of this file replace those of the program that have the same names. */\n"
     );
     for caveat in caveats {
@@ -80,15 +87,20 @@ fn from_outside(program: &Program, inputs: &[Input]) -> (usize, Vec<String>) {
     let params = &program.func(program.main).params;
     let mut arguments = 0;
     let mut caveats = Vec::new();
-    for input in inputs.iter().filter(|input| input.origin == Origin::Uninitialised && input.value != 0) {
+    for input in
+        inputs.iter().filter(|input| input.origin == Origin::Uninitialised && input.value != 0)
+    {
         if params.first() == Some(&input.var) {
             match usize::try_from(input.value) {
                 Ok(count @ 1..=MOST_ARGUMENTS) => arguments = count - 1,
-                _ => caveats.push(format!("the program must be started with argc = {}", input.value)),
+                _ => {
+                    caveats.push(format!("the program must be started with argc = {}", input.value))
+                }
             }
         } else if !params.contains(&input.var) {
             let name = &program.var(input.var).name;
-            caveats.push(format!("the uninitialised variable {name} has the value {}", input.value));
+            caveats
+                .push(format!("the uninitialised variable {name} has the value {}", input.value));
         }
     }
     caveats.dedup();
@@ -102,7 +114,7 @@ pub(crate) fn called(program: &Program) -> BTreeSet<&str> {
 
 /// Whether a function has a definition.
 pub(crate) fn has_body(program: &Program, name: &str) -> bool {
-    program.funcs.iter().any(|func| &*func.name == name && func.body.is_some())
+    program.find_func(name).is_some_and(|func| program.func(func).body.is_some())
 }
 
 fn error_functions(program: &Program, property: &Property, text: &mut String) {
@@ -120,7 +132,7 @@ pub(crate) fn giving_inputs(program: &Program) -> BTreeMap<&str, VarId> {
     let mut functions = BTreeMap::new();
     for edge in &program.edges {
         if let Op::Havoc { var, origin: HavocOrigin::Nondet { function } } = &edge.op
-            && !cfa::is_silent(function)
+            && cfa::Choice::of(function).is_none()
         {
             functions.entry(&**function).or_insert(*var);
         }
@@ -165,13 +177,19 @@ fn input_function(program: &Program, name: &str, var: VarId, values: &[&Input], 
     let _ = writeln!(text, "  static const {element} values[] = {{");
     for input in values {
         let place = program.location(program.edge(input.edge).span);
-        let number = var.float.map(|ty| format!("{} ", floats::decimal(ty, input.value))).unwrap_or_default();
+        let number = var
+            .float
+            .map(|ty| format!("{} ", floats::decimal(ty, input.value)))
+            .unwrap_or_default();
         let _ = writeln!(text, "    {}, /* {number}{place} */", literal(input.value, var.ty));
     }
     let _ = writeln!(text, "  }};\n  static unsigned next;");
     let _ = writeln!(text, "  if (next == sizeof values / sizeof values[0]) _exit({EXHAUSTED});");
     if var.float.is_some() {
-        let _ = writeln!(text, "  union {{ {element} bits; {result} number; }} value = {{ values[next++] }};");
+        let _ = writeln!(
+            text,
+            "  union {{ {element} bits; {result} number; }} value = {{ values[next++] }};"
+        );
         let _ = writeln!(text, "  return value.number;\n}}");
     } else {
         let _ = writeln!(text, "  return values[next++];\n}}");
@@ -209,10 +227,16 @@ fn other_functions(program: &Program, property: &Property, text: &mut String) {
             Some(AssertionFunction::FailureHandler) | None => Ok(()),
         };
     }
-    for name in ["reach_error", "__VERIFIER_error"].into_iter().filter(|name| missing(name) && !violation(name)) {
+    for name in ["reach_error", "__VERIFIER_error"]
+        .into_iter()
+        .filter(|name| missing(name) && !violation(name))
+    {
         let _ = writeln!(text, "void {name}() {{ _exit(1); }}");
     }
-    for name in ["__VERIFIER_atomic_begin", "__VERIFIER_atomic_end"].into_iter().filter(|name| missing(name)) {
+    for name in ["__VERIFIER_atomic_begin", "__VERIFIER_atomic_end"]
+        .into_iter()
+        .filter(|name| missing(name))
+    {
         let _ = writeln!(text, "void {name}() {{ }}");
     }
     let gives_input = |name: &str| {
@@ -232,11 +256,17 @@ fn entry(program: &Program, inputs: &[Input], text: &mut String) {
         return;
     }
     let argument = |param: &VarId| {
-        let given = inputs.iter().find(|input| input.var == *param && input.origin == Origin::Uninitialised);
+        let given = inputs
+            .iter()
+            .find(|input| input.var == *param && input.origin == Origin::Uninitialised);
         let ty = program.var(*param).ty;
         format!("({}){}", ty.c_name(), literal(given.map_or(0, |input| input.value), ty))
     };
     let arguments: Vec<String> = main.params.iter().map(argument).collect();
     let name = &main.name;
-    let _ = writeln!(text, "\nextern void {name}();\nint main(void) {{ {name}({}); return 0; }}", arguments.join(", "));
+    let _ = writeln!(
+        text,
+        "\nextern void {name}();\nint main(void) {{ {name}({}); return 0; }}",
+        arguments.join(", ")
+    );
 }

@@ -242,12 +242,12 @@ fn actual_results_are_not_excluded() {
         for check in [&checks[seed as usize % 4], &checks[(seed as usize + 2) % 4]] {
             let text = program_text(&functions, check);
             asked += 1;
-            assert!(!proved(&text), "an execution has this result:\n{text}");
+            assert!(!proved(&text, &[]), "an execution has this result:\n{text}");
         }
         // Precision: some unreachable results are excluded.
         if results.iter().all(Option::is_some) {
             excluded += 1;
-            proofs += u32::from(proved(&program_text(&functions, &format!("x > {greatest}"))));
+            proofs += u32::from(proved(&program_text(&functions, &format!("x > {greatest}")), &[]));
         }
     }
     assert!(asked >= 20, "only {asked} programs have an execution");

@@ -8,19 +8,24 @@
 
 mod arbitrary;
 mod assertion;
+mod assumptions;
 mod atomic;
 mod builtin;
-pub(crate) mod call;
+mod call;
 mod context;
-mod control;
+pub(crate) mod control;
 mod decl;
+mod enums;
 mod expr;
 mod float;
 mod format;
-mod graph;
+mod globals;
+pub(crate) mod graph;
 mod heap;
 mod init;
+mod intrinsic;
 mod labels;
+mod linked;
 mod links;
 mod math;
 mod nans;
@@ -31,17 +36,19 @@ mod overflow;
 mod place;
 mod placement;
 mod print;
+mod qualified;
 mod regions;
 mod scan;
 mod scope;
 mod sites;
 mod sorting;
-mod standard;
+pub(crate) mod standard;
 mod start;
 mod stmt;
 mod survey;
 mod tail;
 mod unsequenced;
+mod variables;
 mod variadic;
 
 use std::collections::BTreeSet;
@@ -50,23 +57,26 @@ use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef, Storage};
+use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef};
 use crate::error::{LoadError, syntax_error};
 use crate::exprs::Exprs;
 use crate::ids::{ExprId, FuncId, NodeId, VarId};
-use crate::ir::{Body, Function, HavocOrigin, IntTy, Op, Scope as VarScope, Span, Var};
+use crate::ir::{Body, Function, HavocOrigin, Op, Scope as VarScope, Span, Var};
 use crate::layout::{Record, leaves, split};
 use crate::location::LineTable;
 use crate::loops::Loops;
 use crate::names::{Declaration, LoopStatement};
 use crate::prepass::Refusal;
 use crate::program::{Options, Program, Source, UndefinedFunctions};
+use crate::qualifiers::Qualification;
+use crate::symbols::{SymbolKey, Symbols};
 use crate::types::{FunctionType, MachineModel, Type};
 
-pub(crate) use call::NO_BODY;
+pub(crate) use call::{NO_BODY, NO_MODEL};
 use context::{Alive, Cx, Feedback, Label, Switch};
 use decl::params_of;
 use graph::RawGraph;
+use linked::Extents;
 use links::Links;
 use object::Memory;
 use place::{PARTS, Place, Slot};
@@ -96,6 +106,8 @@ enum Binding {
 enum Tag {
     Record(usize),
     Enum(Type),
+    /// An enumeration that is used before its definition, with the address of its first tag token.
+    ForwardEnum(*const u8),
 }
 
 /// A value of the program.
@@ -181,13 +193,30 @@ struct Lower<'a> {
     completed: FxHashMap<usize, usize>,
     /// The scopes around the current place; the first one is that of the file.
     scopes: Vec<Scope<'a>>,
+    /// The scopes of parameter lists that declare tags or constants.
+    prototypes: FxHashMap<*const Param<'a>, Scope<'a>>,
     /// Objects and functions with external linkage.
     externals: FxHashMap<&'a str, Binding>,
+    /// Those with internal linkage.
+    internals: FxHashMap<SymbolKey<'a>, Binding>,
+    symbols: &'a Symbols<'a>,
+    extents: Extents<'a>,
+    /// The result types of functions as each unit declares them.
+    result_types: Vec<Vec<(FuncId, Type)>>,
+    /// Whether each file mentions `volatile` or `_Atomic`.
+    has_qualifiers: Vec<bool>,
+    /// The qualifiers of member accesses and pointer values, by file and expression.
+    qualifications: FxHashMap<(usize, u32), Qualification>,
+    /// The expressions of each file whose type is irrelevant; computed on demand.
+    converted: FxHashMap<usize, FxHashSet<u32>>,
+    reliances: Vec<assumptions::Reliance>,
+    /// Within an unevaluated operand, the node of the enclosing evaluated code.
+    unevaluated_at: Option<NodeId>,
     graph: RawGraph,
     cur: NodeId,
     cx: Cx<'a>,
     survey: Survey<'a>,
-    links: Links,
+    links: Links<'a>,
     /// Whether what is lowered runs before the entry function.
     before_start: bool,
     memory: Memory,
@@ -221,8 +250,7 @@ struct Lower<'a> {
     library: usize,
     /// Whether objects on the heap have their sizes in front of them.
     sizes_kept: bool,
-    /// Whether the program reads something from a stream behind which not every character can follow.
-    characters_restricted: bool,
+    libc: standard::Libc,
     undefined_functions: UndefinedFunctions,
     line_markers: bool,
     sites: sites::Sites,
@@ -239,31 +267,41 @@ struct Lower<'a> {
 pub(crate) fn lower<'a>(
     sources: &'a [Source],
     asts: &'a [Ast<'a>],
+    symbols: &'a Symbols<'a>,
     library: usize,
     options: &Options,
 ) -> Result<Program, LoadError> {
+    let new = || lowering(sources, asts, symbols, library, options);
+    // An object is allocated at its first declaration, but a later unit may determine its size.
+    let mut extents = Extents::default();
+    if library > 1 && symbols.externals().any(|(_, symbol)| !symbol.is_function) {
+        let mut probe = new();
+        probe.file_scopes()?;
+        extents = probe.extents;
+    }
     let mut feedback = Feedback::default();
     loop {
-        let (program, wanted) = lowered(sources, asts, library, options, feedback.clone())?;
+        let (program, wanted) =
+            Lower { extents: extents.clone(), feedback: feedback.clone(), ..new() }.program(options)?;
         if !feedback.adopt(wanted) {
             return Ok(program);
         }
     }
 }
 
-/// One pass of the lowering.
-fn lowered<'a>(
+/// The initial state of a lowering.
+fn lowering<'a>(
     sources: &'a [Source],
     asts: &'a [Ast<'a>],
+    symbols: &'a Symbols<'a>,
     library: usize,
     options: &Options,
-    feedback: Feedback,
-) -> Result<(Program, Feedback), LoadError> {
+) -> Lower<'a> {
     let mut graph = RawGraph::default();
     // A place for what is evaluated outside of functions: sizes of arrays, initialisers. It is never reached.
     let nowhere = graph.node(FuncId::new(0), false);
     let cx = Cx::new(FuncId::new(0), "".into(), Type::Void, None, nowhere);
-    let lower = Lower {
+    Lower {
         machine: options.machine,
         sources,
         asts,
@@ -275,12 +313,22 @@ fn lowered<'a>(
         records: Vec::new(),
         completed: FxHashMap::default(),
         scopes: Vec::new(),
+        prototypes: FxHashMap::default(),
         externals: FxHashMap::default(),
+        internals: FxHashMap::default(),
+        symbols,
+        extents: Extents::default(),
+        result_types: vec![Vec::new(); asts.len()],
+        has_qualifiers: sources.iter().map(|s| s.text.contains("volatile") || s.text.contains("_Atomic")).collect(),
+        qualifications: FxHashMap::default(),
+        converted: FxHashMap::default(),
+        reliances: Vec::new(),
+        unevaluated_at: None,
         graph,
         cur: nowhere,
         cx,
-        survey: Survey::new(asts, &options.entry),
-        links: Links::new(asts, &options.entry),
+        survey: Survey::new(asts, symbols, &options.entry),
+        links: Links(symbols),
         before_start: false,
         memory: Memory::default(),
         inits: Vec::new(),
@@ -293,7 +341,7 @@ fn lowered<'a>(
         unsequenced: Vec::new(),
         sorts: BTreeSet::new(),
         groups: 0,
-        feedback,
+        feedback: Feedback::default(),
         wanted: Feedback::default(),
         variadic_readers: asts.iter().map(variadic::readers).collect(),
         argument_objects: FxHashSet::default(),
@@ -302,7 +350,7 @@ fn lowered<'a>(
         scans: Vec::new(),
         library,
         sizes_kept: heap::reallocates(asts),
-        characters_restricted: scan::restricts_characters(asts),
+        libc: standard::Libc::new(asts, options),
         undefined_functions: options.undefined_functions,
         line_markers: options.line_markers,
         sites: sites::Sites::new(options.loop_sites),
@@ -310,12 +358,12 @@ fn lowered<'a>(
         declarations: Vec::new(),
         loop_statements: Vec::new(),
         wide_fields: false,
-    };
-    lower.program(options)
+    }
 }
 
 impl<'a> Lower<'a> {
-    fn program(mut self, options: &Options) -> Result<(Program, Feedback), LoadError> {
+    /// Lowers the file-scope declarations; returns the function bodies and the scopes of each file.
+    fn file_scopes(&mut self) -> Result<(Vec<Pending<'a>>, Vec<Vec<Scope<'a>>>), LoadError> {
         let mut pending = Vec::new();
         let mut file_scopes = Vec::new();
         for file in 0..self.asts.len() {
@@ -326,14 +374,20 @@ impl<'a> Lower<'a> {
             self.record_file();
             file_scopes.push(std::mem::take(&mut self.scopes));
         }
-        let main = self
-            .funcs
-            .iter()
-            .position(|f| *f.name == *options.entry && f.body.is_some())
-            .map(FuncId::new)
-            .ok_or_else(|| LoadError::NoEntry(options.entry.clone()))?;
+        Ok((pending, file_scopes))
+    }
+
+    /// One pass of the lowering.
+    fn program(mut self, options: &Options) -> Result<(Program, Feedback), LoadError> {
+        let (pending, mut file_scopes) = self.file_scopes()?;
+        let entry = self.symbols.entry();
+        let is_entry =
+            |f: &&Pending<'_>| f.file == entry.file as usize && (f.range.0..f.range.1).contains(&entry.start);
+        let main = pending.iter().find(is_entry).ok_or_else(|| LoadError::NoEntry(options.entry.clone()))?.func;
+        self.define_errno();
         for function in &pending {
             self.file = function.file;
+            self.view_results();
             self.scopes = std::mem::take(&mut file_scopes[function.file]);
             self.function(function, function.func == main).map_err(|refusal| self.refusal(refusal))?;
             file_scopes[function.file] = std::mem::take(&mut self.scopes);
@@ -347,6 +401,8 @@ impl<'a> Lower<'a> {
     }
 
     fn finish(mut self, start: NodeId, main: FuncId, options: &Options) -> (Program, Feedback) {
+        let relied_on = self.reachable_assumptions(start);
+        self.sites.seal(self.graph.len());
         self.tail_calls(main);
         let regions = self.divide_memory(start, main);
         self.open_nans(&regions, start, main);
@@ -354,8 +410,9 @@ impl<'a> Lower<'a> {
         let Lower { machine, sources, exprs, vars, mut funcs, graph, calls, labels, mut assumptions, sites, .. } = self;
         let lines: Vec<LineTable> =
             sources.iter().map(|source| LineTable::new(&source.text, self.line_markers)).collect();
-        if let Some(span) = self.evaluation_order {
-            let first = lines[span.file as usize].location(&sources[span.file as usize].name, span.start);
+        let location = |span: Span| lines[span.file as usize].location(&sources[span.file as usize].name, span.start);
+        assumptions.extend(relied_on.iter().map(|(what, span)| format!("{what} (first at {})", location(*span))));
+        if let Some(first) = self.evaluation_order.map(location) {
             assumptions.push(format!("operands with side effects are evaluated from left to right (first at {first})"));
         }
         assumptions.extend(self.undefined.iter().map(|name| {
@@ -363,7 +420,7 @@ impl<'a> Lower<'a> {
         }));
         let named = calls.iter().map(|(name, node, _)| (name.clone(), *node)).chain(labels.iter().cloned());
         let mentions = named.map(|(name, node)| (name, graph.func(node))).collect();
-        let finished = graph.finish(start, &mut funcs);
+        let finished = graph.finish(start, &mut funcs, !sites.wanted());
         let map = |node: NodeId| finished.map[node.index()];
         let calls = calls.into_iter().filter_map(|(name, node, span)| Some((name, map(node)?, span))).collect();
         let labels = labels.into_iter().filter_map(|(name, node)| Some((name, map(node)?))).collect();
@@ -382,13 +439,13 @@ impl<'a> Lower<'a> {
             funcs,
             entry: map(start).expect("the entry is reachable"),
             main,
+            loop_sites: sites.finish(&finished),
             nodes: finished.nodes,
             edges: finished.edges,
             loops: Loops::default(),
             calls,
             labels,
             mentions,
-            loop_sites: sites.finish(&finished.map, &finished.edge_map),
             assumptions,
             undefined: self.undefined.into_iter().map(Arc::from).collect(),
             declarations: self.declarations,
@@ -426,9 +483,10 @@ impl<'a> Lower<'a> {
                         continue;
                     }
                     let func = self.declare_function(name, &ty, *storage, name_range);
-                    if self.funcs[func.index()].body.is_some() {
-                        let advice = "remove one definition".into();
-                        return Err((name_range.0, format!("a second definition of '{name}'"), advice));
+                    self.qualify(spec, declarator, None);
+                    let prevailing = self.symbols.definition(self.file, name).map(|definition| definition.span);
+                    if self.file < self.library && prevailing != Some(self.span(name_range)) {
+                        continue;
                     }
                     self.define_function(func, &ty, params, (range.0, range.1));
                     pending.push(Pending { func, file: self.file, params, body: *body, range: *range });
@@ -436,24 +494,6 @@ impl<'a> Lower<'a> {
             }
         }
         Ok(pending)
-    }
-
-    /// Whether the library's function of this name can be the one that the program declares: the types are alike.
-    fn can_define(&self, name: &str, ty: &FunctionType) -> bool {
-        let Some(Binding::Func(func)) = self.externals.get(name) else {
-            return !self.externals.contains_key(name);
-        };
-        if self.funcs[func.index()].body.is_some() {
-            return false;
-        }
-        let declared = &self.signatures[func.index()];
-        let alike = |(a, b): (&Type, &Type)| match (a.decayed(), b.decayed()) {
-            (Type::Pointer(_), Type::Pointer(_)) | (Type::Int(_) | Type::Bool, Type::Int(_) | Type::Bool) => true,
-            (a, b) => a == b,
-        };
-        let params = declared.unspecified
-            || (declared.params.len() == ty.params.len() && declared.params.iter().zip(&ty.params).all(alike));
-        params && (declared.ret == Type::Void || alike((&declared.ret, &ty.ret)))
     }
 
     /// Gives a function with a body its variables and the ends of its graph.
@@ -514,11 +554,12 @@ impl<'a> Lower<'a> {
             self.cx.exit = self.graph.node(func, false);
         }
         self.cur = body.entry;
-        self.scopes.push(Scope::of(pending.range));
+        self.enter_function(pending.params, pending.range);
         self.cx.start = pending.range.0;
         self.cx.arguments = signature.arguments.filter(|_| !is_main);
         for (param, (ty, slots)) in pending.params.iter().zip(signature.params.iter().zip(&signature.vars)) {
             if let Some((name, range)) = param.declarator.name() {
+                self.qualify(&param.spec, &param.declarator, None);
                 self.parameter(name, param, ty, slots, range);
             }
         }
@@ -559,7 +600,7 @@ impl<'a> Lower<'a> {
                 self.unsupported("size of an array parameter with effects", range);
             }
         }
-        let taken = self.survey.is_taken(name, Some((self.file, self.cx.start)));
+        let taken = self.survey.is_taken(name, (self.file, self.cx.start));
         let scalar = ty.storage(self.machine).is_some();
         let in_variables = !taken && (scalar || split(&ty, &self.records, self.machine).is_some());
         let binding = match slots.as_ref() {
@@ -581,87 +622,6 @@ impl<'a> Lower<'a> {
     /// Whether declarations outside of functions are being lowered.
     fn at_file_scope(&self) -> bool {
         self.cx.name.is_empty()
-    }
-
-    /// A name of which there is no other one: `x`, `x#2`.
-    fn unique_name(&mut self, name: &str) -> Arc<str> {
-        let count = self.var_names.entry(name.to_owned()).or_insert(0);
-        *count += 1;
-        if *count == 1 { name.into() } else { format!("{name}#{count}").into() }
-    }
-
-    fn new_var(&mut self, name: &str, ty: IntTy, scope: VarScope, temporary: bool) -> VarId {
-        let name = self.unique_name(name);
-        self.vars.push(Var { name, ty, float: None, scope, temporary, truth: false });
-        VarId::new(self.vars.len() - 1)
-    }
-
-    /// A variable for values of a type, if they have a representation.
-    fn typed_var(&mut self, name: &str, ty: &Type, scope: VarScope, temporary: bool) -> Option<VarId> {
-        let storage = ty.storage(self.machine)?;
-        let var = self.new_var(name, storage, scope, temporary);
-        self.describe(var, ty);
-        Some(var)
-    }
-
-    /// Records what a variable holds beside its storage.
-    fn describe(&mut self, var: VarId, ty: &Type) {
-        self.vars[var.index()].float = ty.format();
-    }
-
-    /// A temporary for values of a type that has a representation.
-    fn typed_temporary(&mut self, ty: &Type) -> VarId {
-        let var = self.temporary(ty.storage(self.machine).expect("a type with a representation"));
-        self.describe(var, ty);
-        var
-    }
-
-    fn temporary(&mut self, ty: IntTy) -> VarId {
-        self.cx.temporaries += 1;
-        let name = format!("{}::__tmp{}", self.cx.name, self.cx.temporaries);
-        let scope = if self.before_start { VarScope::Global } else { VarScope::Local(self.cx.func) };
-        self.new_var(&name, ty, scope, true)
-    }
-
-    /// Declares a function of the current file; later declarations complete earlier ones.
-    fn declare_function(&mut self, name: &'a str, ty: &FunctionType, storage: Storage, range: Range) -> FuncId {
-        let known = match self.scopes[0].names.get(name) {
-            Some(Binding::Func(func)) => Some(*func),
-            _ if storage == Storage::Static => None,
-            _ => match self.externals.get(name) {
-                Some(Binding::Func(func)) => Some(*func),
-                _ => None,
-            },
-        };
-        let func = known.unwrap_or_else(|| {
-            let span = self.span(range);
-            self.funcs.push(Function { name: name.into(), params: Vec::new(), ret: None, body: None, span });
-            self.signatures.push(Signature {
-                ret: ty.ret.clone(),
-                params: ty.params.clone(),
-                vars: Vec::new(),
-                ret_parts: None,
-                variadic: ty.variadic,
-                arguments: None,
-                unspecified: ty.unspecified,
-                empty_list: false,
-                declared: true,
-            });
-            FuncId::new(self.funcs.len() - 1)
-        });
-        let signature = &mut self.signatures[func.index()];
-        if self.funcs[func.index()].body.is_none() && (signature.unspecified || !signature.declared) {
-            signature.ret = ty.ret.clone();
-            signature.params = ty.params.clone();
-            signature.unspecified = ty.unspecified;
-            signature.variadic = ty.variadic;
-            signature.declared = true;
-        }
-        self.scopes[0].names.insert(name, Binding::Func(func));
-        if storage != Storage::Static && known.is_none() {
-            self.externals.insert(name, Binding::Func(func));
-        }
-        func
     }
 
     fn edge(&mut self, src: NodeId, dst: NodeId, op: Op, range: Range) {
