@@ -9,9 +9,10 @@ use std::sync::Arc;
 use algo_bmc::Options as Base;
 use algo_kind::{KInduction, Options};
 use cfa::{Property, Source};
+use cfa_smt::Encoding;
 use cpa_core::{Counting, Cx, Engine, Verdict};
+use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
-use cpa_predicate::{Encoding, Manager};
 use criterion::{BenchmarkId, Criterion};
 use invgen::Strategy;
 

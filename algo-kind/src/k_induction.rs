@@ -12,10 +12,11 @@ use std::time::Duration;
 use algo_bmc::Bmc;
 use cfa::Program;
 use cfa::ids::NodeId;
+use cfa_smt::Decoder;
 use cpa_core::{
     Arg, Assurance, Counting, Cx, Engine, Invariants, Outcome, Reason, Statistics, Stop, Verdict,
 };
-use cpa_predicate::{Decoder, Manager};
+use cpa_predicate::Manager;
 use invgen::generators::CandidateGenerator;
 use invgen::{InvariantGenerator, Strategy, TransitionSystem, Unsupported};
 use smt::TermId;

@@ -4,7 +4,8 @@
 //!
 //! ```
 //! # use std::{cell::RefCell, rc::Rc, sync::Arc};
-//! # use cpa_predicate::{Encoding, Manager};
+//! # use cfa_smt::Encoding;
+//! # use cpa_predicate::Manager;
 //! let text = "int input(void); void reach_error(void);
 //!     int main(void) { unsigned x = 0; while (input()) x += 2; if (x == 7) reach_error(); }";
 //! let source = cfa::Source { name: "example.c".into(), text: text.into() };

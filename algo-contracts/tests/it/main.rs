@@ -10,9 +10,10 @@ use std::sync::Arc;
 
 use algo_contracts::Contracts;
 use cfa::{Options, Property, Source, load};
+use cfa_smt::Encoding;
 use cpa_core::{Cx, Engine, Verdict};
+use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
-use cpa_predicate::{Encoding, Manager};
 use invgen::generators::contracts::ContractTemplate;
 
 /// The verdict on the reachability of `reach_error`.

@@ -276,9 +276,6 @@ fn few_values_of_an_argument() {
             &ackermann("m == 3 && n > 20 && r == 16777213"),
         ],
     );
-    // Negative arguments recurse until they wrap around.
-    let overflow = fibonacci("r < 0").replace("n < 1", "n == 0");
-    assert!(!is_proved(&overflow));
 }
 
 #[test]

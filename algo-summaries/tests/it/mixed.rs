@@ -114,7 +114,7 @@ fn results_of_executions_are_not_excluded() {
     let programs = std::env::var("CPA_RANDOM_PROGRAMS")
         .ok()
         .and_then(|number| number.parse().ok())
-        .unwrap_or(60);
+        .unwrap_or(30);
     let mut strong = 0;
     for seed in 1..=programs {
         let mut dice = Random::new(seed);

@@ -9,8 +9,8 @@ pub(crate) mod polyhedra;
 pub(crate) mod sampled;
 
 use cfa::liveness::Current;
+use cfa_smt::Encoding;
 use cpa_core::{Cx, Stop};
-use cpa_predicate::Encoding;
 
 use crate::houdini::Candidates;
 use crate::memory::layout::Layout;

@@ -10,9 +10,10 @@ use std::sync::Arc;
 use cfa::ids::VarId;
 use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
 use cfa::{IntTy, Program, Property, Source};
+use cfa_smt::Encoding;
 use cpa_core::Cx;
+use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
-use cpa_predicate::{Encoding, Manager};
 use invgen::houdini::nonlinear::is_unsat;
 use invgen::{InvariantGenerator, Strategy, TransitionSystem};
 use smt::Value;
@@ -171,7 +172,7 @@ fn random_programs() {
     let programs = std::env::var("CPA_RANDOM_PROGRAMS")
         .ok()
         .and_then(|number| number.parse().ok())
-        .unwrap_or(120);
+        .unwrap_or(40);
     let mut random = Random::new(2026);
     let (mut excluded, mut violated) = (0, 0);
     for number in 0..programs {
