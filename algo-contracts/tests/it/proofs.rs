@@ -1,29 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Programs of which some are safe, each with twins that are not.
+//! Safe programs, each with unsafe mutants.
 
-use crate::{proved, proved_soon, verdict};
+use invgen::generators::contracts::ContractTemplate::{
+    self, Congruences, Nonlinear, Piecewise, Tabulated,
+};
+
+use crate::{proved, verdict};
 
 const PROLOGUE: &str =
     "extern int input(void); extern unsigned in(void); extern long long wide(void); void abort(void);
     void reach_error(void); void check(int c) { if (!c) reach_error(); } void assume(int c) { if (!c) abort(); }\n";
 
 fn is_proved(text: &str) -> bool {
-    proved(&format!("{PROLOGUE}{text}"))
+    proved(&format!("{PROLOGUE}{text}"), &[])
 }
 
-/// The first one is proved, the others have executions that reach an error.
+/// Asserts that the first program is proved and that its unsafe mutants are not.
 fn only_the_first(texts: &[&str]) {
-    for (at, text) in texts.iter().enumerate() {
-        assert_eq!(is_proved(text), at == 0, "{text}");
-    }
+    only_the_first_with(&[], texts);
 }
 
-/// The same, with a second for each of those that are not.
-fn only_the_first_soon(texts: &[&str]) {
-    let (first, others) = texts.split_first().expect("there are some");
-    assert!(is_proved(first), "{first}");
-    for text in others {
-        assert!(!proved_soon(&format!("{PROLOGUE}{text}")), "{text}");
+/// Like [`only_the_first`], with further candidate families.
+fn only_the_first_with(families: &[ContractTemplate], texts: &[&str]) {
+    for (at, text) in texts.iter().enumerate() {
+        assert_eq!(proved(&format!("{PROLOGUE}{text}"), families), at == 0, "{text}");
     }
 }
 
@@ -46,19 +46,21 @@ fn a_sum_is_linear() {
 }
 
 #[test]
-fn signed_overflow_wraps_around() {
+fn signed_overflow_wraps() {
     let with = |ty: &str| {
         format!(
             "{ty} id({ty} x) {{ if (x == 0) return 0; {ty} r = id(x - 1) + 1; return r > 7 ? 7 : r; }}
              int main(void) {{ check(id(input()) != 9); return 0; }}"
         )
     };
-    assert!(is_proved(&with("unsigned")) && is_proved(&with("int")));
+    for ty in ["unsigned", "int", "long long"] {
+        only_the_first(&[&with(ty), &with(ty).replace("!= 9", "!= 7")]);
+    }
 }
 
 #[test]
-fn loops_leave_anything_in_what_they_write() {
-    // Around the calls.
+fn loops_havoc_their_writes() {
+    // A loop around the calls.
     let around = |test: &str| {
         format!(
             "int f(int n) {{ if (n <= 0) return 0; return f(n - 1) + 2; }}
@@ -66,12 +68,8 @@ fn loops_leave_anything_in_what_they_write() {
                check({test}); if (r == 8) k = 6; }} return 0; }}"
         )
     };
-    only_the_first_soon(&[
-        &around("r == 2 * n"),
-        &around("r == 2 * n && k == 5"),
-        &around("r < 100"),
-    ]);
-    // In a function, also through a called one that is not recursive, and around another loop.
+    only_the_first(&[&around("r == 2 * n"), &around("r == 2 * n && k == 5"), &around("r < 100")]);
+    // Nested loops in a recursive function, with a write in an inlined callee.
     let inside = |test: &str| {
         format!(
             "int g; void bump(void) {{ g = g < 50 ? g + 1 : 0; }}
@@ -80,8 +78,8 @@ fn loops_leave_anything_in_what_they_write() {
              int main(void) {{ int n = input(); assume(n < 1000); f(n); return 0; }}"
         )
     };
-    only_the_first_soon(&[&inside("r == 7 && i >= n"), &inside("g != 3"), &inside("j >= n + 1")]);
-    // What a loop adds up may overflow.
+    only_the_first(&[&inside("r == 7 && i >= n"), &inside("g != 3"), &inside("j >= n + 1")]);
+    // The accumulator may wrap around.
     let text = "int f(int n) { int s = 0; if (n == 0) return 0; for (int i = 0; i < 9; i++) s += n; return f(n / 2); }
                 int main(void) { check(f(input()) == 0); return 0; }";
     assert!(is_proved(text));
@@ -89,7 +87,7 @@ fn loops_leave_anything_in_what_they_write() {
 }
 
 #[test]
-fn functions_that_call_each_other() {
+fn mutual_recursion() {
     let with = |test: &str| {
         format!(
             "int even(int n); int odd(int n) {{ if (n == 0) return 0; return even(n - 1); }}
@@ -105,23 +103,26 @@ fn functions_that_call_each_other() {
 }
 
 #[test]
-fn results_go_into_calls() {
+fn nested_recursion() {
     let with = |limit: i32, test: &str| {
         format!(
             "int f(int x) {{ return x > {limit} ? x - 7 : f(f(x + 8)); }}
              int main(void) {{ int x = input(); check({test}); return 0; }}"
         )
     };
-    only_the_first(&[
-        &with(40, "x > 40 ? f(x) == x - 7 : f(x) == 34"),
-        &with(40, "x > 40 ? f(x) == x - 7 : f(x) == 33"),
-        &with(40, "f(x) == 34"),
-        &with(41, "x > 40 ? f(x) == x - 7 : f(x) == 34"),
-    ]);
+    only_the_first_with(
+        &[Piecewise],
+        &[
+            &with(40, "x > 40 ? f(x) == x - 7 : f(x) == 34"),
+            &with(40, "x > 40 ? f(x) == x - 7 : f(x) == 33"),
+            &with(40, "f(x) == 34"),
+            &with(41, "x > 40 ? f(x) == x - 7 : f(x) == 34"),
+        ],
+    );
 }
 
 #[test]
-fn errors_inside_are_excluded_by_what_holds_at_calls() {
+fn preconditions_exclude_errors() {
     let with = |bound: &str| {
         format!(
             "int gcd(int a, int b) {{ if (a <= 0 || b <= 0) reach_error();
@@ -133,8 +134,8 @@ fn errors_inside_are_excluded_by_what_holds_at_calls() {
 }
 
 #[test]
-fn an_error_behind_a_call_that_does_not_return_is_none_but_one_before_it_is() {
-    // The contract of a function that never returns is false behind its calls, not before them.
+fn errors_around_diverging_calls() {
+    // The postcondition `false` of a diverging function applies only after its calls.
     let with = |body: &str| {
         format!(
             "int never(int n) {{ return never(n); }} int f(int n) {{ if (n > 3) {{ {body} }} return n < 0 ? 0 : f(n - 1); }}
@@ -158,12 +159,15 @@ fn products_and_powers_of_two() {
              int main(void) {{ unsigned a = in(), b = in(); {test} return 0; }}"
         )
     };
-    only_the_first(&[
-        &with("check(mult(a, b) == mult(b, a)); assume(a < 31); check(power(a) == 1u << a);"),
-        &with("check(mult(a, b) == mult(b, a + 1));"),
-        &with("assume(a < 31); check(power(a) != 1u << 20);"),
-        &with("check(mult(a, 2) >= a);"),
-    ]);
+    only_the_first_with(
+        &[Nonlinear],
+        &[
+            &with("check(mult(a, b) == mult(b, a)); assume(a < 31); check(power(a) == 1u << a);"),
+            &with("check(mult(a, b) == mult(b, a + 1));"),
+            &with("assume(a < 31); check(power(a) != 1u << 20);"),
+            &with("check(mult(a, 2) >= a);"),
+        ],
+    );
 }
 
 #[test]
@@ -195,9 +199,9 @@ fn the_result_overwrites_what_the_callee_wrote() {
 }
 
 #[test]
-fn what_is_not_supported_is_not_passed_over() {
+fn unsupported_constructs_are_reported() {
     let main = "int main(void) { check(f(input() & 7) >= 0); return 0; }";
-    let reason = |text: &str| verdict(&format!("{PROLOGUE}{text}{main}"));
+    let reason = |text: &str| verdict(&format!("{PROLOGUE}{text}{main}"), &[]);
     let of_loop = reason(
         "int f(int n) { if (n > 5) goto in; do { n = n - 1; in: n = n - 2; } while (n > 5); return n <= 0 ? 1 : f(n); }",
     );
@@ -213,7 +217,7 @@ fn what_is_not_supported_is_not_passed_over() {
 
 #[test]
 fn a_contract_that_holds_in_samples_only_is_dropped() {
-    // Nothing below a million tells that there is another case.
+    // Small samples do not reveal the other case.
     let with = |test: &str| {
         format!(
             "int f(int n) {{ if (n > 7654321) return 5; return n <= 0 ? 0 : f(n - 1); }}
@@ -233,7 +237,7 @@ fn main_may_call_itself() {
     only_the_first(&[&with("depth <= 3"), &with("depth <= 2"), &with("depth == 0")]);
 }
 
-/// The range of arguments is small, so that each value of one has a fact of its own.
+/// A small argument range is tabulated.
 #[test]
 fn few_values_of_an_argument() {
     let fibonacci = |bad: &str| {
@@ -242,16 +246,22 @@ fn few_values_of_an_argument() {
              int main(void) {{ int x = __VERIFIER_nondet_int(); if (x > 46) return 0; int r = f(x); if ({bad}) reach_error(); }}"
         )
     };
-    only_the_first(&[
-        &fibonacci("r < 0"),
-        &fibonacci("r == 1836311903"),
-        &fibonacci("x > 40 && r < 165580142"),
-    ]);
-    only_the_first(&[
-        &fibonacci("x > 40 && r < 165580141"),
-        &fibonacci("x == 9 && r == 34"),
-        &fibonacci("x < 3 && r > 0"),
-    ]);
+    only_the_first_with(
+        &[Tabulated],
+        &[
+            &fibonacci("r < 0"),
+            &fibonacci("r == 1836311903"),
+            &fibonacci("x > 40 && r < 165580142"),
+        ],
+    );
+    only_the_first_with(
+        &[Tabulated],
+        &[
+            &fibonacci("x > 40 && r < 165580141"),
+            &fibonacci("x == 9 && r == 34"),
+            &fibonacci("x < 3 && r > 0"),
+        ],
+    );
     let ackermann = |bad: &str| {
         format!(
             "int a(int m, int n) {{ if (m == 0) return n + 1; if (n == 0) return a(m - 1, 1); return a(m - 1, a(m, n - 1)); }}
@@ -259,10 +269,13 @@ fn few_values_of_an_argument() {
                  if (m < 0 || m > 3 || n < 0 || n > 23) return 0; int r = a(m, n); if ({bad}) reach_error(); }}"
         )
     };
-    only_the_first(&[
-        &ackermann("m == 3 && n == 23 && r != 67108861"),
-        &ackermann("m == 3 && n > 20 && r == 16777213"),
-    ]);
+    only_the_first_with(
+        &[Tabulated],
+        &[
+            &ackermann("m == 3 && n == 23 && r != 67108861"),
+            &ackermann("m == 3 && n > 20 && r == 16777213"),
+        ],
+    );
 }
 
 #[test]
@@ -273,7 +286,7 @@ fn remainders() {
              int main(void) {{ short n = __VERIFIER_nondet_short(); if (n < 0) return 0; int r = f(n); if ({bad}) reach_error(); }}"
         )
     };
-    only_the_first(&[&text("(n - r) % 5 != 0"), &text("(n - r) % 10 != 0")]);
+    only_the_first_with(&[Congruences], &[&text("(n - r) % 5 != 0"), &text("(n - r) % 10 != 0")]);
     let three = |bad: &str| {
         format!(
             "int b(int); int c(int); int a(int n) {{ if (n == 0) return 1; return c(n - 1); }}
@@ -281,9 +294,12 @@ fn remainders() {
              int main(void) {{ int n = __VERIFIER_nondet_int(); if (n < 0) return 0; if ({bad}) reach_error(); }}"
         )
     };
-    only_the_first(&[
-        &three("a(n) != (n % 3 == 0)"),
-        &three("a(n) != (n % 3 == 1)"),
-        &three("a(n) && n > 100"),
-    ]);
+    only_the_first_with(
+        &[Congruences],
+        &[
+            &three("a(n) != (n % 3 == 0)"),
+            &three("a(n) != (n % 3 == 1)"),
+            &three("a(n) && n > 100"),
+        ],
+    );
 }

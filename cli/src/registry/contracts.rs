@@ -39,11 +39,6 @@ impl Analysis for ContractsAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        let counts = self.contracts.statistics();
-        vec![
-            ("Number of functions with contracts".into(), counts.functions.to_string()),
-            ("Number of candidates for contracts".into(), counts.candidates.to_string()),
-            ("Number of rounds of dropping candidates".into(), counts.rounds.to_string()),
-        ]
+        self.contracts.statistics()
     }
 }

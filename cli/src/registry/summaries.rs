@@ -33,11 +33,6 @@ impl Analysis for SummariesAnalysis {
     }
 
     fn statistics(&self) -> Vec<(String, String)> {
-        let counts = self.summaries.statistics();
-        vec![
-            ("Number of attempts to summarise loops".into(), counts.attempts.to_string()),
-            ("Number of queries about summaries".into(), counts.queries.to_string()),
-            ("Number of terms in summaries".into(), counts.terms.to_string()),
-        ]
+        self.summaries.statistics()
     }
 }
