@@ -28,14 +28,20 @@ fn find() -> Option<PathBuf> {
     let named = env::var_os("CPA_BROWSER").map(PathBuf::from);
     let names = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
     let path = env::var_os("PATH").unwrap_or_default();
-    named.or_else(|| names.iter().find_map(|name| env::split_paths(&path).map(|p| p.join(name)).find(|f| f.is_file())))
+    named.or_else(|| {
+        names
+            .iter()
+            .find_map(|name| env::split_paths(&path).map(|p| p.join(name)).find(|f| f.is_file()))
+    })
 }
 
 /// Opens a page and evaluates an expression in it when it is loaded; none if there is no browser. The folder gets a picture
 /// of the page, `screen.png`.
 pub(crate) fn open(folder: &Path, page: &str, expression: &str) -> Option<Seen> {
     let Some(browser) = find() else {
-        eprintln!("SKIPPED: there is no Chromium in PATH, so the page is not looked at; CPA_BROWSER can name one");
+        eprintln!(
+            "SKIPPED: there is no Chromium in PATH, so the page is not looked at; CPA_BROWSER can name one"
+        );
         return None;
     };
     let first = "<script>window.failures = []; window.onerror = (m) => { window.failures.push(String(m)); };\n\
@@ -47,7 +53,11 @@ pub(crate) fn open(folder: &Path, page: &str, expression: &str) -> Option<Seen> 
          seen.textContent = [JSON.stringify(value), loaded, window.failures.join('; ')].join('\\n@@\\n');\n\
          document.body.append(seen); }});</script>"
     );
-    let page = page.replacen("<head>", &format!("<head>{first}"), 1).replacen("</body>", &format!("{last}</body>"), 1);
+    let page = page.replacen("<head>", &format!("<head>{first}"), 1).replacen(
+        "</body>",
+        &format!("{last}</body>"),
+        1,
+    );
     fs::create_dir_all(folder).expect("the folder of the test can be made");
     let file = folder.canonicalize().expect("it is there").join("page.html");
     fs::write(&file, page).expect("the page can be written");
@@ -64,8 +74,12 @@ pub(crate) fn open(folder: &Path, page: &str, expression: &str) -> Option<Seen> 
         command.arg(format!("file://{}", file.display())).current_dir(folder);
         let out = folder.join("dom.html");
         let output = fs::File::create(&out).expect("the output can be written");
-        let mut child =
-            command.stdout(output).stderr(Stdio::null()).stdin(Stdio::null()).spawn().expect("the browser starts");
+        let mut child = command
+            .stdout(output)
+            .stderr(Stdio::null())
+            .stdin(Stdio::null())
+            .spawn()
+            .expect("the browser starts");
         let start = Instant::now();
         while child.try_wait().expect("the browser is a child").is_none() {
             if start.elapsed() > PATIENCE {
@@ -79,12 +93,20 @@ pub(crate) fn open(folder: &Path, page: &str, expression: &str) -> Option<Seen> 
     };
     let dom = run("--dump-dom");
     run("--screenshot=screen.png");
-    let plain =
-        |text: &str| text.replace("&lt;", "<").replace("&gt;", ">").replace("&quot;", "\"").replace("&amp;", "&");
-    let seen = dom.split("id=\"seen-by-test\">").nth(1).expect("the script of the test ran").split("</pre>").next();
+    let plain = |text: &str| {
+        text.replace("&lt;", "<").replace("&gt;", ">").replace("&quot;", "\"").replace("&amp;", "&")
+    };
+    let seen = dom
+        .split("id=\"seen-by-test\">")
+        .nth(1)
+        .expect("the script of the test ran")
+        .split("</pre>")
+        .next();
     let seen = plain(seen.unwrap_or_default());
     let parts: Vec<&str> = seen.split("\n@@\n").collect();
-    let [value, loaded, errors] = parts[..] else { panic!("the script said something else: {seen}") };
+    let [value, loaded, errors] = parts[..] else {
+        panic!("the script said something else: {seen}")
+    };
     let loaded_ms = loaded.parse().expect("a number of milliseconds");
     Some(Seen { value: value.to_string(), errors: errors.to_string(), loaded_ms })
 }

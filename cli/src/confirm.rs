@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Confirms a counterexample by executing it: the program and its harness are compiled with the system's C compiler and run.
+//! Confirms a counterexample by executing it: the program and its harness are compiled with the
+//! system's C compiler and run.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -13,21 +14,22 @@ use cfa::{MachineModel, Program, Property};
 use cpa_core::Counterexample;
 use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, REACHED};
 
-/// The compilers that are tried, in this order.
-const COMPILERS: [&str; 3] = ["cc", "gcc", "clang"];
-/// How long the compiled program may run, and how long a compiler.
+use crate::preprocess::COMPILERS;
+
+/// The wall-time limit of the compiler and of the compiled program.
 const LIMIT: Duration = Duration::from_secs(20);
-/// Start, memory and arithmetic for 32-bit programs on machines without a 32-bit C library.
+/// A minimal runtime for 32-bit programs on hosts without a 32-bit C library.
 const FREESTANDING: &str = include_str!("freestanding.c");
 
-/// Compiles and runs the program with the harness. Answers how it was confirmed, or why it was not.
-pub fn confirm(
+/// Compiles and runs the program with the harness. Returns the compiler used, or why the error was
+/// not reached.
+pub(crate) fn confirm(
     program: &Program,
     property: &Property,
     counterexample: &Counterexample,
     harness: &Harness,
 ) -> Result<String, String> {
-    let folder = Folder::new()?;
+    let folder = WorkDir::new()?;
     let sources = sources(program, property, counterexample, harness, &folder)?;
     let executable = folder.0.path().join("run");
     let how = compile(program, harness, &sources, &folder, &executable)?;
@@ -47,13 +49,14 @@ pub fn confirm(
 }
 
 /// A temporary directory with an unpredictable name that only its owner can access.
-struct Folder(tempfile::TempDir);
+struct WorkDir(tempfile::TempDir);
 
-impl Folder {
+impl WorkDir {
     fn new() -> Result<Self, String> {
         let private = fs::Permissions::from_mode(0o700);
-        let folder = tempfile::Builder::new().prefix("cpa-verify-confirm-").permissions(private).tempdir();
-        folder.map(Folder).map_err(|error| format!("cannot create a temporary directory: {error}"))
+        let folder =
+            tempfile::Builder::new().prefix("cpa-verify-confirm-").permissions(private).tempdir();
+        folder.map(WorkDir).map_err(|error| format!("cannot create a temporary directory: {error}"))
     }
 
     fn file(&self, name: &str, text: &str) -> Result<PathBuf, String> {
@@ -70,11 +73,12 @@ fn sources(
     property: &Property,
     counterexample: &Counterexample,
     harness: &Harness,
-    folder: &Folder,
+    folder: &WorkDir,
 ) -> Result<Vec<PathBuf>, String> {
     let mut files = vec![folder.file("harness.c", &harness.text)?];
     let end = counterexample.end(program);
-    let at = |name: &str| program.labels.iter().any(|(label, node)| &**label == name && *node == end);
+    let at =
+        |name: &str| program.labels.iter().any(|(label, node)| &**label == name && *node == end);
     let label = property.labels.iter().find(|name| at(name));
     for (number, source) in program.sources.iter().enumerate() {
         let own = !source.name.starts_with('<');
@@ -89,8 +93,7 @@ fn sources(
     Ok(files)
 }
 
-/// The text with a call behind each place `label:`. Texts and comments that look like one do no harm: the call is
-/// made by no execution.
+/// Inserts a call after each `label:`. Matches in strings and comments are never executed.
 fn with_visible_label(text: &str, label: &str) -> String {
     let mut result = String::new();
     let mut rest = text;
@@ -99,34 +102,36 @@ fn with_visible_label(text: &str, label: &str) -> String {
         result.push_str(before);
         rest = after;
         let head = before[..at].trim_end();
-        let whole = head.len() < at || head.is_empty() || head.ends_with([';', '{', '}', ':', ')', '/']);
+        let whole =
+            head.len() < at || head.is_empty() || head.ends_with([';', '{', '}', ':', ')', '/']);
         let colon = after.trim_start().strip_prefix(':').filter(|_| whole && !head.ends_with('?'));
-        if let Some(behind) = colon {
+        if let Some(tail) = colon {
             result.push_str(&format!(": {LABEL_REACHED}();"));
-            rest = behind;
+            rest = tail;
         }
     }
     result + rest
 }
 
-/// Compiles the files; answers with what.
+/// Compiles the files and returns a description of the compiler.
 fn compile(
     program: &Program,
     harness: &Harness,
     sources: &[PathBuf],
-    folder: &Folder,
+    folder: &WorkDir,
     executable: &Path,
 ) -> Result<String, String> {
     let lp64 = program.machine == MachineModel::Lp64;
     let width = if lp64 { "-m64" } else { "-m32" };
-    let mut flags = vec![width, "-std=gnu11", "-w", "-O0", "-fwrapv", "-fno-builtin", "-fno-math-errno"];
+    let mut flags =
+        vec![width, "-std=gnu11", "-w", "-O0", "-fwrapv", "-fno-builtin", "-fno-math-errno"];
     flags.push(&harness.linker_flag);
     if !lp64 {
         flags.extend(["-msse2", "-mfpmath=sse"]);
     }
     let compiler = COMPILERS.into_iter().find(|compiler| exists(compiler));
     let compiler = compiler.ok_or("there is no C compiler (cc, gcc or clang)")?;
-    // Not all compilers can begin uninitialised variables with zeros.
+    // Not all compilers can zero-initialise automatic variables.
     let attempt = |extra: &[&str], files: &[PathBuf]| {
         let once = |zeros: Option<&str>| {
             let mut command = Command::new(compiler);
@@ -164,13 +169,14 @@ fn exists(compiler: &str) -> bool {
 fn first_error(messages: &str) -> String {
     let telling = |line: &&str| line.contains("error:") || line.contains("undefined reference");
     let line = messages.lines().find(telling).or_else(|| messages.lines().next());
-    line.unwrap_or("it says nothing").trim().to_string()
+    line.unwrap_or("no message").trim().to_string()
 }
 
-/// Runs a program without input; its exit status, none if it took too long, and what it says on standard error.
-fn run(mut command: Command, folder: &Folder) -> Result<(Option<ExitStatus>, String), String> {
+/// Runs a command. Returns its exit status (`None` on timeout) and its standard error.
+fn run(mut command: Command, folder: &WorkDir) -> Result<(Option<ExitStatus>, String), String> {
     let messages = folder.0.path().join("messages");
-    let file = fs::File::create(&messages).map_err(|error| format!("cannot write {}: {error}", messages.display()))?;
+    let file = fs::File::create(&messages)
+        .map_err(|error| format!("cannot write {}: {error}", messages.display()))?;
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(file).current_dir(&folder.0);
     let name = command.get_program().to_string_lossy().into_owned();
     let mut child = command.spawn().map_err(|error| format!("cannot run {name}: {error}"))?;
@@ -186,7 +192,9 @@ fn run(mut command: Command, folder: &Folder) -> Result<(Option<ExitStatus>, Str
             None => thread::sleep(Duration::from_millis(2)),
         }
     };
-    let text = fs::read(&messages).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default();
+    let text = fs::read(&messages)
+        .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+        .unwrap_or_default();
     Ok((status, text))
 }
 
@@ -195,7 +203,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn labels_become_calls_where_they_stand() {
+    fn labels_are_instrumented_with_calls() {
         let text = "if (x) goto ERROR; MYERROR: ; return 0; ERROR : f(); y = z ? ERROR : 1;";
         let expected = "if (x) goto ERROR; MYERROR: ; return 0; ERROR: __cpa_label_reached(); f(); y = z ? ERROR : 1;";
         assert_eq!(with_visible_label(text, "ERROR"), expected);

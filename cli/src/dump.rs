@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The control-flow automata as text, drawing or JSON. In the JSON, everything is numbered by its position in its list, and
-//! operations are in the notation of the text.
+//! The CFA as text, DOT or JSON. In JSON, entities refer to each other by index.
 
 use cfa::{MachineModel, Op, Program, Scope, Span};
 use serde_json::{Value, json};
@@ -60,8 +59,12 @@ fn json(program: &Program) -> Value {
             "parent": found.parent.map(|parent| parent.index()),
         })
     });
-    let calls = program.calls.iter().map(|(name, node, _)| json!({ "function": &**name, "node": node.index() }));
-    let labels = program.labels.iter().map(|(name, node)| json!({ "label": &**name, "node": node.index() }));
+    let calls = program
+        .calls
+        .iter()
+        .map(|(name, node, _)| json!({ "function": &**name, "node": node.index() }));
+    let labels =
+        program.labels.iter().map(|(name, node)| json!({ "label": &**name, "node": node.index() }));
     json!({
         "machine": if program.machine == MachineModel::Lp64 { "LP64" } else { "ILP32" },
         "start": program.entry.index(),

@@ -1,66 +1,67 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Why there is no answer, in words: what stopped each stage, at which loop or construct, and what to try.
+//! The text of `--explain-unknown`.
 
-use cfa::Program;
 use cpa_core::{Reason, Stop, Verdict};
 
-use crate::portfolio::Answer;
-use crate::progress::place_of_loop;
+use crate::progress::loop_location;
+use crate::results::Results;
 
-/// Lines that explain an unknown outcome and say what could be done.
-pub fn explain(program: &Program, answer: &Answer, reason: &Reason) -> Vec<String> {
-    let mut lines = Vec::new();
-    for (stage, going_round) in &answer.started {
-        let turn = answer.turns.iter().find(|(name, _)| name == stage).map(|(_, turn)| turn);
-        match turn.map(|turn| (turn.outcome.verdict(), turn.cpu.as_secs_f64())) {
-            Some((Verdict::Unknown(why), cpu)) => {
-                lines.push(format!("Stage {stage}: {why}, after {cpu:.1} s of CPU time"))
+/// Why each stage failed, followed by advice.
+pub(crate) fn explain(results: &Results<'_>, reason: &Reason) -> Vec<String> {
+    let (Results { program, search, observed, .. }, mut lines) = (results, Vec::new());
+    for verifier::StageReport { name, outcome, cpu_time, .. } in &search.stages {
+        lines.push(match outcome.as_ref().map(|outcome| outcome.verdict()) {
+            Some(Verdict::Unknown(why)) => {
+                format!("Stage {name}: {why}, after {cpu_time:.1?} of CPU time")
             }
-            Some(_) => {}
-            None => lines.push(format!("Stage {stage}: it was lost in a computation when the run had to end")),
-        }
-        let going_round = going_round.show(program, |place| place.to_string());
-        if !going_round.is_empty() {
-            lines.push(format!("  it went round in these loops and did not see their end: {}", going_round.join(", ")));
-            continue;
-        }
-        let busiest = turn.into_iter().flat_map(|turn| &turn.busiest).map(|&(head, states)| {
-            let place = place_of_loop(program, head).map_or(head.to_string(), |place| place.to_string());
-            format!("{place} ({states} states)")
+            _ => format!("Stage {name}: did not return before the run ended"),
         });
-        let loops: Vec<String> = busiest.collect();
-        if !loops.is_empty() {
-            lines.push(format!("  it explored these loops most: {}", loops.join(", ")));
+        let active =
+            observed.progress.get(name).map(|p| p.loops.show(program, |at| at.to_string()));
+        let busiest = observed.views.get(name).into_iter().flat_map(|views| &views.busiest);
+        let describe =
+            |&(head, n): &_| Some(format!("{} ({n} states)", loop_location(program, head)?));
+        let busiest: Vec<_> = busiest.filter_map(describe).collect();
+        if let Some(active) = active.filter(|active| !active.is_empty()) {
+            lines.push(format!("  loops still iterating: {}", active.join(", ")));
+        } else if !busiest.is_empty() {
+            lines.push(format!("  most explored loops: {}", busiest.join(", ")));
         }
     }
     lines.extend(advice(reason).iter().map(|text| format!("Try: {text}")));
     lines
 }
 
-fn advice(reason: &Reason) -> Vec<&'static str> {
+fn advice(reason: &Reason) -> &'static [&'static str] {
     match reason {
-        Reason::Stopped(Stop::Timeout) => vec![
+        Reason::Stopped(Stop::Timeout) => &[
             "a longer --timelimit, or more --cores",
-            "a single analysis, see --print-presets; --explain-plan shows which ones ran",
-            "smaller bounds for the loops named above, or invariants that are assertions in the program",
+            "a single analysis, see --print-presets; --explain-schedule shows which ones ran",
+            "smaller bounds for the loops named above, or asserting their invariants",
         ],
-        Reason::Stopped(Stop::MemoryOut) => {
-            vec!["a larger --memlimit", "fewer --cores: analyses side by side share the memory", "--preset predicate"]
-        }
-        Reason::Stopped(Stop::Cancelled) => vec!["letting it run on; it was interrupted"],
-        Reason::Stopped(Stop::GaveUp(_)) => vec!["another analysis, see --print-presets"],
-        Reason::Stopped(Stop::Internal(_)) => vec!["reporting it: this is a fault of cpa-verify"],
-        Reason::Unsupported { construct, .. } if construct.contains("no body") => vec![
+        Reason::Stopped(Stop::MemoryOut) => &[
+            "a larger --memlimit",
+            "fewer --cores: parallel stages share the memory",
+            "--preset predicate",
+        ],
+        Reason::Stopped(Stop::Cancelled) => &["running it to completion"],
+        Reason::Stopped(Stop::GaveUp(_)) => &["another analysis, see --print-presets"],
+        Reason::Stopped(Stop::Internal(_)) => &["reporting this bug in cpa-verify"],
+        Reason::Unsupported { construct, .. } if construct.contains("no body") => &[
             "a definition of the function",
-            "--undefined-functions skip: such calls return any value and change nothing, which is an assumption",
+            "--undefined-functions skip: assumes that such calls have no side effects",
         ],
-        Reason::Unsupported { .. } => vec!["writing the construct differently, or cutting it out of the program"],
-        Reason::Imprecise(_) => {
-            vec!["the default plan instead of a single analysis", "--preset predicate, --preset kinduction"]
+        Reason::Unsupported { .. } => &["rewriting or removing the construct"],
+        Reason::Imprecise(_) => &[
+            "the default portfolio instead of a single analysis",
+            "--preset predicate, --preset kinduction",
+        ],
+        Reason::Unconfirmed(_) | Reason::NotPrecise(_) | Reason::Skipped => &[
+            "the default portfolio instead of a single analysis",
+            "giving uninitialised variables and memory a value",
+        ],
+        Reason::NotSound(_) => {
+            &["a larger cpa.loopbound.maxLoopIterationsUpperBound, or --preset kinduction"]
         }
-        Reason::Unconfirmed(_) | Reason::NotPrecise(_) | Reason::Skipped => {
-            vec!["the default plan instead of a single analysis", "giving uninitialised variables and memory a value"]
-        }
-        Reason::NotSound(_) => vec!["a larger cpa.loopbound.maxLoopIterationsUpperBound, or --preset kinduction"],
     }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a 32-bit program needs to run on a machine that can compile and run it but has no 32-bit C library: its start, its
-// end, memory, and the arithmetic that compilers leave to a library. Used by --confirm only if linking fails without it.
+// A minimal runtime for hosts without a 32-bit C library: start-up, exit, memory and arithmetic
+// helpers. --confirm uses it only if linking fails without it.
 // All definitions are weak, so those of the program or of its counterexample come first.
 
 typedef unsigned int size_t;
@@ -45,7 +45,7 @@ WEAK void *memmove(void *to, const void *from, size_t count) {
 }
 WEAK void *memcpy(void *to, const void *from, size_t count) { return memmove(to, from, count); }
 
-// New memory is zero and is never given twice. The size of a block stands before it.
+// A bump allocator of zeroed memory. Each block is preceded by its size.
 static char *chunk, *chunk_end;
 WEAK void *malloc(size_t size) {
   size_t room = (size + 31) & ~15u;

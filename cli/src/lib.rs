@@ -1,26 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The command-line tools. This is the one place where domains and algorithms meet: [`plan`] says which
-//! analyses run, [`registry`] builds each from its configuration, [`portfolio`] runs them, [`verify`] is a run from the
-//! program's text to the verdict, [`driver`] is the process around it.
+//! The commands `cpa-verify` and `cpa-loopabs`: arguments, files and signals around [`verifier`].
+//!
+//! ```no_run
+//! cli::driver::main(["cpa-verify", "--stats", "a.c"].into_iter().map(String::from));
+//! ```
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | [`driver`], `args`, `limits` | the process of `cpa-verify` and its watchdog |
+//! | `input`, `preprocess` | reading the program and the property |
+//! | `session` | one invocation, from the input to the summary |
+//! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
+//! | `results`, `output`, `dump`, `explain` | printed results and output files |
+//! | `confirm`, `validate` | native execution of counterexamples; witness validation |
+//! | [`patching`] | `cpa-loopabs` |
 
-pub mod address_space;
-pub mod args;
-mod carry_over;
-pub mod confirm;
+mod args;
+mod confirm;
 pub mod driver;
 mod dump;
-pub mod explain;
-pub mod features;
-pub mod limits;
-pub mod options;
+mod explain;
+mod input;
+mod limits;
+mod monitor;
 mod output;
 pub mod patching;
-pub mod plan;
-pub mod portfolio;
-pub mod preprocess;
-pub mod presets;
-pub mod progress;
-pub mod registry;
-pub mod results;
-pub mod validate;
-pub mod verify;
+mod preprocess;
+mod progress;
+mod queries;
+mod results;
+mod session;
+mod validate;
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// Why a command has no result.
+#[derive(Debug, thiserror::Error)]
+enum Failure {
+    /// The program, the property or a witness cannot be read.
+    #[error("{0}")]
+    Input(String),
+    /// An argument is invalid or a result cannot be written.
+    #[error("{0}")]
+    Usage(String),
+    #[error(transparent)]
+    Verifier(#[from] verifier::Error),
+}
+
+impl From<String> for Failure {
+    fn from(message: String) -> Self {
+        Failure::Usage(message)
+    }
+}

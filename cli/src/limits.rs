@@ -1,113 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Resource limits of the process: CPU time, wall time, memory and signals.
+//! The limits of the whole process, which also cover parsing and output.
 //!
-//! The analysis asks its [`cpa_core::Budget`] between steps; a watchdog in the main thread looks at the same limits ten
-//! times a second, interrupts the solver, and ends the process in order if the analysis does not come back.
+//! A limit on virtual memory (`ulimit -v`) counts untouched reservations: thread stacks, allocator
+//! arenas and BDD tables. These get half of it; the other half bounds the resident memory.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use cpa_core::{Budget, Stop};
+use bytesize::MIB;
+use cpa_core::Stop;
 use rustix::time::{ClockId, clock_gettime};
+use verifier::Config;
+use verifier::resources::{address_space_limit, memory_used};
 
-/// CPU time that this process has used.
-pub fn cpu_time() -> Duration {
-    time(ClockId::ProcessCPUTime)
+/// The CPU time of the process.
+pub(crate) fn cpu_time() -> Duration {
+    clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default()
 }
 
-/// CPU time that this thread has used.
-pub fn thread_time() -> Duration {
-    time(ClockId::ThreadCPUTime)
+/// `config` with its limits reduced to what is left of them in a process that began at `start`.
+pub(crate) fn remaining(config: &Config, start: Instant) -> Config {
+    let resident = address_space_limit().map(|bytes| bytesize::ByteSize(bytes / 2));
+    Config {
+        time_cpu: config.time_cpu.map(|limit| limit.saturating_sub(cpu_time())),
+        time_wall: config.time_wall.map(|limit| limit.saturating_sub(start.elapsed())),
+        memory: config.memory.into_iter().chain(resident).min(),
+        ..config.clone()
+    }
 }
 
-fn time(clock: ClockId) -> Duration {
-    let now = clock_gettime(clock);
-    Duration::new(u64::try_from(now.tv_sec).unwrap_or(0), u32::try_from(now.tv_nsec).unwrap_or(0))
+/// The limit that the process has exceeded, if any.
+pub(crate) fn exceeded(config: &Config, start: Instant) -> Option<Stop> {
+    let Config { time_cpu, time_wall, memory, .. } = remaining(config, start);
+    let memory_out = memory.filter(|limit| memory_used() > Some(limit.0)).map(|_| Stop::MemoryOut);
+    memory_out.or([time_cpu, time_wall].contains(&Some(Duration::ZERO)).then_some(Stop::Timeout))
 }
 
-/// The shorter of two times, where there are such.
-pub fn shorter(one: Option<Duration>, other: Option<Duration>) -> Option<Duration> {
-    one.into_iter().chain(other).min()
-}
-
-/// Memory that this process holds, in bytes; none where the system does not say.
-pub fn memory_used() -> Option<u64> {
-    let text = std::fs::read_to_string("/proc/self/statm").ok()?;
-    let pages: u64 = text.split_whitespace().nth(1)?.parse().ok()?;
-    Some(pages * u64::try_from(rustix::param::page_size()).ok()?)
-}
-
-/// Gives memory that was freed back to the system, where the C library can do that: glibc keeps most of what a thread had.
+/// Bounds the reservations of libraries. Must be called before the process starts a thread.
 #[allow(unsafe_code)]
-pub fn give_back_memory() {
+pub(crate) fn bound_reservations() {
+    // OxiDD 0.13 reserves 1 GiB of stack for a worker of each manager, even without its feature
+    // `multi-threading`, and takes another size from the environment only.
+    // SAFETY: both strings are NUL-terminated, and no other thread can be reading the environment.
+    unsafe { libc::setenv(c"OXIDD_STACK_SIZE".as_ptr(), c"1048576".as_ptr(), 0) };
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    // SAFETY: the call only touches memory that nobody holds, under the allocator's own locks.
-    unsafe {
-        libc::malloc_trim(0);
-    }
-}
-
-/// The limits of a run.
-#[derive(Clone, Debug)]
-pub struct Limits {
-    /// CPU time of the process.
-    pub cpu: Option<Duration>,
-    /// Wall time of the run.
-    pub wall: Option<Duration>,
-    /// Memory of the process, in bytes.
-    pub memory: Option<u64>,
-    start: Instant,
-    /// Set by the watchdog; reading the memory is too slow for every step.
-    memory_out: Arc<AtomicBool>,
-}
-
-impl Limits {
-    /// Limits that count from now on (wall time) or from the start of the process (CPU time).
-    pub fn new(cpu: Option<Duration>, wall: Option<Duration>, memory: Option<u64>) -> Self {
-        Self { cpu, wall, memory, start: Instant::now(), memory_out: Arc::new(AtomicBool::new(false)) }
-    }
-
-    /// The same with a part of what is left of the CPU time, or with half a minute if it has no limit.
-    pub fn part(&self, divisor: u32) -> Self {
-        let share = self.remaining().map_or(Duration::from_secs(30), |left| left / divisor);
-        Self { cpu: shorter(self.cpu, Some(cpu_time() + share)), ..self.clone() }
-    }
-
-    /// Looks at all limits, memory too.
-    pub fn exceeded(&self) -> Option<Stop> {
-        if let (Some(limit), Some(used)) = (self.memory, memory_used())
-            && used > limit
-        {
-            self.memory_out.store(true, Ordering::Relaxed);
-        }
-        self.check().err()
-    }
-
-    /// Wall time since the run began.
-    pub fn elapsed(&self) -> Duration {
-        self.start.elapsed()
-    }
-}
-
-impl Budget for Limits {
-    fn check(&self) -> Result<(), Stop> {
-        if self.memory_out.load(Ordering::Relaxed) {
-            return Err(Stop::MemoryOut);
-        }
-        match self.remaining() {
-            Some(Duration::ZERO) => Err(Stop::Timeout),
-            _ => Ok(()),
-        }
-    }
-
-    fn remaining(&self) -> Option<Duration> {
-        let cpu = self.cpu.map(|limit| limit.saturating_sub(cpu_time()));
-        let wall = self.wall.map(|limit| limit.saturating_sub(self.start.elapsed()));
-        shorter(cpu, wall)
-    }
-
-    fn elapsed(&self) -> Duration {
-        self.start.elapsed()
+    if let Some(bytes) = address_space_limit() {
+        // Each arena reserves 64 MiB at a time.
+        let arenas = (bytes / (1024 * MIB)).clamp(1, 16) as libc::c_int;
+        // SAFETY: `mallopt` only sets a parameter, under the allocator's own lock.
+        unsafe { libc::mallopt(libc::M_ARENA_MAX, arenas) };
     }
 }

@@ -1,91 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The folder of `--output-path`, with all that there is to know about a run, and dumps of what an analysis found.
+//! Standard output, dumps of analysis results, and the directory of `--output-path`.
 
-use std::fmt::Write;
 use std::fs;
+use std::io::Write;
 use std::path::Path;
 
 use cfa::NodeId;
 use cpa_core::Arg;
 use report::summary::Summary;
 use serde_json::{Value, json};
+use verifier::Config;
 
 use crate::args::{Args, Dump, DumpFormat, WitnessFormat};
-use crate::dump;
-use crate::options::Config;
-use crate::portfolio::Turn;
-use crate::results::{Results, write};
-use crate::verify::RunError;
+use crate::monitor::Views;
+use crate::results::Results;
+use crate::{Failure, dump};
 
-/// Graphs with more states are not written: nobody can look at them.
+/// Larger ARGs are not written.
 const MAX_STATES: usize = 100_000;
 
-/// The arguments with a name in the folder for each file that could be asked for.
-pub(crate) fn with_folder(args: &Args) -> Args {
+/// Fills in the paths of witness, harness and report from `--output-path`.
+pub(crate) fn with_default_paths(args: &Args) -> Args {
     let mut args = args.clone();
     let Some(folder) = args.output_path.clone() else { return args };
-    let witness = if args.witness_format == WitnessFormat::GraphMl { "witness.graphml" } else { "witness.yml" };
+    let witness = if args.witness_format == WitnessFormat::GraphMl {
+        "witness.graphml"
+    } else {
+        "witness.yml"
+    };
     args.witness.get_or_insert_with(|| folder.join(witness));
     args.harness.get_or_insert_with(|| folder.join("Counterexample.1.harness.c"));
     args.report.get_or_insert_with(|| folder.join("Report.html"));
     args
-}
-
-/// Makes the folder.
-pub(crate) fn make(folder: &Path) -> Result<(), RunError> {
-    fs::create_dir_all(folder).map_err(|error| RunError::Output(format!("cannot create {}: {error}", folder.display())))
-}
-
-/// Writes what is not written because of an option of its own.
-pub(crate) fn fill(folder: &Path, results: &Results<'_>, summary: &Summary, config: &Config) -> Result<(), RunError> {
-    let file = |name: &str, text: &str| write(&folder.join(name), text);
-    file("cfa.dot", &dump::write(results.program, DumpFormat::Dot))?;
-    if let Some(turn) = results.turn() {
-        if let Some(graph) = &turn.graph_as_dot {
-            file("ARG.dot", graph)?;
-        }
-        if let Some(predicates) = turn.predicates.as_ref().filter(|text| !text.is_empty()) {
-            file("predmap.txt", predicates)?;
-        }
-    }
-    if !summary.invariants.is_empty() {
-        file("invariants.txt", &invariants(summary))?;
-    }
-    if summary.violation.is_some() {
-        let told = Summary { dump: Vec::new(), statistics: Vec::new(), ..summary.clone() };
-        file("Counterexample.1.txt", &(told.lines(false, true).join("\n") + "\n"))?;
-    }
-    let statistics = summary.statistics.iter().map(|(label, value)| format!("{label}: {value}\n"));
-    file("Statistics.txt", &statistics.collect::<String>())?;
-    let options = config.values().into_iter().map(|(key, value)| format!("{key} = {value:?}\n"));
-    file("usedConfiguration.toml", &options.collect::<String>())?;
-    file("CPALog.txt", &(results.answer.log.join("\n") + "\n"))?;
-    file("result.json", &format!("{:#}\n", summary.json()))
-}
-
-/// The lines of a dump that is made of what the analysis found.
-pub(crate) fn dumped(what: Dump, results: &Results<'_>, summary: &Summary) -> Vec<String> {
-    let nothing = |what: &str| format!("There are no {what}.");
-    let turn = results.turn();
-    let text = match what {
-        Dump::Cfa | Dump::Blocks | Dump::Queries => return Vec::new(),
-        Dump::Arg => turn.and_then(|turn| turn.graph.clone()).unwrap_or_else(|| nothing("abstract states")),
-        Dump::Predicates => turn
-            .and_then(|turn| turn.predicates.clone())
-            .filter(|text| !text.is_empty())
-            .unwrap_or_else(|| nothing("predicates")),
-        Dump::Invariants if summary.invariants.is_empty() => nothing("invariants"),
-        Dump::Invariants => invariants(summary),
-    };
-    text.lines().map(String::from).collect()
-}
-
-fn invariants(summary: &Summary) -> String {
-    summary.invariants.iter().fold(String::new(), |mut text, (place, invariant)| {
-        // Writing to a String cannot fail.
-        let _ = writeln!(text, "{place}: {invariant}");
-        text
-    })
 }
 
 /// The explored graph in one of the formats.
@@ -118,12 +64,79 @@ fn graph_as_json(graph: &Arg) -> Value {
     json!({ "states": states.collect::<Vec<_>>() })
 }
 
+/// Prints a line; a closed pipe or a full disk is an error.
+pub(crate) fn print(line: &str) -> Result<(), Failure> {
+    let mut out = std::io::stdout().lock();
+    let written = writeln!(out, "{line}").and_then(|()| out.flush());
+    Ok(written.map_err(|error| format!("cannot write to standard output: {error}"))?)
+}
+
+pub(crate) fn write(path: &Path, contents: &(impl AsRef<[u8]> + ?Sized)) -> Result<(), Failure> {
+    Ok(fs::write(path, contents).map_err(|e| format!("cannot write {}: {e}", path.display()))?)
+}
+
+pub(crate) fn create_directory(path: &Path) -> Result<(), Failure> {
+    Ok(fs::create_dir_all(path).map_err(|e| format!("cannot create {}: {e}", path.display()))?)
+}
+
+fn invariants(summary: &Summary) -> Option<String> {
+    let lines = summary.invariants.iter().map(|(location, text)| format!("{location}: {text}\n"));
+    (!summary.invariants.is_empty()).then(|| lines.collect())
+}
+
 impl Results<'_> {
-    /// The stage that has the answer; if none has, the last one that has something to show.
-    pub(crate) fn turn(&self) -> Option<&Turn> {
-        let turns = || self.answer.turns.iter();
-        let found = turns().find(|(stage, _)| Some(stage) == self.answer.stage.as_ref());
-        let shows = |turn: &Turn| turn.picture.is_some() || turn.graph.is_some() || turn.graph_as_dot.is_some();
-        found.or_else(|| turns().rfind(|(_, turn)| shows(turn))).map(|(_, turn)| turn)
+    /// The views of the stage that found the verdict or, without one, of the last that has any.
+    pub(crate) fn views(&self) -> Views {
+        let views = |stage: &String| self.observed.views.get(stage).cloned();
+        let last = || self.search.stages.iter().rev().find_map(|stage| views(&stage.name));
+        self.search.found_by.as_ref().map_or_else(last, views).unwrap_or_default()
+    }
+
+    pub(crate) fn log(&self) -> Vec<String> {
+        let events = self.search.log.iter();
+        events
+            .map(|(time, text)| {
+                format!("{:9.3} s  {text} (Portfolio.run, INFO)", time.as_secs_f64())
+            })
+            .collect()
+    }
+
+    /// The text that `--dump` prints before the result.
+    pub(crate) fn dump(&self, summary: &Summary) -> String {
+        let (text, name) = match self.args.dump {
+            None | Some(Dump::Cfa | Dump::Blocks | Dump::Queries) => return String::new(),
+            Some(Dump::Arg) => (self.views().dump, "abstract states"),
+            Some(Dump::Predicates) => (self.views().predicates, "predicates"),
+            Some(Dump::Invariants) => (invariants(summary), "invariants"),
+        };
+        text.unwrap_or_else(|| format!("There are no {name}."))
+    }
+
+    /// Writes the files of `--output-path` that have no option of their own.
+    pub(crate) fn write_all(
+        &self,
+        directory: &Path,
+        summary: &Summary,
+        config: &Config,
+    ) -> Result<(), Failure> {
+        let brief = Summary { dump: Vec::new(), statistics: Vec::new(), ..summary.clone() };
+        let trace = summary.violation.as_ref().map(|_| brief.lines(false, true).join("\n") + "\n");
+        let statistics = summary.statistics.iter().map(|(key, value)| format!("{key}: {value}\n"));
+        let options = config.values().into_iter().map(|(key, text)| format!("{key} = {text:?}\n"));
+        let Views { dot, predicates, .. } = self.views();
+        for (name, text) in [
+            ("cfa.dot", Some(dump::write(self.program, DumpFormat::Dot))),
+            ("ARG.dot", dot),
+            ("predmap.txt", predicates),
+            ("invariants.txt", invariants(summary)),
+            ("Counterexample.1.txt", trace),
+            ("Statistics.txt", Some(statistics.collect())),
+            ("usedConfiguration.toml", Some(options.collect())),
+            ("CPALog.txt", Some(self.log().join("\n") + "\n")),
+            ("result.json", Some(format!("{:#}\n", summary.json()))),
+        ] {
+            text.map_or(Ok(()), |text| write(&directory.join(name), &text))?;
+        }
+        Ok(())
     }
 }

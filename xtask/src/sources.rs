@@ -13,7 +13,7 @@ const LICENCE: &str = "// SPDX-License-Identifier: Apache-2.0";
 const LONGEST: usize = 700;
 
 /// Crates of layers 5 and 6 and the chores; all others compute and leave the world alone.
-const MAY_TOUCH_THE_WORLD: &[&str] = &["report", "cli", "bench-harness", "xtask", "scripts"];
+const MAY_TOUCH_THE_WORLD: &[&str] = &["report", "verifier", "cli", "bench-harness", "xtask", "scripts"];
 
 /// What the others must not name.
 const WORLD: &[&str] = &[

@@ -39,7 +39,11 @@ pub(super) struct Unit<'a> {
 
 impl Unit<'_> {
     /// The valid form that is closest to the user's file, or why there is none.
-    pub(super) fn emit(&self, emitter: &Emitter<'_>, to: Destination<'_>) -> Result<Emitted, String> {
+    pub(super) fn emit(
+        &self,
+        emitter: &Emitter<'_>,
+        to: Destination<'_>,
+    ) -> Result<Emitted, String> {
         let preprocessed = emitter.preprocessed().map_err(|error| error.to_string())?;
         let path = match to {
             Destination::InPlace => Path::new(&self.source.name),
@@ -50,14 +54,17 @@ impl Unit<'_> {
         if let Err(error) = compiler(Mode::CheckSyntax, &preprocessed) {
             match compiler(Mode::CheckSyntax, &self.source.text) {
                 Ok(_) => return Err(format!("the replacement does not compile: {error}")),
-                Err(error) => notes.push(format!("neither it nor the original could be compiled: {error}")),
+                Err(error) => {
+                    notes.push(format!("neither it nor the original could be compiled: {error}"))
+                }
             }
         }
         if self.source.text == self.original {
             return Ok(Emitted { text: preprocessed.clone(), preprocessed, notes });
         }
-        let is_valid =
-            |text: &String| compiler(Mode::Preprocess, text).is_ok_and(|read| same_tokens(&read, &preprocessed));
+        let is_valid = |text: &String| {
+            compiler(Mode::Preprocess, text).is_ok_and(|read| same_tokens(&read, &preprocessed))
+        };
         let obstacle = "macros or directives prevent an equivalent edit of the source file";
         let text = match emitter.candidates(self.original).into_iter().find(is_valid) {
             Some(text) => text,

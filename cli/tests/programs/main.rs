@@ -30,7 +30,8 @@ fn main() -> ExitCode {
 }
 
 fn entries(folder: &Path) -> Vec<PathBuf> {
-    let mut paths: Vec<_> = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
+    let mut paths: Vec<_> =
+        fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
     paths.sort();
     paths
 }
@@ -39,7 +40,9 @@ fn check(path: &Path) -> Result<(), Failed> {
     let text = String::from_utf8_lossy(&fs::read(path)?).into_owned();
     let directives = |name: &str| -> Vec<&str> {
         let header = text.lines().map_while(|line| line.strip_prefix("//"));
-        header.filter_map(|line| Some(line.trim().strip_prefix(name)?.strip_prefix(':')?.trim())).collect()
+        header
+            .filter_map(|line| Some(line.trim().strip_prefix(name)?.strip_prefix(':')?.trim()))
+            .collect()
     };
     let [expected] = directives("expect")[..] else {
         return Err("the header needs exactly one `expect` directive".into());

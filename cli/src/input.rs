@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Reads the program and the property.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use cfa::{Allocation, MachineModel, Options, Program, Property, Source, UndefinedFunctions};
+use verifier::Config;
+
+use crate::args::{InputArgs, Preprocess, Undefined};
+use crate::{Failure, preprocess};
+
+/// A verification task before parsing.
+pub(crate) struct Input {
+    /// The preprocessed translation units.
+    pub(crate) sources: Vec<Source>,
+    pub(crate) options: Options,
+    pub(crate) property: Property,
+    /// The name of the property in the verdict line.
+    pub(crate) name: String,
+}
+
+impl Input {
+    pub(crate) fn read(
+        paths: &[PathBuf],
+        args: &InputArgs,
+        config: &Config,
+    ) -> Result<Self, String> {
+        let mut options = Options {
+            machine: match (args.ilp32, args.lp64) {
+                (true, _) => MachineModel::Ilp32,
+                (_, true) => MachineModel::Lp64,
+                _ => MachineModel::host(),
+            },
+            entry: args.entry_function.as_ref().unwrap_or(&config.entry_function).clone(),
+            undefined_functions: match args.undefined_functions {
+                Undefined::Havoc => UndefinedFunctions::Havoc,
+                Undefined::Error => UndefinedFunctions::Error,
+                Undefined::Skip => UndefinedFunctions::Skip,
+            },
+            allocation: match (&args.spec, args.no_malloc_may_fail) {
+                (Some(_), _) => Allocation::NeverFails,
+                (None, true) => Allocation::FailsIfTooLarge,
+                (None, false) => Allocation::MayFail,
+            },
+            line_markers: false,
+            loop_sites: false,
+        };
+        let mut sources = Vec::new();
+        for path in paths {
+            let mut text = read(path)?;
+            let needed = args.preprocess == Preprocess::Auto && cfa::needs_preprocessor(&text);
+            if needed || args.preprocess == Preprocess::Always {
+                text = preprocess::run(path, options.machine == MachineModel::Lp64)?;
+                options.line_markers = true;
+            }
+            sources.push(Source { name: path.display().to_string(), text });
+        }
+        let (mut name, mut property) = ("unreach-call".into(), Property::default_errors());
+        if let Some(path) = &args.spec {
+            name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+            property =
+                Property::parse(&read(path)?).map_err(|e| format!("{}: {e}", path.display()))?;
+        }
+        Ok(Self { sources, options, property, name })
+    }
+}
+
+pub(crate) fn load(sources: &[Source], options: &Options) -> Result<Arc<Program>, Failure> {
+    let program = cfa::load(sources, options).map(Arc::new);
+    program.map_err(|error| Failure::Input(format!("Parsing failed: {error}")))
+}
+
+pub(crate) fn read(path: &Path) -> Result<String, String> {
+    let bytes =
+        fs::read(path).map_err(|error| format!("cannot read {}: {error}", path.display()))?;
+    if bytes.contains(&0) && str::from_utf8(&bytes).is_err() {
+        return Err(format!("{} is a binary file, not a C program", path.display()));
+    }
+    Ok(cfa::encoding::decode(&bytes))
+}

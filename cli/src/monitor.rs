@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The observer of a run: keeps the status line and the requested views of each stage.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use cfa::{NodeId, Program};
+use cpa_core::{Arg, ArgId, Engine, Progress};
+use report::graph::Graph;
+use verifier::{Observer, QueryLog};
+
+use crate::args::{Args, Dump, DumpFormat};
+use crate::progress::StageProgress;
+use crate::{output, queries};
+
+/// The maximum number of ARG nodes in a drawing.
+const MAX_DRAWN: usize = 1500;
+
+pub(crate) struct Monitor {
+    pub(crate) args: Args,
+    pub(crate) query_directory: Option<PathBuf>,
+    pub(crate) observed: Mutex<Observed>,
+}
+
+/// The latest observations, by stage name.
+#[derive(Default)]
+pub(crate) struct Observed {
+    pub(crate) status: String,
+    pub(crate) progress: BTreeMap<String, StageProgress>,
+    pub(crate) views: BTreeMap<String, Views>,
+}
+
+/// Renderings of a stage's ARG; each is computed only on request.
+#[derive(Clone, Default)]
+pub(crate) struct Views {
+    pub(crate) busiest: Vec<(NodeId, usize)>,
+    pub(crate) picture: Option<Graph>,
+    pub(crate) dump: Option<String>,
+    pub(crate) dot: Option<String>,
+    pub(crate) predicates: Option<String>,
+}
+
+impl Monitor {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, Observed> {
+        self.observed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Observer for Monitor {
+    fn progress(&self, stage: &str, program: &Program, progress: &Progress) {
+        let observed = &mut *self.lock();
+        let state = observed.progress.entry(stage.into()).or_default();
+        state.update(progress);
+        observed.status = format!("{stage}: {}", state.line(program));
+    }
+
+    fn inspect(&self, stage: &str, program: &Program, engine: &dyn Engine) {
+        let (Some(arg), args) = (engine.graph(), &self.args) else { return };
+        let (all, report) = (args.output_path.is_some(), args.report.is_some());
+        let predicates = (all || args.dump == Some(Dump::Predicates)).then(|| engine.predicates());
+        let views = Views {
+            busiest: if report || args.explain_unknown { busiest(program, arg) } else { vec![] },
+            picture: report.then(|| picture(program, arg)),
+            dump: (args.dump == Some(Dump::Arg)).then(|| output::graph(arg, args.format)),
+            dot: all.then(|| output::graph(arg, DumpFormat::Dot)),
+            predicates: predicates.flatten().filter(|text| !text.is_empty()),
+        };
+        self.lock().views.insert(stage.into(), views);
+    }
+
+    fn query_log(&self) -> Option<QueryLog> {
+        self.query_directory.clone().map(queries::into_directory)
+    }
+}
+
+/// The three loop heads with the most states.
+fn busiest(program: &Program, graph: &Arg) -> Vec<(NodeId, usize)> {
+    let mut counts: BTreeMap<NodeId, usize> = BTreeMap::new();
+    let locations = graph.ids().map(|id| graph.location(id));
+    for node in locations.filter(|node| program.loops.heads.contains(node)) {
+        *counts.entry(node).or_default() += 1;
+    }
+    let mut counts: Vec<(NodeId, usize)> = counts.into_iter().collect();
+    counts.sort_by_key(|&(_, count)| std::cmp::Reverse(count));
+    counts.truncate(3);
+    counts
+}
+
+/// A drawing of the oldest nodes of an ARG.
+fn picture(program: &Program, graph: &Arg) -> Graph {
+    let ids: Vec<ArgId> = graph.ids().take(MAX_DRAWN).collect();
+    let positions: BTreeMap<ArgId, usize> =
+        ids.iter().enumerate().map(|(at, &id)| (id, at)).collect();
+    let mut drawn = Graph { omitted: graph.len() - ids.len(), ..Graph::default() };
+    for (at, &id) in ids.iter().enumerate() {
+        let location = graph.location(id);
+        let edge = program.node(location).leaving.first();
+        let place = edge.map(|&edge| program.location(program.edge(edge).span));
+        // Full paths would not fit into a node.
+        let name = |file: &str| file.rsplit('/').next().unwrap_or(file).to_string();
+        let place = place
+            .map(|at| format!(" {}:{}:{}", name(&at.file), at.line, at.column))
+            .unwrap_or_default();
+        let target = graph.target(id).is_some();
+        drawn.nodes.push((
+            format!("{id} at {location}{place}{}", if target { " (target)" } else { "" }),
+            target,
+        ));
+        let parents = graph.parents(id).iter().filter_map(|(parent, _)| positions.get(parent));
+        drawn.edges.extend(parents.map(|&parent| (parent, at, false)));
+        let cover = graph.covered_by(id).and_then(|by| positions.get(&by));
+        drawn.edges.extend(cover.map(|&by| (at, by, true)));
+    }
+    drawn
+}

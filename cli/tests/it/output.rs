@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Dumps and output files, also after an interrupt.
+
+use std::collections::BTreeSet;
+use std::io::{Read, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+fn folder(name: &str, program: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("output-{name}"));
+    let _ = std::fs::remove_dir_all(&folder);
+    std::fs::create_dir_all(&folder).unwrap();
+    std::fs::write(folder.join("p.c"), program).unwrap();
+    folder
+}
+
+fn verify(folder: &Path, arguments: &[&str]) -> String {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    command
+        .args(["--timelimit", "60s", "--cores", "1"])
+        .args(arguments)
+        .arg("p.c")
+        .current_dir(folder);
+    String::from_utf8(command.output().unwrap().stdout).unwrap()
+}
+
+fn files(folder: &Path) -> BTreeSet<String> {
+    let entries = std::fs::read_dir(folder).unwrap();
+    entries.map(|entry| entry.unwrap().file_name().to_string_lossy().into_owned()).collect()
+}
+
+const SAFE: &str = "extern void reach_error(void); extern int __VERIFIER_nondet_int(void);\n\
+    int main(void) {\n  int x = 0, y = 0;\n  while (__VERIFIER_nondet_int()) {\n    x = x + 1;\n    y = y + 1;\n  }\n\
+      if (x != y) reach_error();\n}\n";
+
+#[test]
+fn nothing_is_written_without_being_asked_for() {
+    let folder = folder("nothing", SAFE);
+    assert!(verify(&folder, &["--preset", "predicate", "--stats"]).contains("TRUE"));
+    assert_eq!(files(&folder), BTreeSet::from(["p.c".to_string()]));
+}
+
+#[test]
+fn the_folder_has_everything() {
+    let folder = folder("all", SAFE);
+    let printed =
+        verify(&folder, &["--preset", "predicate", "--output-path", "out", "--dump", "queries"]);
+    assert!(printed.contains("directory \"out\"") && !printed.contains("Total time"), "{printed}");
+    let written = files(&folder.join("out"));
+    let wanted = [
+        "ARG.dot",
+        "CPALog.txt",
+        "Report.html",
+        "Statistics.txt",
+        "abstraction-1.smt2",
+        "cfa.dot",
+        "interpolation-1.smt2",
+        "invariants.txt",
+        "predmap.txt",
+        "result.json",
+        "usedConfiguration.toml",
+        "witness.yml",
+    ];
+    assert!(wanted.iter().all(|name| written.contains(*name)), "{written:?}");
+    assert!(!written.contains("Counterexample.1.txt"));
+    let read = |name: &str| std::fs::read_to_string(folder.join("out").join(name)).unwrap();
+    assert!(read("predmap.txt").contains("main::x = main::y"));
+    assert!(read("invariants.txt").starts_with("p.c:4:3: x == y"));
+    assert!(read("Statistics.txt").contains("Number of predicates discovered: 1"));
+    assert!(read("CPALog.txt").contains("Stage analysis: TRUE"));
+    assert!(read("interpolation-1.smt2").contains("; unsat"));
+    // The options can be used again, and give the same.
+    std::fs::write(
+        folder.join("again.toml"),
+        read("usedConfiguration.toml").replace("\"out\"", "\"\""),
+    )
+    .unwrap();
+    assert!(verify(&folder, &["--config", "again.toml"]).contains("TRUE"));
+    std::fs::write(folder.join("p.c"), SAFE.replace("x != y", "x == 2")).unwrap();
+    assert!(verify(&folder, &["--preset", "predicate", "--output-path", "bug"]).contains("FALSE"));
+    let written = files(&folder.join("bug"));
+    assert!(
+        ["Counterexample.1.txt", "Counterexample.1.harness.c"]
+            .iter()
+            .all(|name| written.contains(*name))
+    );
+    assert!(!written.iter().any(|name| name.ends_with(".smt2")));
+}
+
+#[test]
+fn dumps_precede_the_result() {
+    let folder = folder("dumps", SAFE);
+    let printed = verify(&folder, &["--preset", "predicate", "--dump", "arg"]);
+    assert!(
+        printed.starts_with("a0 n0: ") && printed.trim_end().ends_with("chosen configuration."),
+        "{printed}"
+    );
+    assert!(
+        verify(&folder, &["--preset", "predicate", "--dump", "arg", "--format", "dot"])
+            .starts_with("digraph arg {")
+    );
+    let printed = verify(&folder, &["--preset", "predicate", "--dump", "invariants"]);
+    assert!(printed.starts_with("p.c:4:3: x == y\nVerification result: TRUE"), "{printed}");
+    assert!(
+        verify(&folder, &["--preset", "octagon-widening", "--dump", "predicates"])
+            .starts_with("There are no predicates.")
+    );
+}
+
+#[test]
+fn an_interrupt_shuts_down_cleanly() {
+    let folder = folder("interrupt", SAFE);
+    let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    assert!(Command::new("mkfifo").arg(folder.join("s.toml")).status().unwrap().success());
+    command
+        .args(["--option", "analysis.schedule=s.toml", "--stats", "--output-path", "out", "p.c"])
+        .current_dir(&folder);
+    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    // Handshake: the pipe opens when the schedule is read, after the signal handlers are set.
+    std::fs::File::create(folder.join("s.toml"))
+        .unwrap()
+        .write_all(b"[[stage]]\nname = 'a'\npreset = 'execution'")
+        .unwrap();
+    // The shell builtin, since a `kill` executable may be missing.
+    let interrupt = format!("kill -INT {}", child.id());
+    assert!(Command::new("sh").args(["-c", &interrupt]).status().unwrap().success());
+    let mut printed = String::new();
+    child.stdout.take().unwrap().read_to_string(&mut printed).unwrap();
+    assert_eq!(child.wait().unwrap().code(), Some(130), "{printed}");
+    assert!(
+        printed.contains("Reason: interrupted") && printed.contains("Total CPU time"),
+        "{printed}"
+    );
+    assert!(
+        printed.trim_end().ends_with("Verification result: UNKNOWN, incomplete analysis."),
+        "{printed}"
+    );
+    let written = files(&folder.join("out"));
+    assert!(
+        ["Statistics.txt", "CPALog.txt", "Report.html"].iter().all(|name| written.contains(*name)),
+        "{written:?}"
+    );
+}
+
+#[test]
+fn an_unknown_verdict_is_explained() {
+    let printed = verify(&folder("explain", SAFE), &["--preset", "bmc", "--explain-unknown"]);
+    assert!(
+        printed.contains("loops still iterating: p.c:4:3 (") && printed.contains("Try: "),
+        "{printed}"
+    );
+}

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+//! `cpa-loopabs` as a process: what it writes applies and compiles.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+
+const PROGRAM: &str = "#include <limits.h>
+#define STEP 2
+extern void reach_error(void);
+int main(void) {
+\tunsigned int x = INT_MAX;   /* formatting   stays */
+\twhile (x > 1) {
+\t\tx -= 2; // a comment
+\t}
+\tfor (int i = 0; i < 9; i += STEP) x++;
+\tif (x == 0) reach_error();
+\treturn 0;
+}
+";
+
+struct Folder(PathBuf);
+
+impl Folder {
+    fn new(name: &str) -> Self {
+        let path = std::env::temp_dir().join(format!("cpa-loopabs-{name}-{}", std::process::id()));
+        let _ = fs::remove_dir_all(&path);
+        fs::create_dir_all(&path).unwrap();
+        Self(path)
+    }
+
+    fn file(&self, name: &str, text: &str) -> PathBuf {
+        let path = self.0.join(name);
+        fs::write(&path, text).unwrap();
+        path
+    }
+}
+
+impl Drop for Folder {
+    fn drop(&mut self) {
+        let _ = fs::remove_dir_all(&self.0);
+    }
+}
+
+fn loopabs(arguments: &[&str]) -> Output {
+    Command::new(env!("CARGO_BIN_EXE_cpa-loopabs")).args(arguments).output().unwrap()
+}
+
+fn text(path: &Path) -> &str {
+    path.to_str().unwrap()
+}
+
+#[test]
+fn patches_apply_to_the_file_of_the_user_and_keep_its_formatting() {
+    let folder = Folder::new("patches");
+    let program = folder.file("p.c", PROGRAM);
+    let patches = folder.0.join("patches");
+    let output = loopabs(&["--64", text(&program), "--emit-patches", text(&patches), "--check"]);
+    let printed = String::from_utf8_lossy(&output.stdout).into_owned();
+    assert!(output.status.success(), "{printed} {}", String::from_utf8_lossy(&output.stderr));
+    assert!(printed.contains("p.c:6 strategies: h n c o p"), "{printed}");
+    let with_macro = fs::read_to_string(patches.join("p.c.9.naive.patch")).unwrap();
+    assert!(with_macro.contains("while ((i += STEP, i < 9)"), "{with_macro}");
+    let patch = fs::read(patches.join("p.c.6.havoc.patch")).unwrap();
+    let mut child = Command::new("patch")
+        .args(["-s", "-p1", "-d", text(&folder.0)])
+        .stdin(std::process::Stdio::piped())
+        .spawn()
+        .expect("patch is installed");
+    std::io::Write::write_all(child.stdin.as_mut().unwrap(), &patch).unwrap();
+    assert!(child.wait().unwrap().success());
+    let patched = fs::read_to_string(&program).unwrap();
+    let expected = PROGRAM.replace(
+        "\twhile (x > 1) {\n\t\tx -= 2; // a comment\n\t}",
+        "\t{\n\t  if (x > 1) {\n\t    x = __VERIFIER_nondet_uint();\n\t    if (x > 1) abort();\n\t  }\n\t}",
+    );
+    let declared = "extern unsigned int __VERIFIER_nondet_uint(void);\nextern void abort(void);\n";
+    assert!(
+        patched.starts_with("_Static_assert(")
+            && patched.ends_with(&format!("{declared}{expected}")),
+        "{patched}"
+    );
+}
+
+#[test]
+fn a_program_that_was_proved_is_written() {
+    let folder = Folder::new("program");
+    let source = "extern void reach_error(void);
+int main(void) { unsigned x = 1 << 30; while (x > 0) x -= 2; if (x) reach_error(); return 0; }
+";
+    let program = folder.file("p.c", source);
+    let out = folder.0.join("out.c");
+    let output = loopabs(&[text(&program), "--emit-program", text(&out), "--check", "--quiet"]);
+    let printed = String::from_utf8_lossy(&output.stdout).into_owned();
+    assert!(output.status.success() && printed.contains("Verification result: TRUE"), "{printed}");
+    assert!(!fs::read_to_string(&out).unwrap().contains("while"));
+    let unsafe_program = folder.file("q.c", &source.replace("if (x)", "if (!x)"));
+    let output = loopabs(&[
+        text(&unsafe_program),
+        "--emit-program",
+        text(&out),
+        "--quiet",
+        "--timelimit",
+        "5s",
+    ]);
+    assert_eq!(output.status.code(), Some(2), "there is no proof");
+}
+
+#[test]
+fn wrong_arguments_are_explained() {
+    let folder = Folder::new("wrong");
+    let program = folder.file("p.c", PROGRAM);
+    for (arguments, message) in [
+        (vec![text(&program), "--strategies", "x"], "invalid value 'x'"),
+        (vec![text(&program), "--loops", "p.c:3"], "no loop statement begins there"),
+        (vec!["nothing.c"], "cannot read nothing.c"),
+    ] {
+        let output = loopabs(&[&["--64"], arguments.as_slice()].concat());
+        let printed = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert!(output.status.code() == Some(1) && printed.contains(message), "{printed}");
+    }
+}
+
+/// Emits a program with one strategy and verifies the file that was written. Returns the output
+/// of `cpa-loopabs`, the file, and the output of `cpa-verify`.
+fn emit_and_verify(source: &str, strategy: &str, model: &str) -> [String; 3] {
+    let folder = tempfile::tempdir().unwrap();
+    let (program, out) = (folder.path().join("p.c"), folder.path().join("out.c"));
+    fs::write(&program, source).unwrap();
+    let emitted =
+        loopabs(&[model, text(&program), "--strategies", strategy, "--emit-program", text(&out)]);
+    assert!(emitted.status.success(), "{emitted:?}");
+    let verified = Command::new(env!("CARGO_BIN_EXE_cpa-verify"))
+        .args(["--64", "--bmc", text(&out)])
+        .output()
+        .unwrap();
+    [emitted.stdout, fs::read(out).unwrap(), [verified.stdout, verified.stderr].concat()]
+        .map(|bytes| String::from_utf8(bytes).unwrap())
+}
+
+#[test]
+fn emitted_programs_keep_their_violations() {
+    let main = |body: &str| {
+        format!("void reach_error(void);\nint main(void) {{\nint i = 0;\n{body}\n}}\n")
+    };
+    for (source, is_preprocessed) in [
+        (include_str!("programs/loops/dangling-else.c").to_owned(), false),
+        (include_str!("programs/loops/break-in-switch-head.c").to_owned(), false),
+        (include_str!("programs/loops/line-macro.c").to_owned(), false),
+        (include_str!("programs/loops/macro-capture.c").to_owned(), true),
+        (main("#pragma GCC unroll 4\nwhile (i < 20) i++;\nreach_error();"), false),
+        (main("while (i < 20 + __COUNTER__) i++;\nif (__COUNTER__ == 1) reach_error();"), true),
+        (main("while (i < 20) {\n#define BAD\ni++; }\n#ifdef BAD\nreach_error();\n#endif"), true),
+        (main("#define UP_TO(n) while (i < n) i++\nUP_TO(20);\nif (i == 20) reach_error();"), true),
+        (main("#define __VERIFIER_nondet_int() 0\nwhile (i < 20) i++;\nreach_error();"), true),
+    ] {
+        for strategy in ["h", "n"] {
+            let [printed, emitted, verdict] = emit_and_verify(&source, strategy, "--64");
+            assert!(printed.contains(&format!(": {strategy} at ")), "{source}\n{printed}");
+            assert_eq!(
+                printed.contains("in preprocessed form"),
+                is_preprocessed,
+                "{source}\n{printed}"
+            );
+            assert!(verdict.contains("Verification result: FALSE"), "{emitted}\n{verdict}");
+        }
+    }
+}
+
+#[test]
+fn a_replacement_that_does_not_compile_is_dropped() {
+    let source = "int main(void) { const int k = 1; int x = 0, *p = (int *)&k; p = &x;
+        while (*p < 3) ++*p;
+        while (x < 99) x++; }";
+    let [printed, emitted, _] = emit_and_verify(source, "h", "--64");
+    assert!(
+        printed.contains("p.c:2:9 is left alone: the replacement does not compile"),
+        "{printed}"
+    );
+    assert!(emitted.contains("while (*p < 3)") && !emitted.contains("while (x < 99)"), "{emitted}");
+}
+
+#[test]
+fn the_data_model_is_guarded() {
+    let [printed, _, verdict] =
+        emit_and_verify(include_str!("programs/loops/long-model.c"), "c", "--32");
+    assert!(printed.contains("Data model: ILP32"), "{printed}");
+    assert!(verdict.contains("out.c:1:1") && verdict.contains("static assertion"), "{verdict}");
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Portfolio schedules: time slices and memory pressure.
+
+use std::path::Path;
+use std::process::Command;
+
+/// Standard output and the log of a run with these stages: name, preset, time slice.
+fn run(name: &str, stages: &[(&str, &str, &str)], text: &str, limits: &[&str]) -> (String, String) {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("stages-{name}"));
+    let _ = std::fs::remove_dir_all(&folder);
+    std::fs::create_dir_all(&folder).unwrap();
+    let stage = |(name, preset, slice): &(&str, &str, &str)| {
+        format!("[[stage]]\nname = \"{name}\"\npreset = \"{preset}\"\ntime_slice = \"{slice}\"\n")
+    };
+    std::fs::write(folder.join("schedule.toml"), stages.iter().map(stage).collect::<String>())
+        .unwrap();
+    std::fs::write(folder.join("p.c"), text).unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    command.args([
+        "--option",
+        "analysis.schedule=schedule.toml",
+        "--stats",
+        "--cores",
+        "1",
+        "--output-path",
+        "out",
+    ]);
+    let output = command.args(limits).arg("p.c").current_dir(&folder).output().unwrap();
+    let log = std::fs::read_to_string(folder.join("out/CPALog.txt")).unwrap();
+    (String::from_utf8(output.stdout).unwrap(), log)
+}
+
+#[test]
+fn a_restarting_engine_is_suspended() {
+    let greatest = "extern void reach_error(void); extern int __VERIFIER_nondet_int(void); int a[300][200];\n\
+        int main(void) {\n  int i, j, max;\n\
+          for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) a[i][j] = __VERIFIER_nondet_int();\n\
+          max = a[0][0];\n\
+          for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) if (a[i][j] > max) max = a[i][j];\n\
+          for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) if (a[i][j] > max) reach_error();\n}\n";
+    let stages = [("summaries", "summaries", "1us"), ("paths", "symexec", "1us")];
+    let (printed, log) = run("waiting", &stages, greatest, &["--timelimit", "60s"]);
+    assert!(printed.contains("Verification result: TRUE"), "{printed}");
+    assert!(printed.contains("Number of attempts to summarise loops: 1\n"), "{printed}");
+    assert!(log.contains("Starting stage summaries, time slice 2"), "{log}");
+}
+
+#[test]
+fn memory_pressure_evicts_one_stage() {
+    // The first stage enumerates all values in a practically unbounded time slice.
+    let text = "extern void reach_error(void);\n\
+        int main(void) {\n  unsigned i = 0, even = 0;\n\
+          while (1) { i++; even += 2; if (even & 1) reach_error(); }\n}\n";
+    let stages = [("values", "value-nocegar", "1000s"), ("induction", "kinduction", "1000s")];
+    let (printed, log) =
+        run("memory", &stages, text, &["--timelimit", "100s", "--memlimit", "200MB"]);
+    assert!(log.contains("Memory pressure: evicting stage values"), "{log}");
+    assert!(
+        printed.contains("Verification result: TRUE") && printed.contains("Found by: induction"),
+        "{printed}\n{log}"
+    );
+}
+
+#[test]
+fn the_portfolio_and_bdds_fit_into_two_gigabytes_of_address_space() {
+    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/lock-loop.c");
+    for preset in ["default", "predicate"] {
+        let mut command = Command::new("sh");
+        command.args([
+            "-c",
+            "ulimit -v 2000000 && exec \"$@\"",
+            "sh",
+            env!("CARGO_BIN_EXE_cpa-verify"),
+        ]);
+        let output = command.args(["--cores", "16", "--preset", preset, program]).output().unwrap();
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert!(
+            printed.contains("Verification result: TRUE") && !printed.contains("internal error"),
+            "{output:?}"
+        );
+    }
+}

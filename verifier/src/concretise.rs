@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Counterexample concretisation: executes the original program on the inputs of a counterexample
+//! that was found in a slice or in a CFA with loop summaries.
+//!
+//! Inputs are matched by their source and consumed in order. For a slice the source is the edge;
+//! otherwise it is the input function or the uninitialised variable. Missing inputs are 0. Only an
+//! execution that reaches a target counts, so a wrong match cannot cause a wrong verdict.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::rc::Rc;
+
+use algo_cegar::replay;
+use cfa::machine::{Asked, Code, End, Inputs, Machine, Setup, Storage};
+use cfa::{EdgeId, HavocOrigin, IntTy, NodeId, Op, Program};
+use cpa_core::{Counterexample, Cx, Stop};
+
+/// The memory limit of the execution, in bytes.
+const MAX_BYTES: usize = 1 << 30;
+/// Backward jumps and calls between two budget checks.
+const BATCH: u64 = 1 << 16;
+/// The number of batches for a counterexample that is probably spurious, and for an exact one.
+const SHORT_RUN: u64 = 1 << 6;
+const LONG_RUN: u64 = 1 << 15;
+
+/// A counterexample of a transformed program, to be reproduced on the original.
+pub(crate) struct Concretisation<'a> {
+    /// The transformed program.
+    pub(crate) from: &'a Program,
+    /// Its counterexample.
+    pub(crate) run: &'a Counterexample,
+    /// The original program.
+    pub(crate) to: &'a Program,
+    /// Its targets.
+    pub(crate) targets: &'a BTreeSet<NodeId>,
+}
+
+impl Concretisation<'_> {
+    /// From a CFA with loop summaries, whose own inputs are `ignored`. The execution gets more time
+    /// if all summaries on the path are `exact`.
+    pub(crate) fn of_abstraction(
+        &self,
+        cx: &Cx,
+        ignored: impl Fn(EdgeId) -> bool,
+        exact: bool,
+    ) -> Result<Option<Counterexample>, Stop> {
+        let source_in_cex = |edge| if ignored(edge) { None } else { source(self.from, edge) };
+        self.execute(cx, source_in_cex, |edge| source(self.to, edge), exact)
+    }
+
+    /// From a slice.
+    pub(crate) fn of_slice(&self, cx: &Cx) -> Result<Option<Counterexample>, Stop> {
+        self.execute(cx, Some, Some, true)
+    }
+
+    /// Feeds each input of the counterexample to an edge of the original with the same source.
+    fn execute<S: Ord>(
+        &self,
+        cx: &Cx,
+        source_in_cex: impl Fn(EdgeId) -> Option<S>,
+        source_in_original: impl Fn(EdgeId) -> Option<S>,
+        exact: bool,
+    ) -> Result<Option<Counterexample>, Stop> {
+        let Concretisation { from, run, to, targets } = *self;
+        let mut vector = TestVector {
+            source_in_original,
+            values: BTreeMap::new(),
+            memory: BTreeMap::new(),
+            asked: Vec::new(),
+        };
+        let listed = run.inputs.iter().map(|(step, value)| (run.steps[*step].edge(), *value));
+        let rest = run.rest.iter().flat_map(|rest| rest.inputs.iter().copied());
+        for (edge, value) in listed.chain(rest) {
+            if let Some(source) = source_in_cex(edge) {
+                vector.values.entry(source).or_default().push_back(value);
+            }
+        }
+        for (addr, byte) in &run.memory {
+            if let Some(addr) = relocate(from, to, *addr) {
+                vector.memory.insert(addr, *byte);
+            }
+        }
+        let memory = vector.memory.clone();
+        let setup = Setup::new(targets, Storage::Inputs);
+        let Ok(code) = Code::new(to, &setup) else { return Ok(None) };
+        let mut machine = Machine::new(Rc::new(code), MAX_BYTES);
+        let mut end = None;
+        for _ in 0..if exact { LONG_RUN } else { SHORT_RUN } {
+            cx.check()?;
+            end = machine.run(&mut vector, BATCH);
+            if end.is_some() {
+                break;
+            }
+        }
+        let Some(End::Target(target)) = end else { return Ok(None) };
+        let found =
+            algo_exec::counterexample(cx, to, target, &vector.asked, memory, MAX_BYTES, u64::MAX)?;
+        Ok(found.filter(|run| replay(to, run, target).is_ok()))
+    }
+}
+
+/// The source of an input: a function or an uninitialised variable.
+fn source(program: &Program, edge: EdgeId) -> Option<(bool, String)> {
+    match &program.edge(edge).op {
+        Op::Havoc { origin: HavocOrigin::Nondet { function }, .. } => {
+            Some((true, function.to_string()))
+        }
+        Op::Havoc { var, origin: HavocOrigin::Uninitialised } => {
+            Some((false, base_name(&program.var(*var).name)))
+        }
+        _ => None,
+    }
+}
+
+/// A unique name without its number.
+fn base_name(name: &str) -> String {
+    name.split('#').next().unwrap_or("").to_owned()
+}
+
+/// Translates an address within a static object.
+fn relocate(from: &Program, to: &Program, addr: u64) -> Option<u64> {
+    let object = from
+        .objects
+        .iter()
+        .find(|object| (object.addr..object.addr + object.size).contains(&addr))?;
+    let there =
+        to.objects.iter().find(|other| other.name == object.name && other.size == object.size)?;
+    Some(there.addr + (addr - object.addr))
+}
+
+struct TestVector<S, F> {
+    /// The input source of an edge of the original program.
+    source_in_original: F,
+    values: BTreeMap<S, VecDeque<i128>>,
+    memory: BTreeMap<u64, u8>,
+    /// The inputs consumed so far.
+    asked: Vec<(EdgeId, i128)>,
+}
+
+impl<S: Ord, F: Fn(EdgeId) -> Option<S>> Inputs for TestVector<S, F> {
+    fn value(&mut self, asked: Asked, ty: IntTy) -> Option<i128> {
+        let queue =
+            (self.source_in_original)(asked.edge).and_then(|source| self.values.get_mut(&source));
+        let value = ty.wrap(queue.and_then(VecDeque::pop_front).unwrap_or(0));
+        self.asked.push((asked.edge, value));
+        Some(value)
+    }
+
+    fn byte(&mut self, _asked: Asked, addr: u64) -> Option<u8> {
+        Some(self.memory.get(&addr).copied().unwrap_or(0))
+    }
+}

@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The table of options: key, typed field, default and documentation.
+//!
+//! An option that corresponds to one of CPAchecker has the same key.
+
+use std::time::Duration;
+
+use bytesize::ByteSize;
+
+use super::values::*;
+use crate::Error;
+use crate::domains::Domain;
+
+macro_rules! options {
+    ($($(#[doc = $doc:literal])+ $key:literal $field:ident : $ty:ty = $default:literal;)+) => {
+        /// The options of a run. The default is plain predicate abstraction; the portfolio is the
+        /// [preset](Config::preset) `default`.
+        #[derive(Clone, PartialEq, Debug)]
+        pub struct Config { $($(#[doc = $doc])+ pub $field: $ty),+ }
+
+        impl Default for Config {
+            fn default() -> Self {
+                Self { $($field: OptionValue::parse($default).expect($key)),+ }
+            }
+        }
+
+        impl Config {
+            /// A paragraph for each option: key, default, meaning and valid values.
+            pub fn documentation() -> Vec<String> {
+                vec![$(format!(
+                    "{} = {}\n   {}\n    values: {}\n",
+                    $key, $default, concat!($($doc),+), <$ty>::expected()
+                )),+]
+            }
+
+            /// Sets one option from text.
+            ///
+            /// # Errors
+            /// If the key is unknown or the value invalid.
+            pub fn set(&mut self, key: &str, value: &str) -> Result<(), Error> {
+                match key {
+                    $($key => self.$field = parse(key, value)?,)+
+                    _ => return Err(Error::unknown("option", key, [$($key),+])),
+                }
+                Ok(())
+            }
+
+            /// All keys with their values, in the form that [`Config::set`] accepts.
+            pub fn values(&self) -> Vec<(String, String)> {
+                vec![$(($key.into(), self.$field.show())),+]
+            }
+        }
+    };
+}
+
+options! {
+    /// Limit on the CPU time of the run; 0 means no limit.
+    "limits.time.cpu" time_cpu: Option<Duration> = "0";
+    /// Limit on the wall time of the run; 0 means no limit.
+    "limits.time.wall" time_wall: Option<Duration> = "0";
+    /// Limit on the resident memory of the process; 0 means no limit.
+    "limits.memory" memory: Option<ByteSize> = "0";
+    /// The portfolio schedule: `default`, `validate`, or a `.toml` file in the format of
+    /// `verifier/schedules/default.toml`. With `none`, the other options describe one analysis.
+    "analysis.schedule" schedule: Option<String> = "none";
+    /// How many stages run in parallel; 0 means one per core.
+    "analysis.cores" cores: u32 = "0";
+    /// Presets to run in sequence until one has a verdict, each with an optional CPU time limit, as
+    /// in `octagon-widening-cex:100s, octagon-refiner`. Overrides the schedule.
+    "restartAlgorithm.configFiles" restart: Option<String> = "none";
+    /// The preset that checks counterexamples of non-predicate domains on their path program. A
+    /// refuted counterexample ends the analysis without a verdict.
+    "counterexample.checker.config" cex_checker: Option<String> = "none";
+    /// The entry function, used when the program is loaded.
+    "analysis.entryFunction" entry_function: String = "main";
+    /// The verification technique.
+    "analysis.algorithm" algorithm: Technique = "CEGAR";
+    /// The abstract domains of CPA, CEGAR and BAM, in addition to locations and call stacks.
+    "CompositeCPA.cpas" domains: Vec<Domain> = "predicate";
+    /// The order in which states are explored.
+    "analysis.traversal.order" traversal: Traversal = "DFS";
+    /// Explore in reverse post-order, so that branches merge before their successors are explored.
+    "analysis.traversal.useReversePostorder" use_rpo: bool = "true";
+    /// With reverse post-order, explore deeper call stacks first.
+    "analysis.traversal.useCallstack" use_callstack: bool = "true";
+    /// Large-block encoding by summarising the CFA before the analysis. Requires predicate analysis
+    /// with CEGAR and overrides `cpa.predicate.blk.*`.
+    "cfa.summarize" summarize: bool = "false";
+    /// Analyse a backward slice of the program. If a counterexample cannot be reproduced on the
+    /// original, the analysis restarts there. Ignored with loop abstraction.
+    "cfa.slice" slice: bool = "false";
+    /// Replace loops by abstractions, and refine those that are too coarse.
+    "loopabs.enabled" loop_abstraction: bool = "false";
+    /// The allowed loop abstractions: h (havoc), n (naive), c (constant extrapolation), o (output
+    /// abstraction), p (phase extrapolation), i (invariants from k-induction, tried last).
+    "loopabs.strategies" loop_strategies: Vec<loopabs::Strategy> = "h,n,c,o,p,i";
+    /// The precision order of loop abstractions; the most abstract are tried first.
+    "loopabs.order" loop_order: String = "b<p<i<o<c<n<h";
+    /// Fuzz programs that read inputs. Otherwise execution decides only programs without inputs.
+    "execution.random.enabled" execution_random: bool = "true";
+    /// The maximum number of fuzzing runs; 0 means no limit.
+    "execution.random.runs" execution_runs: u32 = "0";
+    /// The maximum length of a fuzzing run, in loop iterations and calls.
+    "execution.random.length" execution_length: u32 = "4000000";
+    /// The seed of the fuzzer.
+    "execution.random.seed" execution_seed: u32 = "1";
+    /// The memory limit of the interpreter, including shadow memory.
+    "execution.memory" execution_memory: ByteSize = "1GB";
+    /// The directory into which `cpa-verify` writes SMT queries, one file per solver.
+    "solver.queryFolder" query_folder: Option<String> = "none";
+    /// Explicit-state model checking: how many values of a variable are distinguished at loop heads
+    /// before widening to thresholds. Refinement multiplies it by eight.
+    "states.values" states_values: u32 = "16";
+    /// Explicit-state model checking: which variables are tracked initially.
+    "states.initialPrecisionType" states_precision: InitialPrecision = "STATIC_FULL";
+    /// Explicit-state model checking: the approximate size limit of the state store.
+    "states.memory" states_memory: ByteSize = "1GB";
+    /// The SMT encoding of machine integers. `integer` falls back to bit-vectors for programs that
+    /// it cannot represent exactly.
+    "cpa.predicate.encoding" encoding: cpa_predicate::Encoding = "bitvector";
+    /// Abstract at loop heads.
+    "cpa.predicate.blk.alwaysAtLoops" blk_at_loops: bool = "true";
+    /// Abstract after function calls and returns.
+    "cpa.predicate.blk.alwaysAtFunctions" blk_at_functions: bool = "false";
+    /// Abstract as soon as the longest path of a block has this many edges (1 is single-block
+    /// encoding); 0 means never.
+    "cpa.predicate.blk.threshold" blk_threshold: u32 = "0";
+    /// Abstract at any location once the threshold is reached, not only at loops or functions.
+    "cpa.predicate.blk.alwaysAfterThreshold" blk_after_threshold: bool = "true";
+    /// Abstract at loop heads if the threshold is reached (with `alwaysAtLoops` off: loops are
+    /// unrolled inside a block).
+    "cpa.predicate.blk.loops" blk_loops: bool = "false";
+    /// Abstract after function calls and returns if the threshold is reached.
+    "cpa.predicate.blk.functions" blk_functions: bool = "false";
+    /// Abstract at control-flow joins.
+    "cpa.predicate.blk.alwaysAtJoin" blk_at_join: bool = "false";
+    /// How states inside a block are merged.
+    "cpa.predicate.merge" predicate_merge: PredicateMerge = "ABE";
+    /// Check the satisfiability of a path at branches, when this many edges were added since the
+    /// last check; 0 means never.
+    "cpa.predicate.satCheck" sat_check: u32 = "0";
+    /// How the abstraction of a block is computed.
+    "cpa.predicate.abstraction.computation" computation: cpa_predicate::Computation = "COMBINED";
+    /// The representation of abstraction formulas. Entailment between formulas needs the solver.
+    "cpa.predicate.abstraction.type" formula_type: cpa_predicate::Representation = "BDD";
+    /// Cache abstractions and their models across equal blocks.
+    "cpa.predicate.abs.useCache" abstraction_cache: bool = "true";
+    /// The timeout of one abstraction or coverage query. On expiry the abstraction is weaker, or
+    /// the state is not covered.
+    "cpa.predicate.abstraction.queryTimeout" query_timeout: Option<Duration> = "1s";
+    /// The library for binary decision diagrams.
+    "cpa.predicate.bdd" bdd: BddChoice = "oxidd";
+    /// Whether interpolants yield predicates, strengthen the states of the path (IMPACT), or both.
+    "cpa.predicate.refinement.strategy" strategy: cpa_predicate::Strategy = "PREDICATE";
+    /// Let IMPACT strengthen only an infeasible suffix of the path, if there is one.
+    "cpa.predicate.refinement.suffix" suffix: bool = "false";
+    /// The scope of a discovered predicate. The strategy BOTH shares at least by location.
+    "cpa.predicate.precision.sharing" predicate_sharing: cpa_predicate::Sharing = "PATH";
+    /// The forced-covering operator, applied before a state is expanded.
+    "cpa.predicate.forcedCovering" forced_covering: ForcedCoverings = "NONE";
+    /// The interpolation engines, in the order in which they are tried.
+    "cpa.predicate.refinement.engines"
+    engines: Vec<smt_itp::EngineKind> = "newton,uniform,spacer,candidates,sp";
+    /// The maximum number of solver calls for minimising the unsatisfiable core of a path.
+    "cpa.predicate.refinement.coreAttempts" core_attempts: u32 = "8";
+    /// The maximum number of solver calls for simplifying one interpolant, in each of two passes.
+    "cpa.predicate.refinement.simplifyAttempts" simplify_attempts: u32 = "12";
+    /// Which parts of the program are BAM blocks. Recursive functions always are.
+    "cpa.bam.blockHeuristic" bam_blocks: BlockHeuristic = "FunctionAndLoopPartitioning";
+    /// The minimum number of locations of a BAM block.
+    "cpa.bam.minBlockSize" bam_min_size: u32 = "10";
+    /// Use copy-on-write refinement instead of in-place refinement.
+    "cpa.bam.useCopyOnWriteRefinement" bam_copy: bool = "true";
+    /// The capacity of the BAM cache in block graphs; 0 means no limit.
+    "cpa.bam.maxCachedBlocks" bam_max_cached: u32 = "0";
+    /// How states of the value analysis are merged.
+    "cpa.value.merge" value_merge: cpa_value::MergeKind = "SEP";
+    /// The numerical domain of the octagon analysis. Over the integers, `polyhedra-strict` equals
+    /// `polyhedra`.
+    "cpa.numeric.domain" numeric_domain: cpa_octagon::domain::DomainKind = "octagon";
+    /// How states of the octagon analysis are merged.
+    "cpa.octagon.mergeop.type" octagon_merge: cpa_octagon::MergeKind = "SEP";
+    /// Whether octagons are merged at loop heads only.
+    "cpa.octagon.mergeop.onlyMergeAtLoopHeads" octagon_heads: bool = "false";
+    /// Which variables the octagon analysis tracks initially.
+    "cpa.octagon.initialPrecisionType" octagon_precision: InitialPrecision = "STATIC_FULL";
+    /// Track floating-point variables in octagons, with outward rounding.
+    "cpa.octagon.handleFloats" octagon_floats: bool = "false";
+    /// Widen with thresholds taken from the program's comparisons, if there are few.
+    "cpa.octagon.wideningThresholds" octagon_thresholds: bool = "true";
+    /// The CPU time that the refinement of octagons spends on one path; 0 means no limit.
+    "cpa.octagon.refiner.timeForOctagonFeasibilityCheck" octagon_time: Option<Duration> = "0";
+    /// Shape analysis: track disequalities with constants in addition to intervals.
+    "cpa.shape.holes" shape_holes: bool = "true";
+    /// Shape analysis: the number of objects above which those that no variable points to are
+    /// folded into summary nodes. Decreases as states accumulate at a loop head.
+    "cpa.shape.maxExactObjects" shape_max_exact: u32 = "24";
+    /// Shape analysis: the initial abstraction level, from 0 (finest) to 3. Increases as states
+    /// accumulate at a loop head.
+    "cpa.shape.coarseness" shape_coarse: u32 = "0";
+    /// The scope in which the value analysis tracks a variable after refinement.
+    "cpa.value.precision.sharing" value_sharing: cpa_value::Sharing = "SCOPE";
+    /// Which infeasible prefix of a path the value analysis refutes.
+    "cpa.value.refinement.prefixPreference" value_prefixes: cpa_value::Preference = "DOMAIN_MIN";
+    /// The initial unrolling bound, for iterations per loop entry and for recursion depth.
+    "cpa.loopbound.maxLoopIterations" max_iterations: u32 = "1";
+    /// How the bound grows after an inconclusive unrolling.
+    "cpa.loopbound.maxLoopIterationAdjusterFactory" adjuster: algo_bmc::Increase = "DOUBLE";
+    /// The maximum bound; 0 means no limit.
+    "cpa.loopbound.maxLoopIterationsUpperBound" max_iterations_upper: u32 = "0";
+    /// Check the forward condition. Without it, BMC proves only programs whose loops are bounded by
+    /// constant propagation.
+    "bmc.boundingAssertions" bounding_assertions: bool = "true";
+    /// Prune stuttering iterations, which change no live variable; this bounds busy-waiting loops.
+    "bmc.changingIterations" changes: bool = "true";
+    /// BMC splits cases on the index for arrays with at most this many elements.
+    "bmc.maxSplitCells" max_split_cells: u32 = "16";
+    /// The auxiliary invariants of k-induction: none, data-flow analysis, or also Houdini.
+    "bmc.invariantGenerationStrategy" invariant_strategy: invgen::Strategy = "INDUCTION";
+    /// A numerical preset that proposes candidate invariants to k-induction.
+    "invariantGeneration.config" invariant_config: Option<String> = "none";
+    /// Whether the satisfiability of target states is checked.
+    "bmc.checkTargetStates" check_targets: bool = "true";
+    /// Whether the atoms of interpolants become predicates, not the interpolants as a whole.
+    "cpa.predicate.refinement.splitItpAtoms" split_atoms: bool = "true";
+}

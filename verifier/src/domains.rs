@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The registry of abstract domains; see `docs/adding-a-domain.md`.
+//!
+//! A domain installs its CPA, and optionally a reducer, refiners and an invariant exporter, into an
+//! [`Assembly`]. The CPA algorithm, CEGAR and BAM all run on what was assembled.
+
+pub(crate) mod octagon;
+pub(crate) mod predicate;
+mod shape;
+mod sign;
+mod value;
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use cfa::{Blocks, ExprId, Exprs, VarId};
+use cpa_core::waitlist::{Bfs, Blockwise, Dfs, ReversePostOrder, Waitlist};
+use cpa_core::{
+    Arg, CallstackCpa, Composite, ForcedCovering, Handle, LocationCpa, Reducers, Refiner, Remerge,
+    State, Statistics,
+};
+use cpa_predicate::{Manager, PredicateCpa};
+
+use crate::config::{Traversal, value};
+use crate::{Config, Error, Task};
+
+/// The domains that the option `CompositeCPA.cpas` can name.
+pub const DOMAINS: &[Domain] = &[
+    Domain { name: "predicate", install: predicate::install },
+    Domain { name: "value", install: value::install },
+    Domain { name: "octagon", install: octagon::install },
+    Domain { name: "shape", install: shape::install },
+    Domain { name: "sign", install: sign::install },
+];
+
+/// An abstract domain. Other crates can put their own directly into [`Config::domains`].
+#[derive(Clone, Copy, Debug)]
+pub struct Domain {
+    /// Its unique name.
+    pub name: &'static str,
+    /// Adds the domain to an analysis; fails if it does not support the configuration.
+    pub install: fn(&Task, &mut Assembly) -> Result<(), Error>,
+}
+
+impl PartialEq for Domain {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name
+    }
+}
+
+value!(
+    Domain,
+    DOMAINS.iter().map(|domain| domain.name).collect::<Vec<_>>().join(", "),
+    |name| DOMAINS.iter().copied().find(|domain| domain.name.eq_ignore_ascii_case(name)),
+    |domain: &Self| domain.name.into()
+);
+
+/// What an abstract state implies about the program variables.
+#[derive(Default, Debug)]
+pub struct Facts {
+    /// Variables with a known value.
+    pub values: BTreeMap<VarId, i128>,
+    /// Further conditions that hold.
+    pub conjuncts: Vec<ExprId>,
+}
+
+/// Adds the facts of one component of a state.
+pub type Exporter = Box<dyn Fn(&State, &mut Exprs, &mut Facts)>;
+
+/// Computes the statistics of one domain.
+pub type Reporter = Box<dyn Fn(&Arg) -> Statistics>;
+
+/// An analysis under construction.
+pub struct Assembly {
+    /// The product of the domains so far, starting with locations and call stacks.
+    pub composite: Composite,
+    /// Under BAM, the blocks and the reducers; each component must add one.
+    pub bam: Option<(Rc<Blocks>, Reducers)>,
+    /// The refiners, in the order in which they are tried. An exact SMT check of the path follows
+    /// them, so a domain without refinement adds none.
+    pub refiners: Vec<Box<dyn Refiner>>,
+    /// A domain that merges by join or widening must set [`Remerge::Keep`].
+    pub remerge: Remerge,
+    /// The sources of the invariants of a proof.
+    pub exporters: Vec<Exporter>,
+    /// The sources of statistics.
+    pub reporters: Vec<Reporter>,
+    pub(crate) forced_covering: Option<Box<dyn ForcedCovering>>,
+    pub(crate) predicate: Option<(Handle<PredicateCpa>, Rc<RefCell<Manager>>)>,
+}
+
+impl Assembly {
+    /// An analysis of the control flow only.
+    pub(crate) fn new(task: &Task, blocks: Option<Rc<Blocks>>) -> Self {
+        let Task { program, targets, config, .. } = task;
+        let mut locations = LocationCpa::new(program.clone(), targets.clone()).towards_targets();
+        if config.summarize {
+            locations = locations.summarized(cfa::SummarizedCfa::new(program, targets).nodes());
+        }
+        let mut composite = Composite::new(program.clone());
+        let location = composite.add(locations);
+        let callstack = composite.add(CallstackCpa::new(program.clone()));
+        Self {
+            composite,
+            bam: blocks.map(|blocks| (blocks, Reducers::new(location, callstack, program))),
+            refiners: Vec::new(),
+            remerge: Remerge::Prune,
+            exporters: Vec::new(),
+            reporters: Vec::new(),
+            forced_covering: None,
+            predicate: None,
+        }
+    }
+}
+
+pub(crate) fn waitlist(config: &Config) -> Box<dyn Waitlist> {
+    let order: Box<dyn Waitlist> = match (config.use_rpo, config.use_callstack, config.traversal) {
+        (true, true, _) => Box::new(ReversePostOrder::callstack_first()),
+        (true, false, _) => Box::new(ReversePostOrder::new()),
+        (false, _, Traversal::Dfs) => Box::new(Dfs::default()),
+        (false, _, Traversal::Bfs) => Box::new(Bfs::default()),
+    };
+    if config.summarize { Box::new(Blockwise::before(order)) } else { order }
+}

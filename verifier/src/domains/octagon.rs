@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Registers octagons and the other numerical domains.
+
+use std::rc::Rc;
+
+use cfa::{NodeId, VarId};
+use cpa_core::{Arg, ArgId, ComponentPrecision, Handle, Remerge};
+use cpa_octagon::{
+    MergeKind, OctagonCpa, OctagonOptions, OctagonReducer, OctagonRefiner, Transfer,
+};
+use cpa_value::{Lvalue, Preference, Slot, SlotSet, Tracker, ValueRefiner, ValueTransfer};
+
+use super::Assembly;
+use crate::config::InitialPrecision;
+use crate::{Error, Task};
+
+pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error> {
+    add(task, assembly);
+    Ok(())
+}
+
+/// Adds the analysis and returns its handle.
+pub(crate) fn add(task: &Task, assembly: &mut Assembly) -> Handle<OctagonCpa> {
+    let (program, config) = (task.program.clone(), &task.config);
+    let transfer = Transfer::new(program.clone()).with_floats(config.octagon_floats);
+    let transfer = Rc::new(transfer.with_domain(config.numeric_domain));
+    let (merge, only_at_loop_heads) = (config.octagon_merge, config.octagon_heads);
+    let refineable = config.octagon_precision == InitialPrecision::Empty;
+    let cpa =
+        OctagonCpa::new(transfer.clone(), OctagonOptions { merge, only_at_loop_heads, refineable });
+    let thresholds = config.octagon_thresholds.then(|| transfer.thresholds());
+    let handle = assembly.composite.add(cpa.with_thresholds(thresholds.unwrap_or_default()));
+    if merge != MergeKind::Separate {
+        assembly.remerge = Remerge::Keep;
+    }
+    if let Some((blocks, reducers)) = &mut assembly.bam {
+        reducers.add(handle, OctagonReducer::new(transfer.clone(), blocks.clone()));
+    }
+    if refineable {
+        // The delegating refiner of Stieglmaier (2014): explicit values first, then octagons.
+        let values = Rc::new(ValueTransfer::new(program.clone()));
+        let tracker = Box::new(OctagonTracker { handle, values: values.clone() });
+        super::value::add_refiner(assembly, ValueRefiner::new(values, tracker, Preference::Best));
+        assembly.refiners.push(Box::new(OctagonRefiner::new(
+            transfer,
+            handle,
+            config.octagon_time,
+        )));
+    }
+    assembly.exporters.push(Box::new(move |state, exprs, facts| {
+        facts.conjuncts.extend(state.get(handle).facts(&program, exprs));
+    }));
+    handle
+}
+
+/// Turns the variables of a value refutation into an octagon precision; memory cells are ignored.
+struct OctagonTracker {
+    handle: Handle<OctagonCpa>,
+    values: Rc<ValueTransfer>,
+}
+
+impl OctagonTracker {
+    fn var(&self, slot: Slot) -> Option<VarId> {
+        match self.values.lvalue(slot) {
+            Lvalue::Var(var) => Some(var),
+            Lvalue::Cell(_) | Lvalue::Zeros(_) | Lvalue::Heap => None,
+        }
+    }
+}
+
+impl Tracker for OctagonTracker {
+    fn lacks(&self, arg: &Arg, node: ArgId, slot: Slot) -> bool {
+        let tracked = arg.precision(node).get(self.handle);
+        self.var(slot)
+            .is_some_and(|var| tracked.as_ref().is_some_and(|tracked| !tracked.contains(&var)))
+    }
+
+    fn track(
+        &self,
+        arg: &Arg,
+        target: ArgId,
+        slots: &SlotSet,
+        _needed: &[(NodeId, SlotSet)],
+    ) -> Vec<ComponentPrecision> {
+        let vars = slots.iter().filter_map(|slot| self.var(slot)).collect();
+        vec![OctagonRefiner::track(self.handle, arg, target, vars)]
+    }
+}

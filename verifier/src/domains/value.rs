@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Registers explicit-value analysis.
+
+use std::rc::Rc;
+
+use cpa_core::{Remerge, Statistics};
+use cpa_value::{
+    MergeKind, Precision, Sharing, ValueCpa, ValueReducer, ValueRefiner, ValueTracker,
+    ValueTransfer,
+};
+
+use super::Assembly;
+use crate::config::Technique;
+use crate::{Error, Task};
+
+pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error> {
+    let (program, config) = (task.program.clone(), &task.config);
+    let values = Rc::new(ValueTransfer::new(program.clone()));
+    let initial = match config.value_sharing {
+        _ if config.algorithm == Technique::Cpa => Precision::Full,
+        Sharing::Everywhere => Precision::Everywhere(Rc::default()),
+        Sharing::Location => Precision::Located(Rc::default()),
+    };
+    let handle = assembly.composite.add(ValueCpa::new(values.clone(), config.value_merge, initial));
+    if config.value_merge != MergeKind::Separate {
+        assembly.remerge = Remerge::Keep;
+    }
+    if let Some((blocks, reducers)) = &mut assembly.bam {
+        reducers.add(handle, ValueReducer::new(values.clone(), blocks.clone()));
+    }
+    let tracker = ValueTracker::new(handle, values.clone(), config.value_sharing);
+    add_refiner(assembly, ValueRefiner::new(values, Box::new(tracker), config.value_prefixes));
+    assembly.exporters.push(Box::new(move |state, _, facts| {
+        facts.values.extend(state.get(handle).known_vars(&program));
+    }));
+    Ok(())
+}
+
+/// Adds a value refiner together with its statistics.
+pub(super) fn add_refiner(assembly: &mut Assembly, refiner: ValueRefiner) {
+    let counters = refiner.statistics();
+    assembly.refiners.push(Box::new(refiner));
+    assembly.reporters.push(Box::new(move |_| {
+        Statistics::default()
+            .with("Number of paths refuted by values", counters.get().refuted)
+            .with("Number of lvalues in value refutations", counters.get().lvalues)
+            .with("Number of paths with inputs found by values", counters.get().feasible)
+    }));
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Builds the engine that a configuration describes.
+
+mod cegar;
+mod exhaustive;
+mod invariant_export;
+mod loop_abstraction;
+mod loop_invariants;
+mod path_program;
+mod unrolling;
+
+use algo_contracts::Contracts;
+use algo_exec::{Fuzzer, ModelChecker, ModelCheckerOptions};
+use algo_summaries::Summaries;
+use cpa_core::Engine;
+
+pub use self::cegar::{CegarAnalysis, Strategies, bam};
+pub use self::loop_abstraction::LoopAbstraction;
+pub use self::loop_invariants::loop_invariants;
+pub use self::unrolling::{bmc, k_induction};
+use crate::config::{InitialPrecision, Technique};
+use crate::error::require;
+use crate::{Error, Task};
+
+/// The engine for a task.
+///
+/// # Errors
+/// If the options contradict each other or name an unknown preset.
+pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
+    let (program, targets, config) = (task.program.clone(), task.targets.clone(), &task.config);
+    let predicates = config.algorithm == Technique::Cegar && config.uses_only("predicate");
+    require(
+        !config.summarize || (predicates && !config.loop_abstraction),
+        "cfa.summarize requires predicate analysis with CEGAR and without loop abstraction",
+    )?;
+    let max_bytes = usize::try_from(config.execution_memory.0).unwrap_or(usize::MAX);
+    Ok(match config.algorithm {
+        _ if config.loop_abstraction => {
+            Box::new(LoopAbstraction::new(task, loopabs::Purpose::Analysis)?)
+        }
+        Technique::Cegar | Technique::Cpa => Box::new(CegarAnalysis::new(task, None)?),
+        Technique::Bam => Box::new(bam(task)?),
+        Technique::Bmc => Box::new(bmc(task)?),
+        Technique::KInduction => Box::new(k_induction(task)?),
+        Technique::Exhaustive => Box::new(exhaustive::BoundedInputs::new(task, max_bytes)?),
+        Technique::BranchAndBound => {
+            Box::new(cpa_interval::BranchAndBound::new(program, targets, max_bytes))
+        }
+        Technique::Intervals => Box::new(cpa_interval::IntervalProver::new(program, targets)),
+        Technique::Summaries => Box::new(Summaries::new(program, targets)),
+        Technique::Contracts => Box::new(Contracts::new(&program, &targets, &task.manager()?)),
+        Technique::Execution => {
+            let options = algo_exec::FuzzerOptions {
+                random: config.execution_random,
+                max_runs: config.execution_runs.into(),
+                max_length: config.execution_length.into(),
+                max_bytes,
+                seed: config.execution_seed.into(),
+            };
+            Box::new(Fuzzer::new(program, targets, options))
+        }
+        Technique::ExplicitState => {
+            let options = ModelCheckerOptions {
+                values: config.states_values as usize,
+                max_bytes: usize::try_from(config.states_memory.0).unwrap_or(usize::MAX),
+                refine: config.states_precision == InitialPrecision::Empty,
+                ..ModelCheckerOptions::default()
+            };
+            Box::new(ModelChecker::new(program, &targets, options))
+        }
+    })
+}

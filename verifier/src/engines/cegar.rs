@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The CPA algorithm, CEGAR and BAM over the configured domains.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use algo_bam::{
+    Bam, Parts,
+    RefinementMode::{CopyOnWrite, InPlace},
+    Settings,
+};
+use algo_cegar::{Cegar, Chain};
+use cfa::{Blocks, Program};
+use cpa_core::{Arg, Cx, Engine, Exploration, Handle, Invariants, Outcome, Refiner, Statistics};
+use cpa_predicate::{Manager, PathCheck, PredicateCpa};
+use loopabs::{Augmented, Order, Strategy, StrategyCpa, StrategyRefiner};
+
+use super::path_program::PathProgramCheck;
+use crate::domains::{Assembly, Exporter, Reporter, predicate, waitlist};
+use crate::{Error, Task};
+
+/// Installs the configured domains and returns their refiners, which end with an exact one.
+fn install(task: &Task, assembly: &mut Assembly) -> Result<Box<dyn Refiner>, Error> {
+    task.config.domains.iter().try_for_each(|domain| (domain.install)(task, assembly))?;
+    if assembly.predicate.is_none() {
+        if let Some(preset) = &task.config.cex_checker {
+            assembly.refiners.push(Box::new(PathProgramCheck::new(task, preset)?));
+        }
+        assembly.refiners.push(Box::new(PathCheck::new(task.program.clone(), task.manager()?)));
+    }
+    Ok(Box::new(assembly.refiners.drain(..).fold(Chain::new(), Chain::then)))
+}
+
+/// Block-abstraction memoization.
+///
+/// # Errors
+/// As for [`build`](super::build).
+pub fn bam(task: &Task) -> Result<Bam, Error> {
+    let config = task.config.clone();
+    let blocks = Rc::new(Blocks::find(&task.program, config.partitioning()));
+    let mut assembly = Assembly::new(task, Some(blocks));
+    let refiner = install(task, &mut assembly)?;
+    let (blocks, reducers) = assembly.bam.expect("domains only add reducers");
+    let settings = Settings {
+        remerge: assembly.remerge,
+        strategy: if config.bam_copy { CopyOnWrite } else { InPlace },
+        max_cached: config.bam_max_cached as usize,
+        waitlist: Box::new(move || waitlist(&config)),
+    };
+    Ok(Bam::new(Parts { composite: assembly.composite, reducers, blocks, refiner }, settings)?)
+}
+
+/// The loop abstractions among which CEGAR chooses.
+#[derive(Clone, Debug)]
+pub struct Strategies {
+    /// The strategy-augmented CFA, which must be the program of the task.
+    pub augmented: Arc<Augmented>,
+    /// The precision order of the strategies.
+    pub order: Order,
+    /// The strategies that may be used.
+    pub allowed: BTreeSet<Strategy>,
+}
+
+/// A CEGAR loop together with the means to interpret its states.
+pub struct CegarAnalysis {
+    /// The loop.
+    pub cegar: Cegar,
+    /// The predicate component and its solver context, if there is one.
+    pub predicate: Option<(Handle<PredicateCpa>, Rc<RefCell<Manager>>)>,
+    program: Arc<Program>,
+    exporters: Vec<Exporter>,
+    reporters: Vec<Reporter>,
+}
+
+impl CegarAnalysis {
+    /// The analysis of a task, optionally with the refinement of loop abstractions.
+    ///
+    /// # Errors
+    /// As for [`build`](super::build).
+    pub fn new(task: &Task, strategies: Option<Strategies>) -> Result<Self, Error> {
+        let mut assembly = Assembly::new(task, None);
+        let strategies = strategies.map(|Strategies { augmented, order, allowed }| {
+            (assembly.composite.add(StrategyCpa::new(augmented.clone(), order, allowed)), augmented)
+        });
+        let mut refiner = install(task, &mut assembly)?;
+        let Assembly { composite, remerge, predicate, exporters, reporters, .. } = assembly;
+        if let Some((handle, cfa)) = strategies {
+            refiner = Box::new(StrategyRefiner::new(refiner, cfa, handle, composite.cpa(handle)));
+        }
+        let exploration = Exploration::new(waitlist(&task.config), remerge);
+        let mut cegar = Cegar::new(composite, exploration, refiner);
+        if let Some(covering) = assembly.forced_covering {
+            cegar = cegar.with_forced_covering(covering);
+        }
+        Ok(Self { cegar, predicate, program: task.program.clone(), exporters, reporters })
+    }
+}
+
+impl Engine for CegarAnalysis {
+    fn run(&mut self, cx: &mut Cx) -> Outcome {
+        self.cegar.run(cx)
+    }
+
+    fn statistics(&self) -> Statistics {
+        let domains = self.reporters.iter().map(|report| report(self.cegar.arg()));
+        domains.fold(self.cegar.statistics(), Statistics::and)
+    }
+
+    fn invariants(&mut self) -> Invariants {
+        super::invariant_export::export(&self.program, self.cegar.arg(), &self.exporters)
+    }
+
+    fn graph(&self) -> Option<&Arg> {
+        self.cegar.graph()
+    }
+
+    fn predicates(&self) -> Option<String> {
+        let (handle, manager) = self.predicate.as_ref()?;
+        Some(predicate::predicate_map(self.cegar.arg(), *handle, &manager.borrow()))
+    }
+}

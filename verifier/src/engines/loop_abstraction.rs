@@ -1,0 +1,364 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Loop abstraction around an analysis (Beyer, Lingsch Rosenfeld, Spiessl, 2022).
+//!
+//! An analysis with CEGAR explores the strategy-augmented CFA, with the strategy refiner chained
+//! after its own. Any other analysis runs repeatedly on CFAs with one summary per loop, and each
+//! spurious counterexample excludes a strategy. If that does not suffice within a share of the
+//! time, the same is tried with invariants from k-induction, and finally the analysis runs on the
+//! original program. Explicit-value analysis profits only from exact strategies and starts with
+//! those. A counterexample counts only after it was reproduced on the original program.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use cfa::{NodeId, Op, Program, Property};
+use cpa_core::{
+    Counterexample, Cx, Engine, Invariants, Outcome, Reason, Statistics, Step, Stop, Verdict,
+};
+use loopabs::{Augmented, Fidelity, Loops, Order, Purpose, Strategy};
+
+use super::{CegarAnalysis, Strategies, build, loop_invariants};
+use crate::concretise::Concretisation;
+use crate::config::Technique;
+use crate::{Error, Task};
+
+/// The fraction of the remaining time for invariant generation, and any share without a limit.
+const INVARIANT_SHARE: f64 = 0.2;
+const DEFAULT_SHARE: Duration = Duration::from_secs(60);
+
+/// An analysis with loop abstraction.
+pub struct LoopAbstraction {
+    /// The original problem, with the configuration of the wrapped analysis.
+    task: Task,
+    /// The same program, loaded with its loop sites.
+    source: Arc<Program>,
+    property: Property,
+    loops: Loops,
+    order: Order,
+    /// For each loop the strategies that may still be used.
+    allowed: Vec<BTreeSet<Strategy>>,
+    purpose: Purpose,
+    /// The current attempt.
+    attempt: Option<Attempt>,
+    phase: Phase,
+    /// The end of this phase, in terms of [`Cx::elapsed`].
+    deadline: Option<Duration>,
+    /// The strategies of all loops in the program that was proved.
+    proof: Option<Vec<Strategy>>,
+    attempts: u64,
+    removed: u64,
+}
+
+/// The phases, in order.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Phase {
+    /// The exact strategies, with one for each loop.
+    Exact,
+    /// The strategies that need no invariants.
+    Abstractions,
+    /// Those with invariants of k-induction.
+    WithInvariants,
+    /// The program itself.
+    Plain,
+}
+
+impl Phase {
+    /// The fraction of the remaining time for this phase.
+    fn part(self) -> f64 {
+        match self {
+            Phase::Exact | Phase::Abstractions => 0.1,
+            Phase::WithInvariants => 0.2,
+            Phase::Plain => 1.0,
+        }
+    }
+}
+
+/// One run of the wrapped analysis.
+struct Attempt {
+    analysis: Box<dyn Engine>,
+    /// The CFA with summaries; `None` for the original program.
+    grafted: Option<Arc<Augmented>>,
+    /// The strategy of each loop, unless the CFA has choices.
+    chosen: Option<Vec<Strategy>>,
+}
+
+impl LoopAbstraction {
+    /// Wraps the analysis of `task`. For [`Purpose::Emission`] each loop gets one strategy.
+    ///
+    /// # Errors
+    /// As for [`build`].
+    pub fn new(task: &Task, purpose: Purpose) -> Result<Self, Error> {
+        let mut task = task.clone();
+        task.config.loop_abstraction = false;
+        let Task { program, targets, config, .. } = &mut task;
+        let order = Order::parse(&config.loop_order);
+        let order = order.ok_or(Error::Incompatible("loopabs.order must have the form b<n<h"))?;
+        let property = property_of(program, targets);
+        // Targets are carried over to the abstracted programs by name, which must lose none.
+        if !targets.is_subset(&program.targets(&property)) {
+            config.loop_strategies.clear();
+        }
+        config.loop_strategies.push(Strategy::Base);
+        let options = cfa::Options { loop_sites: true, ..program.options.clone() };
+        let source = cfa::load(&program.sources[..program.user_sources], &options);
+        let source = Arc::new(source.map_err(|error| Stop::Internal(error.to_string()))?);
+        let loops = Loops::new(&source, &source.targets(&property), purpose);
+        let enabled = |strategy: &Strategy| config.loop_strategies.contains(strategy);
+        let allowed = |site| loops.applicable(site).into_iter().filter(enabled).collect();
+        let allowed = (0..source.loop_sites.sites.len()).map(allowed).collect();
+        let prefers_exact = purpose == Purpose::Analysis && config.uses_only("value");
+        let mut this = Self {
+            task,
+            source,
+            property,
+            loops,
+            order,
+            allowed,
+            purpose,
+            attempt: None,
+            phase: Phase::Abstractions,
+            deadline: None,
+            proof: None,
+            attempts: 0,
+            removed: 0,
+        };
+        let has_exact = |site: usize| this.allowed[site].iter().any(|&s| this.is_exact(site, s));
+        if this.none_left() && !this.wants_invariants() {
+            this.phase = Phase::Plain;
+        } else if prefers_exact && (0..this.allowed.len()).any(has_exact) {
+            this.phase = Phase::Exact;
+        }
+        if this.phase == Phase::Plain || !this.none_left() {
+            this.attempt = Some(this.next()?);
+        }
+        Ok(this)
+    }
+
+    /// The task for a variant of the program.
+    fn task_on(&self, program: &Arc<Program>) -> Task {
+        let targets = program.targets(&self.property);
+        Task { program: Arc::clone(program), targets, ..self.task.clone() }
+    }
+
+    /// The strategy of each loop in the program that was proved.
+    pub fn proof(&self) -> Option<&[Strategy]> {
+        self.proof.as_deref()
+    }
+
+    /// The summaries of the loops.
+    pub fn loops(&self) -> &Loops {
+        &self.loops
+    }
+
+    /// Whether there is no strategy left but the loops themselves.
+    fn none_left(&self) -> bool {
+        self.allowed.iter().all(|allowed| allowed.len() < 2)
+    }
+
+    /// Whether a strategy is exact and not the loop itself.
+    fn is_exact(&self, site: usize, strategy: Strategy) -> bool {
+        strategy != Strategy::Base
+            && self
+                .loops
+                .summary(site, strategy)
+                .is_ok_and(|summary| summary.fidelity == Fidelity::Exact)
+    }
+
+    /// Whether the invariant strategy is enabled and applicable, as it is wherever naive is.
+    fn wants_invariants(&self) -> bool {
+        let applies = |site| self.loops.summary(site, Strategy::Naive).is_ok();
+        self.task.config.loop_strategies.contains(&Strategy::Invariant)
+            && (0..self.allowed.len()).any(applies)
+    }
+
+    /// Advances to the next phase.
+    fn advance(&mut self, cx: &Cx) {
+        self.deadline = None;
+        let after = if self.phase == Phase::Exact { Phase::Abstractions } else { Phase::Plain };
+        let before = std::mem::replace(&mut self.phase, after);
+        if before == Phase::Abstractions
+            && let Err(problem) = self.with_invariants(cx)
+        {
+            self.task.note(format!("loops were not abstracted by invariants: {problem}"));
+        }
+    }
+
+    /// Generates invariants and enters their phase if there are any.
+    fn with_invariants(&mut self, cx: &Cx) -> Result<(), Error> {
+        let allowed = &self.task.config.loop_strategies;
+        if !self.wants_invariants() {
+            return Ok(());
+        }
+        let mut shared = cx.share(share(cx, INVARIANT_SHARE));
+        let (program, targets) = (&self.source, &self.source.targets(&self.property));
+        let known = loop_invariants(&mut shared, &self.task_on(program), &self.loops)?;
+        if known.locations().next().is_none() {
+            return Ok(());
+        }
+        self.loops = Loops::with_invariants(program, targets, self.purpose, &known);
+        // A loop without an invariant needed none for the proof.
+        let of_site = |site: usize| {
+            let applicable = self.loops.applicable(site);
+            let best = [Strategy::Invariant, Strategy::Naive]
+                .into_iter()
+                .find(|strategy| applicable.contains(strategy));
+            BTreeSet::from_iter(
+                [Some(Strategy::Base), best.filter(|best| allowed.contains(best))]
+                    .into_iter()
+                    .flatten(),
+            )
+        };
+        self.allowed = (0..program.loop_sites.sites.len()).map(of_site).collect();
+        if !self.none_left() {
+            self.phase = Phase::WithInvariants;
+        }
+        Ok(())
+    }
+
+    /// The next run of the wrapped analysis.
+    fn next(&mut self) -> Result<Attempt, Error> {
+        self.attempts += 1;
+        let refines = matches!(self.task.config.algorithm, Technique::Cegar | Technique::Cpa);
+        let attempt = match self.phase {
+            Phase::Plain => {
+                let chosen = Some(vec![Strategy::Base; self.allowed.len()]);
+                return Ok(Attempt { analysis: build(&self.task)?, grafted: None, chosen });
+            }
+            Phase::Exact => self.fixed(Technique::Cpa, |site, s| self.is_exact(site, s)),
+            _ if refines && self.purpose == Purpose::Analysis => self.augmented(),
+            _ => self.fixed(self.task.config.algorithm, |_, _| true),
+        };
+        attempt.or_else(|problem| {
+            self.task.note(format!("loops were not abstracted: {problem}"));
+            self.phase = Phase::Plain;
+            self.next()
+        })
+    }
+
+    /// CEGAR on the strategy-augmented CFA.
+    fn augmented(&self) -> Result<Attempt, Error> {
+        let allowed: BTreeSet<Strategy> = self.allowed.iter().flatten().copied().collect();
+        let cfa = Arc::new(Augmented::new(&self.source, &self.loops, &allowed));
+        let strategies = Strategies { augmented: cfa.clone(), order: self.order.clone(), allowed };
+        let analysis = Box::new(CegarAnalysis::new(&self.task_on(&cfa.program), Some(strategies))?);
+        Ok(Attempt { analysis, grafted: Some(cfa), chosen: None })
+    }
+
+    /// An analysis of the CFA in which each loop has its most abstract `wanted` strategy.
+    fn fixed(
+        &self,
+        technique: Technique,
+        wanted: impl Fn(usize, Strategy) -> bool,
+    ) -> Result<Attempt, Error> {
+        let choose = |(site, allowed): (usize, &BTreeSet<Strategy>)| {
+            let offered = allowed.iter().copied().filter(|&s| wanted(site, s)).collect();
+            self.order.select(&offered).last().copied().unwrap_or(Strategy::Base)
+        };
+        let chosen: Vec<Strategy> = self.allowed.iter().enumerate().map(choose).collect();
+        let cfa = Arc::new(Augmented::fixed(&self.source, &self.loops, |site| chosen[site]));
+        let mut task = self.task_on(&cfa.program);
+        task.config.algorithm = technique;
+        Ok(Attempt { analysis: build(&task)?, grafted: Some(cfa), chosen: Some(chosen) })
+    }
+
+    /// Runs an attempt. Returns `None` if it failed and the next one should be tried.
+    fn try_attempt(&mut self, cx: &mut Cx, attempt: &mut Attempt) -> Result<Option<Outcome>, Stop> {
+        let Some(grafted) = &attempt.grafted else { return Ok(Some(attempt.analysis.run(cx))) };
+        let deadline = *self.deadline.get_or_insert(cx.elapsed() + share(cx, self.phase.part()));
+        let outcome = attempt.analysis.run(&mut cx.share(deadline.saturating_sub(cx.elapsed())));
+        match outcome.verdict() {
+            Verdict::True => return Ok(Some(outcome)),
+            Verdict::Unknown(_) => cx.check()?,
+            Verdict::False(run) => {
+                let (pivot, Task { program, targets, .. }) = (pivot(grafted, run), &self.task);
+                let found = Concretisation { from: &grafted.program, run, to: program, targets };
+                let synthetic = |edge| grafted.is_synthetic(edge);
+                if let Some(cex) = found.of_abstraction(cx, synthetic, pivot.is_none())? {
+                    let (verdict, assurance) = (Verdict::False(cex), outcome.assurance().clone());
+                    let assumptions = program.assumptions.clone();
+                    return Ok(Some(Outcome::conclude(verdict, assurance, assumptions)));
+                }
+                let refined = attempt.chosen.is_some() && pivot.is_some_and(|p| self.exclude(p));
+                if refined && !self.none_left() {
+                    return Ok(None);
+                }
+            }
+        }
+        self.advance(cx);
+        Ok(None)
+    }
+
+    /// Excludes a strategy at a loop; returns whether it was still allowed.
+    fn exclude(&mut self, (site, strategy): (usize, Strategy)) -> bool {
+        self.removed += 1;
+        self.allowed[site].remove(&strategy)
+    }
+}
+
+impl Engine for LoopAbstraction {
+    fn run(&mut self, cx: &mut Cx) -> Outcome {
+        let stopped = |stop| Outcome::unknown(Reason::Stopped(stop));
+        loop {
+            if self.attempt.is_none() && self.phase == Phase::Abstractions && self.none_left() {
+                self.advance(cx);
+            }
+            let mut attempt = match self.attempt.take().map_or_else(|| self.next(), Ok) {
+                Ok(attempt) => attempt,
+                Err(error) => return stopped(Stop::Internal(error.to_string())),
+            };
+            if let Some(result) = self.try_attempt(cx, &mut attempt).transpose() {
+                let outcome = result.unwrap_or_else(stopped);
+                self.proof = attempt.chosen.clone().filter(|_| *outcome.verdict() == Verdict::True);
+                self.attempt = Some(attempt);
+                return outcome;
+            }
+        }
+    }
+
+    fn invariants(&mut self) -> Invariants {
+        // The locations of an abstracted program are not those of the original.
+        let plain = self.attempt.as_mut().filter(|attempt| attempt.grafted.is_none());
+        plain.map_or_else(Invariants::new, |attempt| attempt.analysis.invariants())
+    }
+
+    fn statistics(&self) -> Statistics {
+        let abstracted = self.allowed.iter().filter(|allowed| allowed.len() > 1).count();
+        Statistics::default()
+            .with("Number of loop statements", self.allowed.len())
+            .with("Number of loops with strategies left", abstracted)
+            .with("Number of programs analysed", self.attempts)
+            .with("Number of excluded strategies", self.removed)
+            .and(self.attempt.as_ref().map(|a| a.analysis.statistics()).unwrap_or_default())
+    }
+}
+
+/// A fraction of the remaining time.
+fn share(cx: &Cx, part: f64) -> Duration {
+    cx.remaining().map_or(DEFAULT_SHARE, |left| left.mul_f64(part))
+}
+
+/// The property that names the calls and labels among the targets.
+pub(super) fn property_of(program: &Program, targets: &BTreeSet<NodeId>) -> Property {
+    let named = |all: Vec<(&str, NodeId)>| -> Vec<String> {
+        let names: BTreeSet<&str> = all
+            .into_iter()
+            .filter(|(_, node)| targets.contains(node))
+            .map(|(name, _)| name)
+            .collect();
+        names.into_iter().map(str::to_owned).collect()
+    };
+    Property {
+        calls: named(program.calls.iter().map(|(name, node, _)| (&**name, *node)).collect()),
+        labels: named(program.labels.iter().map(|(name, node)| (&**name, *node)).collect()),
+    }
+}
+
+/// The first over-approximating summary on a counterexample, preferably one that supplies inputs.
+fn pivot(grafted: &Augmented, run: &Counterexample) -> Option<(usize, Strategy)> {
+    let rest = run.rest.iter().flat_map(|rest| rest.inputs.iter().map(|(edge, _)| *edge));
+    let edges = run.steps.iter().map(|step: &Step| step.edge()).chain(rest);
+    let inputs =
+        edges.clone().filter(|edge| matches!(grafted.program.edge(*edge).op, Op::Havoc { .. }));
+    inputs.chain(edges).find_map(|edge| grafted.approximation(edge))
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Checks a counterexample by analysing its path program (Stieglmaier, 2014, section 2.3.4).
+//!
+//! A proof of the path program ends the analysis without a verdict, so that the next stage can
+//! start. An execution of the path program is one of the original program.
+
+use std::sync::Arc;
+
+use cpa_core::{Arg, ArgId, Cx, Reason, Refinement, Refiner, Stop, Target, Verdict};
+
+use crate::error::require;
+use crate::{Error, Task};
+
+pub(super) struct PathProgramCheck {
+    task: Task,
+    preset: String,
+}
+
+impl PathProgramCheck {
+    pub(super) fn new(task: &Task, preset: &str) -> Result<Self, Error> {
+        let task = task.nested("counterexample.checker.config", preset)?;
+        require(task.config.cex_checker.is_none(), "counterexample checks cannot be nested")?;
+        Ok(Self { task, preset: preset.into() })
+    }
+}
+
+impl Refiner for PathProgramCheck {
+    fn name(&self) -> &'static str {
+        "path program"
+    }
+
+    fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop> {
+        let Some(&Target::Violation(node)) = arg.target(target) else {
+            return Ok(Refinement::Inconclusive);
+        };
+        let steps = arg.ancestors(target).into_iter().flat_map(|id| arg.parents(id));
+        let program = self.task.program.path_program(&steps.map(|(_, step)| step.edge()).collect());
+        let task = Task { program: Arc::new(program), targets: [node].into(), ..self.task.clone() };
+        let mut checker = super::build(&task).map_err(|error| Stop::GaveUp(error.to_string()))?;
+        match checker.run(cx).verdict() {
+            Verdict::True => {
+                Err(Stop::GaveUp(format!("'{}' refutes the path to {node}", self.preset)))
+            }
+            Verdict::False(cex) => Ok(Refinement::Feasible(cex.clone())),
+            Verdict::Unknown(Reason::Stopped(
+                stop @ (Stop::Timeout | Stop::MemoryOut | Stop::Cancelled),
+            )) => Err(stop.clone()),
+            Verdict::Unknown(_) => Ok(Refinement::Inconclusive),
+        }
+    }
+}

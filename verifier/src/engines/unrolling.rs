@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Configures bounded model checking and k-induction.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use algo_bmc::Bmc;
+use algo_kind::KInduction;
+use cfa::NodeId;
+use cpa_core::cpa_algorithm::{never, run};
+use cpa_core::{Counting, Cx, Exploration, State, Stop};
+use invgen::generators::octagons::{Bound, encode_bounds};
+use invgen::generators::{CandidateGenerator, LoopContext};
+use invgen::houdini::Candidates;
+
+use super::invariant_export::at_heads;
+use crate::domains::{Assembly, octagon, waitlist};
+use crate::error::require;
+use crate::{Config, Error, Task};
+
+/// Default timeout of the numerical analysis; under a limit it gets a fifth of the remaining time.
+const NUMERICAL_TIMEOUT: Duration = Duration::from_secs(10);
+
+fn options(config: &Config, counting: Counting) -> Result<algo_bmc::Options, Error> {
+    require(config.max_iterations > 0, "cpa.loopbound.maxLoopIterations must be at least 1")?;
+    Ok(algo_bmc::Options {
+        counting,
+        first: config.max_iterations,
+        last: (config.max_iterations_upper > 0).then_some(config.max_iterations_upper),
+        increase: config.adjuster,
+        forward_condition: config.bounding_assertions,
+        check_targets: config.check_targets,
+        changes: config.changes,
+    })
+}
+
+/// Bounded model checking.
+///
+/// # Errors
+/// As for [`build`](super::build).
+pub fn bmc(task: &Task) -> Result<Bmc, Error> {
+    let (manager, options) = (task.manager()?, options(&task.config, Counting::Iterations)?);
+    manager.borrow_mut().encoder.tell_cells_apart(task.config.max_split_cells.into());
+    Ok(Bmc::new(&task.program, &task.targets, &manager, options))
+}
+
+/// k-induction with auxiliary invariants.
+///
+/// # Errors
+/// As for [`build`](super::build).
+pub fn k_induction(task: &Task) -> Result<KInduction, Error> {
+    // The base case needs only the paths with k loop-head visits, far fewer in nested loops.
+    let base = options(&task.config, Counting::Visits)?;
+    let options = algo_kind::Options { base, invariants: task.config.invariant_strategy };
+    let mut engine = KInduction::new(&task.program, &task.targets, &task.manager()?, options);
+    if let Some(preset) = &task.config.invariant_config {
+        let task = task.nested("invariantGeneration.config", preset)?;
+        require(task.config.uses_only("octagon"), "invariantGeneration.config must be numerical")?;
+        engine = engine.with_generator(Box::new(NumericalCandidates(task)));
+    }
+    if let Err(why) = engine.system() {
+        task.note(format!("{why}, so nothing is proved by induction"));
+    }
+    Ok(engine)
+}
+
+/// Proposes the loop-head bounds of a numerical analysis as candidate invariants.
+struct NumericalCandidates(Task);
+
+impl CandidateGenerator for NumericalCandidates {
+    fn generate(&mut self, cx: &Cx, context: &mut LoopContext) -> Result<Candidates, Stop> {
+        let Task { program, config, .. } = &self.0;
+        let mut share = cx.share(cx.remaining().map_or(NUMERICAL_TIMEOUT, |left| left / 5));
+        let mut assembly = Assembly::new(&self.0, None);
+        let handle = octagon::add(&self.0, &mut assembly);
+        let mut exploration = Exploration::new(waitlist(config), assembly.remerge);
+        let finished = run(&mut share, &mut assembly.composite, &mut exploration, &mut never, None);
+        cx.check()?;
+        if finished.is_err() {
+            return Ok(Vec::new());
+        }
+        let join = |(head, states): (NodeId, Vec<&State>)| {
+            let bounds = states.iter().map(|state| state.get(handle).upper_bounds(program));
+            let hull = bounds.map(BTreeMap::from_iter).reduce(|mut hull, next| {
+                hull.retain(|terms, _| next.contains_key(terms));
+                hull.iter_mut().for_each(|(terms, most)| *most = next[terms].max(*most));
+                hull
+            });
+            (head, hull.into_iter().flatten().map(|(terms, most)| Bound { terms, most }).collect())
+        };
+        let bounds = at_heads(program, exploration.arg()).into_iter().map(join).collect();
+        Ok(encode_bounds(&context.system, &bounds))
+    }
+}

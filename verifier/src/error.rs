@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Errors. An exhausted limit or an unsupported construct is a verdict, not an error.
+
+/// Why a configuration cannot be built or run.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// An option, preset or schedule does not exist.
+    #[error("there is no {category} '{name}'; did you mean '{closest}'?")]
+    UnknownName {
+        /// What was looked up.
+        category: &'static str,
+        /// The name as given.
+        name: String,
+        /// The most similar existing name.
+        closest: &'static str,
+    },
+    /// A value cannot be parsed.
+    #[error("invalid value '{value}' for '{key}'; expected {expected}")]
+    InvalidValue {
+        /// The option.
+        key: String,
+        /// The value as given.
+        value: String,
+        /// A description of the valid values.
+        expected: String,
+    },
+    /// Options contradict each other.
+    #[error("{0}")]
+    Incompatible(&'static str),
+    /// A configuration or schedule is malformed.
+    #[error(transparent)]
+    Toml(#[from] toml::de::Error),
+    /// A schedule file cannot be read.
+    #[error(transparent)]
+    Io(#[from] std::io::Error),
+    /// An error in the named file, stage or option.
+    #[error("{0}: {1}")]
+    In(String, Box<Error>),
+    /// The thread of a stage cannot be started.
+    #[error("cannot start a thread: {0}; raise `ulimit -v` or `ulimit -u`")]
+    Thread(std::io::Error),
+    /// An engine failed during its construction.
+    #[error(transparent)]
+    Setup(#[from] cpa_core::Stop),
+    /// Every stage that ended did so by a panic.
+    #[error("internal error")]
+    Panic,
+}
+
+impl Error {
+    pub(crate) fn unknown(
+        category: &'static str,
+        name: &str,
+        known: impl IntoIterator<Item = &'static str>,
+    ) -> Self {
+        let closest = known.into_iter().min_by_key(|k| strsim::damerau_levenshtein(name, k));
+        Error::UnknownName { category, name: name.into(), closest: closest.unwrap_or_default() }
+    }
+
+    /// Adds where the error occurred.
+    #[must_use]
+    pub fn within(self, context: impl ToString) -> Self {
+        Error::In(context.to_string(), Box::new(self))
+    }
+}
+
+/// Fails with [`Error::Incompatible`] unless `condition` holds.
+pub(crate) fn require(condition: bool, message: &'static str) -> Result<(), Error> {
+    condition.then_some(()).ok_or(Error::Incompatible(message))
+}

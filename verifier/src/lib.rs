@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The verifier as a library: a configuration, a program and checks in; an outcome per check out.
+//!
+//! ```
+//! use std::sync::Arc;
+//! use cpa_core::{CancelToken, Check, Verdict};
+//! use verifier::{Config, Verifier};
+//!
+//! let text = "void reach_error(void); int __VERIFIER_nondet_int(void);
+//!     int main(void) {
+//!         int x = __VERIFIER_nondet_int();
+//!         if (x == 7) reach_error();
+//!         if (x > 5 && x < 3) reach_error();
+//!     }";
+//! let source = cfa::Source { name: "a.c".into(), text: text.into() };
+//! let program = Arc::new(cfa::load(&[source], &Default::default())?);
+//! let checks = Check::all(&program, &cfa::Property::default_errors());
+//!
+//! let verifier = Verifier::new(Config::preset("default")?);
+//! let result = verifier.verify(&program, &checks, &CancelToken::new())?;
+//! assert!(matches!(result.checks[&checks[0].id].verdict(), Verdict::False(_)));
+//! assert_eq!(result.checks[&checks[1].id].verdict(), &Verdict::True);
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! This is the one crate in which domains and algorithms meet. It prints nothing and writes no
+//! files; an [`Observer`] receives progress, graphs and solver queries.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | [`config`] | typed options, presets, TOML files |
+//! | [`schedule`], [`features`] | portfolio schedules; the program features that select stages |
+//! | `run` | [`Verifier`]; slicing around the portfolio |
+//! | `portfolio` | time slicing of stages, one thread each |
+//! | [`engines`] | builds the engine that a configuration describes |
+//! | [`domains`] | the registry of abstract domains for the CPA algorithm, CEGAR and BAM |
+//! | `concretise` | reproduces counterexamples of slices and loop abstractions |
+//! | [`resources`] | per-run accounting of CPU time; memory |
+
+mod concretise;
+pub mod config;
+pub mod domains;
+pub mod engines;
+mod error;
+pub mod features;
+mod observer;
+mod portfolio;
+pub mod resources;
+mod results;
+mod run;
+pub mod schedule;
+mod task;
+
+pub use config::Config;
+pub use error::Error;
+pub use observer::{Observer, QueryLog};
+pub use results::{SearchReport, StageReport, Verification};
+pub use run::Verifier;
+pub use task::Task;

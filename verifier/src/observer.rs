@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Callbacks for watching a run.
+
+use cfa::Program;
+use cpa_core::{Engine, Progress};
+
+/// Creates the sink for the SMT-LIB script of a solver, given the role of that solver.
+pub type QueryLog = std::rc::Rc<dyn Fn(&str) -> Box<dyn FnMut(&str)>>;
+
+/// Watches a run. All methods are called on the threads of stages, possibly concurrently, and count
+/// towards their time. The program passed to them may be a slice of the verified one.
+pub trait Observer: Send + Sync {
+    /// A stage reports progress.
+    fn progress(&self, _stage: &str, _program: &Program, _progress: &Progress) {}
+
+    /// The engine of a stage has returned, with a verdict or at the end of a time slice.
+    fn inspect(&self, _stage: &str, _program: &Program, _engine: &dyn Engine) {}
+
+    /// A factory of sinks for the SMT-LIB script of each solver, if queries are to be recorded.
+    fn query_log(&self) -> Option<QueryLog> {
+        None
+    }
+}
+
+impl Observer for () {}

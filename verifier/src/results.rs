@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The results of a run.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use cfa::NodeId;
+use cpa_core::{CheckId, Invariants, Outcome, Statistics};
+
+/// The result of [`Verifier::verify`](crate::Verifier::verify).
+#[derive(Debug)]
+pub struct Verification {
+    /// For each check: proved, violated by a replayed counterexample, or unknown for a reason.
+    pub checks: BTreeMap<CheckId, Outcome>,
+    /// The portfolio runs in order. The first always exists and covers all checks jointly.
+    pub searches: Vec<SearchReport>,
+    /// The CPU time of the run's own threads.
+    pub cpu_time: Duration,
+}
+
+/// One run of the portfolio on a set of targets.
+#[derive(Debug)]
+pub struct SearchReport {
+    /// The targets of the checks that were searched jointly.
+    pub targets: BTreeSet<NodeId>,
+    /// Whether one of them is reachable.
+    pub outcome: Outcome,
+    /// The name of the stage that found the verdict.
+    pub found_by: Option<String>,
+    /// The invariants of a proof, if they were requested.
+    pub invariants: Invariants,
+    /// The stages that were started, in schedule order.
+    pub stages: Vec<StageReport>,
+    /// Scheduling events with the wall time since the start of the run.
+    pub log: Vec<(Duration, String)>,
+}
+
+/// The state of a stage after its last completed time slice.
+#[derive(Clone, Debug, Default)]
+pub struct StageReport {
+    /// The name of the stage.
+    pub name: String,
+    /// `None` if the stage completed no time slice.
+    pub outcome: Option<Outcome>,
+    /// Fallbacks and failures that the user should know about.
+    pub notes: Vec<String>,
+    /// The statistics of its engine.
+    pub statistics: Statistics,
+    /// The CPU time of all its time slices.
+    pub cpu_time: Duration,
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The inputs of one engine.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use cfa::{NodeId, Program};
+use cpa_predicate::region::Library;
+use cpa_predicate::{Encoding, Manager, Settings};
+
+use crate::config::BddChoice;
+use crate::{Config, Error, Observer};
+
+/// A reachability problem with the configuration of a single analysis.
+#[derive(Clone)]
+pub struct Task {
+    /// The program.
+    pub program: Arc<Program>,
+    /// The locations that must be unreachable.
+    pub targets: BTreeSet<NodeId>,
+    /// The analysis. Limits and schedule are ignored.
+    pub config: Config,
+    pub(crate) observer: Arc<dyn Observer>,
+    /// Remarks for the user, shared with nested tasks.
+    pub(crate) notes: Rc<RefCell<Vec<String>>>,
+}
+
+impl Task {
+    /// A task without an observer.
+    pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, config: Config) -> Self {
+        Self { program, targets, config, observer: Arc::new(()), notes: Rc::default() }
+    }
+
+    /// The same problem for the nested analysis that `option` names.
+    pub(crate) fn nested(&self, option: &str, preset: &str) -> Result<Self, Error> {
+        let config = Config::single_analysis(preset).map_err(|error| error.within(option))?;
+        Ok(Self { config, ..self.clone() })
+    }
+
+    pub(crate) fn note(&self, text: String) {
+        self.notes.borrow_mut().push(text);
+    }
+
+    /// A new solver context. Falls back to bit-vectors if the configured encoding is inexact.
+    pub(crate) fn manager(&self) -> Result<Rc<RefCell<Manager>>, Error> {
+        let Self { program, config, .. } = self;
+        let library = match config.bdd {
+            BddChoice::Oxidd => Library::Oxidd,
+            #[cfg(feature = "cudd")]
+            BddChoice::Cudd => Library::Cudd,
+            #[cfg(not(feature = "cudd"))]
+            BddChoice::Cudd => return Err(Error::Incompatible("built without the feature 'cudd'")),
+        };
+        let mut manager = Manager::new(program, config.encoding, library).unwrap_or_else(|why| {
+            self.note(format!("{why}, so the program is encoded with bit-vectors"));
+            Manager::new(program, Encoding::Bitvector, library).expect("bit-vectors are exact")
+        });
+        if let Some(log) = self.observer.query_log() {
+            manager.record(log);
+        }
+        manager.configure(Settings {
+            computation: config.computation,
+            representation: config.formula_type,
+            cache: config.abstraction_cache,
+            query_timeout: config.query_timeout,
+        });
+        Ok(Rc::new(RefCell::new(manager)))
+    }
+}

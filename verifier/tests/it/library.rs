@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The library interface: per-check results, cancellation, limits and concurrent runs.
+
+use std::sync::{Arc, Barrier, Once};
+use std::time::Duration;
+
+use cfa::{Program, Property};
+use cpa_core::{CancelToken, Check, Progress, Reason, Stop, Until, Verdict};
+use verifier::{Error, Observer, Verification, Verifier};
+
+use crate::{HEADER, config, task};
+
+const FOUR_CHECKS: &str = "int main(void) {
+    int x = __VERIFIER_nondet_int(), i = 0;
+    if (x == 1) reach_error();
+    while (i < 3) i++;
+    if (i != 3) reach_error();
+    if (x == 2) { ERROR: i = 4; }
+    if (i == 4) reach_error();
+}";
+
+/// Neither explicit values, BMC nor execution terminate on this program.
+const DIVERGENT: &str = "int main(void) {
+    for (unsigned long long x = 1;; x = x * 5 + 2) if (x == 0) reach_error();
+}";
+
+fn verify(verifier: &Verifier, text: &str, cancel: &CancelToken) -> Result<Verification, Error> {
+    let (program, _) = task(&format!("{HEADER}{text}"), "main");
+    let checks = Check::all(&program, &Property::default_errors());
+    let result = verifier.verify(&program, &checks, cancel)?;
+    for check in checks {
+        if let Verdict::False(cex) = result.checks[&check.id].verdict() {
+            assert_eq!(cex.end(&program), check.target);
+        }
+    }
+    Ok(result)
+}
+
+/// The first letter of each verdict.
+fn verdicts(verifier: &Verifier, text: &str) -> String {
+    let result = verify(verifier, text, &CancelToken::new()).unwrap();
+    result.checks.values().map(|outcome| outcome.verdict().to_string().remove(0)).collect()
+}
+
+fn assert_stopped(result: Result<Verification, Error>, stop: Stop) {
+    let (_, outcome) = result.unwrap().checks.pop_first().unwrap();
+    assert_eq!(*outcome.verdict(), Verdict::Unknown(Reason::Stopped(stop)));
+}
+
+struct OnProgress<F>(F);
+
+impl<F: Fn(&Progress) + Send + Sync> Observer for OnProgress<F> {
+    fn progress(&self, _: &str, _: &Program, progress: &Progress) {
+        self.0(progress);
+    }
+}
+
+fn observed(preset: &str, callback: impl Fn(&Progress) + Send + Sync + 'static) -> Verifier {
+    Verifier { observer: Arc::new(OnProgress(callback)), ..Verifier::new(config(preset, &[])) }
+}
+
+#[test]
+fn every_check_is_decided() {
+    for preset in ["default", "bmc", "bmc-la", "kinduction", "predicate", "value-bam"] {
+        assert_eq!(verdicts(&Verifier::new(config(preset, &[])), FOUR_CHECKS), "FTFF", "{preset}");
+    }
+}
+
+#[test]
+fn a_run_can_stop_at_the_first_violation() {
+    let verifier = Verifier { until: Until::FirstViolation, ..Verifier::new(config("bmc", &[])) };
+    assert_eq!(verdicts(&verifier, FOUR_CHECKS).replace('F', ""), "UUU");
+}
+
+#[test]
+fn an_undecided_check_does_not_hide_a_proof() {
+    let text = "int main(void) {
+        int x = __VERIFIER_nondet_int();
+        if (x > 5 && x < 3) reach_error();
+        for (int i = 0; i < x; i++) if (i == 1000) reach_error();
+    }";
+    assert_eq!(verdicts(&Verifier::new(config("bmc", &[])), text), "TU");
+}
+
+#[test]
+fn provers_export_invariants_and_statistics() {
+    let text = "int main(void) {
+        int x = 0;
+        while (__VERIFIER_nondet_int()) x = 1 - x;
+        if (x > 1) reach_error();
+    }";
+    for preset in ["value", "octagon", "predicate", "kinduction"] {
+        let result =
+            verify(&Verifier::new(config(preset, &[])), text, &CancelToken::new()).unwrap();
+        assert_eq!(result.searches[0].invariants.locations().count(), 1, "{preset}");
+        assert!(result.searches[0].stages[0].statistics.get("Size of reached set").is_some());
+    }
+}
+
+#[test]
+fn divergent_loops_are_reported_and_can_be_cancelled() {
+    for preset in ["value-nocegar", "bmc-incremental", "execution"] {
+        let cancel = CancelToken::new();
+        let token = cancel.clone();
+        let verifier = observed(preset, move |progress| {
+            if let Progress::ActiveLoops { loops } | Progress::Executed { loops, .. } = progress
+                && loops.len() == 1
+            {
+                token.cancel();
+            }
+        });
+        assert_stopped(verify(&verifier, DIVERGENT, &cancel), Stop::Cancelled);
+    }
+}
+
+/// One run is held inside its analysis while another uses up a CPU limit of the same size.
+#[test]
+fn concurrent_runs_have_separate_limits() {
+    let limit = Duration::from_secs(1);
+    let barrier = Arc::new(Barrier::new(2));
+    let (gate, once) = (Arc::clone(&barrier), Once::new());
+    let mut held = observed("value", move |_| {
+        once.call_once(|| {
+            gate.wait();
+            gate.wait();
+        })
+    });
+    let mut busy = Verifier::new(config("execution", &[]));
+    (held.config.time_cpu, busy.config.time_cpu) = (Some(limit), Some(limit));
+    let safe = "int main(void) { int i = 0; while (i < 3) i++; if (i != 3) reach_error(); }";
+    let held = std::thread::spawn(move || verdicts(&held, safe));
+    barrier.wait();
+    let result = verify(&busy, DIVERGENT, &CancelToken::new());
+    barrier.wait();
+    assert!(result.as_ref().unwrap().cpu_time >= limit);
+    assert_stopped(result, Stop::Timeout);
+    assert_eq!(held.join().unwrap(), "T");
+}
+
+#[test]
+fn errors_are_typed() {
+    let run = |verifier| verify(&verifier, FOUR_CHECKS, &CancelToken::new());
+    let contradictory = config("predicate", &[("analysis.algorithm", "CPA")]);
+    assert!(matches!(run(Verifier::new(contradictory)), Err(Error::Incompatible(_))));
+    assert!(matches!(run(observed("value", |_| panic!("expected"))), Err(Error::Panic)));
+}

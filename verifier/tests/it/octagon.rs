@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The configurations of Stieglmaier (2014): merge operators and counterexample checks.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use crate::analysis;
+use cpa_core::{Budget, CancelToken, Cx, Stop, Verdict};
+
+use crate::{HEADER, config, task};
+
+/// The verdict of a preset, in words.
+fn verdict(body: &str, preset: &str, options: &[(&str, &str)]) -> String {
+    let (program, targets) = task(&format!("{HEADER}{body}"), "main");
+    let outcome =
+        analysis(program, targets, &config(preset, options)).unwrap().run(&mut Cx::unlimited());
+    match outcome.verdict() {
+        Verdict::True => "TRUE".into(),
+        Verdict::False(_) => "FALSE".into(),
+        Verdict::Unknown(reason) => reason.to_string(),
+    }
+}
+
+/// Joining the two branches loses the proof.
+const BRANCHES: &str = "int main(void) { int a = __VERIFIER_nondet_int(); int b, c;
+    if (a) { b = 1; c = 5; } else { b = 5; c = 1; } if (b == 3) reach_error(); return 0; }";
+
+#[test]
+fn counterexamples_are_checked_by_another_configuration() {
+    assert_eq!(verdict(BRANCHES, "octagon", &[]), "TRUE");
+    assert!(verdict(BRANCHES, "octagon-join", &[]).contains("makes no progress"));
+    for preset in ["octagon-join-cex", "octagon-widening-cex"] {
+        let reason = verdict(BRANCHES, preset, &[]);
+        assert!(reason.contains("'octagon' refutes"), "{preset}: {reason}");
+    }
+    // Nothing is merged away from loop heads.
+    assert_eq!(verdict(BRANCHES, "octagon-join-lh", &[]), "TRUE");
+    let real = BRANCHES.replace("b == 3", "b == 5");
+    for preset in ["octagon-join-cex", "octagon-widening-cex", "octagon-widening-lh"] {
+        assert_eq!(verdict(&real, preset, &[]), "FALSE", "{preset}");
+    }
+    // Any preset can check, and those of explicit values can be checked too.
+    let checked =
+        |checker| verdict(BRANCHES, "octagon-join", &[("counterexample.checker.config", checker)]);
+    assert!(checked("predicate").contains("'predicate' refutes"));
+    assert!(checked("bmc").contains("'bmc' refutes"));
+    assert!(checked("kinduction").contains("'kinduction' refutes"));
+    let nothing = verdict(&real, "value", &[("counterexample.checker.config", "octagon")]);
+    assert_eq!(nothing, "FALSE");
+}
+
+#[test]
+fn paths_through_loops_and_calls_are_checked() {
+    let text = |limit: &str| {
+        format!(
+            "int step(int v) {{ if (v > 100) return v; return v + 1; }}
+             int main(void) {{ int i = 0, n = 0; while (i < 5) {{ i = step(i); n = step(n); }} if (n {limit}) reach_error(); return 0; }}"
+        )
+    };
+    for (limit, expected) in [("== 5", "FALSE"), ("!= 5", "TRUE")] {
+        let found = verdict(&text(limit), "octagon-widening-cex", &[]);
+        assert!(found == expected || found.contains("'octagon' refutes"), "{limit}: {found}");
+        assert_eq!(verdict(&text(limit), "octagon", &[]), expected);
+    }
+}
+
+/// Stieglmaier (2014), section 5.4.3: which analysis proves which listing. Two results differ: our
+/// predicates are exact for floats and find no error in Listing 5.2, and widening proves Listing
+/// 5.3 because a float never reaches the loop bound.
+#[test]
+fn listings() {
+    let file = |name: &str| {
+        let path =
+            format!("{}/../experiments/programs/listing-{name}.c", env!("CARGO_MANIFEST_DIR"));
+        std::fs::read_to_string(path).unwrap()
+    };
+    let [relation, polynomials, long_loop] = ["5.1", "5.2", "5.3"].map(file);
+    let answer = |text: &str, preset: &str| {
+        let (program, targets) = task(text, "main");
+        let config = config(preset, &[]);
+        let mut cx = Cx::new(Box::new(Expansions(Cell::new(400))), CancelToken::new());
+        let outcome = analysis(program, targets, &config).unwrap().run(&mut cx);
+        match outcome.verdict() {
+            Verdict::True => 'T',
+            Verdict::False(_) => 'F',
+            Verdict::Unknown(_) => '?',
+        }
+    };
+    for (text, preset, expected) in [
+        (&relation, "octagon-float", 'T'),
+        (&relation, "octagon-refiner-float", 'T'),
+        (&relation, "predicate", 'T'),
+        (&relation, "value", '?'),
+        (&polynomials, "octagon-float", 'T'),
+        (&long_loop, "octagon-widening-float", 'T'),
+        (&long_loop, "octagon-float", '?'),
+        (&long_loop, "value", '?'),
+        // Without floating-point variables nothing is proved.
+        (&relation, "octagon", '?'),
+        (&long_loop, "octagon-widening", '?'),
+    ] {
+        assert_eq!(answer(text, preset), expected, "{preset}: {text}");
+    }
+}
+
+/// Ends after a number of checks, which is about that of expanded states.
+struct Expansions(Cell<u32>);
+
+impl Budget for Expansions {
+    fn check(&self) -> Result<(), Stop> {
+        self.0.set(self.0.get().saturating_sub(1));
+        if self.0.get() == 0 { Err(Stop::Timeout) } else { Ok(()) }
+    }
+    fn remaining(&self) -> Option<Duration> {
+        None
+    }
+}
