@@ -53,7 +53,7 @@ impl Results<'_> {
             Verdict::True => {
                 summary.verdict = VerdictLine::True;
                 summary.warnings = self.unchecked();
-                
+
                 self.proof(&mut summary)?;
             }
             Verdict::False(run) => {
