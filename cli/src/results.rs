@@ -205,7 +205,7 @@ impl Results<'_> {
             let name = path.display().to_string();
             let bytes = fs::read(path)
                 .map_err(|error| Failure::Usage(format!("cannot read {name}: {error}")))?;
-            Ok((name, hex(&digest(&bytes))))
+            Ok::<_, Failure>((name, hex(&digest(&bytes))))
         };
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         Ok(Metadata {

@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use cfa::{NodeId, Program};
 use cpa_predicate::region::Library;
-use cpa_predicate::{Encoding, Manager, Settings};
+use cfa_smt::Encoding;
+use cpa_predicate::{Manager, Settings};
 
 use crate::config::BddChoice;
 use crate::{Config, Error, Observer};

@@ -144,10 +144,10 @@ fn emitted_programs_keep_their_violations() {
         format!("void reach_error(void);\nint main(void) {{\nint i = 0;\n{body}\n}}\n")
     };
     for (source, is_preprocessed) in [
-        (include_str!("programs/loops/dangling-else.c").to_owned(), false),
-        (include_str!("programs/loops/break-in-switch-head.c").to_owned(), false),
-        (include_str!("programs/loops/line-macro.c").to_owned(), false),
-        (include_str!("programs/loops/macro-capture.c").to_owned(), true),
+        (include_str!("../programs/loops/dangling-else.c").to_owned(), false),
+        (include_str!("../programs/loops/break-in-switch-head.c").to_owned(), false),
+        (include_str!("../programs/loops/line-macro.c").to_owned(), false),
+        (include_str!("../programs/loops/macro-capture.c").to_owned(), true),
         (main("#pragma GCC unroll 4\nwhile (i < 20) i++;\nreach_error();"), false),
         (main("while (i < 20 + __COUNTER__) i++;\nif (__COUNTER__ == 1) reach_error();"), true),
         (main("while (i < 20) {\n#define BAD\ni++; }\n#ifdef BAD\nreach_error();\n#endif"), true),
@@ -183,7 +183,7 @@ fn a_replacement_that_does_not_compile_is_dropped() {
 #[test]
 fn the_data_model_is_guarded() {
     let [printed, _, verdict] =
-        emit_and_verify(include_str!("programs/loops/long-model.c"), "c", "--32");
+        emit_and_verify(include_str!("../programs/loops/long-model.c"), "c", "--32");
     assert!(printed.contains("Data model: ILP32"), "{printed}");
     assert!(verdict.contains("out.c:1:1") && verdict.contains("static assertion"), "{verdict}");
 }

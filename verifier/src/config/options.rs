@@ -117,7 +117,7 @@ options! {
     "states.memory" states_memory: ByteSize = "1GB";
     /// The SMT encoding of machine integers. `integer` falls back to bit-vectors for programs that
     /// it cannot represent exactly.
-    "cpa.predicate.encoding" encoding: cpa_predicate::Encoding = "bitvector";
+    "cpa.predicate.encoding" encoding: cfa_smt::Encoding = "bitvector";
     /// Abstract at loop heads.
     "cpa.predicate.blk.alwaysAtLoops" blk_at_loops: bool = "true";
     /// Abstract after function calls and returns.

@@ -212,7 +212,7 @@ choice!(cpa_octagon::domain::DomainKind: Boxes = "box", Octagon = "octagon",
     Equalities = "linear-equalities", Polyhedra = "polyhedra" | "polyhedra-strict");
 choice!(cpa_predicate::Computation:
     Cartesian = "CARTESIAN", Boolean = "BOOLEAN", Combined = "COMBINED");
-choice!(cpa_predicate::Encoding: Bitvector = "bitvector", Integer = "integer");
+choice!(cfa_smt::Encoding: Bitvector = "bitvector", Integer = "integer");
 choice!(cpa_predicate::Representation: Bdd = "BDD", Smt = "FORMULA");
 choice!(cpa_predicate::Sharing:
     Path = "PATH", Location = "LOCATION", Function = "FUNCTION", Global = "GLOBAL");

@@ -5,9 +5,10 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use cfa_smt::Decoder;
 use cpa_core::{Arg, Handle, Statistics};
 use cpa_predicate::{
-    BlockOperator, BlockOptions, BlockPredicates, Decoder, ImpactCovering, Manager, PredicateCpa,
+    BlockOperator, BlockOptions, BlockPredicates, ImpactCovering, Manager, PredicateCpa,
     PredicateOptions, PredicateReducer, PredicateRefiner, RefinerOptions, Representation, Scope,
     Sharing, Strategy,
 };

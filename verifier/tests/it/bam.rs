@@ -10,8 +10,7 @@ use crate::{config, task};
 
 struct Ran {
     verdict: &'static str,
-    /// Why there is no verdict.
-    reason: String,
+    
     analysis: algo_bam::Bam,
 }
 
@@ -20,17 +19,17 @@ fn run(text: &str, preset: &str, min_size: &str) -> Ran {
     let (program, targets) = task(&text, "main");
     let config = config(preset, &[("cpa.bam.minBlockSize", min_size)]);
     let mut analysis = engines::bam(&Task::new(program, targets, config)).unwrap();
-    let mut reason = String::new();
+    
     let verdict = match analysis.run(&mut Cx::unlimited()).verdict() {
         Verdict::True => "TRUE",
         Verdict::False(_) => "FALSE",
         Verdict::Unknown(why) => {
-            reason = why.to_string();
+            let reason = why.to_string();
             assert!(!reason.contains("internal"), "{preset}: {reason}");
             "UNKNOWN"
         }
     };
-    Ran { verdict, reason, analysis }
+    Ran { verdict, analysis }
 }
 
 const VALUES: [&str; 2] = ["value-bam", "value-bam-inplace"];
