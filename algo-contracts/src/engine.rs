@@ -10,8 +10,9 @@ use std::time::Duration;
 use cfa::Program;
 use cfa::ids::{FuncId, NodeId};
 use cfa::ir::{Edge, Op};
+use cfa_smt::Encoding;
 use cpa_core::{Assurance, Cx, Engine, Outcome, Reason, Statistics, Stop, Verdict};
-use cpa_predicate::{Encoding, Manager};
+use cpa_predicate::Manager;
 use invgen::generators::CandidateGenerator;
 use invgen::generators::contracts::{ContractTemplate, FunctionContext};
 use invgen::{Activations, Signature, sample_calls, signatures};
@@ -36,6 +37,7 @@ pub struct Contracts {
     manager: Rc<RefCell<Manager>>,
     /// The state from which an interrupted run resumes.
     progress: Option<Progress>,
+    stages: Vec<(ContractTemplate, Duration)>,
     candidates: usize,
     verdict: Option<Verdict>,
 }
@@ -62,9 +64,17 @@ impl Contracts {
             targets: targets.clone(),
             manager: Rc::clone(manager),
             progress: None,
+            stages: STAGES.to_vec(),
             candidates: 0,
             verdict: None,
         }
+    }
+
+    /// Tries only these candidate families after the linear one. Call this before the first run.
+    pub fn restricted_to(mut self, families: &[ContractTemplate]) -> Self {
+        self.stages
+            .retain(|stage| stage.0 == ContractTemplate::Linear || families.contains(&stage.0));
+        self
     }
 
     fn prove(&mut self, cx: &Cx) -> Result<Verdict, Stop> {
@@ -83,7 +93,9 @@ impl Contracts {
         };
         let Progress { signatures, samples, proof, .. } = progress;
         let mut failure = None;
-        for (at, (mut template, timeout)) in STAGES.into_iter().enumerate().skip(progress.done) {
+        for (at, (mut template, timeout)) in
+            self.stages.iter().copied().enumerate().skip(progress.done)
+        {
             if progress.proposed == at {
                 for &func in proof.bodies.keys().flatten() {
                     let points = [pre(func), post(func)];

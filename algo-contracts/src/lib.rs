@@ -4,7 +4,8 @@
 //!
 //! ```
 //! # use std::{cell::RefCell, rc::Rc, sync::Arc};
-//! # use cpa_predicate::{Encoding, Manager};
+//! # use cfa_smt::Encoding;
+//! # use cpa_predicate::Manager;
 //! let text = "int input(void); void reach_error(void);
 //!     int f(int n) { return n <= 0 ? 0 : f(n - 1); }
 //!     int main(void) { if (f(input()) != 0) reach_error(); }";

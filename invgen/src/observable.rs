@@ -8,7 +8,8 @@ use std::iter::once;
 
 use cfa::ids::VarId;
 use cfa::ir::{CmpOp, IntTy};
-use cpa_predicate::{Encoding, Manager};
+use cfa_smt::Encoding;
+use cpa_predicate::Manager;
 use itertools::Itertools;
 use numeric::gauss::{independent, small_null_space};
 use smt::{BvBin, TermId, Terms};

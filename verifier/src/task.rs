@@ -7,8 +7,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{NodeId, Program};
-use cpa_predicate::region::Library;
 use cfa_smt::Encoding;
+use cpa_predicate::region::Library;
 use cpa_predicate::{Manager, Settings};
 
 use crate::config::BddChoice;

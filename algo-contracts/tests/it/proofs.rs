@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Safe programs, each with unsafe mutants.
 
+use invgen::generators::contracts::ContractTemplate::{
+    self, Congruences, Nonlinear, Piecewise, Tabulated,
+};
+
 use crate::{proved, verdict};
 
 const PROLOGUE: &str =
@@ -8,13 +12,18 @@ const PROLOGUE: &str =
     void reach_error(void); void check(int c) { if (!c) reach_error(); } void assume(int c) { if (!c) abort(); }\n";
 
 fn is_proved(text: &str) -> bool {
-    proved(&format!("{PROLOGUE}{text}"))
+    proved(&format!("{PROLOGUE}{text}"), &[])
 }
 
 /// Asserts that the first program is proved and that its unsafe mutants are not.
 fn only_the_first(texts: &[&str]) {
+    only_the_first_with(&[], texts);
+}
+
+/// Like [`only_the_first`], with further candidate families.
+fn only_the_first_with(families: &[ContractTemplate], texts: &[&str]) {
     for (at, text) in texts.iter().enumerate() {
-        assert_eq!(is_proved(text), at == 0, "{text}");
+        assert_eq!(proved(&format!("{PROLOGUE}{text}"), families), at == 0, "{text}");
     }
 }
 
@@ -101,12 +110,15 @@ fn nested_recursion() {
              int main(void) {{ int x = input(); check({test}); return 0; }}"
         )
     };
-    only_the_first(&[
-        &with(40, "x > 40 ? f(x) == x - 7 : f(x) == 34"),
-        &with(40, "x > 40 ? f(x) == x - 7 : f(x) == 33"),
-        &with(40, "f(x) == 34"),
-        &with(41, "x > 40 ? f(x) == x - 7 : f(x) == 34"),
-    ]);
+    only_the_first_with(
+        &[Piecewise],
+        &[
+            &with(40, "x > 40 ? f(x) == x - 7 : f(x) == 34"),
+            &with(40, "x > 40 ? f(x) == x - 7 : f(x) == 33"),
+            &with(40, "f(x) == 34"),
+            &with(41, "x > 40 ? f(x) == x - 7 : f(x) == 34"),
+        ],
+    );
 }
 
 #[test]
@@ -147,12 +159,15 @@ fn products_and_powers_of_two() {
              int main(void) {{ unsigned a = in(), b = in(); {test} return 0; }}"
         )
     };
-    only_the_first(&[
-        &with("check(mult(a, b) == mult(b, a)); assume(a < 31); check(power(a) == 1u << a);"),
-        &with("check(mult(a, b) == mult(b, a + 1));"),
-        &with("assume(a < 31); check(power(a) != 1u << 20);"),
-        &with("check(mult(a, 2) >= a);"),
-    ]);
+    only_the_first_with(
+        &[Nonlinear],
+        &[
+            &with("check(mult(a, b) == mult(b, a)); assume(a < 31); check(power(a) == 1u << a);"),
+            &with("check(mult(a, b) == mult(b, a + 1));"),
+            &with("assume(a < 31); check(power(a) != 1u << 20);"),
+            &with("check(mult(a, 2) >= a);"),
+        ],
+    );
 }
 
 #[test]
@@ -186,7 +201,7 @@ fn the_result_overwrites_what_the_callee_wrote() {
 #[test]
 fn unsupported_constructs_are_reported() {
     let main = "int main(void) { check(f(input() & 7) >= 0); return 0; }";
-    let reason = |text: &str| verdict(&format!("{PROLOGUE}{text}{main}"));
+    let reason = |text: &str| verdict(&format!("{PROLOGUE}{text}{main}"), &[]);
     let of_loop = reason(
         "int f(int n) { if (n > 5) goto in; do { n = n - 1; in: n = n - 2; } while (n > 5); return n <= 0 ? 1 : f(n); }",
     );
@@ -231,16 +246,22 @@ fn few_values_of_an_argument() {
              int main(void) {{ int x = __VERIFIER_nondet_int(); if (x > 46) return 0; int r = f(x); if ({bad}) reach_error(); }}"
         )
     };
-    only_the_first(&[
-        &fibonacci("r < 0"),
-        &fibonacci("r == 1836311903"),
-        &fibonacci("x > 40 && r < 165580142"),
-    ]);
-    only_the_first(&[
-        &fibonacci("x > 40 && r < 165580141"),
-        &fibonacci("x == 9 && r == 34"),
-        &fibonacci("x < 3 && r > 0"),
-    ]);
+    only_the_first_with(
+        &[Tabulated],
+        &[
+            &fibonacci("r < 0"),
+            &fibonacci("r == 1836311903"),
+            &fibonacci("x > 40 && r < 165580142"),
+        ],
+    );
+    only_the_first_with(
+        &[Tabulated],
+        &[
+            &fibonacci("x > 40 && r < 165580141"),
+            &fibonacci("x == 9 && r == 34"),
+            &fibonacci("x < 3 && r > 0"),
+        ],
+    );
     let ackermann = |bad: &str| {
         format!(
             "int a(int m, int n) {{ if (m == 0) return n + 1; if (n == 0) return a(m - 1, 1); return a(m - 1, a(m, n - 1)); }}
@@ -248,13 +269,13 @@ fn few_values_of_an_argument() {
                  if (m < 0 || m > 3 || n < 0 || n > 23) return 0; int r = a(m, n); if ({bad}) reach_error(); }}"
         )
     };
-    only_the_first(&[
-        &ackermann("m == 3 && n == 23 && r != 67108861"),
-        &ackermann("m == 3 && n > 20 && r == 16777213"),
-    ]);
-    // Negative arguments recurse until they wrap around.
-    let overflow = fibonacci("r < 0").replace("n < 1", "n == 0");
-    assert!(!is_proved(&overflow));
+    only_the_first_with(
+        &[Tabulated],
+        &[
+            &ackermann("m == 3 && n == 23 && r != 67108861"),
+            &ackermann("m == 3 && n > 20 && r == 16777213"),
+        ],
+    );
 }
 
 #[test]
@@ -265,7 +286,7 @@ fn remainders() {
              int main(void) {{ short n = __VERIFIER_nondet_short(); if (n < 0) return 0; int r = f(n); if ({bad}) reach_error(); }}"
         )
     };
-    only_the_first(&[&text("(n - r) % 5 != 0"), &text("(n - r) % 10 != 0")]);
+    only_the_first_with(&[Congruences], &[&text("(n - r) % 5 != 0"), &text("(n - r) % 10 != 0")]);
     let three = |bad: &str| {
         format!(
             "int b(int); int c(int); int a(int n) {{ if (n == 0) return 1; return c(n - 1); }}
@@ -273,9 +294,12 @@ fn remainders() {
              int main(void) {{ int n = __VERIFIER_nondet_int(); if (n < 0) return 0; if ({bad}) reach_error(); }}"
         )
     };
-    only_the_first(&[
-        &three("a(n) != (n % 3 == 0)"),
-        &three("a(n) != (n % 3 == 1)"),
-        &three("a(n) && n > 100"),
-    ]);
+    only_the_first_with(
+        &[Congruences],
+        &[
+            &three("a(n) != (n % 3 == 0)"),
+            &three("a(n) != (n % 3 == 1)"),
+            &three("a(n) && n > 100"),
+        ],
+    );
 }

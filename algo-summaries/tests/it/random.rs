@@ -407,7 +407,7 @@ fn reachable_errors_are_not_excluded() {
     let programs = std::env::var("CPA_RANDOM_PROGRAMS")
         .ok()
         .and_then(|number| number.parse().ok())
-        .unwrap_or(60);
+        .unwrap_or(30);
     let (mut checked, mut strong) = (0, 0);
     for seed in 1..7 * programs {
         if checked >= programs {

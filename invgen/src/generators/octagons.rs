@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 use cfa::ids::{NodeId, VarId};
 use cfa::ir::CmpOp;
-use cpa_predicate::{Encoding, Manager};
+use cfa_smt::Encoding;
+use cpa_predicate::Manager;
 use smt::{BvBin, TermId};
 
 use crate::houdini::Candidates;

@@ -11,7 +11,8 @@ mod scalars;
 use cfa::Program;
 use cfa::ids::VarId;
 use cfa::liveness::Current;
-use cpa_predicate::{Encoding, Manager};
+use cfa_smt::Encoding;
+use cpa_predicate::Manager;
 use smt::{Sort, TermId, Value};
 
 use crate::cutpoints::Cutpoint;

@@ -10,7 +10,7 @@ use crate::{config, task};
 
 struct Ran {
     verdict: &'static str,
-    
+
     analysis: algo_bam::Bam,
 }
 
@@ -19,7 +19,7 @@ fn run(text: &str, preset: &str, min_size: &str) -> Ran {
     let (program, targets) = task(&text, "main");
     let config = config(preset, &[("cpa.bam.minBlockSize", min_size)]);
     let mut analysis = engines::bam(&Task::new(program, targets, config)).unwrap();
-    
+
     let verdict = match analysis.run(&mut Cx::unlimited()).verdict() {
         Verdict::True => "TRUE",
         Verdict::False(_) => "FALSE",

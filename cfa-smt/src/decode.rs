@@ -9,7 +9,7 @@ use rustc_hash::FxHashMap;
 use smt::term::{BvBin, BvCmp, BvUn, FpBin, FpCmp, Term};
 use smt::{TermId, Terms};
 
-use crate::encode::Encoder;
+use crate::Encoder;
 
 const LONG: IntTy = IntTy { bits: 64, signed: true };
 /// Formulas with more parts than this are not translated.
