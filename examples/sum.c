@@ -1,4 +1,4 @@
-// Adds up any number of inputs twice; the two sums stay equal, also when they wrap around.
+// Sums an unbounded sequence of inputs twice. Safe: the sums stay equal even if they wrap around.
 
 extern void abort(void);
 extern int __VERIFIER_nondet_int(void);

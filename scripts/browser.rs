@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Pages in a real browser, for tests: Chromium without a window opens the page, a script of the test uses it, and what the
-//! script says comes back with all errors. Where there is no Chromium, tests that need it say so and are skipped.
+//! Test support: loads a page in headless Chromium, evaluates a script and returns its result and
+//! any errors. Tests that use it are skipped with a message if Chromium is not installed.
 
 use std::{
     env, fs,
@@ -10,20 +10,20 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A browser that does not come back is ended then.
+/// Timeout after which an unresponsive browser is killed.
 const PATIENCE: Duration = Duration::from_secs(90);
 
-/// What came back.
+/// The result of loading a page and evaluating the script.
 pub(crate) struct Seen {
     /// The value of the script, as JSON.
     pub(crate) value: String,
-    /// Errors of scripts and on the console.
+    /// Script exceptions and console errors.
     pub(crate) errors: String,
-    /// Milliseconds from the start of the navigation until the page was loaded.
+    /// Page load time in milliseconds, from the start of navigation.
     pub(crate) loaded_ms: f64,
 }
 
-/// The browser that `CPA_BROWSER` names, or the first one of the usual names in `PATH`.
+/// The browser given by `CPA_BROWSER`, or else the first known browser in `PATH`.
 fn find() -> Option<PathBuf> {
     let named = env::var_os("CPA_BROWSER").map(PathBuf::from);
     let names = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
@@ -31,11 +31,11 @@ fn find() -> Option<PathBuf> {
     named.or_else(|| names.iter().find_map(|name| env::split_paths(&path).map(|p| p.join(name)).find(|f| f.is_file())))
 }
 
-/// Opens a page and evaluates an expression in it when it is loaded; none if there is no browser. The folder gets a picture
-/// of the page, `screen.png`.
+/// Loads a page, evaluates `expression` in it and saves a screenshot as `screen.png` in `folder`.
+/// Returns `None` if no browser is available.
 pub(crate) fn open(folder: &Path, page: &str, expression: &str) -> Option<Seen> {
     let Some(browser) = find() else {
-        eprintln!("SKIPPED: there is no Chromium in PATH, so the page is not looked at; CPA_BROWSER can name one");
+        eprintln!("SKIPPED: Chromium was not found in PATH, so the page is not tested; set CPA_BROWSER to its path");
         return None;
     };
     let first = "<script>window.failures = []; window.onerror = (m) => { window.failures.push(String(m)); };\n\
@@ -71,7 +71,7 @@ pub(crate) fn open(folder: &Path, page: &str, expression: &str) -> Option<Seen> 
             if start.elapsed() > PATIENCE {
                 let _ = child.kill();
                 let _ = child.wait();
-                panic!("the browser does not come back");
+                panic!("the browser timed out");
             }
             thread::sleep(Duration::from_millis(20));
         }
@@ -84,7 +84,7 @@ pub(crate) fn open(folder: &Path, page: &str, expression: &str) -> Option<Seen> 
     let seen = dom.split("id=\"seen-by-test\">").nth(1).expect("the script of the test ran").split("</pre>").next();
     let seen = plain(seen.unwrap_or_default());
     let parts: Vec<&str> = seen.split("\n@@\n").collect();
-    let [value, loaded, errors] = parts[..] else { panic!("the script said something else: {seen}") };
+    let [value, loaded, errors] = parts[..] else { panic!("unexpected output of the script: {seen}") };
     let loaded_ms = loaded.parse().expect("a number of milliseconds");
     Some(Seen { value: value.to_string(), errors: errors.to_string(), loaded_ms })
 }

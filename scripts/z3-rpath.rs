@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Build script of every crate whose programs or tests are linked with Z3 (`build = "../scripts/z3-rpath.rs"`):
-//! writes the places of libz3 into them, so that they run from any folder without environment variables.
+//! Shared build script for crates that link Z3 (`build = "../scripts/z3-rpath.rs"`). Sets the rpath
+//! so that executables and tests find libz3 without environment variables.
 //!
-//! A build script's link arguments reach the programs and tests of its own package only, hence one line in each crate;
-//! `cargo xtask tidy` says where it is missing.
+//! Link arguments apply only to the build script's own package, so each such crate must name it;
+//! `cargo xtask tidy` checks this.
 
 use std::{env, path::Path};
 
 fn main() {
     println!("cargo::rerun-if-changed=../scripts/z3-rpath.rs");
     println!("cargo::rerun-if-env-changed=Z3_LIBRARY_PATH_OVERRIDE");
-    // Built from source, Z3 is linked statically and there is nothing to find.
+    // A vendored Z3 is linked statically and needs no rpath.
     if env::var_os("CARGO_FEATURE_VENDORED").is_some() {
         return;
     }
-    // Set by .cargo/config.toml, unless the user points to a library of their own.
+    // Set by .cargo/config.toml unless the user overrides it.
     let Some(folder) = env::var_os("Z3_LIBRARY_PATH_OVERRIDE") else { return };
     let library = Path::new(&folder).join("libz3.so");
     println!("cargo::rerun-if-changed={}", library.display());
@@ -24,7 +24,7 @@ fn main() {
             library.display()
         );
     }
-    // Beside an installed program, in a clone that was moved as a whole, and where it is now.
+    // Search paths for an installed executable, a relocated checkout and the current checkout.
     for place in ["$ORIGIN/../lib", "$ORIGIN/../../third_party/z3/lib", &folder.to_string_lossy()] {
         println!("cargo::rustc-link-arg=-Wl,-rpath,{place}");
     }

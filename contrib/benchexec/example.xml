@@ -1,6 +1,6 @@
 <?xml version="1.0"?>
 <!DOCTYPE benchmark PUBLIC "+//IDN sosy-lab.org//DTD BenchExec benchmark 2.3//EN" "https://www.sosy-lab.org/benchexec/benchmark-2.3.dtd">
-<!-- The examples of the repository with two configurations, for benchexec and for `cpa-bench run`. -->
+<!-- Runs the examples in two configurations, with benchexec or `cpa-bench run`. -->
 <benchmark tool="cpatools.cpa_verify" timelimit="20s" hardtimelimit="20s" memlimit="2 GB" cpuCores="1">
   <option name="--stats"/>
   <rundefinition name="default"/>

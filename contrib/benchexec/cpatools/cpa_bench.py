@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""cpa-bench in BenchExec, to measure what the harness itself costs."""
+"""BenchExec tool-info module for cpa-bench, used to measure its overhead."""
 
 from pathlib import Path
 
@@ -8,7 +8,7 @@ import benchexec.tools.template
 
 
 class Tool(benchexec.tools.template.BaseTool2):
-    """The task is given to `cpa-bench run`; a wrong verdict is an error of the run."""
+    """Passes the task to `cpa-bench run` and reports a wrong verdict as an error."""
 
     def name(self):
         return "cpa-bench"

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""cpa-loopabs in BenchExec: a run that ends in order is done."""
+"""BenchExec tool-info module for cpa-loopabs."""
 
 import benchexec.result as result
 import benchexec.tools.template
 
 
 class Tool(benchexec.tools.template.BaseTool2):
-    """It gives no verdict; what it found stands in columns, such as a count of loops."""
+    """Reports a successful run as "done", since the tool produces no verdict."""
 
     def name(self):
         return "cpa-loopabs"

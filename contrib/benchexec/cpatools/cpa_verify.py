@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""cpa-verify in BenchExec."""
+"""BenchExec tool-info module for cpa-verify."""
 
 import re
 
@@ -12,7 +12,7 @@ VIOLATED = re.compile(r"^Verification result: FALSE\. Property violation \(([^:)
 
 
 class Tool(benchexec.tools.template.BaseTool2):
-    """Reads the verdict line, which is the last one, and the reason of an UNKNOWN."""
+    """Parses the verdict line and, for UNKNOWN, the reason."""
 
     def name(self):
         return "cpa-verify"
@@ -59,7 +59,7 @@ class Tool(benchexec.tools.template.BaseTool2):
             elif line.startswith("Error:"):
                 reason = line.removeprefix("Error:").strip()
         if status is None:
-            # BenchExec itself tells timeouts and lack of memory.
+            # BenchExec detects timeouts and memory exhaustion itself.
             return f"{result.RESULT_ERROR} ({reason[:60]})" if reason else result.RESULT_ERROR
         if status == result.RESULT_UNKNOWN and reason:
             return f"{result.RESULT_UNKNOWN} ({reason[:60]})"
