@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How long proofs by contracts of recursive functions take: sums, whose contracts are linear, and functions that call each
-//! other. The size is the number of parameters, or of functions.
+//! Benchmarks of contract inference, by the number of parameters or of mutually recursive
+//! functions.
 
 use std::cell::RefCell;
 use std::fmt::Write;
@@ -10,12 +10,12 @@ use std::sync::Arc;
 use algo_contracts::Contracts;
 use cfa::{Options, Property, Source};
 use cfa_smt::Encoding;
-use cpa_core::{Cx, Verdict};
+use cpa_core::{Cx, Engine, Verdict};
 use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
 use criterion::{BenchmarkId, Criterion};
 
-/// Makes functions, and what is checked in `main`, in some size.
+/// Generates a program of a given size.
 type Text = fn(usize) -> String;
 
 /// The sum of the parameters, counted down in the first one.

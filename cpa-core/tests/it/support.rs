@@ -81,6 +81,7 @@ impl Builder {
         self.nodes.extend(rpo.map(|rpo| Node { func, rpo, leaving: vec![], entering: vec![] }));
         let body = Some(Body { entry: n(first), exit: n(first + nodes - 1) });
         self.funcs.push(Function {
+            linkage: cfa::Linkage::External,
             name: name.into(),
             params: vec![],
             ret: None,
