@@ -152,3 +152,8 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
     }
     Ok(program)
 }
+
+/// Whether `name` is a function of the C library, with or without a model.
+pub fn is_library_function(name: &str) -> bool {
+    library::names::is_function(name.strip_prefix("__builtin_").unwrap_or(name))
+}

@@ -209,9 +209,9 @@ pub(crate) fn called_name(name: &str) -> &str {
 pub(crate) fn source(asts: &[Ast<'_>], symbols: &Symbols<'_>) -> Option<Source> {
     let mut called: BTreeSet<&str> = BTreeSet::new();
     for (file, ast) in asts.iter().enumerate() {
-        for name in
-            referenced(ast).into_iter().filter(|name| symbols.definition(file, name).is_none())
-        {
+        for name in referenced(ast).into_iter().filter(|name| {
+            symbols.definition(file, name).is_none() && !symbols.is_redirected(file, name)
+        }) {
             called.insert(name);
             called.insert(plain_name(name));
         }
@@ -236,7 +236,9 @@ pub(crate) fn source(asts: &[Ast<'_>], symbols: &Symbols<'_>) -> Option<Source> 
     }
     // Calls within glibc are bound to its own functions; only the allocator can be interposed.
     let text = declared_first(&chosen.values().copied().flatten().copied().collect::<Vec<_>>());
-    let is_hidden = |name: &str| chosen.contains_key(name) && symbols.defines(name);
+    let is_hidden = |name: &str| {
+        (chosen.contains_key(name) || ["exit", "abort"].contains(&name)) && symbols.defines(name)
+    };
     let renamed = text.split_inclusive(is_separator).flat_map(|token| {
         [if token.strip_suffix('(').is_some_and(is_hidden) { HIDDEN } else { "" }, token]
     });

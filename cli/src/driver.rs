@@ -139,7 +139,12 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
         Err(failure) => return Err(failure),
     };
     if let (Some((_, reason)), VerdictLine::Unknown) = (cancelled, &summary.verdict) {
-        summary.reason = Some(reason);
+        // The verifier knows only that it was cancelled.
+        let cancelled = cpa_core::Stop::Cancelled.to_string();
+        summary.reason = match summary.reason.take() {
+            Some(own) if signal() == 0 => Some(own.replace(&cancelled, &reason)),
+            _ => Some(reason),
+        };
     }
     print_summary(args, &summary)?;
     Ok(match summary.verdict {

@@ -151,10 +151,37 @@ impl<'p> Facts<'p> {
             self.asynchronous =
                 program.calls.iter().find(|call| external(&call.1)).map(|call| call.0.to_string());
         }
+        self.add_library_effects();
         for (node, name) in &program.loop_sites.opaque_accesses {
             self.unknown
                 .entry(*node)
                 .or_insert_with(|| format!("an access to '{name}', whose type is not supported"));
+        }
+    }
+
+    /// The CFA omits the state of the C library, such as `errno`, unless the program reads it.
+    /// Missing code may read it too, and an interposed allocator sees the library's allocations.
+    fn add_library_effects(&mut self) {
+        let program = self.program;
+        let own =
+            program.funcs.iter().filter(|func| func.body.is_some() && program.is_users(func.span));
+        let own: BTreeSet<&str> = own.map(|func| &*func.name).collect();
+        let allocator =
+            ["malloc", "calloc", "realloc", "free"].into_iter().find(|name| own.contains(name));
+        let Some(observer) = allocator
+            .map(|name| format!("the program's own '{name}'"))
+            .or(self.missing_code.clone())
+        else {
+            return;
+        };
+        for (name, node, _) in &program.calls {
+            if cfa_c::is_library_function(name)
+                && !own.contains(&**name)
+                && !program.node(*node).leaving.is_empty()
+            {
+                let why = format!("a call of '{name}', whose effects are visible to {observer}");
+                self.unknown.entry(*node).or_insert(why);
+            }
         }
     }
 

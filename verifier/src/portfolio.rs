@@ -358,7 +358,15 @@ impl<'a> Portfolio<'a> {
         let expired = (cx.remaining() == Some(Duration::ZERO)).then_some(Stop::Timeout);
         let evicted = self.runners.iter().any(|runner| runner.evicted).then_some(Stop::MemoryOut);
         let limit = expired.or(cx.check().err()).or(evicted).map(Reason::Stopped);
-        let reason = unsupported.or(limit).or(reasons.next_back());
+        // A rejected counterexample explains why the other stages ran into the limit.
+        let unconfirmed = reasons.clone().find_map(|reason| match (reason, &limit) {
+            (Reason::Unconfirmed(why), Some(limit)) => {
+                Some(Reason::Unconfirmed(format!("{why}; then {limit}")))
+            }
+            (reason @ Reason::Unconfirmed(_), None) => Some(reason),
+            _ => None,
+        });
+        let reason = unsupported.or(unconfirmed).or(limit).or(reasons.next_back());
         let reason = reason.unwrap_or(Reason::Stopped(Stop::GaveUp("no stage applies".into())));
         let assumptions = outcomes.flat_map(|outcome| outcome.assumptions().to_vec()).collect();
         Outcome::conclude(Verdict::Unknown(reason), Assurance::full(), assumptions)

@@ -269,7 +269,7 @@ impl<'a> Lower<'a> {
     }
 
     /// Whether `name` occurs textually in an expression, even as a member or within a string.
-    fn mentions(&self, at: ExprRef, name: &str) -> bool {
+    pub(super) fn mentions(&self, at: ExprRef, name: &str) -> bool {
         let (start, end) = self.expr_range(at);
         let text = &self.sources[self.file].text[start as usize..end as usize];
         text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_' && c != '$')

@@ -377,6 +377,14 @@ impl<'a> Lower<'a> {
     /// The type of an expression that is not evaluated.
     pub(super) fn type_of(&mut self, at: ExprRef) -> Type {
         let at = self.chosen(at);
+        // Compilers disagree on the type of a bit-field's value.
+        if let Expr::Comma(parts) = self.ast().expr(at)
+            && let Some(&last) = parts.last()
+            && matches!(self.ast().expr(last), Expr::Member { .. })
+            && self.unevaluated(|lower| lower.lvalue(last)).bits.is_some()
+        {
+            return Type::Unknown("bit-field after a comma operator");
+        }
         if let Expr::Str(text) = self.ast().expr(at) {
             return match literals::string(text) {
                 Some((units, ty)) => {

@@ -165,6 +165,9 @@ impl<'a> Lower<'a> {
                     self.copy(&target.lvalue.place, &from, &ty, range);
                     self.note(target, filled);
                 }
+                Val::Opaque(_, why) => {
+                    self.unsupported(format!("initialisation by an unknown {why}"), range)
+                }
                 _ => self.unsupported("initialiser of another type", range),
             },
             (Type::Array(..), _) => self.unsupported("initialiser of an array", range),

@@ -324,6 +324,10 @@ impl<'a> Lower<'a> {
         range: Range,
     ) -> Val {
         let Some(yes) = yes else { return self.elvis(cond, no, range) };
+        if self.mentions(cond, "enum") {
+            // Enumerators that the condition declares are in scope in the branches.
+            self.type_of(cond);
+        }
         let before = self.cur;
         // Lower the arms first, unconnected: their side effects determine how the condition is
         // lowered.

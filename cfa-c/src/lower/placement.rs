@@ -140,8 +140,8 @@ impl Lower<'_> {
         self.exprs.and(above, below)
     }
 
-    /// Inserts a branch on an unmodelled value before an access, unless the address lies in a known
-    /// object. Both successors continue with the access, so proofs cover every target, whereas a
+    /// Inserts an assumption on an unmodelled value before an access, unless the address lies in a known
+    /// object. It can always be satisfied, so proofs cover every target, whereas a
     /// counterexample cannot guess the address of an object.
     pub(super) fn guard_unknown_access(&mut self, access: &UnknownAccess) {
         let at = access.edge;
@@ -157,11 +157,12 @@ impl Lower<'_> {
             cond = self.exprs.or(is_known, cond);
         }
         let (branch, next) = (self.graph.node(func, false), self.graph.node(func, false));
+        let dead_end = self.graph.node(func, false);
         let what = "which object a pointer from outside the program points to".into();
         let havoc = Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } };
         let assume = |truth| Op::Assume { cond, truth };
         for (from, to, op) in
-            [(src, branch, havoc), (branch, next, assume(true)), (branch, next, assume(false))]
+            [(src, branch, havoc), (branch, next, assume(true)), (branch, dead_end, assume(false))]
         {
             self.graph.edge(from, to, op, span);
         }

@@ -22,6 +22,7 @@ use super::points_to::PointsTo;
 
 const ORDER: Observation = Observation::Unmodelled("order of addresses of different objects");
 const DISTANCE: Observation = Observation::Unmodelled("distance of different objects");
+const FRAME: Observation = Observation::Unmodelled("address of a local variable in another call");
 const BITS: Observation = Observation::Unmodelled("bits of an address");
 
 /// How a placement-dependent value is over-approximated.
@@ -65,7 +66,7 @@ impl fmt::Display for Assumption {
             }
             Assumption::NoReuse => {
                 "no address reuse: a new object never gets the address of a freed or \
-                 out-of-scope one, and realloc always moves"
+                 out-of-scope one, and realloc always moves; a local variable may keep its address from call to call"
             }
             Assumption::NotAdjacent => {
                 "a pointer past the end of an object never equals a pointer to another object"
@@ -106,6 +107,8 @@ struct Members {
     several: bool,
     /// Their sizes in bytes, where constant.
     sizes: FxHashSet<Option<i128>>,
+    /// Whether one is a local of a function that is called repeatedly, at any depth of the stack.
+    moves: bool,
     on_heap: bool,
     on_stack: bool,
     freed: bool,
@@ -117,18 +120,27 @@ fn members(
     found: &mut PointsTo<'_>,
 ) -> FxHashMap<usize, Members> {
     let mut members: FxHashMap<usize, Members> = FxHashMap::default();
+    let repeated = LazyCell::new(|| repeated(edges, Some(input.funcs)));
+    let reentered: LazyCell<FxHashSet<_>, _> = LazyCell::new(|| {
+        edges.iter().filter(|(at, _)| repeated.contains(at)).map(|(_, edge)| edge.src).collect()
+    });
     for (at, object) in input.objects.iter().enumerate() {
         let class = members.entry(found.find(at)).or_default();
         class.several |= !class.sizes.is_empty();
         class.sizes.insert(Some(object.size.into()));
-        class.on_stack |= object.scope != Scope::Global;
+        if let Scope::Local(func) = object.scope {
+            class.on_stack = true;
+            class.moves |=
+                input.funcs[func.index()].body.is_some_and(|body| reentered.contains(&body.entry));
+        }
     }
-    let repeated = LazyCell::new(|| repeated(edges, Some(input.funcs)));
     for (at, edge) in edges {
         if let (Op::Alloc { kind, size, .. }, Some(class)) = (&edge.op, found.allocated_by(*at)) {
             let class = members.entry(class).or_default();
             class.several |= !class.sizes.is_empty() || repeated.contains(at);
             class.sizes.insert(input.exprs.as_const(*size));
+            // The C library frees objects of its own, such as streams.
+            class.freed |= edge.span.file as usize >= input.library;
             class.on_heap |= *kind == AllocKind::Heap;
             class.on_stack |= matches!(kind, AllocKind::Stack | AllocKind::VariableLength);
         } else if let Op::Free { addr } = edge.op
@@ -160,10 +172,6 @@ impl DependenceFinder<'_, '_, '_> {
             Op::Store { addr, value, .. } => self.access(addr, self.input.exprs.ty(value)),
             _ => {}
         }
-        // Library models compare addresses only to choose the direction of a copy.
-        if edge.span.file as usize >= self.input.library {
-            return;
-        }
         if let Op::Assume { cond, .. } = edge.op
             && let Some(dependence) = self.fragment(cond)
         {
@@ -194,6 +202,17 @@ impl DependenceFinder<'_, '_, '_> {
         }
     }
 
+    fn in_library(&self) -> bool {
+        self.span.file as usize >= self.input.library
+    }
+
+    fn is_pointer(&self, id: ExprId) -> bool {
+        match self.input.exprs.get(id).kind {
+            ExprKind::Cast(arg) => self.is_pointer(arg),
+            _ => self.input.typing.pointers.contains(&id),
+        }
+    }
+
     fn is_narrow(&self, id: ExprId) -> bool {
         self.input.exprs.ty(id).bits < self.input.pointer_bits
     }
@@ -219,6 +238,10 @@ impl DependenceFinder<'_, '_, '_> {
             return None;
         }
         let value = self.found.value(address);
+        // Library models handle pointers correctly, but cannot tell an address from an integer.
+        if self.in_library() && !value.exposed {
+            return None;
+        }
         // Without a conversion in the source, an address gets here only by type punning.
         if value.number && (!value.exposed || self.is_narrow(address)) {
             self.assume(Assumption::Representation);
@@ -263,12 +286,18 @@ impl DependenceFinder<'_, '_, '_> {
                     // Converted to integers, the addresses of different objects have a defined
                     // order.
                     let exposed = self.found.value(left).exposed && self.found.value(right).exposed;
-                    self.observe_either(
-                        id,
-                        left,
-                        right,
-                        if exposed { Observation::Bits(1) } else { ORDER },
-                    )
+                    let how = match (self.found.pointed(left), self.found.pointed(right)) {
+                        (Some(a), Some(b))
+                            if a == b
+                                && self.members.get(&a).is_some_and(|class| !class.several) =>
+                        {
+                            FRAME
+                        }
+                        (Some(_), Some(_)) if exposed => Observation::Bits(1),
+                        (Some(_), Some(_)) => ORDER,
+                        _ => BITS,
+                    };
+                    self.observe_either(id, left, right, how)
                 } else {
                     None
                 }
@@ -324,6 +353,9 @@ impl DependenceFinder<'_, '_, '_> {
         if self.within_one(a, b, left, right) {
             return None;
         }
+        if a == b && self.members.get(&a).is_some_and(|class| !class.several) {
+            return self.observe_either(id, left, right, FRAME);
+        }
         let (left, right) = (self.found.value(left), self.found.value(right));
         for ((one, value), (other, other_value)) in
             [((a, left), (b, right)), ((b, right), (a, left))]
@@ -372,10 +404,15 @@ impl DependenceFinder<'_, '_, '_> {
     }
 
     fn within_one(&mut self, a: usize, b: usize, left: ExprId, right: ExprId) -> bool {
+        // Library models relate pointers to different objects only to choose a direction of copying.
+        if self.in_library() && [left, right].iter().all(|id| self.is_pointer(*id)) {
+            return true;
+        }
         if a != b {
             return false;
         }
-        if self.members.get(&a).is_some_and(|members| !members.several) {
+        let exposed = self.found.value(left).exposed || self.found.value(right).exposed;
+        if self.members.get(&a).is_some_and(|class| !(class.several || class.moves && exposed)) {
             return true;
         }
         let (input, edges, found) = (self.input, self.edges, &mut *self.found);

@@ -300,6 +300,16 @@ impl<'a> Symbols<'a> {
         self.units.get(file)?.get(name)?.label
     }
 
+    /// Whether an assembler label turns a library function into another function, or vice versa.
+    pub(crate) fn is_redirected(&self, file: usize, name: &str) -> bool {
+        self.label(file, name).is_some_and(|label| {
+            // System headers redirect to reserved names and to large-file variants.
+            let is_variant = [name, label].iter().any(|name| name.starts_with("__"))
+                || label.replace("64", "") == name.replace("64", "");
+            !is_variant && [name, label].into_iter().any(crate::is_library_function)
+        })
+    }
+
     /// Whether every unit that may refer to an external symbol declares it weak.
     pub(crate) fn has_only_weak_references(&self, name: &str) -> bool {
         self.units.iter().zip(&self.used).all(|(unit, used)| {

@@ -52,7 +52,7 @@ fn calls_within_what_is_not_supported_lead_anywhere() {
         "long double d = 1; int x = d * 2 > 1",
     ] {
         assert!(
-            !leads(&format!("{head} int main(void) {{ {statement}; return 0; }}")).0,
+            leads(&format!("{head} int main(void) {{ {statement}; return 0; }}")).0,
             "{statement}"
         );
     }

@@ -1,0 +1,5 @@
+// expect: UNKNOWN
+// output: inline assembly
+void reach_error(void);
+void fail(void) { reach_error(); }
+int main(void) { __asm__("call fail"); }

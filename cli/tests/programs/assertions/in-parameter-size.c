@@ -1,0 +1,6 @@
+// expect: UNKNOWN
+// output: array parameter
+void reach_error(void);
+int length(void) { reach_error(); return 1; }
+void f(int a[length()]) {}
+int main(void) { f(0); }

@@ -1,0 +1,11 @@
+// expect: TRUE
+// output: no address reuse
+void reach_error(void);
+#include <stdio.h>
+int main(void) {
+  FILE *first = fopen("a", "r");
+  if (!first) return 0;
+  unsigned long old = (unsigned long)first;
+  fclose(first);
+  if ((unsigned long)fopen("a", "r") == old) reach_error();
+}
