@@ -111,7 +111,6 @@ impl PredicateRefiner {
                 CutHint {
                     place: u32::try_from(location.index()).expect("fewer than 2^32 locations"),
                     known: known.iter().map(|&p| manager.predicates.atom(p)).collect(),
-                    relevant: None,
                     holds,
                 }
             })

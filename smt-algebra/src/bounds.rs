@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What comparisons say: bounds of terms, terms that are equal, and extensions that lose nothing.
 
+use numeric::Interval;
+use numeric::machine::IntTy;
 use rustc_hash::FxHashMap;
 
-use smt::term::semantics::{from_signed, to_signed};
+use smt::term::semantics::to_signed;
 use smt::term::{BvBin, BvCmp, Term, TermId, Terms};
 
 /// A comparison that holds: the first term is at most the second one, or greater.
@@ -19,13 +21,12 @@ struct Comparison {
 pub(crate) struct Bounds {
     comparisons: Vec<Comparison>,
     /// Least and greatest value, by term and whether it is read in two's complement.
-    ranges: FxHashMap<(TermId, bool), (i128, i128)>,
+    ranges: FxHashMap<(TermId, bool), Interval>,
 }
 
 /// All values of a width.
-fn all(width: u32, signed: bool) -> (i128, i128) {
-    let half = 1i128 << (width - 1);
-    if signed { (-half, half - 1) } else { (0, half - 1 + half) }
+fn all(width: u32, signed: bool) -> Interval {
+    Interval::of_type(IntTy { bits: width, signed })
 }
 
 /// The widest numbers that are looked at, so that sums of a few products fit into 128 bits.
@@ -56,20 +57,20 @@ impl Bounds {
             let width = terms.width(left);
             let number = |bits: u128| if signed { to_signed(width, bits) } else { bits as i128 };
             let constant = |t: TermId| terms.as_bv(t).map(number);
-            let (term, low, high) = match (constant(left), constant(right)) {
-                (Some(least), None) if holds => (right, Some(least), None),
-                (Some(least), None) => (right, None, Some(least - 1)),
-                (None, Some(most)) if holds => (left, None, Some(most)),
-                (None, Some(most)) => (left, Some(most + 1), None),
+            let (term, bound) = match (constant(left), constant(right)) {
+                (Some(k), None) if holds => (right, Interval::at_least(k)),
+                (Some(k), None) => (right, Interval::at_most(k - 1)),
+                (None, Some(k)) if holds => (left, Interval::at_most(k)),
+                (None, Some(k)) => (left, Interval::at_least(k + 1)),
                 _ => continue,
             };
-            let range = bounds.ranges.entry((term, signed)).or_insert_with(|| all(width, signed));
-            *range = (
-                low.map_or(range.0, |low| low.max(range.0)),
-                high.map_or(range.1, |high| high.min(range.1)),
-            );
+            bounds.restrict(term, signed, bound);
         }
         bounds
+    }
+
+    fn restrict(&mut self, t: TermId, signed: bool, bound: Interval) {
+        self.ranges.entry((t, signed)).and_modify(|old| *old = old.meet(bound)).or_insert(bound);
     }
 
     /// These bounds with what follows from comparisons of terms that have bounds.
@@ -79,13 +80,10 @@ impl Bounds {
                 let Comparison { signed, left, right, holds } = self.comparisons[at];
                 // What is at most what, or less.
                 let (low, high, strict) = if holds { (left, right, 0) } else { (right, left, 1) };
-                let least = self.range(terms, low, signed).0;
-                let most = self.range(terms, high, signed).1;
-                let everything = all(terms.width(low), signed);
-                let of_low = self.ranges.entry((low, signed)).or_insert(everything);
-                of_low.1 = of_low.1.min(most - strict);
-                let of_high = self.ranges.entry((high, signed)).or_insert(everything);
-                of_high.0 = of_high.0.max(least + strict);
+                let least = self.range(terms, low, signed).low;
+                let most = self.range(terms, high, signed).high;
+                self.restrict(low, signed, Interval::at_most(most - strict));
+                self.restrict(high, signed, Interval::at_least(least + strict));
             }
         }
         self
@@ -115,7 +113,7 @@ impl Bounds {
     }
 
     /// The least and the greatest value of a term, such as a part of a sum.
-    pub(crate) fn range(&self, terms: &Terms, part: TermId, signed: bool) -> (i128, i128) {
+    pub(crate) fn range(&self, terms: &Terms, part: TermId, signed: bool) -> Interval {
         let range = self.said(terms, part, signed);
         let Term::BvBin(op @ (BvBin::Udiv | BvBin::Sdiv | BvBin::Lshr), dividend, by) =
             *terms.get(part)
@@ -123,19 +121,18 @@ impl Bounds {
             return range;
         };
         let quotient = self.quotient(terms, op, dividend, by, signed);
-        quotient.map_or(range, |(least, greatest)| (least.max(range.0), greatest.min(range.1)))
+        quotient.map_or(range, |quotient| quotient.meet(range))
     }
 
     /// What the comparisons say about a term, or what it is an extension of.
-    fn said(&self, terms: &Terms, part: TermId, signed: bool) -> (i128, i128) {
+    fn said(&self, terms: &Terms, part: TermId, signed: bool) -> Interval {
         let width = terms.width(part);
-        let (least, greatest) = match *terms.get(part) {
+        let structural = match *terms.get(part) {
             Term::Sext { arg, .. } if signed => self.said(terms, arg, true),
             Term::Zext { arg, .. } => self.said(terms, arg, false),
             _ => all(width, signed),
         };
-        let said = self.ranges.get(&(part, signed)).copied().unwrap_or_else(|| all(width, signed));
-        (least.max(said.0), greatest.min(said.1))
+        self.ranges.get(&(part, signed)).map_or(structural, |&bound| bound.meet(structural))
     }
 
     /// The values of a quotient by a positive constant of a dividend that is not negative.
@@ -146,7 +143,7 @@ impl Bounds {
         dividend: TermId,
         by: TermId,
         signed: bool,
-    ) -> Option<(i128, i128)> {
+    ) -> Option<Interval> {
         let width = terms.width(dividend);
         let constant = terms.as_bv(by)?;
         let divisor = match op {
@@ -154,16 +151,16 @@ impl Bounds {
             BvBin::Udiv | BvBin::Sdiv if constant > 0 => i128::try_from(constant).ok()?,
             _ => return None,
         };
-        let (low, high) =
+        let Interval { low, high } =
             natural(self.said(terms, dividend, false), self.said(terms, dividend, true));
         // With the highest bit clear, signed and unsigned division by a positive number are the same.
-        let small = all(width, true).1;
+        let small = all(width, true).high;
         if (op == BvBin::Sdiv && (high > small || divisor > small))
             || (signed && high / divisor > small)
         {
             return None;
         }
-        Some((low / divisor, high / divisor))
+        Some(Interval::new(low / divisor, high / divisor))
     }
 
     /// The values of a product, read as natural numbers, if it does not wrap around and something is known.
@@ -172,17 +169,12 @@ impl Bounds {
         if width > WIDTH {
             return None;
         }
-        let most = all(width, false).1;
-        let (mut low, mut high) = (1i128, 1i128);
+        let mut product = Interval::constant(1);
         for &part in monomial {
             let range = natural(self.range(terms, part, false), self.range(terms, part, true));
-            if range.0 > range.1 {
-                return None;
-            }
-            low = low.checked_mul(range.0)?;
-            high = high.checked_mul(range.1)?;
+            product = product * range.non_empty()?;
         }
-        (high <= most).then_some((u128::try_from(low).ok()?, u128::try_from(high).ok()?))
+        product.leq(all(width, false)).then_some((product.low as u128, product.high as u128))
     }
 
     /// The extension of a sum as the sum of the extensions, if the sum leaves its width for no value of its parts.
@@ -196,47 +188,42 @@ impl Bounds {
         if !terms.is_arithmetic(arg) || wide > WIDTH {
             return None;
         }
-        let polynomial = terms.polynomial(arg);
-        let (mut least, mut greatest) = (0i128, 0i128);
-        let mut sum = terms.bv(wide, 0);
-        for (monomial, &c) in polynomial.iter() {
-            let coefficient = to_signed(width, c);
-            let (mut low, mut high) = (coefficient, coefficient);
-            let mut product = terms.bv(wide, from_signed(wide, coefficient));
+        let mut sum = Interval::constant(0);
+        for (monomial, &c) in terms.polynomial(arg).iter() {
+            let mut product = Interval::constant(to_signed(width, c));
             for &part in monomial {
-                let range = self.range(terms, part, signed);
-                if range.0 > range.1 {
-                    return None;
-                }
-                let ends = [
-                    low.checked_mul(range.0)?,
-                    low.checked_mul(range.1)?,
-                    high.checked_mul(range.0)?,
-                ];
-                let last = high.checked_mul(range.1)?;
-                low = ends.iter().fold(last, |least, end| least.min(*end));
-                high = ends.iter().fold(last, |greatest, end| greatest.max(*end));
-                let part = if signed { terms.sext(wide, part) } else { terms.zext(wide, part) };
-                product = terms.bv_bin(BvBin::Mul, product, part);
+                product = product * self.range(terms, part, signed).non_empty()?;
             }
-            (least, greatest) = (least.checked_add(low)?, greatest.checked_add(high)?);
-            sum = terms.bv_bin(BvBin::Add, sum, product);
+            sum = sum + product;
         }
-        let fits = all(width, signed);
-        (fits.0 <= least && greatest <= fits.1).then_some(sum)
+        sum.leq(all(width, signed)).then(|| extend_operands(terms, wide, arg, signed))
     }
 }
 
 /// The values read as natural numbers, by those of both readings.
-fn natural(unsigned: (i128, i128), signed: (i128, i128)) -> (i128, i128) {
-    if signed.0 >= 0 { (unsigned.0.max(signed.0), unsigned.1.min(signed.1)) } else { unsigned }
+fn natural(unsigned: Interval, signed: Interval) -> Interval {
+    if signed.low >= 0 { unsigned.meet(signed) } else { unsigned }
 }
 
 /// Whether the second term is the first one plus 1.
 fn is_next(terms: &mut Terms, first: TermId, second: TermId) -> bool {
     terms.width(first) == terms.width(second)
-        && terms.polynomial_difference(second, first).is_some_and(|difference| {
-            difference.len() == 1
-                && difference.first_key_value().is_some_and(|(m, c)| m.is_empty() && *c == 1)
-        })
+        && terms.polynomial_difference(second, first).is_some_and(|d| d.as_constant() == Some(1))
+}
+
+/// The sum of the extensions of what is added, if nothing but multiples of unknowns is added.
+pub(crate) fn extend_operands(terms: &mut Terms, wide: u32, sum: TermId, signed: bool) -> TermId {
+    let width = terms.width(sum);
+    let polynomial = terms.polynomial(sum);
+    let mut result = terms.bv(wide, 0);
+    for (monomial, &c) in polynomial.iter() {
+        let factor = terms.bv(width, c);
+        let mut product = terms.sext(wide, factor);
+        for &part in monomial {
+            let part = terms.extend(wide, part, signed);
+            product = terms.bv_bin(BvBin::Mul, product, part);
+        }
+        result = terms.bv_bin(BvBin::Add, result, product);
+    }
+    result
 }

@@ -8,8 +8,8 @@
 use rustc_hash::FxHashMap;
 
 use crate::{equation, is_number};
-use smt::term::polynomial::{Polynomial, plus};
-use smt::term::semantics::mask;
+use smt::term::polynomial::{Polynomial, minus, plus};
+
 use smt::term::{Term, TermId, Terms};
 
 /// A formula with the same models, in which equations between counts are decided where these differ by a constant; none if
@@ -50,10 +50,8 @@ impl Counts {
         if ![a, b].into_iter().all(|side| matches!(terms.get(side), Term::Ite(..))) {
             return None;
         }
-        let ones = mask(terms.width(a));
-        let (a, b) = (self.sum(terms, a)?, self.sum(terms, b)?);
-        let difference = plus(ones, &a, ones, &b)?;
-        difference.keys().all(Vec::is_empty).then_some(difference.is_empty())
+        let difference = minus(terms.width(a), &self.sum(terms, a)?, &self.sum(terms, b)?)?;
+        Some(difference.as_constant()? == 0)
     }
 
     /// A number as a sum of choices between one and zero; none if it is no count, or of too many conditions.
@@ -61,8 +59,7 @@ impl Counts {
         for t in terms.post_order(&[number], |t| self.memo.contains_key(&t) || !is_number(terms, t))
         {
             let sum = match *terms.get(t) {
-                Term::Bv { bits: 0, .. } => Some(Polynomial::default()),
-                Term::Bv { bits, .. } => Some(Polynomial::new([(Vec::new(), bits)].into())),
+                Term::Bv { bits, .. } => Some(Polynomial::constant(bits)),
                 Term::Ite(condition, yes, no) => self.choice(terms, condition, yes, no),
                 _ => None,
             };
@@ -79,15 +76,10 @@ impl Counts {
         no: TermId,
     ) -> Option<Polynomial> {
         let width = terms.width(yes);
-        let ones = mask(width);
         let (yes, no) = (self.memo[&yes].as_ref()?, self.memo[&no].as_ref()?);
-        let difference = plus(ones, yes, ones, no)?;
-        if !difference.keys().all(Vec::is_empty) {
-            return None;
-        }
-        let factor = difference.get(&Vec::new()).copied().unwrap_or(0);
+        let factor = minus(width, yes, no)?.as_constant()?;
         let (one, zero) = (terms.bv(width, 1), terms.bv(width, 0));
         let choice = terms.ite(condition, one, zero);
-        plus(ones, no, factor, &Polynomial::new([(vec![choice], 1)].into()))
+        plus(width, no, factor, &Polynomial::var(choice))
     }
 }

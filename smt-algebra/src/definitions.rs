@@ -8,9 +8,10 @@
 //! [`Ideal`].
 
 use crate::ideal::Ideal;
+use numeric::ring::Modular;
 use smt::term::TermId;
-use smt::term::polynomial::{Monomial, Polynomial, plus, times};
-use smt::term::semantics::{inverse_odd, mask};
+use smt::term::polynomial::{Monomial, Polynomial, minus, plus, times};
+use smt::term::semantics::inverse_odd;
 
 /// The most definitions.
 const DEFINITIONS: usize = 40;
@@ -69,32 +70,22 @@ impl Definitions {
             return;
         };
         // A rule that would get too large stays what it was as an equation; it is no rule any more.
-        let mut rules = Vec::with_capacity(self.rules.len() + 1);
-        for (other, polynomial) in std::mem::take(&mut self.rules) {
-            rules.extend(
-                replace(self.width, &polynomial, unknown, &value)
-                    .map(|polynomial| (other, polynomial)),
-            );
-        }
-        rules.push((unknown, value));
-        self.rules = rules;
+        let substitute = |(x, old)| Some((x, replace(self.width, &old, unknown, &value)?));
+        self.rules = self.rules.drain(..).filter_map(substitute).collect();
+        self.rules.push((unknown, value));
     }
 
     /// The unknown that an equation defines, and what it is.
     fn definition(&self, zero: &Polynomial) -> Option<(TermId, Polynomial)> {
-        let ones = mask(self.width);
         let (unknown, c) = zero.iter().find_map(|(monomial, &c)| {
             let [unknown] = monomial[..] else { return None };
             let alone = zero.keys().filter(|other| other.contains(&unknown)).count() == 1;
             (alone && c % 2 == 1).then_some((unknown, c))
         })?;
-        let minus_inverse = inverse_odd(self.width, c).wrapping_neg() & ones;
-        let scaled = plus(ones, &Polynomial::default(), minus_inverse, zero)?;
-        let value = scaled.iter().filter(|(monomial, _)| monomial[..] != [unknown]);
-        Some((
-            unknown,
-            Polynomial::new(value.map(|(monomial, c)| (monomial.clone(), *c)).collect()),
-        ))
+        let mut value =
+            zero.scale(Modular(self.width), inverse_odd(self.width, c).wrapping_neg())?;
+        value.remove(&[unknown]);
+        Some((unknown, value))
     }
 
     fn replaced(&self, polynomial: &Polynomial) -> Option<Polynomial> {
@@ -112,11 +103,10 @@ impl Definitions {
 
     /// What is zero, in a form without defined unknowns but one in each definition.
     pub(crate) fn zeros(&self) -> Vec<Polynomial> {
-        let ones = mask(self.width);
-        let rules = self.rules.iter().filter_map(|(unknown, value)| {
-            let unknown = Polynomial::new([(vec![*unknown], 1)].into());
-            plus(ones, &unknown, ones, value)
-        });
+        let rules = self
+            .rules
+            .iter()
+            .filter_map(|(x, value)| minus(self.width, &Polynomial::var(*x), value));
         rules.chain(self.left.iter().cloned()).collect()
     }
 }
@@ -131,16 +121,15 @@ fn replace(
     if !polynomial.keys().any(|monomial| monomial.contains(&unknown)) {
         return Some(Polynomial::clone(polynomial));
     }
-    let ones = mask(width);
     let mut result = Polynomial::default();
     for (monomial, &c) in polynomial.iter() {
         let power = monomial.iter().filter(|part| **part == unknown).count();
         let rest: Monomial = monomial.iter().copied().filter(|part| *part != unknown).collect();
-        let mut product = Polynomial::new([(rest, 1)].into());
+        let mut product = Polynomial::term(rest, 1);
         for _ in 0..power {
-            product = times(ones, &product, value)?;
+            product = times(width, &product, value)?;
         }
-        result = plus(ones, &result, c, &product)?;
+        result = plus(width, &result, c, &product)?;
     }
     Some(result)
 }

@@ -8,10 +8,11 @@
 //! not may be zero as well.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
-use smt::term::polynomial::{Monomial, Polynomial, plus, product};
-use smt::term::semantics::{inverse_odd, mask};
+use numeric::polynomial::{monomial_product, monomial_quotient as quotient};
+use numeric::ring::Modular;
+use smt::term::polynomial::{Monomial, Polynomial, minus, plus};
+use smt::term::semantics::inverse_odd;
 
 /// The most rules.
 const RULES: usize = 24;
@@ -39,16 +40,8 @@ fn order(monomial: &Monomial) -> (usize, Reverse<&Monomial>) {
     (monomial.len(), Reverse(monomial))
 }
 
-/// What `whole` has more than `part`; none if `part` does not divide it.
-fn quotient(whole: &Monomial, part: &Monomial) -> Option<Monomial> {
-    let mut wanted = part.iter().peekable();
-    let rest: Monomial =
-        whole.iter().copied().filter(|have| wanted.next_if_eq(&have).is_none()).collect();
-    wanted.next().is_none().then_some(rest)
-}
-
 fn times(polynomial: &Polynomial, monomial: &Monomial) -> Polynomial {
-    Polynomial::new(polynomial.iter().map(|(own, c)| (product(own, monomial), *c)).collect())
+    polynomial.iter().map(|(own, c)| (monomial_product(own, monomial), *c)).collect()
 }
 
 impl Ideal {
@@ -70,13 +63,9 @@ impl Ideal {
                 }
             }
             // What the new rule rewrites is no rule any more, but it stays an equation.
-            let (kept, changed): (Vec<Rule>, Vec<Rule>) = ideal
-                .rules
-                .into_iter()
-                .partition(|rule| quotient(&rule.leading, &new.leading).is_none());
-            ideal.rules = kept;
+            let reducible = |rule: &mut Rule| quotient(&rule.leading, &new.leading).is_some();
+            open.extend(ideal.rules.extract_if(.., reducible).map(|rule| rule.polynomial));
             ideal.rules.push(new);
-            open.extend(changed.into_iter().map(|rule| rule.polynomial));
             if ideal.rules.len() >= RULES {
                 break;
             }
@@ -91,11 +80,11 @@ impl Ideal {
             return None;
         }
         let inverse = inverse_odd(self.width, *c);
-        let ones = mask(self.width);
-        let monic = polynomial
-            .iter()
-            .map(|(monomial, c)| (monomial.clone(), c.wrapping_mul(inverse) & ones));
-        Some(Rule { leading: leading.clone(), polynomial: Polynomial::new(monic.collect()) })
+
+        Some(Rule {
+            leading: leading.clone(),
+            polynomial: polynomial.scale(Modular(self.width), inverse)?,
+        })
     }
 
     /// The difference of the multiples of two rules that have the same leading monomial.
@@ -111,13 +100,12 @@ impl Ideal {
         }
         let missing = quotient(&other.leading, &common)?;
         let own = quotient(&one.leading, &common)?;
-        let ones = mask(self.width);
-        plus(ones, &times(&one.polynomial, &missing), ones, &times(&other.polynomial, &own))
+
+        minus(self.width, &times(&one.polynomial, &missing), &times(&other.polynomial, &own))
     }
 
     /// The polynomial after all rules; none if it gets too large.
     pub(crate) fn reduce(&self, polynomial: &Polynomial) -> Option<Polynomial> {
-        let ones = mask(self.width);
         let mut reduced = Polynomial::clone(polynomial);
         for _ in 0..STEPS {
             let step = reduced.iter().rev().find_map(|(monomial, c)| {
@@ -127,7 +115,7 @@ impl Ideal {
             });
             let Some((rule, factor, c)) = step else { return Some(reduced) };
             reduced =
-                plus(ones, &reduced, c.wrapping_neg() & ones, &times(&rule.polynomial, &factor))?;
+                plus(self.width, &reduced, c.wrapping_neg(), &times(&rule.polynomial, &factor))?;
         }
         None
     }
@@ -136,9 +124,4 @@ impl Ideal {
     pub(crate) fn is_empty(&self) -> bool {
         self.rules.is_empty()
     }
-}
-
-/// The degree.
-pub(crate) fn degree(polynomial: &BTreeMap<Monomial, u128>) -> usize {
-    polynomial.keys().map(Vec::len).max().unwrap_or(0)
 }

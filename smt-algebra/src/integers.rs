@@ -12,11 +12,14 @@
 //! formula to say.
 
 use indexmap::IndexMap;
+use numeric::Interval;
+use numeric::machine::IntTy;
 use rustc_hash::FxHashMap;
 
-use crate::{Bounds, SIZE};
+use crate::SIZE;
+use crate::bounds::Bounds;
 use smt::solver::Model;
-use smt::term::semantics::mask;
+use smt::term::semantics::{mask, to_signed};
 use smt::term::{BvBin, BvCmp, BvUn, Sort, SymId, Term, TermId, Terms, Value};
 
 /// Integers grow up to so many bits before they are reduced, and no multiple has more than this, so that bounds can be added.
@@ -48,10 +51,7 @@ impl InIntegers {
         let of_reads = self.reads.iter().flat_map(|&(_, at, element)| [at, element]);
         let evaluated =
             integers.values(terms, &of_numbers.chain(of_reads).collect::<Vec<TermId>>())?;
-        let mut evaluated = evaluated.into_iter().map(|value| match value {
-            Value::Int(number) => Some(number.cast_unsigned()),
-            Value::Bool(_) | Value::Bv { .. } | Value::Array(_) => None,
-        });
+        let mut evaluated = evaluated.iter().map(|v| v.as_signed().map(i128::cast_unsigned));
         let mut values: FxHashMap<(SymId, u32), Value> = FxHashMap::default();
         for &(var, width, _) in &self.numbers {
             values.insert(var, Value::Bv { width, bits: evaluated.next()?? & mask(width) });
@@ -74,7 +74,7 @@ impl InIntegers {
 
 /// The formula over integers. None if that is large or has neither sums nor reads.
 pub fn in_integers(terms: &mut Terms, formula: TermId) -> Option<InIntegers> {
-    let order = terms.post_order(&[formula], |_| false);
+    let order = terms.subterms(formula);
     let is_reason = |&t: &TermId| {
         matches!(terms.get(t), Term::BvBin(BvBin::Add | BvBin::Mul, ..) | Term::Select(..))
     };
@@ -84,29 +84,26 @@ pub fn in_integers(terms: &mut Terms, formula: TermId) -> Option<InIntegers> {
     let parts = terms.conjuncts(formula);
     let bounds = Bounds::new(terms, &parts).propagated(terms);
     let mut integers = Integers { bounds, ..Integers::default() };
-    let var = |terms: &Terms, t: TermId| match *terms.get(t) {
-        Term::Var { sym, index } => Some((sym, index)),
-        _ => None,
-    };
+
     let (mut numbers, mut conditions) = (Vec::new(), Vec::new());
     for t in order {
         match terms.sort(t) {
             Sort::Bool => {
                 let new = integers.condition(terms, t);
                 integers.conditions.insert(t, new);
-                conditions.extend(var(terms, t));
+                conditions.extend(terms.as_var(t));
             }
             Sort::Bv(width) if width <= WIDEST => {
                 let new = integers.number(terms, t, width);
                 integers.numbers.insert(t, new);
-                numbers.extend(var(terms, t).map(|var| (var, width, new.term)));
+                numbers.extend(terms.as_var(t).map(|var| (var, width, new.term)));
             }
             _ => {}
         }
     }
     let mut reads = Vec::new();
     for (&array, of_array) in &integers.reads {
-        let array = var(terms, array).expect("only reads of array variables are noted");
+        let array = terms.as_var(array).expect("only reads of array variables are noted");
         reads.extend(
             of_array.iter().map(|read| (array, integers.of(read.index).term, read.element.term)),
         );
@@ -122,8 +119,7 @@ pub fn in_integers(terms: &mut Terms, formula: TermId) -> Option<InIntegers> {
 #[derive(Clone, Copy, Debug)]
 struct Number {
     term: TermId,
-    low: i128,
-    high: i128,
+    range: Interval,
 }
 
 /// A read of an array variable.
@@ -154,52 +150,55 @@ fn power(width: u32) -> i128 {
 }
 
 impl Integers {
-    fn fresh(&mut self, terms: &mut Terms, low: i128, high: i128) -> Number {
+    fn fresh(&mut self, terms: &mut Terms, range: Interval) -> Number {
         let symbol = terms.symbol("integer!", Sort::Int);
         let term = terms.var(symbol, self.fresh);
         self.fresh += 1;
-        self.between(terms, Number { term, low, high })
+        self.between(terms, Number { term, range })
     }
 
     /// Notes that a number lies in its interval.
     fn between(&mut self, terms: &mut Terms, number: Number) -> Number {
-        let (low, high) = (terms.int(number.low), terms.int(number.high));
+        let (low, high) = (terms.int(number.range.low), terms.int(number.range.high));
         let bounds = [terms.int_le(low, number.term), terms.int_le(number.term, high)];
         self.ranges.extend(bounds);
         number
     }
 
     fn constant(terms: &mut Terms, value: i128) -> Number {
-        Number { term: terms.int(value), low: value, high: value }
+        Number { term: terms.int(value), range: Interval::constant(value) }
     }
 
     /// Any number that a bit-vector may be.
     fn any(&mut self, terms: &mut Terms, t: TermId) -> Number {
-        let (low, high) = self.bounds.range(terms, t, true);
+        let Interval { low, high } = self.bounds.range(terms, t, true);
         // No number is between contradicting bounds, which are in the formula.
-        let (low, high) = if low <= high { (low, high) } else { (low, low) };
-        self.fresh(terms, low, high)
+        self.fresh(terms, Interval::new(low, high.max(low)))
     }
 
     /// The number that the bits mean, in two's complement or not.
     fn exact(&mut self, terms: &mut Terms, number: Number, width: u32, signed: bool) -> Number {
         let least = if signed { -power(width - 1) } else { 0 };
-        let (from, to) = ((number.low - least) >> width, (number.high - least) >> width);
+        let (from, to) =
+            ((number.range.low - least) >> width, (number.range.high - least) >> width);
         if let Some(&known) = self.reduced.get(&(number.term, width, signed)) {
             return known;
         }
-        let times =
-            if from == to { Self::constant(terms, from) } else { self.fresh(terms, from, to) };
+        let times = if from == to {
+            Self::constant(terms, from)
+        } else {
+            self.fresh(terms, Interval::new(from, to))
+        };
         let multiple = terms.int_mul_const(power(width), times.term);
         let term = terms.int_sub(number.term, multiple);
-        let (mut low, mut high) = (least, least + power(width) - 1);
-        if from == to {
-            (low, high) = (number.low - (from << width), number.high - (from << width));
-        }
-        let result = Number { term, low, high };
-        if from != to {
-            self.between(terms, result);
-        }
+        let result = if from == to {
+            Number { term, range: number.range - Interval::constant(from << width) }
+        } else {
+            self.between(
+                terms,
+                Number { term, range: Interval::of_type(IntTy { bits: width, signed }) },
+            )
+        };
         self.reduced.insert((number.term, width, signed), result);
         result
     }
@@ -217,31 +216,25 @@ impl Integers {
     }
 
     fn sum(terms: &mut Terms, a: Number, b: Number) -> Number {
-        Number { term: terms.int_add(a.term, b.term), low: a.low + b.low, high: a.high + b.high }
+        Number { term: terms.int_add(a.term, b.term), range: a.range + b.range }
     }
 
     fn multiple(terms: &mut Terms, factor: i128, a: Number) -> Option<Number> {
-        let ends = [a.low.checked_mul(factor)?, a.high.checked_mul(factor)?];
-        if ends.iter().any(|end| end.unsigned_abs() > power(MULTIPLE_BITS).unsigned_abs()) {
-            return None;
-        }
-        let term = terms.int_mul_const(factor, a.term);
-        Some(Number { term, low: ends[0].min(ends[1]), high: ends[0].max(ends[1]) })
+        let range = a.range * Interval::constant(factor);
+        (range.abs().high <= power(MULTIPLE_BITS))
+            .then(|| Number { term: terms.int_mul_const(factor, a.term), range })
     }
 
     /// The greatest integer that is not greater than the quotient by a positive number.
     fn quotient(terms: &mut Terms, a: Number, by: i128) -> Number {
-        Number {
-            term: terms.int_div(a.term, by),
-            low: a.low.div_euclid(by),
-            high: a.high.div_euclid(by),
-        }
+        let range = Interval::new(a.range.low.div_euclid(by), a.range.high.div_euclid(by));
+        Number { term: terms.int_div(a.term, by), range }
     }
 
     fn number(&mut self, terms: &mut Terms, t: TermId, width: u32) -> Number {
         let result = self.arithmetic(terms, t, width).unwrap_or_else(|| self.any(terms, t));
         // What grows is reduced, so that the bounds stay numbers.
-        if result.low < -power(MOST_BITS) || result.high > power(MOST_BITS) {
+        if result.range.abs().high > power(MOST_BITS) {
             return self.exact(terms, result, width, true);
         }
         result
@@ -250,17 +243,14 @@ impl Integers {
     /// What a bit-vector is; none for what is not arithmetic.
     fn arithmetic(&mut self, terms: &mut Terms, t: TermId, width: u32) -> Option<Number> {
         let known = |this: &Self, t: TermId| this.numbers.get(&t).copied();
-        let negative = |bits: u128| {
-            let bits = bits.cast_signed();
-            if bits >= power(width - 1) { bits - power(width) } else { bits }
-        };
+
         Some(match *terms.get(t) {
-            Term::Bv { bits, .. } => Self::constant(terms, negative(bits)),
+            Term::Bv { bits, .. } => Self::constant(terms, to_signed(width, bits)),
             Term::Ite(condition, a, b) => {
                 let (a, b) = (known(self, a)?, known(self, b)?);
                 let condition = self.conditions[&condition];
                 let term = terms.ite(condition, a.term, b.term);
-                Number { term, low: a.low.min(b.low), high: a.high.max(b.high) }
+                Number { term, range: a.range.join(b.range) }
             }
             Term::BvUn(op, a) => {
                 let negated = Self::multiple(terms, -1, known(self, a)?)?;
@@ -281,7 +271,7 @@ impl Integers {
                         Self::sum(terms, known(self, a)?, negated)
                     }
                     (BvBin::Mul, Some(factor)) => {
-                        Self::multiple(terms, negative(factor), known(self, a)?)?
+                        Self::multiple(terms, to_signed(width, factor), known(self, a)?)?
                     }
                     (BvBin::Shl, Some(by)) if by < u128::from(width) => {
                         Self::multiple(terms, 1 << by, known(self, a)?)?
@@ -361,10 +351,10 @@ impl Integers {
     }
 
     fn rest(&mut self, terms: &mut Terms, a: Number, by: i128) -> Number {
-        if a.low >= 0 && a.high < by {
+        if a.range.low >= 0 && a.range.high < by {
             return a;
         }
-        Number { term: terms.int_mod(a.term, by), low: 0, high: by - 1 }
+        Number { term: terms.int_mod(a.term, by), range: Interval::new(0, by - 1) }
     }
 
     fn condition(&mut self, terms: &mut Terms, t: TermId) -> TermId {
@@ -379,11 +369,7 @@ impl Integers {
             },
             Term::BvCmp(op, a, b) if terms.width(a) <= WIDEST => {
                 let signed = matches!(op, BvCmp::Sle | BvCmp::Slt);
-                let (a, b) = if signed {
-                    (self.signed(terms, a), self.signed(terms, b))
-                } else {
-                    (self.unsigned(terms, a), self.unsigned(terms, b))
-                };
+                let [a, b] = [a, b].map(|x| self.exact(terms, self.of(x), terms.width(x), signed));
                 if matches!(op, BvCmp::Slt | BvCmp::Ult) {
                     terms.int_lt(a.term, b.term)
                 } else {
@@ -399,10 +385,11 @@ impl Integers {
     }
 
     fn equal(&mut self, terms: &mut Terms, a: TermId, b: TermId, width: u32) -> TermId {
-        let fits =
-            |number: Number, least: i128| number.low >= least && number.high < least + power(width);
         let (x, y) = (self.of(a), self.of(b));
-        if [-power(width - 1), 0].into_iter().any(|least| fits(x, least) && fits(y, least)) {
+        if [true, false]
+            .into_iter()
+            .any(|signed| x.range.join(y.range).fits(IntTy { bits: width, signed }))
+        {
             return terms.eq(x.term, y.term);
         }
         let (x, y) = (self.signed(terms, a), self.signed(terms, b));

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::bounds::Bounds;
+use crate::bounds::{Bounds, extend_operands};
 use crate::definitions::Definitions;
 use crate::{SIZE, equation};
 use smt::term::polynomial::{Monomial, Polynomial};
@@ -66,7 +66,7 @@ fn divisions(terms: &mut Terms, nodes: &[TermId]) -> Zeros {
             wide.iter().filter(|entry| (entry.0, entry.2) == (own, signed)).map(|entry| entry.1);
         for width in widths.chain([own]) {
             let [dividend, divisor, quotient, rest] =
-                [dividend, divisor, quotient, rest].map(|t| extension(terms, width, t, signed));
+                [dividend, divisor, quotient, rest].map(|t| terms.extend(width, t, signed));
             let product = terms.bv_bin(BvBin::Mul, divisor, quotient);
             let sum = terms.bv_bin(BvBin::Add, product, rest);
             found.entry(width).or_default().extend(terms.polynomial_difference(dividend, sum));
@@ -75,13 +75,9 @@ fn divisions(terms: &mut Terms, nodes: &[TermId]) -> Zeros {
     found
 }
 
-fn extension(terms: &mut Terms, width: u32, t: TermId, signed: bool) -> TermId {
-    if signed { terms.sext(width, t) } else { terms.zext(width, t) }
-}
-
 /// Consequences of a conjunction: its equations and those of its divisions, solved for unknowns, and bounds of their products.
 pub fn consequences(terms: &mut Terms, formula: TermId) -> Vec<TermId> {
-    let nodes = terms.post_order(&[formula], |_| false);
+    let nodes = terms.subterms(formula);
     if nodes.len() > SIZE {
         return Vec::new();
     }
@@ -232,13 +228,13 @@ pub(crate) fn all_definitions(
             }
             let polynomial = terms.polynomial(arg);
             let Some(reduced) =
-                definitions.reduce(&polynomial).filter(|reduced| *reduced != polynomial)
+                definitions.reduce(&polynomial).filter(|reduced| *reduced != *polynomial)
             else {
                 continue;
             };
             let equal = terms.polynomial_term(width, &reduced);
             let signed = matches!(terms.get(t), Term::Sext { .. });
-            let equal = extension(terms, wide, equal, signed);
+            let equal = terms.extend(wide, equal, signed);
             zeros.entry(wide).or_default().extend(terms.polynomial_difference(t, equal));
         }
         found.insert(width, definitions);
@@ -250,14 +246,12 @@ pub(crate) fn all_definitions(
 /// not wrapped around.
 pub fn conjectures(terms: &mut Terms, formula: TermId) -> Vec<TermId> {
     let mut found = Vec::new();
-    for t in terms.post_order(&[formula], |_| false) {
+    for t in terms.subterms(formula) {
         let fact = match *terms.get(t) {
             Term::Sext { width, arg } | Term::Zext { width, arg } if terms.is_arithmetic(arg) => {
                 let signed = matches!(terms.get(t), Term::Sext { .. });
-                match extended(terms, width, arg, signed) {
-                    Some(sum) => terms.eq(t, sum),
-                    None => continue,
-                }
+                let sum = extend_operands(terms, width, arg, signed);
+                terms.eq(t, sum)
             }
             _ => {
                 let Some(Division { rest, .. }) = division(terms, t) else { continue };
@@ -271,21 +265,4 @@ pub fn conjectures(terms: &mut Terms, formula: TermId) -> Vec<TermId> {
     }
     found.truncate(CONJECTURES);
     found
-}
-
-/// The sum of the extensions of what is added, if nothing but multiples of unknowns is added.
-fn extended(terms: &mut Terms, wide: u32, sum: TermId, signed: bool) -> Option<TermId> {
-    let width = terms.width(sum);
-    let polynomial = terms.polynomial(sum);
-    let mut result = terms.bv(wide, 0);
-    for (monomial, &c) in polynomial.iter() {
-        let factor = terms.bv(width, c);
-        let mut product = terms.sext(wide, factor);
-        for &part in monomial {
-            let part = extension(terms, wide, part, signed);
-            product = terms.bv_bin(BvBin::Mul, product, part);
-        }
-        result = terms.bv_bin(BvBin::Add, result, product);
-    }
-    Some(result)
 }

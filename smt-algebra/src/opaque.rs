@@ -4,7 +4,7 @@
 use rustc_hash::FxHashMap;
 
 use crate::SIZE;
-use crate::ideal::degree;
+
 use smt::term::polynomial::{Monomial, Polynomial};
 use smt::term::{BvBin, Sort, Term, TermId, Terms};
 
@@ -32,26 +32,17 @@ const SMALL_FACTORS: u32 = 20;
 
 /// Whether a product of unknowns that are not both of few bits occurs in a term.
 pub fn has_product(terms: &Terms, t: TermId) -> bool {
-    terms
-        .post_order(&[t], |_| false)
-        .into_iter()
-        .any(|t| is_product(terms, t) && !is_small(terms, t))
+    terms.subterms(t).into_iter().any(|t| is_product(terms, t) && !is_small(terms, t))
 }
 
 /// Whether a product, quotient or remainder occurs in a term whose circuit is an obstacle.
 pub fn needs_circuits(terms: &Terms, t: TermId) -> bool {
-    terms
-        .post_order(&[t], |_| false)
-        .into_iter()
-        .any(|t| is_opaque(terms, t) && !is_small(terms, t))
+    terms.subterms(t).into_iter().any(|t| is_opaque(terms, t) && !is_small(terms, t))
 }
 
 /// Whether a quotient or remainder that needs a circuit occurs in a term.
 pub fn has_quotient(terms: &Terms, t: TermId) -> bool {
-    terms
-        .post_order(&[t], |_| false)
-        .into_iter()
-        .any(|t| is_opaque(terms, t) && !is_product(terms, t))
+    terms.subterms(t).into_iter().any(|t| is_opaque(terms, t) && !is_product(terms, t))
 }
 
 fn is_product(terms: &Terms, t: TermId) -> bool {
@@ -102,7 +93,7 @@ pub(crate) struct Parts {
 
 impl Parts {
     pub(crate) fn without(&mut self, terms: &mut Terms, formula: TermId) -> Option<TermId> {
-        let order = terms.post_order(&[formula], |_| false);
+        let order = terms.subterms(formula);
         if order.len() > SIZE {
             return None;
         }
@@ -124,7 +115,7 @@ impl Parts {
         if terms.is_arithmetic(t) {
             // Products of the same numbers are one variable, whatever sums they are written in.
             let polynomial = terms.polynomial(t);
-            if degree(&polynomial) > 1 {
+            if polynomial.degree() > 1 {
                 return self.sum(terms, terms.width(t), &polynomial);
             }
         }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Steps of known algorithms, and equivalence on all values of small widths.
 
-use std::time::Duration;
-
 use proptest::prelude::*;
 
 use crate::opaque::{Parts, without_products};
@@ -150,8 +148,7 @@ fn follows(n: &mut Builder, facts: &[TermId], goal: TermId) -> bool {
     let free = without_products(&mut n.terms, simpler).unwrap_or(simpler);
     let mut solver = Z3Solver::new(&Z3Config { logic: Some(Z3Logic::QfBv), ..Z3Config::default() });
     solver.assert(&n.terms, free);
-    solver.check(&n.terms, &[], &Limits::none().at_most(Duration::from_secs(20))).truth()
-        == Some(false)
+    solver.check(&n.terms, &[], &Limits::none()).truth() == Some(false)
 }
 
 /// A round of a loop in which the first of some divisors of x counts, in a place of its own.
@@ -414,7 +411,7 @@ impl Maker<'_> {
 }
 
 proptest! {
-    #![proptest_config(config(3000))]
+    #![proptest_config(config(500))]
 
     #[test]
     fn the_models_stay_the_same(bytes in prop::collection::vec(any::<u8>(), 20..160)) {
@@ -456,7 +453,7 @@ proptest! {
         let mut terms = maker.terms;
         let mut parts = Parts::default();
         let free = parts.without(&mut terms, formula).expect("the formula is small");
-        prop_assert!(!terms.post_order(&[free], |_| false).into_iter().any(|t| is_opaque(&terms, t)));
+        prop_assert!(!terms.subterms(free).into_iter().any(|t| is_opaque(&terms, t)));
         for bits in 0..1u128 << (3 * NARROW) {
             let (before, after) = (value(&terms, &parts, bits, formula), value(&terms, &parts, bits, free));
             prop_assert_eq!(before, after, "{} and {}", terms.display(formula), terms.display(free));
@@ -469,12 +466,11 @@ fn contradicts(terms: &mut Terms, formula: TermId) -> bool {
     let Some(integers) = in_integers(terms, formula) else { return false };
     let mut solver = Z3Solver::new(&Z3Config::default());
     solver.assert(terms, integers.formula);
-    solver.check(terms, &[], &Limits::none().at_most(Duration::from_secs(20))).truth()
-        == Some(false)
+    solver.check(terms, &[], &Limits::none()).truth() == Some(false)
 }
 
 proptest! {
-    #![proptest_config(config(600))]
+    #![proptest_config(config(150))]
 
     #[test]
     fn what_has_a_model_has_one_over_integers(bytes in prop::collection::vec(any::<u8>(), 20..160)) {

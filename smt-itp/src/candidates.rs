@@ -5,12 +5,13 @@
 //! at last any Boolean combination of few atoms (see [`minterms`](super::minterms)). The candidates are what the program
 //! compares with what, the neighbours of these comparisons, and linear equations that hold in samples.
 
+use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::affine::equations;
 use crate::cover::atom;
-use crate::engine::{Interpolator, ItpOutcome, Task};
-use crate::facts::{conjunctive, place};
+use crate::engine::{Proposal, Task};
+use crate::facts::conjunctive;
 use crate::minterms;
 use crate::newton::slice;
 use crate::samples::{Samples, State};
@@ -27,87 +28,42 @@ const MAX_PAIRED: usize = 8;
 /// Path conditions of blocks with more nodes than this are not taken apart.
 const MAX_CONDITION: usize = 2000;
 
-/// The engine.
-#[derive(Clone, Debug)]
-pub struct Candidates {
-    /// Attempts to make the core smaller that gives the slice.
-    pub core_attempts: usize,
-    /// Attempts to make the conjunction of a cut smaller.
-    pub attempts: usize,
-    /// Only conjunctions that are the same at all cuts of a place.
-    pub uniform_only: bool,
-}
-
-impl Interpolator for Candidates {
-    fn name(&self) -> &'static str {
-        if self.uniform_only { "uniform" } else { "candidates" }
+/// Interpolates over candidate atoms; with `uniform_only`, only by conjunctions that hold at every
+/// visit of a location.
+pub(crate) fn interpolate(task: &mut Task<'_>, uniform_only: bool) -> Proposal {
+    let slice = slice(task)?;
+    let cuts = task.path.len() - 1;
+    let liveness = Liveness::new(task.terms, task.path, &slice);
+    let live: Vec<BTreeSet<SymId>> =
+        (0..cuts).map(|cut| liveness.at_entry(cut + 1).into_iter().collect()).collect();
+    let pool = pool(task, &slice);
+    let mut reads = Reads::default();
+    let mut candidates = Vec::with_capacity(cuts);
+    let affine = affine_at_places(task, &live);
+    for (cut, live) in live.iter().enumerate() {
+        let mut found = pool.clone();
+        found.retain(|&t| reads.of(task.terms, t).iter().all(|s| live.contains(s)));
+        found.extend(pairs(task.terms, live, &pool));
+        found.extend(&affine[&task.place(cut)]);
+        candidates.push(found.into_iter().unique().take(MAX_CANDIDATES).collect_vec());
     }
-
-    fn interpolate(&mut self, task: &mut Task<'_>) -> ItpOutcome {
-        let slice = match slice(task, self.core_attempts) {
-            Ok(slice) => slice,
-            Err(why) => return ItpOutcome::GaveUp(why),
-        };
-        let cuts = task.path.len() - 1;
-        let liveness = Liveness::new(task.terms, task.path, &slice);
-        let live: Vec<BTreeSet<SymId>> =
-            (0..cuts).map(|cut| live_at(task, &liveness, cut)).collect();
-        let pool = pool(task, &slice);
-        let mut reads = Reads::default();
-        let mut candidates = Vec::with_capacity(cuts);
-        let affine = affine_at_places(task, &live);
-        for (cut, live) in live.iter().enumerate() {
-            let mut found: Vec<TermId> = pool
-                .iter()
-                .copied()
-                .filter(|&t| reads.of(task.terms, t).iter().all(|s| live.contains(s)))
-                .collect();
-            found.extend(pairs(task.terms, live, &pool));
-            found.extend(&affine[&place(task, cut)]);
-            let mut seen = BTreeSet::new();
-            found.retain(|&t| seen.insert(t));
-            found.truncate(MAX_CANDIDATES);
-            candidates.push(found);
-        }
-        if let Some(cuts) = conjunctive(task, candidates.clone(), true, self.attempts) {
-            return ItpOutcome::Sequence(cuts);
-        }
-        if self.uniform_only {
-            return ItpOutcome::GaveUp("no conjunction holds at every visit".to_owned());
-        }
-        let own = preconditions(task);
-        for (facts, own) in candidates.iter_mut().zip(&own) {
-            let mut seen: BTreeSet<TermId> = facts.iter().copied().collect();
-            facts.extend(own.iter().copied().filter(|&t| seen.insert(t)));
-        }
-        if let Some(cuts) = conjunctive(task, candidates, false, self.attempts) {
-            return ItpOutcome::Sequence(cuts);
-        }
-        let atoms: Vec<Vec<TermId>> = own
-            .iter()
-            .map(|literals| {
-                literals
-                    .iter()
-                    .map(|&l| atom(task.terms, l))
-                    .collect::<BTreeSet<_>>()
-                    .into_iter()
-                    .collect()
-            })
-            .collect();
-        match minterms::boolean(task, &atoms) {
-            Some(cuts) => ItpOutcome::Sequence(cuts),
-            None => ItpOutcome::GaveUp("the candidate atoms are too weak".to_owned()),
-        }
+    if let Some(cuts) = conjunctive(task, candidates.clone(), true) {
+        return Ok(cuts);
     }
-}
-
-/// The variables that are live at a cut in the slice, and for the caller.
-fn live_at(task: &Task<'_>, liveness: &Liveness, cut: usize) -> BTreeSet<SymId> {
-    let mut live: BTreeSet<SymId> = liveness.at_entry(cut + 1).into_iter().collect();
-    if let Some(relevant) = task.hints.cuts.get(cut).and_then(|hint| hint.relevant.as_ref()) {
-        live.retain(|sym| relevant.contains(sym));
+    if uniform_only {
+        return Err("no conjunction holds at every visit".to_owned());
     }
-    live
+    let own = preconditions(task);
+    for (facts, own) in candidates.iter_mut().zip(&own) {
+        let mut seen: BTreeSet<TermId> = facts.iter().copied().collect();
+        facts.extend(own.iter().copied().filter(|&t| seen.insert(t)));
+    }
+    if let Some(cuts) = conjunctive(task, candidates, false) {
+        return Ok(cuts);
+    }
+    let atoms = own.iter().map(|literals| literals.iter().map(|&l| atom(task.terms, l)));
+    let atoms = atoms.map(|atoms| atoms.sorted().dedup().collect()).collect_vec();
+    minterms::boolean(task, &atoms).ok_or("the candidate atoms are too weak".into())
 }
 
 /// Equations between the live variables that hold in all samples at the cuts of a place.
@@ -117,7 +73,7 @@ fn affine_at_places(task: &mut Task<'_>, live: &[BTreeSet<SymId>]) -> BTreeMap<u
     for (cut, live) in live.iter().enumerate() {
         // Variables that are live at some cuts only are left to the preconditions.
         variables
-            .entry(place(task, cut))
+            .entry(task.place(cut))
             .and_modify(|all| all.retain(|s| live.contains(s)))
             .or_insert(live.clone());
     }
@@ -125,7 +81,7 @@ fn affine_at_places(task: &mut Task<'_>, live: &[BTreeSet<SymId>]) -> BTreeMap<u
     samples.replay(
         task,
         |_, _, _| {},
-        |cut, state| states.entry(place(task, cut)).or_default().push(state.clone()),
+        |cut, state| states.entry(task.place(cut)).or_default().push(state.clone()),
     );
     let mut found = BTreeMap::new();
     for (place, variables) in variables {
@@ -152,7 +108,7 @@ fn preconditions(task: &mut Task<'_>) -> Vec<Vec<TermId>> {
             let mut all = own[cut].clone();
             for (other, literals) in own.iter().enumerate() {
                 if other != cut
-                    && place(task, other) == place(task, cut)
+                    && task.place(other) == task.place(cut)
                     && all.len() < MAX_CANDIDATES
                 {
                     all.extend(literals);
@@ -180,20 +136,11 @@ fn pool(task: &mut Task<'_>, slice: &super::slice::Slice) -> Vec<TermId> {
         })
         .collect();
     let conditions = with_memory(task, conditions);
-    let mut pool = Vec::new();
-    let mut seen = BTreeSet::new();
-    let known: Vec<TermId> =
-        task.hints.cuts.iter().flat_map(|hint| hint.known.iter().copied()).collect();
-    for t in conditions.into_iter().chain(known) {
-        for atom in task.terms.atoms(t) {
-            if seen.insert(atom) {
-                pool.extend(variants(task.terms, atom));
-            }
-        }
-    }
-    let mut seen = BTreeSet::new();
-    pool.retain(|&t| t != TermId::TRUE && t != TermId::FALSE && seen.insert(t));
-    pool
+    let known = task.hints.cuts.iter().flat_map(|hint| &hint.known);
+    let atoms =
+        conditions.iter().chain(known).flat_map(|&t| task.terms.atoms(t)).unique().collect_vec();
+    let all = atoms.into_iter().flat_map(|atom| variants(task.terms, atom));
+    all.filter(|&t| t != TermId::TRUE && t != TermId::FALSE).unique().collect()
 }
 
 /// The conditions, and if they compare what was loaded from memory, also what they say about the memory at the start of the block:
@@ -222,36 +169,31 @@ fn variants(terms: &mut Terms, atom: TermId) -> Vec<TermId> {
             let one = terms.int(1);
             let (more, less) = (terms.int_add(b, one), terms.int_sub(b, one));
             // Not (a <= b) is b + 1 <= a; the boundaries are b and b + 1.
-            let near = [
+            out.extend([
                 terms.int_le(a, more),
                 terms.int_le(a, less),
                 terms.int_ge(a, b),
                 terms.int_gt(a, more),
                 terms.eq(a, b),
                 terms.eq(a, more),
-            ];
-            out.extend(near);
+            ]);
         }
         Term::Eq(a, b) if terms.sort(a) == Sort::Int => {
-            let near = [terms.int_le(a, b), terms.int_ge(a, b)];
-            out.extend(near);
+            out.extend([terms.int_le(a, b), terms.int_ge(a, b)]);
         }
         Term::Eq(a, b) if matches!(terms.sort(a), Sort::Bv(_)) => {
             for op in [BvCmp::Sle, BvCmp::Ule] {
-                let near = [terms.bv_cmp(op, a, b), terms.bv_cmp(op, b, a)];
-                out.extend(near);
+                out.extend([terms.bv_cmp(op, a, b), terms.bv_cmp(op, b, a)]);
             }
         }
         Term::BvCmp(op, a, b) => {
-            let near = [terms.bv_cmp(op, b, a), terms.eq(a, b)];
-            out.extend(near);
+            out.extend([terms.bv_cmp(op, b, a), terms.eq(a, b)]);
             // The boundary of the negation `a > k` is k + 1.
             let width = terms.width(a);
             let one = terms.bv(width, 1);
             let more = terms.bv_bin(smt::term::BvBin::Add, b, one);
             if terms.as_value(more).is_some() {
-                let near = [terms.bv_cmp(op, a, more), terms.eq(a, more)];
-                out.extend(near);
+                out.extend([terms.bv_cmp(op, a, more), terms.eq(a, more)]);
             }
         }
         _ => {}

@@ -6,47 +6,29 @@
 //! as in Craig's theorem, because predicate abstraction does not need that.
 
 use crate::engine::Task;
-use crate::hoare::{Holds, OpenBlock};
+use crate::hoare::{OpenBlock, Violation};
 use crate::query::Sequence;
 use smt::term::TermId;
 
 /// Why a proposal is not accepted.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum Rejection {
+pub(crate) enum Rejection {
     /// It does not have one term for each cut.
     #[error("{found} interpolants for {cuts} cuts")]
-    Length {
-        /// The number of proposed terms.
-        found: usize,
-        /// The number of cuts.
-        cuts: usize,
-    },
+    Length { found: usize, cuts: usize },
     /// A term speaks about an instance that is no program variable.
     #[error("interpolant {cut} speaks about {name}")]
-    Vocabulary {
-        /// The position of the term.
-        cut: usize,
-        /// The instance.
-        name: String,
-    },
+    Vocabulary { cut: usize, name: String },
     /// A step is not inductive.
     #[error("not inductive over block {block}")]
-    NotInductive {
-        /// The position of the block.
-        block: usize,
-    },
+    NotInductive { block: usize },
     /// The solver could not tell about a step.
     #[error("block {block} could not be checked: {why}")]
-    Unknown {
-        /// The position of the block.
-        block: usize,
-        /// What the solver said.
-        why: String,
-    },
+    Unknown { block: usize, why: String },
 }
 
 /// Checks a proposal on the task's solver; only this makes a [`Sequence`].
-pub fn check(
+pub(crate) fn check(
     task: &mut Task<'_>,
     proposal: &[TermId],
     engine: &'static str,
@@ -68,12 +50,11 @@ pub fn check(
             continue;
         }
         let formula = task.path.formulas[block].as_ref();
-        match OpenBlock::new(task.terms, task.solver, formula, task.limits)
-            .implies(&[before], after)
-        {
-            Holds::Yes(_) => {}
-            Holds::No => return Err(Rejection::NotInductive { block }),
-            Holds::Unknown(why) => return Err(Rejection::Unknown { block, why }),
+        let mut open = OpenBlock::new(task.terms, task.solver, formula, &task.limits, 0);
+        match open.violation(&[before], after, &[]) {
+            Violation::None(_) => {}
+            Violation::Found(_) => return Err(Rejection::NotInductive { block }),
+            Violation::Unknown(why) => return Err(Rejection::Unknown { block, why }),
         }
     }
     Ok(Sequence { interpolants: proposal.to_vec(), engine })

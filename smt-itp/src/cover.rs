@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::engine::Task;
-use crate::hoare::{Holds, OpenBlock, Violation};
+use crate::hoare::{OpenBlock, Violation};
 use smt::path::PathFormula;
 use smt::term::{SymId, Term, TermId, Terms};
 
@@ -34,31 +34,15 @@ pub(crate) struct Gap<'a> {
     pub(crate) goal: TermId,
     /// Predicates that are tracked at the cut anyway.
     pub(crate) known: BTreeSet<TermId>,
-    /// Solver calls to make one conjunction smaller.
-    pub(crate) attempts: usize,
 }
 
 impl Gap<'_> {
-    fn arrive<'t>(&'t self, task: &'t mut Task<'_>) -> OpenBlock<'t> {
-        OpenBlock::new(task.terms, task.solver, self.arrival, task.attempt)
-    }
-
-    fn depart<'t>(&'t self, task: &'t mut Task<'_>) -> OpenBlock<'t> {
-        OpenBlock::new(task.terms, task.solver, self.departure, task.attempt)
-    }
-
     /// A formula over the atoms that holds at the cut and suffices for the goal.
     pub(crate) fn fill(&self, task: &mut Task<'_>, atoms: &[TermId]) -> Option<TermId> {
-        let mut literals = Vec::with_capacity(2 * atoms.len());
-        for &atom in atoms {
-            literals.extend([atom, task.terms.not(atom)]);
-        }
-        let mut facts: Vec<TermId> = {
-            let mut open = self.arrive(task);
-            open.implied(&[self.before], &literals).into_iter().map(|i| literals[i]).collect()
-        };
+        let literals: Vec<TermId> = atoms.iter().flat_map(|&a| [a, task.terms.not(a)]).collect();
+        let mut facts = task.open(self.arrival).implied(&[self.before], &literals);
         worst_first(task.terms, &mut facts, &self.known);
-        let kept = needed(&mut self.depart(task), facts.clone(), self.goal, self.attempts);
+        let kept = needed(&mut task.open(self.departure), facts.clone(), self.goal);
         if let Some(kept) = kept {
             let kept = self.by_values(task, kept);
             return Some(task.terms.and_all(&kept));
@@ -82,7 +66,7 @@ impl Gap<'_> {
             let mut fewer: Vec<TermId> =
                 kept.iter().copied().filter(|l| !literals.contains(l)).collect();
             fewer.push(values);
-            if self.depart(task).implies(&fewer, self.goal).is_yes() {
+            if task.open(self.departure).implies(&fewer, self.goal) {
                 kept = fewer;
             }
         }
@@ -93,7 +77,7 @@ impl Gap<'_> {
     fn cubes(&self, task: &mut Task<'_>, atoms: &[TermId], facts: &[TermId]) -> Option<TermId> {
         let mut covered = TermId::FALSE;
         for _ in 0..MAX_CUBES {
-            let truth = match self.arrive(task).violation(&[self.before], covered, atoms) {
+            let truth = match task.open(self.arrival).violation(&[self.before], covered, atoms) {
                 Violation::None(_) => return Some(covered),
                 Violation::Unknown(_) => return None,
                 Violation::Found(truth) => truth,
@@ -106,8 +90,8 @@ impl Gap<'_> {
             // What holds in all states is worth keeping, so that cubes have much in common.
             literals.sort_by_key(|l| facts.contains(l));
             let all = literals.clone();
-            let mut open = self.depart(task);
-            let mut kept = needed(&mut open, literals, self.goal, self.attempts)?;
+            let mut open = task.open(self.departure);
+            let mut kept = needed(&mut open, literals, self.goal)?;
             for (sym, about) in about_one(open.terms, &kept) {
                 // An equation says more than many inequalities.
                 let equation = all.iter().copied().find(|&l| match *open.terms.get(l) {
@@ -120,7 +104,7 @@ impl Gap<'_> {
                     let mut fewer: Vec<TermId> =
                         kept.iter().copied().filter(|l| !about.contains(l)).collect();
                     fewer.push(equation);
-                    if open.implies(&fewer, self.goal).is_yes() {
+                    if open.implies(&fewer, self.goal) {
                         kept = fewer;
                     }
                 }
@@ -167,10 +151,7 @@ pub(crate) fn constant_leaves(terms: &Terms, value: TermId) -> Option<Vec<TermId
 
 /// The atom of a literal.
 pub(crate) fn atom(terms: &Terms, literal: TermId) -> TermId {
-    match *terms.get(literal) {
-        Term::Not(a) => a,
-        _ => literal,
-    }
+    terms.strip_not(literal).0
 }
 
 /// Sorts facts so that those that one would rather keep come last: known ones, then small ones, then equations.
@@ -190,7 +171,7 @@ pub(crate) fn is_pretty(terms: &Terms, fact: TermId) -> bool {
         Term::Extract { .. } => true,
         _ => false,
     };
-    !terms.post_order(&[fact], |_| false).into_iter().any(ugly)
+    !terms.subterms(fact).into_iter().any(ugly)
 }
 
 /// A subset of `facts` that implies `goal` over the block; early ones go first. `None` when all of them do not.
@@ -198,32 +179,27 @@ pub(crate) fn needed(
     open: &mut OpenBlock<'_>,
     mut facts: Vec<TermId>,
     goal: TermId,
-    attempts: usize,
 ) -> Option<Vec<TermId>> {
     // Without the ugly ones first, because the solver's core has no taste.
     let pretty: Vec<TermId> = facts.iter().copied().filter(|&f| is_pretty(open.terms, f)).collect();
-    if pretty.len() < facts.len() && !pretty.is_empty() && open.implies(&pretty, goal).is_yes() {
+    if pretty.len() < facts.len() && !pretty.is_empty() && open.implies(&pretty, goal) {
         facts = pretty;
     }
-    match open.implies(&facts, goal) {
-        Holds::Yes(core) => facts = core.into_iter().map(|i| facts[i]).collect(),
-        Holds::No | Holds::Unknown(_) => return None,
-    }
+    facts = open.core(&facts, goal)?;
     let mut at = 0;
-    for _ in 0..attempts {
+    for _ in 0..open.attempts {
         if at == facts.len() {
             break;
         }
         let mut rest = facts.clone();
         rest.remove(at);
-        match open.implies(&rest, goal) {
-            Holds::Yes(core) => {
-                let kept: Vec<TermId> = core.into_iter().map(|i| rest[i]).collect();
+        match open.core(&rest, goal) {
+            Some(kept) => {
                 // What lies before `at` is needed, so it is in the core, unless another proof was found.
                 at = at.min(kept.len());
                 facts = kept;
             }
-            Holds::No | Holds::Unknown(_) => at += 1,
+            None => at += 1,
         }
     }
     Some(facts)

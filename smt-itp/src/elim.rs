@@ -10,7 +10,7 @@
 //! The quantifier is pushed inwards first: conjuncts are treated one by one, and disjuncts without `v` stay outside.
 //! Complete for few shapes only; gives up after a number of instances.
 
-use std::collections::BTreeMap;
+use itertools::Itertools;
 
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::term::{BvBin, Sort, SymId, Term, TermId, Terms, Value};
@@ -28,9 +28,7 @@ pub(crate) fn forall(
     max_instances: usize,
     limits: &Limits,
 ) -> Option<TermId> {
-    let &Term::Var { sym, index } = terms.get(var) else {
-        panic!("only instances of symbols are eliminated")
-    };
+    let (sym, index) = terms.as_var(var).expect("only variables are eliminated");
     if !occurs(terms, (sym, index), formula) {
         return Some(formula);
     }
@@ -86,20 +84,15 @@ fn instances(
     solver.push();
     solver.assert(terms, violated);
     for _ in 0..=max_instances {
-        let model: BTreeMap<(SymId, u32), Value> = match solver.check(terms, &[], limits) {
+        let model = match solver.check(terms, &[], limits) {
             CheckResult::Unsat(_) => {
                 found = Some(chosen);
                 break;
             }
             CheckResult::Unknown(_) => break,
             CheckResult::Sat(model) => {
-                let value = |&(sym, index): &(SymId, u32)| {
-                    Some(((sym, index), model.value(terms, sym, index)?))
-                };
-                match free.iter().map(value).collect::<Option<_>>() {
-                    Some(values) => values,
-                    None => break,
-                }
+                let Some(values) = model.assignment(terms, &free) else { break };
+                values
             }
         };
         let witness = model[&var].clone();
@@ -120,10 +113,7 @@ fn instances(
                 }
             }
         }
-        let by = match best {
-            Some(t) => t,
-            None => terms.value(witness),
-        };
+        let by = best.unwrap_or_else(|| terms.value(witness));
         let instance = instance(terms, var, by, body);
         solver.assert(terms, instance);
         chosen = terms.and(chosen, instance);
@@ -178,27 +168,13 @@ fn candidates(terms: &mut Terms, var: (SymId, u32), body: TermId) -> Vec<TermId>
             }
         }
     }
-    match terms.symbol_bounds(var.0) {
-        Some((lo, hi)) => {
-            let ends = [terms.int(lo), terms.int(hi)];
-            out.extend(ends);
-        }
-        None => {
-            if let Sort::Bv(width) = terms.symbol_sort(var.0) {
-                let top = 1u128 << (width - 1);
-                let ends = [
-                    terms.bv(width, 0),
-                    terms.bv(width, u128::MAX),
-                    terms.bv(width, top),
-                    terms.bv(width, top - 1),
-                ];
-                out.extend(ends);
-            }
-        }
+    if let Some((lo, hi)) = terms.symbol_bounds(var.0) {
+        out.extend([terms.int(lo), terms.int(hi)]);
+    } else if let Sort::Bv(width) = terms.symbol_sort(var.0) {
+        let top = 1u128 << (width - 1);
+        out.extend([0, u128::MAX, top, top - 1].map(|bits| terms.bv(width, bits)));
     }
-    let mut seen = rustc_hash::FxHashSet::default();
-    out.retain(|&t| seen.insert(t));
-    out
+    out.into_iter().unique().collect()
 }
 
 /// The bound itself, then one more and one less.

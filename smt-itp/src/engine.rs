@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The interface between the portfolio and its engines.
 
+use crate::config::PortfolioConfig;
+use crate::hoare::OpenBlock;
+use smt::PathFormula;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
@@ -13,45 +16,58 @@ use smt::solver::{Limits, Solver};
 use smt::term::{TermId, Terms};
 
 /// What an engine works on and with.
-pub struct Task<'a> {
+pub(crate) struct Task<'a> {
     /// The term store.
-    pub terms: &'a mut Terms,
+    pub(crate) terms: &'a mut Terms,
     /// A solver that lives longer than the task; engines leave it with the assertions that they found.
-    pub solver: &'a mut dyn Solver,
+    pub(crate) solver: &'a mut dyn Solver,
     /// The path, prepared.
-    pub path: &'a Path<'a>,
+    pub(crate) path: &'a Path<'a>,
     /// What the caller knows.
-    pub hints: &'a Hints,
+    pub(crate) hints: &'a Hints,
+    pub(crate) config: &'a PortfolioConfig,
     /// Limits of the solver calls on which the answer depends.
-    pub limits: &'a Limits,
+    pub(crate) limits: Limits,
     /// Limits of the solver calls that only improve an answer.
-    pub attempt: &'a Limits,
+    pub(crate) attempt: Limits,
     /// What engines leave for those after them.
     pub(crate) found: Found,
 }
 
 impl<'a> Task<'a> {
     /// A task without results so far.
-    pub fn new(
+    pub(crate) fn new(
         terms: &'a mut Terms,
         solver: &'a mut dyn Solver,
         path: &'a Path<'a>,
         hints: &'a Hints,
-        limits: &'a Limits,
-        attempt: &'a Limits,
+        config: &'a PortfolioConfig,
+        limits: &Limits,
     ) -> Self {
-        Task { terms, solver, path, hints, limits, attempt, found: Found::default() }
+        let attempt = limits.at_most(config.attempt_timeout);
+        let limits = limits.at_most(config.engine_timeout);
+        Task { terms, solver, path, hints, config, limits, attempt, found: Found::default() }
     }
-}
 
-impl Task<'_> {
+    /// Asserts a formula for optional queries, until the result is dropped.
+    pub(crate) fn open<'t>(&'t mut self, formula: Option<&'t PathFormula>) -> OpenBlock<'t> {
+        let attempts = self.config.polish_attempts;
+        OpenBlock::new(self.terms, self.solver, formula, &self.attempt, attempts)
+    }
+
+    /// Like [`Task::open`], for a block of the path.
+    pub(crate) fn open_block(&mut self, block: usize) -> OpenBlock<'_> {
+        self.open(self.path.formulas[block].as_ref())
+    }
+
+    /// The program location of a cut. Without hints, all cuts have distinct locations.
+    pub(crate) fn place(&self, cut: usize) -> u32 {
+        self.hints.cuts.get(cut).map_or(u32::MAX - cut as u32, |hint| hint.place)
+    }
+
     /// The predicates that the caller tracks at a cut.
     pub(crate) fn known(&self, cut: usize) -> BTreeSet<TermId> {
-        self.hints
-            .cuts
-            .get(cut)
-            .map(|hint| hint.known.iter().copied().collect())
-            .unwrap_or_default()
+        self.hints.cuts.get(cut).iter().flat_map(|hint| &hint.known).copied().collect()
     }
 }
 
@@ -70,19 +86,5 @@ pub(crate) struct Found {
     pub(crate) outside: Duration,
 }
 
-/// What an engine answers.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum ItpOutcome {
-    /// A sequence that the engine believes to be inductive, one term less than there are blocks.
-    Sequence(Vec<TermId>),
-    /// The engine has none, for the reason given.
-    GaveUp(String),
-}
-
-/// An interpolation engine. It is asked only about infeasible paths; what it answers is checked by the caller.
-pub trait Interpolator {
-    /// A short name for statistics.
-    fn name(&self) -> &'static str;
-    /// Proposes an inductive sequence for an infeasible path.
-    fn interpolate(&mut self, task: &mut Task<'_>) -> ItpOutcome;
-}
+/// An engine's unchecked sequence, one term per cut, or the reason why it has none.
+pub(crate) type Proposal = Result<Vec<TermId>, String>;

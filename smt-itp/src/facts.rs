@@ -11,7 +11,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::cover::{atom, needed, worst_first};
 use crate::engine::Task;
-use crate::hoare::OpenBlock;
 use smt::term::{Term, TermId, Terms};
 
 /// A sequence of conjunctions of the candidates given for each cut. `attempts` limits the calls that minimise one cut.
@@ -19,7 +18,6 @@ pub(crate) fn conjunctive(
     task: &mut Task<'_>,
     mut candidates: Vec<Vec<TermId>>,
     uniform: bool,
-    attempts: usize,
 ) -> Option<Vec<TermId>> {
     let last = task.path.len() - 1;
     let mut kept = loop {
@@ -39,9 +37,8 @@ pub(crate) fn conjunctive(
         let mut before = if block == 0 { Vec::new() } else { kept[block - 1].clone() };
         let known = block.checked_sub(1).map(|cut| task.known(cut)).unwrap_or_default();
         worst_first(task.terms, &mut before, &known);
-        let formula = task.path.formulas[block].as_ref();
-        let mut open = OpenBlock::new(task.terms, task.solver, formula, task.attempt);
-        let facts = needed(&mut open, before, goal, attempts)?;
+        let mut open = task.open_block(block);
+        let facts = needed(&mut open, before, goal)?;
         goal = open.terms.and_all(&facts);
         if block > 0 {
             cuts[block - 1] = goal;
@@ -52,22 +49,17 @@ pub(crate) fn conjunctive(
 
 /// Drops inequalities between two terms that are equal: one equation is simpler than two inequalities.
 fn drop_weaker(terms: &Terms, facts: &mut Vec<TermId>) {
-    let sides = |t: TermId| match *terms.get(t) {
-        Term::Eq(a, b) | Term::IntLe(a, b) | Term::BvCmp(_, a, b) => Some((a, b)),
+    // Comparisons have their constant on the right.
+    let left_side = |&fact: &TermId| match *terms.get(fact) {
+        Term::Eq(a, _) => Some(a),
         _ => None,
     };
-    let equal: BTreeSet<TermId> = facts
-        .iter()
-        .filter(|&&f| matches!(terms.get(f), Term::Eq(..)))
-        .filter_map(|&f| sides(f))
-        // Comparisons with constants have the term on the left, with different constants on the right.
-        .map(|(a, _)| a)
-        .collect();
-    facts.retain(|&f| {
-        let inequality = matches!(terms.get(atom(terms, f)), Term::IntLe(..) | Term::BvCmp(..));
-        !(inequality
-            && sides(atom(terms, f))
-                .is_some_and(|(a, b)| equal.contains(&a) && terms.as_value(b).is_some()))
+    let equal: BTreeSet<TermId> = facts.iter().filter_map(left_side).collect();
+    facts.retain(|&fact| match *terms.get(atom(terms, fact)) {
+        Term::IntLe(a, b) | Term::BvCmp(_, a, b) => {
+            !equal.contains(&a) || terms.as_value(b).is_none()
+        }
+        _ => true,
     });
 }
 
@@ -76,10 +68,8 @@ fn forward(task: &mut Task<'_>, candidates: &[Vec<TermId>]) -> Vec<Vec<TermId>> 
     let mut kept: Vec<Vec<TermId>> = Vec::with_capacity(candidates.len());
     for (cut, facts) in candidates.iter().enumerate() {
         let before = kept.last().cloned().unwrap_or_default();
-        let formula = task.path.formulas[cut].as_ref();
-        let mut open = OpenBlock::new(task.terms, task.solver, formula, task.attempt);
-        let implied = open.implied(&before, facts);
-        kept.push(implied.into_iter().map(|i| facts[i]).collect());
+        let mut open = task.open_block(cut);
+        kept.push(open.implied(&before, facts));
     }
     kept
 }
@@ -89,28 +79,16 @@ fn intersect(task: &Task<'_>, kept: &[Vec<TermId>], candidates: &mut [Vec<TermId
     let mut common: BTreeMap<u32, BTreeSet<TermId>> = BTreeMap::new();
     for (cut, facts) in kept.iter().enumerate() {
         let facts: BTreeSet<TermId> = facts.iter().copied().collect();
-        match common.entry(place(task, cut)) {
-            std::collections::btree_map::Entry::Vacant(entry) => {
-                entry.insert(facts);
-            }
-            std::collections::btree_map::Entry::Occupied(mut entry) => {
-                entry.get_mut().retain(|f| facts.contains(f))
-            }
-        }
+        common
+            .entry(task.place(cut))
+            .and_modify(|all| all.retain(|f| facts.contains(f)))
+            .or_insert(facts);
     }
     let mut changed = false;
     for (cut, facts) in kept.iter().enumerate() {
-        let common = &common[&place(task, cut)];
+        let common = &common[&task.place(cut)];
         changed |= facts.len() != common.len();
         candidates[cut] = common.iter().copied().collect();
     }
     changed
-}
-
-/// The place of a cut; without a hint every cut is a place of its own.
-pub(crate) fn place(task: &Task<'_>, cut: usize) -> u32 {
-    match task.hints.cuts.get(cut) {
-        Some(hint) => hint.place,
-        None => u32::MAX - cut as u32,
-    }
 }

@@ -20,7 +20,7 @@ const MAX_STEPS: usize = 2_000_000;
 
 /// The answer about the feasibility of a path.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Feasibility {
+pub(crate) enum Feasibility {
     /// Here is an execution.
     Feasible(Witness),
     /// There is none.
@@ -30,7 +30,7 @@ pub enum Feasibility {
 }
 
 /// Decides whether the path has an execution.
-pub fn feasibility(
+pub(crate) fn feasibility(
     terms: &mut Terms,
     solver: &mut dyn Solver,
     path: &Path<'_>,
@@ -47,7 +47,7 @@ pub fn feasibility(
     let run = match solver.check(terms, &[], limits) {
         CheckResult::Unsat(_) => Err(Feasibility::Infeasible),
         CheckResult::Unknown(why) => Err(Feasibility::Unknown(why)),
-        CheckResult::Sat(model) => composed.run(terms, path, &model).ok_or_else(|| {
+        CheckResult::Sat(model) => composed.run(terms, &model).ok_or_else(|| {
             Feasibility::Unknown("a value of the model does not fit into 128 bits".to_owned())
         }),
     };
@@ -62,6 +62,7 @@ pub fn feasibility(
 }
 
 /// The path as path conditions over start values and inputs.
+#[derive(Default)]
 pub(crate) struct Composed {
     /// One condition for each block, up to the first that cannot be passed as far as the builders see.
     pub(crate) conditions: Vec<TermId>,
@@ -75,12 +76,7 @@ pub(crate) struct Composed {
 impl Composed {
     pub(crate) fn new(terms: &mut Terms, path: &Path<'_>) -> Self {
         let symbols = path.symbols(terms);
-        let mut composed = Composed {
-            conditions: Vec::new(),
-            reads: BTreeMap::new(),
-            formulas: Vec::new(),
-            symbols,
-        };
+        let mut composed = Composed { symbols, ..Composed::default() };
         let mut formula = PathFormula::empty();
         for b in 0..path.len() {
             let mut inputs = Vec::new();
@@ -112,14 +108,9 @@ impl Composed {
     }
 
     /// The choices of a model.
-    pub(crate) fn run(&self, terms: &Terms, path: &Path<'_>, model: &Model<'_>) -> Option<Run> {
+    pub(crate) fn run(&self, terms: &Terms, model: &Model<'_>) -> Option<Run> {
         let initial = self.symbols.iter().map(|&sym| Some((sym, model.value(terms, sym, 0)?)));
-        let inputs = self.reads.iter().map(|(&place, &instance)| {
-            let Stmt::Havoc(_) = path.dag(place.0).edges[place.1].stmt else {
-                unreachable!("only havocs have inputs")
-            };
-            Some((place, model.eval(terms, instance)?))
-        });
+        let inputs = self.reads.iter().map(|(&at, &input)| Some((at, model.eval(terms, input)?)));
         Some(Run {
             initial: initial.collect::<Option<_>>()?,
             inputs: inputs.collect::<Option<_>>()?,

@@ -5,6 +5,7 @@
 //! of edges, apart from the terms that path formulas build.
 
 use crate::query::{BlockDag, PathQuery};
+use itertools::Itertools;
 use smt::path::{PathFormula, Stmt};
 use smt::term::{Sort, SymId, TermId, Terms};
 
@@ -155,10 +156,7 @@ pub(crate) fn extend_by(
     at[0] = Some(start);
     for node in 0..dag.nodes - 1 {
         let Some(here) = at[node as usize].take() else { continue };
-        let (last, others) = match graph.outs(node).split_last() {
-            Some(parts) => parts,
-            None => continue,
-        };
+        let Some((last, others)) = graph.outs(node).split_last() else { continue };
         let mut here = Some(here);
         for &e in others.iter().chain([last]) {
             let mut next = if e == *last { here.take() } else { here.clone() }
@@ -183,9 +181,9 @@ pub(crate) fn extend_by(
 
 /// A query with what the engines derive from it first.
 #[derive(Debug)]
-pub struct Path<'q> {
+pub(crate) struct Path<'q> {
     /// The query.
-    pub query: &'q PathQuery,
+    pub(crate) query: &'q PathQuery,
     pub(crate) graphs: Vec<Graph>,
     /// The formula of each block on its own; `None` when the block has no execution.
     pub(crate) formulas: Vec<Option<PathFormula>>,
@@ -195,7 +193,7 @@ pub struct Path<'q> {
 
 impl<'q> Path<'q> {
     /// Prepares a query.
-    pub fn new(terms: &mut Terms, query: &'q PathQuery) -> Self {
+    pub(crate) fn new(terms: &mut Terms, query: &'q PathQuery) -> Self {
         let graphs: Vec<Graph> = query.blocks.iter().map(|dag| Graph::new(terms, dag)).collect();
         let formulas = query
             .blocks
@@ -211,13 +209,8 @@ impl<'q> Path<'q> {
     }
 
     /// The number of blocks.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.graphs.len()
-    }
-
-    /// Whether the path has no block.
-    pub fn is_empty(&self) -> bool {
-        self.graphs.is_empty()
     }
 
     pub(crate) fn dag(&self, block: usize) -> &'q BlockDag {
@@ -236,33 +229,23 @@ impl<'q> Path<'q> {
 
     /// Whether floating-point operations occur in the statements.
     pub(crate) fn has_floats(&self, terms: &Terms) -> bool {
-        self.edges().any(|(_, _, stmt)| match stmt {
-            Stmt::Assume(t) | Stmt::Assign(_, t) => terms.has_float(t),
-            Stmt::Skip | Stmt::Havoc(_) => false,
-        })
+        self.edges().filter_map(|(_, _, stmt)| stmt.term()).any(|t| terms.has_float(t))
     }
 
     /// All program variables that occur in the statements, sorted.
     pub(crate) fn symbols(&self, terms: &Terms) -> Vec<SymId> {
-        let mut found = std::collections::BTreeSet::new();
-        let mut seen = std::collections::BTreeSet::new();
+        let (mut written, mut read) = (Vec::new(), Vec::new());
         for (_, _, stmt) in self.edges() {
-            let term = match stmt {
-                Stmt::Skip => continue,
-                Stmt::Havoc(sym) => {
-                    found.insert(sym);
-                    continue;
-                }
-                Stmt::Assume(t) => t,
-                Stmt::Assign(sym, t) => {
-                    found.insert(sym);
-                    t
-                }
-            };
-            if seen.insert(term) {
-                found.extend(terms.symbols(term).into_iter().map(|(sym, _)| sym));
-            }
+            written.extend(stmt.target());
+            read.extend(stmt.term());
         }
-        found.into_iter().collect()
+        terms
+            .symbols_of_all(&read)
+            .into_iter()
+            .map(|(sym, _)| sym)
+            .chain(written)
+            .sorted()
+            .dedup()
+            .collect()
     }
 }

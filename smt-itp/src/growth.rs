@@ -15,7 +15,6 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::cover::is_pretty;
 use crate::engine::Task;
-use crate::facts::place;
 use smt::path::Stmt;
 use smt::term::{BvBin, Term, TermId, Terms};
 
@@ -38,7 +37,7 @@ pub(crate) fn growth(task: &mut Task<'_>, cuts: &[TermId], family: usize) -> Gro
     let mut new: BTreeMap<u32, BTreeSet<TermId>> = BTreeMap::new();
     let mut known: BTreeMap<u32, BTreeSet<TermId>> = BTreeMap::new();
     for (cut, &term) in cuts.iter().enumerate() {
-        let place = place(task, cut);
+        let place = task.place(cut);
         new.entry(place).or_default().extend(task.terms.atoms(term));
         if let Some(hint) = task.hints.cuts.get(cut) {
             let atoms = hint.known.iter().flat_map(|&t| task.terms.atoms(t));
@@ -101,8 +100,7 @@ impl Vocabulary {
 
     /// Whether an atom compares what the program compares: its constants occur in the path, its sums in the conditions.
     fn covers(&self, terms: &Terms, atom: TermId) -> bool {
-        let mut sides = Vec::new();
-        terms.get(atom).for_each_child(|c| sides.push(c));
+        let sides = terms.get(atom).children();
         terms
             .post_order(&sides, |_| false)
             .into_iter()

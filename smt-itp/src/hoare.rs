@@ -5,26 +5,14 @@
 //! one check under assumptions and the answer says which facts were needed.
 
 use rustc_hash::FxHashMap;
+use smt::Error;
 
 use smt::path::PathFormula;
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::term::{Sort, SymId, TermId, Terms, Value};
 
-const GUARD: &str = "guard!";
-
 /// Counterexamples to look at before giving up on a set of facts.
 const MAX_ROUNDS: usize = 60;
-
-/// The answer to a question about a block.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Holds {
-    /// It does, and these of the facts before (by position) suffice.
-    Yes(Vec<usize>),
-    /// There is a counterexample.
-    No,
-    /// The solver gave up.
-    Unknown(String),
-}
 
 /// The answer to the search for a counterexample.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -37,12 +25,6 @@ pub(crate) enum Violation {
     Unknown(String),
 }
 
-impl Holds {
-    pub(crate) fn is_yes(&self) -> bool {
-        matches!(self, Holds::Yes(_))
-    }
-}
-
 /// A block that is asserted on a solver; closing it (by dropping) takes it back.
 pub(crate) struct OpenBlock<'a> {
     pub(crate) terms: &'a mut Terms,
@@ -50,9 +32,9 @@ pub(crate) struct OpenBlock<'a> {
     /// `None` for a block without executions, which implies everything.
     formula: Option<&'a PathFormula>,
     limits: &'a Limits,
-    guard_sym: SymId,
-    guards: FxHashMap<TermId, TermId>,
-    next_guard: u32,
+    guards: Guards,
+    /// Solver calls that minimising one formula may use.
+    pub(crate) attempts: usize,
 }
 
 impl<'a> OpenBlock<'a> {
@@ -61,43 +43,25 @@ impl<'a> OpenBlock<'a> {
         solver: &'a mut dyn Solver,
         formula: Option<&'a PathFormula>,
         limits: &'a Limits,
+        attempts: usize,
     ) -> Self {
-        let guard_sym = terms.symbol(GUARD, Sort::Bool);
+        let guards = Guards::new(terms);
         solver.push();
         if let Some(formula) = formula {
             solver.assert(terms, formula.pc);
         }
-        OpenBlock {
-            terms,
-            solver,
-            formula,
-            limits,
-            guard_sym,
-            guards: FxHashMap::default(),
-            next_guard: 1,
-        }
-    }
-
-    /// A literal that implies `fact`, which speaks about the solver's variables.
-    fn guard(&mut self, fact: TermId) -> TermId {
-        if let Some(&guard) = self.guards.get(&fact) {
-            return guard;
-        }
-        let guard = self.terms.var(self.guard_sym, self.next_guard);
-        self.next_guard += 1;
-        let guarded = self.terms.implies(guard, fact);
-        self.solver.assert(self.terms, guarded);
-        self.guards.insert(fact, guard);
-        guard
+        OpenBlock { terms, solver, formula, limits, guards, attempts }
     }
 
     /// Whether every execution of the block from a state with all of `before` ends in a state with `after`.
-    pub(crate) fn implies(&mut self, before: &[TermId], after: TermId) -> Holds {
-        match self.violation(before, after, &[]) {
-            Violation::None(core) => Holds::Yes(core),
-            Violation::Found(_) => Holds::No,
-            Violation::Unknown(why) => Holds::Unknown(why),
-        }
+    pub(crate) fn implies(&mut self, before: &[TermId], after: TermId) -> bool {
+        self.core(before, after).is_some()
+    }
+
+    /// A subset of `before` that suffices for `after`; `None` if the implication is not proved.
+    pub(crate) fn core(&mut self, before: &[TermId], after: TermId) -> Option<Vec<TermId>> {
+        let Violation::None(core) = self.violation(before, after, &[]) else { return None };
+        Some(core.into_iter().map(|i| before[i]).collect())
     }
 
     /// Looks for an execution of the block from a state with all of `before` to a state without `after`, and tells which of
@@ -117,7 +81,8 @@ impl<'a> OpenBlock<'a> {
             return Violation::None(vec![i]);
         }
         let violated = self.terms.not(after);
-        let assumptions = self.assumptions(before, violated);
+        let assumptions =
+            self.guards.literals(self.terms, self.solver, &[before, &[violated]].concat());
         // The values of the variables at the end, before the model borrows the solver.
         let reads: Vec<(SymId, TermId)> = self
             .terms
@@ -131,19 +96,12 @@ impl<'a> OpenBlock<'a> {
             ),
             CheckResult::Sat(model) => {
                 let terms = &*self.terms;
-                let values: Option<FxHashMap<SymId, Value>> = reads
-                    .iter()
-                    .map(|&(sym, value)| Some((sym, model.eval(terms, value)?)))
-                    .collect();
-                match values {
-                    Some(values) => {
-                        let holds = |&t: &TermId| {
-                            terms.eval(t, &mut |sym, _| values[&sym].clone()) == Value::Bool(true)
-                        };
-                        Violation::Found(probes.iter().map(holds).collect())
-                    }
-                    None => Violation::Unknown("a value does not fit into 128 bits".to_owned()),
-                }
+                let values = reads.iter().map(|&(sym, t)| Some((sym, model.eval(terms, t)?)));
+                let Some(values) = values.collect::<Option<FxHashMap<_, _>>>() else {
+                    return Violation::Unknown(Error::Inexpressible.to_string());
+                };
+                let value = |t| terms.eval(t, &mut |sym, _| values[&sym].clone());
+                Violation::Found(probes.iter().map(|&t| value(t) == Value::Bool(true)).collect())
             }
             CheckResult::Unknown(why) => Violation::Unknown(why),
         }
@@ -151,45 +109,60 @@ impl<'a> OpenBlock<'a> {
 
     /// Those of `facts` that hold after every execution of the block from a state with all of `before`, by position; none
     /// when the solver gives up.
-    pub(crate) fn implied(&mut self, before: &[TermId], facts: &[TermId]) -> Vec<usize> {
-        let mut open: Vec<usize> = (0..facts.len()).collect();
-        // One counterexample refutes many facts at once.
+    pub(crate) fn implied(&mut self, before: &[TermId], facts: &[TermId]) -> Vec<TermId> {
+        let mut open = facts.to_vec();
+        // Each counterexample refutes several facts at once.
         for _ in 0..MAX_ROUNDS {
-            if open.is_empty() {
-                return open;
-            }
-            let all: Vec<TermId> = open.iter().map(|&i| facts[i]).collect();
-            let conjunction = self.terms.and_all(&all);
-            match self.violation(before, conjunction, &all) {
+            let conjunction = self.terms.and_all(&open);
+            match self.violation(before, conjunction, &open) {
                 Violation::None(_) => return open,
-                Violation::Found(truth) => {
-                    let count = open.len();
+                Violation::Found(truth) if truth.contains(&false) => {
                     open = open
                         .into_iter()
                         .zip(truth)
-                        .filter(|&(_, holds)| holds)
-                        .map(|(i, _)| i)
+                        .filter_map(|(t, holds)| holds.then_some(t))
                         .collect();
-                    if open.len() == count {
-                        // The values at the end do not show the violation; no progress can be made.
-                        return Vec::new();
-                    }
                 }
-                Violation::Unknown(_) => return Vec::new(),
+                Violation::Found(_) | Violation::Unknown(_) => break,
             }
         }
         Vec::new()
-    }
-
-    fn assumptions(&mut self, before: &[TermId], violated: TermId) -> Vec<TermId> {
-        let mut assumptions: Vec<TermId> = before.iter().map(|&fact| self.guard(fact)).collect();
-        assumptions.push(self.guard(violated));
-        assumptions
     }
 }
 
 impl Drop for OpenBlock<'_> {
     fn drop(&mut self) {
         self.solver.pop();
+    }
+}
+
+/// Activation literals (Eén and Sörensson, 2003) for the facts used on one solver.
+pub(crate) struct Guards {
+    symbol: SymId,
+    pub(crate) known: FxHashMap<TermId, TermId>,
+}
+
+impl Guards {
+    pub(crate) fn new(terms: &mut Terms) -> Self {
+        Guards { symbol: terms.symbol("guard!", Sort::Bool), known: FxHashMap::default() }
+    }
+
+    /// For each fact, a literal that implies it. New implications are asserted.
+    pub(crate) fn literals(
+        &mut self,
+        terms: &mut Terms,
+        solver: &mut dyn Solver,
+        facts: &[TermId],
+    ) -> Vec<TermId> {
+        let literal = |&fact| {
+            let index = self.known.len() as u32 + 1;
+            *self.known.entry(fact).or_insert_with(|| {
+                let guard = terms.var(self.symbol, index);
+                let guarded = terms.implies(guard, fact);
+                solver.assert(terms, guarded);
+                guard
+            })
+        };
+        facts.iter().map(literal).collect()
     }
 }

@@ -11,8 +11,10 @@
 //! * [`sp`]: constants and equalities of the symbolic store.
 
 mod affine;
+mod backoff;
 mod candidates;
-pub mod checker;
+mod checker;
+mod config;
 mod cover;
 mod elim;
 mod engine;
@@ -39,16 +41,8 @@ mod tests;
 mod unwrap;
 mod wp;
 
-pub use candidates::Candidates;
-pub use engine::{Interpolator, ItpOutcome, Task};
-pub use feasible::{Feasibility, feasibility};
-pub use graph::Path;
-pub use ic3::Ic3;
-pub use newton::{Assertion, Newton};
-pub use portfolio::{EngineKind, EngineStats, Portfolio, PortfolioConfig};
+pub use config::{EngineKind, PortfolioConfig};
+pub use portfolio::{EngineStats, Portfolio};
 pub use query::{
     BlockDag, CutHint, DagEdge, Hints, PathQuery, PathResult, Sequence, Witness, WitnessStep,
 };
-pub use sp::Strongest;
-pub use spacer::Spacer;
-pub use stepwise::Stepwise;

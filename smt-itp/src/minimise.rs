@@ -8,12 +8,13 @@
 //! minimal only when the budget suffices. (The chunks follow the idea of Marques-Silva, *Minimal Unsatisfiability: Models,
 //! Algorithms and Applications*, ISMVL 2010, section 3; no clause sets or model rotation here.)
 
+use crate::engine::Task;
 use std::collections::BTreeMap;
 
 use crate::graph::Path;
 use crate::slice::{Reads, Slice};
 use crate::ssa::Labelled;
-use smt::path::Stmt;
+
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::term::{SymId, TermId, Terms};
 
@@ -21,11 +22,11 @@ use smt::term::{SymId, TermId, Terms};
 const MAX_EFFORT: usize = 10_000;
 
 /// Why there is no core.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum NoCore {
-    /// The path has an execution.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+enum NoCore {
+    #[error("the labelled encoding is satisfiable")]
     Feasible,
-    /// The solver gave up.
+    #[error("no core: {0}")]
     Unknown(String),
 }
 
@@ -42,26 +43,16 @@ struct Search<'a> {
 }
 
 /// A slice of the path that has no execution, made small with about `attempts` solver calls; fewer when the path is large.
-pub(crate) fn infeasible_slice(
-    terms: &mut Terms,
-    solver: &mut dyn Solver,
-    path: &Path<'_>,
-    attempts: usize,
-    limits: &Limits,
-    attempt: &Limits,
-) -> Result<Slice, NoCore> {
+pub(crate) fn infeasible_slice(task: &mut Task<'_>) -> Result<Slice, String> {
+    let (terms, solver, path) = (&mut *task.terms, &mut *task.solver, task.path);
+    let (limits, attempt) = (&task.limits, &task.attempt);
     let labelled = Labelled::new(terms, path, &Slice::uniform(path, true));
-    let first = with_search(terms, solver, &labelled, attempt, |search| {
-        let all = search.core.clone();
-        search.core = search.ask(&all, limits)?;
-        search.again();
-        Ok(())
-    })?;
+    let first = with_search(terms, solver, &labelled, attempt, |search| search.start(limits))?;
     let first = slice_of(path, &labelled, &first);
     // The encoding of the slice is smaller, so that the many calls to come are cheap. Their number shrinks with the size of
     // the problem all the same, because every call takes longer.
     let labelled = Labelled::new(terms, path, &first);
-    let attempts = attempts.min(MAX_EFFORT / labelled.asserts.len().max(1));
+    let attempts = task.config.core_attempts.min(MAX_EFFORT / labelled.asserts.len().max(1));
     let small = with_search(terms, solver, &labelled, attempt, |search| {
         search.attempts_left = attempts;
         search.by_variables(path);
@@ -74,13 +65,9 @@ pub(crate) fn infeasible_slice(
 
 /// A slice for which a sequence of interpolants is inductive, so that it has no execution. Small as the solver's cores are.
 /// `None` when some block cannot be decided.
-pub(crate) fn slice_for(
-    terms: &mut Terms,
-    solver: &mut dyn Solver,
-    path: &Path<'_>,
-    cuts: &[TermId],
-    limits: &Limits,
-) -> Option<Slice> {
+pub(crate) fn slice_for(task: &mut Task<'_>, cuts: &[TermId]) -> Option<Slice> {
+    let (terms, solver, path, limits) =
+        (&mut *task.terms, &mut *task.solver, task.path, &task.limits);
     let all = Slice::uniform(path, true);
     let mut slice = Slice::uniform(path, false);
     for block in 0..path.len() {
@@ -92,12 +79,7 @@ pub(crate) fn slice_for(
         let mut labelled = Labelled::of_block(terms, path, &all, block);
         let after = labelled.at_end(terms, after);
         labelled.asserts.extend([before, terms.not(after)]);
-        let core = with_search(terms, solver, &labelled, limits, |search| {
-            let all = search.core.clone();
-            search.core = search.ask(&all, limits)?;
-            search.again();
-            Ok(())
-        });
+        let core = with_search(terms, solver, &labelled, limits, |search| search.start(limits));
         for label in core.ok()?.into_iter().map(|l| labelled.labels[l]) {
             slice.keep(label.block, label.edge);
         }
@@ -112,7 +94,7 @@ fn with_search(
     labelled: &Labelled,
     limits: &Limits,
     run: impl FnOnce(&mut Search<'_>) -> Result<(), NoCore>,
-) -> Result<Vec<usize>, NoCore> {
+) -> Result<Vec<usize>, String> {
     solver.push();
     for &assertion in &labelled.asserts {
         solver.assert(terms, assertion);
@@ -121,7 +103,7 @@ fn with_search(
     let mut search = Search { terms, solver, labelled, limits, attempts_left: 0, core };
     let result = run(&mut search).map(|()| std::mem::take(&mut search.core));
     solver.pop();
-    result
+    result.map_err(|error| error.to_string())
 }
 
 fn slice_of(path: &Path<'_>, labelled: &Labelled, labels: &[usize]) -> Slice {
@@ -169,14 +151,15 @@ impl Search<'_> {
     }
 
     /// The solver's core of a core is often smaller.
-    fn again(&mut self) {
+    fn start(&mut self, limits: &Limits) -> Result<(), NoCore> {
+        self.core = self.ask(&self.core.clone(), limits)?;
         for _ in 0..2 {
-            let before = self.core.clone();
-            match self.ask(&before, self.limits) {
-                Ok(core) if core.len() < before.len() => self.core = core,
-                _ => return,
+            match self.ask(&self.core.clone(), self.limits) {
+                Ok(core) if core.len() < self.core.len() => self.core = core,
+                _ => break,
             }
         }
+        Ok(())
     }
 
     /// Drops whatever mentions a variable, the least used variables first.
@@ -185,15 +168,9 @@ impl Search<'_> {
         let mut users: BTreeMap<SymId, Vec<usize>> = BTreeMap::new();
         for &l in &self.core {
             let label = self.labelled.labels[l];
-            let (written, term) = match path.dag(label.block).edges[label.edge as usize].stmt {
-                Stmt::Assume(cond) => (None, cond),
-                Stmt::Assign(sym, value) => (Some(sym), value),
-                Stmt::Skip | Stmt::Havoc(_) => continue,
-            };
-            for &sym in reads.of(self.terms, term) {
-                users.entry(sym).or_default().push(l);
-            }
-            if let Some(sym) = written {
+            let stmt = path.dag(label.block).edges[label.edge as usize].stmt;
+            let (written, Some(term)) = (stmt.target(), stmt.term()) else { continue };
+            for &sym in reads.of(self.terms, term).iter().chain(&written) {
                 let list = users.entry(sym).or_default();
                 if list.last() != Some(&l) {
                     list.push(l);

@@ -5,7 +5,7 @@
 //! six atoms are a 64-bit set. Backwards, each set is projected to fewer atoms as long as it still excludes the error.
 
 use crate::engine::Task;
-use crate::hoare::{Holds, OpenBlock, Violation};
+use crate::hoare::Violation;
 use smt::term::{TermId, Terms};
 
 /// So many atoms' truth assignments fit into a word.
@@ -19,8 +19,7 @@ pub(crate) fn boolean(task: &mut Task<'_>, atoms: &[Vec<TermId>]) -> Option<Vec<
     let mut sets: Vec<u64> = Vec::with_capacity(atoms.len());
     let mut before = TermId::TRUE;
     for (cut, atoms) in atoms.iter().enumerate() {
-        let formula = task.path.formulas[cut].as_ref();
-        let mut open = OpenBlock::new(task.terms, task.solver, formula, task.attempt);
+        let mut open = task.open_block(cut);
         let mut set = 0u64;
         loop {
             let reached = formula_of(open.terms, atoms, set);
@@ -44,10 +43,9 @@ pub(crate) fn boolean(task: &mut Task<'_>, atoms: &[Vec<TermId>]) -> Option<Vec<
     let mut goal = TermId::FALSE;
     for block in (1..=atoms.len()).rev() {
         let (atoms, set) = (&atoms[block - 1], &mut sets[block - 1]);
-        let formula = task.path.formulas[block].as_ref();
-        let mut open = OpenBlock::new(task.terms, task.solver, formula, task.attempt);
+        let mut open = task.open_block(block);
         let mut fact = formula_of(open.terms, atoms, *set);
-        if !matches!(open.implies(&[fact], goal), Holds::Yes(_)) {
+        if !open.implies(&[fact], goal) {
             return None;
         }
         for i in 0..atoms.len() {
@@ -56,7 +54,7 @@ pub(crate) fn boolean(task: &mut Task<'_>, atoms: &[Vec<TermId>]) -> Option<Vec<
                 continue;
             }
             let weaker = formula_of(open.terms, atoms, projected);
-            if open.implies(&[weaker], goal).is_yes() {
+            if open.implies(&[weaker], goal) {
                 (*set, fact) = (projected, weaker);
             }
         }

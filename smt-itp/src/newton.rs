@@ -6,123 +6,61 @@
 //! variables that the slice reads later.
 
 use crate::checker::check;
-use crate::engine::{Interpolator, ItpOutcome, Task};
-use crate::minimise::{NoCore, infeasible_slice, slice_for};
+use crate::engine::{Proposal, Task};
+use crate::minimise::{infeasible_slice, slice_for};
 use crate::slice::Slice;
 use crate::unwrap::Cases;
 use crate::wp::Backward;
 use smt::path::Stmt;
 use smt::term::TermId;
 
-/// The engine that slices by an unsatisfiable core.
-#[derive(Clone, Debug)]
-pub struct Newton {
-    /// Attempts to make the core smaller.
-    pub attempts: usize,
-}
-
-/// The engine that keeps all assignments, and of the assumptions only the last one that every way passes: what the program
-/// asserts. Answers only if the precondition of the path is seen to be true without a solver. That is the way to go where
-/// the solver is weak and normal forms are strong, as with equations between polynomials; and it often gives the most
-/// general interpolants.
-#[derive(Clone, Debug)]
-pub struct Assertion;
-
 /// An infeasible slice of the path: what an earlier sequence needs, or else what an unsatisfiable core of the path says.
-pub(crate) fn slice(task: &mut Task<'_>, attempts: usize) -> Result<Slice, String> {
+pub(crate) fn slice(task: &mut Task<'_>) -> Result<Slice, String> {
     if let Some(slice) = &task.found.slice {
         return Ok(slice.clone());
     }
-    let local = match &task.found.sequence {
-        Some(cuts) => slice_for(task.terms, task.solver, task.path, cuts, task.limits),
-        None => None,
-    };
-    let slice = match local {
-        Some(slice) => slice,
-        None => infeasible_slice(
-            task.terms,
-            task.solver,
-            task.path,
-            attempts,
-            task.limits,
-            task.attempt,
-        )
-        .map_err(|no_core| match no_core {
-            NoCore::Feasible => "the labelled encoding has a model".to_owned(),
-            NoCore::Unknown(why) => format!("no core: {why}"),
-        })?,
-    };
+    let local = task.found.sequence.clone().and_then(|cuts| slice_for(task, &cuts));
+    let slice = local.map_or_else(|| infeasible_slice(task), Ok)?;
     task.found.slice = Some(slice.clone());
     Ok(slice)
 }
 
-impl Interpolator for Newton {
-    fn name(&self) -> &'static str {
-        "newton"
+/// Interpolates with the weakest preconditions of an infeasible slice.
+pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
+    let slice = slice(task)?;
+    let cases = Cases::new(task);
+    if let Some(found) = unwrapped(task, &slice, &cases, true) {
+        return Ok(share(task, found));
     }
-
-    fn interpolate(&mut self, task: &mut Task<'_>) -> ItpOutcome {
-        let slice = match slice(task, self.attempts) {
-            Ok(slice) => slice,
-            Err(why) => return ItpOutcome::GaveUp(why),
-        };
-        let cases = Cases::new(task);
-        let found = match unwrapped(task, &slice, &cases, true) {
-            Some(found) => Ok(found),
-            None => {
-                preconditions(task, &slice, &Cases::default()).map(|(_, slice, cuts)| (slice, cuts))
-            }
-        };
-        answer(task, found)
-    }
+    let (_, slice, cuts) = preconditions(task, &slice, &Cases::default())?;
+    Ok(share(task, (slice, cuts)))
 }
 
-impl Interpolator for Assertion {
-    fn name(&self) -> &'static str {
-        "assertion"
+/// Interpolates with the slice of all assignments and the final assumption, which is the violated
+/// assertion. Suits polynomial equations, where normal forms are stronger than the solver, and
+/// often gives the most general interpolants.
+pub(crate) fn assertion(task: &mut Task<'_>) -> Proposal {
+    let slice = assertion_slice(task).ok_or("the path does not end in an assumption")?;
+    let cases = Cases::new(task);
+    if let Some(found) = unwrapped(task, &slice, &cases, false) {
+        return Ok(share(task, found));
     }
-
-    fn interpolate(&mut self, task: &mut Task<'_>) -> ItpOutcome {
-        let Some(slice) = assertion_slice(task) else {
-            return ItpOutcome::GaveUp("the path does not end in an assumption".to_owned());
-        };
-        let cases = Cases::new(task);
-        if let Some(found) = unwrapped(task, &slice, &cases, false) {
-            return answer(task, Ok(found));
-        }
-        match Assertion::without_solver(task) {
-            Some(cuts) => ItpOutcome::Sequence(cuts),
-            None => ItpOutcome::GaveUp("the last assumption alone is no reason".to_owned()),
-        }
-    }
+    syntactic_assertion(task).ok_or("the final assumption alone does not suffice".into())
 }
 
-impl Assertion {
-    /// The sequence, if the builders see that the precondition of the path is true. Needs no solver, as a rule, and need not
-    /// know that the path is infeasible.
-    pub(crate) fn without_solver(task: &mut Task<'_>) -> Option<Vec<TermId>> {
-        let slice = assertion_slice(task)?;
-        let (front, slice, cuts) = preconditions(task, &slice, &Cases::default()).ok()?;
-        if front != TermId::TRUE {
-            return None;
-        }
-        match answer(task, Ok((slice, cuts))) {
-            ItpOutcome::Sequence(cuts) => Some(cuts),
-            ItpOutcome::GaveUp(_) => None,
-        }
-    }
+/// The sequence, if the builders see that the precondition of the path is true. Needs no solver, as a rule, and need not
+/// know that the path is infeasible.
+pub(crate) fn syntactic_assertion(task: &mut Task<'_>) -> Option<Vec<TermId>> {
+    let slice = assertion_slice(task)?;
+    let (front, slice, cuts) = preconditions(task, &slice, &Cases::default()).ok()?;
+    (front == TermId::TRUE).then(|| share(task, (slice, cuts)))
 }
 
 /// Leaves the findings for engines to come.
-fn answer(task: &mut Task<'_>, found: Result<(Slice, Vec<TermId>), String>) -> ItpOutcome {
-    match found {
-        Ok((slice, cuts)) => {
-            task.found.slice = Some(slice);
-            task.found.preconditions = Some(cuts.clone());
-            ItpOutcome::Sequence(cuts)
-        }
-        Err(why) => ItpOutcome::GaveUp(why),
-    }
+fn share(task: &mut Task<'_>, (slice, cuts): (Slice, Vec<TermId>)) -> Vec<TermId> {
+    task.found.slice = Some(slice);
+    task.found.preconditions = Some(cuts.clone());
+    cuts
 }
 
 /// The slice that keeps all assignments and the assertion.
@@ -178,7 +116,7 @@ fn preconditions(
     slice: &Slice,
     cases: &Cases,
 ) -> Result<(TermId, Slice, Vec<TermId>), String> {
-    let mut backward = Backward::new(task.path, slice.clone(), cases, task.solver, task.attempt);
+    let mut backward = Backward::new(task.path, slice.clone(), cases, task.solver, &task.attempt);
     let mut cuts = backward.sequence(task.terms)?;
     let front = cuts.remove(0);
     Ok((front, backward.slice, cuts))

@@ -17,7 +17,7 @@ use smt::term::{Term, TermId, Terms};
 const MAX_ATOMS: usize = 150;
 
 /// Simplifies a sequence that is inductive, with at most about `attempts` solver calls for each cut.
-pub(crate) fn polish(task: &mut Task<'_>, sequence: &[TermId], attempts: usize) -> Vec<TermId> {
+pub(crate) fn polish(task: &mut Task<'_>, sequence: &[TermId]) -> Vec<TermId> {
     let mut cuts = sequence.to_vec();
     for i in 0..cuts.len() {
         if is_simple(task.terms, cuts[i]) {
@@ -31,21 +31,20 @@ pub(crate) fn polish(task: &mut Task<'_>, sequence: &[TermId], attempts: usize) 
             departure: Some(&nothing),
             goal: cuts[i],
             known: task.known(i),
-            attempts,
         };
         let atoms = task.terms.atoms(cuts[i]);
         let filled = if atoms.len() > MAX_ATOMS { None } else { gap.fill(task, &atoms) };
         match filled.filter(|&filled| task.terms.atoms(filled).len() <= atoms.len()) {
             Some(filled) => cuts[i] = filled,
             None => {
-                let mut open = OpenBlock::new(task.terms, task.solver, gap.arrival, task.attempt);
-                cuts[i] = fewer_disjuncts(&mut open, &[before], cuts[i], attempts);
+                let mut open = task.open(gap.arrival);
+                cuts[i] = fewer_disjuncts(&mut open, &[before], cuts[i]);
             }
         }
     }
     for i in (0..cuts.len()).rev() {
         let after = cuts.get(i + 1).copied().unwrap_or(TermId::FALSE);
-        cuts[i] = fewer_conjuncts(task, i + 1, cuts[i], after, attempts);
+        cuts[i] = fewer_conjuncts(task, i + 1, cuts[i], after);
     }
     cuts
 }
@@ -58,31 +57,16 @@ fn is_simple(terms: &Terms, t: TermId) -> bool {
     }
 }
 
-/// The conjuncts of a term.
-pub(crate) fn conjuncts(terms: &Terms, t: TermId) -> Vec<TermId> {
-    match terms.get(t) {
-        Term::True => Vec::new(),
-        _ => terms.conjuncts(t),
-    }
-}
-
 /// Drops disjuncts of the conjuncts of `goal` while it holds after the block.
-pub(crate) fn fewer_disjuncts(
-    open: &mut OpenBlock<'_>,
-    before: &[TermId],
-    goal: TermId,
-    attempts: usize,
-) -> TermId {
-    let mut left = attempts;
+pub(crate) fn fewer_disjuncts(open: &mut OpenBlock<'_>, before: &[TermId], goal: TermId) -> TermId {
+    let mut left = open.attempts;
     let mut result = Vec::new();
-    for conjunct in conjuncts(open.terms, goal) {
-        let mut parts = match open.terms.get(conjunct) {
-            Term::Or(args) => args.to_vec(),
-            _ => {
-                result.push(conjunct);
-                continue;
-            }
+    for conjunct in open.terms.conjuncts(goal) {
+        let Term::Or(args) = open.terms.get(conjunct) else {
+            result.push(conjunct);
+            continue;
         };
+        let mut parts = args.to_vec();
         parts.sort_by_key(|&p| std::cmp::Reverse(open.terms.size(p)));
         let mut at = 0;
         while at < parts.len() && parts.len() > 1 && left > 0 {
@@ -90,7 +74,7 @@ pub(crate) fn fewer_disjuncts(
             let mut rest = parts.clone();
             rest.remove(at);
             let candidate = open.terms.or_all(&rest);
-            if open.implies(before, candidate).is_yes() {
+            if open.implies(before, candidate) {
                 parts = rest;
             } else {
                 at += 1;
@@ -102,23 +86,13 @@ pub(crate) fn fewer_disjuncts(
 }
 
 /// Drops conjuncts of `fact` while it implies `goal` over the block.
-fn fewer_conjuncts(
-    task: &mut Task<'_>,
-    block: usize,
-    fact: TermId,
-    goal: TermId,
-    attempts: usize,
-) -> TermId {
+fn fewer_conjuncts(task: &mut Task<'_>, block: usize, fact: TermId, goal: TermId) -> TermId {
     if fact == TermId::TRUE || fact == TermId::FALSE {
         return fact;
     }
-    let mut facts = conjuncts(task.terms, fact);
+    let mut facts = task.terms.conjuncts(fact);
     let known = task.known(block - 1);
     worst_first(task.terms, &mut facts, &known);
-    let formula = task.path.formulas[block].as_ref();
-    let mut open = OpenBlock::new(task.terms, task.solver, formula, task.attempt);
-    match needed(&mut open, facts, goal, attempts) {
-        Some(kept) => open.terms.and_all(&kept),
-        None => fact,
-    }
+    let mut open = task.open_block(block);
+    needed(&mut open, facts, goal).map_or(fact, |kept| open.terms.and_all(&kept))
 }

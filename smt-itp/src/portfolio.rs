@@ -6,118 +6,24 @@
 
 use std::time::Duration;
 
-use crate::candidates::Candidates;
-use crate::checker::check;
-use crate::engine::{Interpolator, ItpOutcome, Task};
+use smt::solver::{Limits, Recorded, Solver, Timed};
+use smt::{TermId, Terms};
+use smt_z3::Z3Solver;
+
+use crate::backoff::Backoff;
+use crate::checker::{Rejection, check};
+use crate::config::{EngineKind, PortfolioConfig};
+use crate::engine::{Proposal, Task};
 use crate::feasible::{Feasibility, feasibility};
 use crate::graph::Path;
 use crate::growth::{Growth, growth};
 use crate::ic3::Ic3;
-use crate::newton::{Assertion, Newton};
 use crate::polish::polish;
 use crate::query::{Hints, PathQuery, PathResult, Sequence, Witness};
-use crate::sp::Strongest;
-use crate::spacer::Spacer;
-use crate::stepwise::Stepwise;
-use smt::solver::{Limits, Recorded, Solver, SolverStats, Timed};
-use smt::term::{TermId, Terms};
-use smt_z3::{Z3Config, Z3Logic, Z3Solver};
-
-/// The engines.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum EngineKind {
-    /// Weakest preconditions of what the program asserts at the end.
-    Assertion,
-    /// Clauses block by block, the same ones at the cuts of a place where that is possible.
-    Ic3,
-    /// Weakest preconditions of a slice.
-    Newton,
-    /// Weakest preconditions of single blocks, made simpler at every cut.
-    Stepwise,
-    /// Conjunctions of candidate atoms that hold at every visit of a place.
-    Uniform,
-    /// Z3's Horn solver on the sliced path.
-    Spacer,
-    /// Conjunctions and Boolean combinations of candidate atoms.
-    Candidates,
-    /// Constants and equalities from the symbolic store.
-    Strongest,
-}
-
-impl EngineKind {
-    /// All engines, in the order in which they are asked by default; then [`EngineKind::Ic3`] is not.
-    pub const ALL: [EngineKind; 8] = [
-        EngineKind::Assertion,
-        EngineKind::Ic3,
-        EngineKind::Stepwise,
-        EngineKind::Uniform,
-        EngineKind::Spacer,
-        EngineKind::Newton,
-        EngineKind::Candidates,
-        EngineKind::Strongest,
-    ];
-
-    /// The name in statistics and configurations.
-    pub fn name(self) -> &'static str {
-        match self {
-            EngineKind::Assertion => "assertion",
-            EngineKind::Ic3 => "ic3",
-            EngineKind::Newton => "newton",
-            EngineKind::Stepwise => "stepwise",
-            EngineKind::Uniform => "uniform",
-            EngineKind::Spacer => "spacer",
-            EngineKind::Candidates => "candidates",
-            EngineKind::Strongest => "sp",
-        }
-    }
-
-    /// The engine of a name.
-    pub fn by_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|kind| kind.name() == name)
-    }
-}
-
-/// The configuration of a [`Portfolio`].
-#[derive(Clone, Debug)]
-pub struct PortfolioConfig {
-    /// The engines in the order in which they are asked.
-    pub engines: Vec<EngineKind>,
-    /// Solver calls that may be spent on making the unsatisfiable core of a path smaller.
-    pub core_attempts: usize,
-    /// Solver calls that may be spent on making the interpolant of one cut simpler, in each of two passes.
-    pub polish_attempts: usize,
-    /// Atoms at one place that differ only in constants count as divergence from this number on.
-    pub family: usize,
-    /// Engines that are asked for a better answer when one looks like divergence.
-    pub opinions: usize,
-    /// The logic of all formulas, if a solver made for it shall be used; none for any mixture.
-    pub logic: Option<Z3Logic>,
-    /// The time for a solver call on which an engine's answer depends.
-    pub engine_timeout: Duration,
-    /// The time for a call of Spacer.
-    pub spacer_timeout: Duration,
-    /// The time for a solver call whose answer only improves a result.
-    pub attempt_timeout: Duration,
-}
-
-impl Default for PortfolioConfig {
-    fn default() -> Self {
-        PortfolioConfig {
-            engines: EngineKind::ALL.into_iter().filter(|&kind| kind != EngineKind::Ic3).collect(),
-            core_attempts: 8,
-            polish_attempts: 12,
-            family: 3,
-            opinions: 3,
-            logic: None,
-            engine_timeout: Duration::from_secs(10),
-            spacer_timeout: Duration::from_secs(3),
-            attempt_timeout: Duration::from_millis(500),
-        }
-    }
-}
+use crate::{candidates, newton, sp, spacer, stepwise};
 
 /// What became of one engine's work.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct EngineStats {
     /// The name of the engine.
     pub name: &'static str,
@@ -139,8 +45,9 @@ pub struct EngineStats {
 pub struct Portfolio {
     config: PortfolioConfig,
     solver: Box<dyn Solver>,
-    engines: Vec<Box<dyn Interpolator>>,
-    opinions: Vec<Opinions>,
+    ic3: Ic3,
+    /// Per engine: throttles requests for an alternative to a diverging sequence.
+    backoffs: Vec<Backoff<6>>,
     stats: Vec<EngineStats>,
     /// Paths so far.
     paths: u64,
@@ -154,52 +61,27 @@ const FRAMES_ALONE: u64 = 6;
 impl Portfolio {
     /// A portfolio on a solver of its own.
     pub fn new(config: PortfolioConfig) -> Self {
-        let solver = Self::solver(&config);
+        let solver = Z3Solver::new(&config.solver());
         Portfolio::with_solver(config, Box::new(Timed::new(solver)))
     }
 
     /// A portfolio whose queries are written down; `out` receives whole lines.
     pub fn recorded(config: PortfolioConfig, out: impl FnMut(&str) + 'static) -> Self {
-        let solver = Recorded::new(Self::solver(&config), out);
+        let solver = Recorded::new(Z3Solver::new(&config.solver()), out);
         Portfolio::with_solver(config, Box::new(Timed::new(solver)))
     }
 
-    fn solver(config: &PortfolioConfig) -> Z3Solver {
-        Z3Solver::new(&Z3Config {
-            logic: config.logic,
-            eliminate_arrays: true,
-            ..Z3Config::default()
-        })
-    }
-
     /// A portfolio on the given solver, which may be decorated.
-    pub fn with_solver(config: PortfolioConfig, solver: Box<dyn Solver>) -> Self {
-        let engines: Vec<Box<dyn Interpolator>> =
-            config.engines.iter().map(|&kind| engine(kind, &config)).collect();
-        let stats = engines
-            .iter()
-            .map(|e| EngineStats {
-                name: e.name(),
-                asked: 0,
-                answered: 0,
-                rejected: 0,
-                given_up: 0,
-                taken: 0,
-                diverging: 0,
-            })
-            .collect();
-        let opinions = vec![Opinions::default(); engines.len()];
-        Portfolio { config, solver, engines, opinions, stats, paths: 0, outside: Duration::ZERO }
+    fn with_solver(config: PortfolioConfig, solver: Box<dyn Solver>) -> Self {
+        let named = |kind: &EngineKind| EngineStats { name: kind.name(), ..EngineStats::default() };
+        let stats = config.engines.iter().map(named).collect();
+        let (ic3, backoffs) = (Ic3::default(), vec![Backoff::default(); config.engines.len()]);
+        Portfolio { config, solver, ic3, backoffs, stats, paths: 0, outside: Duration::ZERO }
     }
 
     /// What the engines did so far, in their order.
     pub fn stats(&self) -> &[EngineStats] {
         &self.stats
-    }
-
-    /// What the solver did so far.
-    pub fn solver_stats(&self) -> SolverStats {
-        self.solver.stats()
     }
 
     /// The wall time spent in Z3 so far, as far as the solver measures its time.
@@ -219,9 +101,7 @@ impl Portfolio {
             return PathResult::Feasible(Witness { steps: Vec::new(), initial: Vec::new() });
         }
         let path = Path::new(terms, query);
-        let decisive = limits.at_most(self.config.engine_timeout);
-        let attempt = limits.at_most(self.config.attempt_timeout);
-        let mut task = Task::new(terms, &mut *self.solver, &path, hints, &decisive, &attempt);
+        let mut task = Task::new(terms, &mut *self.solver, &path, hints, &self.config, limits);
         let mut panel = Panel {
             config: &self.config,
             stats: &mut self.stats,
@@ -232,21 +112,19 @@ impl Portfolio {
         // What the program asserts may be its own reason; that is seen without a solver, so it comes before everything.
         let quick = self.config.engines.iter().position(|&kind| kind == EngineKind::Assertion);
         if let Some(engine) = quick
-            && let Some(proposal) = Assertion::without_solver(&mut task)
+            && let Some(proposal) = newton::syntactic_assertion(&mut task)
         {
-            panel.stats[engine].asked += 1;
-            panel.hear(&mut task, engine, ItpOutcome::Sequence(proposal));
+            panel.hear(&mut task, engine, Ok(proposal));
         }
         // Neither needs the engine that looks at single blocks only to know that the path is infeasible.
         let frames = self.config.engines.first() == Some(&EngineKind::Ic3);
         self.paths += 1;
         // What it finds for each single path may still differ from path to path.
-        let is_alone = self.engines.len() == 1 || self.paths <= FRAMES_ALONE;
+        let is_alone = self.config.engines.len() == 1 || self.paths <= FRAMES_ALONE;
         let has_turn = is_alone || self.paths.is_multiple_of(2);
         let first = panel.best.is_none() && frames && has_turn;
         if first {
-            panel.stats[0].asked += 1;
-            let outcome = self.engines[0].interpolate(&mut task);
+            let outcome = self.ic3.interpolate(&mut task);
             panel.hear(&mut task, 0, outcome);
         }
         let mut undecided = None;
@@ -258,9 +136,9 @@ impl Portfolio {
             }
         }
         let others = usize::from(frames);
-        let in_turn = (others..self.engines.len()).chain((0..others).filter(|_| !first));
+        let in_turn = (others..self.config.engines.len()).chain((0..others).filter(|_| !first));
         for i in in_turn {
-            let (kind, engine) = (self.config.engines[i], &mut self.engines[i]);
+            let kind = self.config.engines[i];
             if limits.interrupted() || panel.is_content() {
                 break;
             }
@@ -270,15 +148,14 @@ impl Portfolio {
                 continue;
             }
             let is_opinion = panel.best.is_some();
-            if is_opinion && !self.opinions[i].is_due() {
+            if is_opinion && !self.backoffs[i].is_due() {
                 continue;
             }
-            panel.stats[i].asked += 1;
-            let outcome = engine.interpolate(&mut task);
+            let outcome = interpolate(kind, &mut self.ic3, &mut task);
             panel.hear(&mut task, i, outcome);
             if is_opinion {
                 panel.opinions += 1;
-                self.opinions[i].note(panel.best.as_ref().is_some_and(|best| best.engine == i));
+                self.backoffs[i].record(panel.best.as_ref().is_some_and(|best| best.engine == i));
             }
         }
         self.outside += task.found.outside;
@@ -293,31 +170,6 @@ impl Portfolio {
                 "infeasible, but not explained: {}",
                 panel.complaints.join("; ")
             )),
-        }
-    }
-}
-
-/// How often an engine is asked for a second opinion: the more often it was not better, the less.
-#[derive(Clone, Copy, Default, Debug)]
-struct Opinions {
-    misses: u32,
-    /// Chances to pass before the next question.
-    wait: u32,
-}
-
-impl Opinions {
-    fn is_due(&mut self) -> bool {
-        let due = self.wait == 0;
-        self.wait = self.wait.saturating_sub(1);
-        due
-    }
-
-    fn note(&mut self, was_better: bool) {
-        if was_better {
-            *self = Opinions::default();
-        } else {
-            self.misses = (self.misses + 1).min(6);
-            self.wait = (1 << self.misses) / 4;
         }
     }
 }
@@ -348,11 +200,12 @@ impl Panel<'_> {
     }
 
     /// Checks, simplifies and compares an answer.
-    fn hear(&mut self, task: &mut Task<'_>, engine: usize, outcome: ItpOutcome) {
+    fn hear(&mut self, task: &mut Task<'_>, engine: usize, outcome: Proposal) {
         let stats = &mut self.stats[engine];
+        stats.asked += 1;
         let proposal = match outcome {
-            ItpOutcome::Sequence(proposal) => proposal,
-            ItpOutcome::GaveUp(why) => {
+            Ok(proposal) => proposal,
+            Err(why) => {
                 stats.given_up += 1;
                 self.complaints.push(format!("{}: {why}", stats.name));
                 return;
@@ -362,7 +215,7 @@ impl Panel<'_> {
         let is_final = self.config.engines[engine] == EngineKind::Ic3;
         let checked = match is_final {
             true => check(task, &proposal, stats.name),
-            false => refined(task, self.config, &proposal, stats.name),
+            false => refined(task, &proposal, stats.name),
         };
         let sequence = match checked {
             Ok(sequence) => sequence,
@@ -404,12 +257,11 @@ fn is_good(growth: Growth) -> bool {
 /// The checked and simplified form of a proposal.
 fn refined(
     task: &mut Task<'_>,
-    config: &PortfolioConfig,
     proposal: &[TermId],
     engine: &'static str,
-) -> Result<Sequence, super::checker::Rejection> {
+) -> Result<Sequence, Rejection> {
     let sequence = check(task, proposal, engine)?;
-    let simpler = polish(task, proposal, config.polish_attempts);
+    let simpler = polish(task, proposal);
     if simpler == proposal {
         return Ok(sequence);
     }
@@ -417,18 +269,15 @@ fn refined(
     Ok(check(task, &simpler, engine).unwrap_or(sequence))
 }
 
-fn engine(kind: EngineKind, config: &PortfolioConfig) -> Box<dyn Interpolator> {
-    let (core_attempts, attempts) = (config.core_attempts, config.polish_attempts);
+fn interpolate(kind: EngineKind, ic3: &mut Ic3, task: &mut Task<'_>) -> Proposal {
     match kind {
-        EngineKind::Assertion => Box::new(Assertion),
-        EngineKind::Ic3 => Box::new(Ic3::new(config.logic)),
-        EngineKind::Newton => Box::new(Newton { attempts: core_attempts }),
-        EngineKind::Stepwise => Box::new(Stepwise { attempts }),
-        EngineKind::Uniform => Box::new(Candidates { core_attempts, attempts, uniform_only: true }),
-        EngineKind::Candidates => {
-            Box::new(Candidates { core_attempts, attempts, uniform_only: false })
-        }
-        EngineKind::Spacer => Box::new(Spacer { core_attempts, timeout: config.spacer_timeout }),
-        EngineKind::Strongest => Box::new(Strongest { core_attempts, attempts }),
+        EngineKind::Assertion => newton::assertion(task),
+        EngineKind::Ic3 => ic3.interpolate(task),
+        EngineKind::Newton => newton::interpolate(task),
+        EngineKind::Stepwise => stepwise::interpolate(task),
+        EngineKind::Uniform => candidates::interpolate(task, true),
+        EngineKind::Candidates => candidates::interpolate(task, false),
+        EngineKind::Spacer => spacer::interpolate(task),
+        EngineKind::Strongest => sp::interpolate(task),
     }
 }

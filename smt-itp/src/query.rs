@@ -86,15 +86,13 @@ pub struct CutHint {
     pub place: u32,
     /// The predicates that are tracked there already.
     pub known: Vec<TermId>,
-    /// The variables that are live there; `None` when the caller does not know.
-    pub relevant: Option<Vec<SymId>>,
     /// What is known to hold there: together with the block it implies the same at the next cut.
     pub holds: TermId,
 }
 
 impl Default for CutHint {
     fn default() -> Self {
-        CutHint { place: 0, known: Vec::new(), relevant: None, holds: TermId::TRUE }
+        CutHint { place: 0, known: Vec::new(), holds: TermId::TRUE }
     }
 }
 

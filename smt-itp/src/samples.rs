@@ -4,6 +4,8 @@
 //! What holds in a few executions is no fact, but a good guess of one; whatever is built on it is checked. The values of
 //! variables and inputs are small and different where the path allows that, so that chance agreement is rare.
 
+use rand::{RngExt, SeedableRng};
+use rand_pcg::Pcg32;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -124,15 +126,12 @@ fn runs(task: &mut Task<'_>, composed: &Composed, blocks: usize) -> Vec<Witness>
         task.solver.assert(task.terms, condition);
     }
     let mut found = Vec::new();
-    let mut seed = 0x9e37_79b9_7f4a_7c15u64;
+    let mut rng = Pcg32::seed_from_u64(0);
     let guard = task.terms.symbol(WISH, Sort::Bool);
     for sample in 0..SAMPLES {
         let mut wishes = Vec::with_capacity(choices.len());
         for (i, &choice) in choices.iter().enumerate() {
-            seed = seed
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(1_442_695_040_888_963_407);
-            let number = u128::from((seed >> 33) % 64) + (i % 16) as u128 + 1;
+            let number = rng.random_range(0..64u128) + (i % 16) as u128 + 1;
             let Some(value) = value(task, choice, number) else { continue };
             let equal = task.terms.eq(choice, value);
             let literal =
@@ -142,9 +141,9 @@ fn runs(task: &mut Task<'_>, composed: &Composed, blocks: usize) -> Vec<Witness>
             wishes.push(literal);
         }
         for _ in 0..ROUNDS {
-            match task.solver.check(task.terms, &wishes, task.attempt) {
+            match task.solver.check(task.terms, &wishes, &task.attempt) {
                 CheckResult::Sat(model) => {
-                    let run = composed.run(task.terms, task.path, &model);
+                    let run = composed.run(task.terms, &model);
                     found.extend(run.and_then(|run| run.walk(task.terms, task.path, blocks)));
                     break;
                 }

@@ -5,6 +5,7 @@
 //! has all executions of the path and more (Dietsch et al., *Craig vs. Newton in Software Model Checking*, FSE 2017,
 //! section 4). Liveness is the usual backward data-flow problem, solved in one sweep because blocks are acyclic.
 
+use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
 
 use crate::graph::{Path, extend_by};
@@ -87,9 +88,8 @@ impl Reads {
 pub(crate) struct Liveness {
     syms: Vec<SymId>,
     position: FxHashMap<SymId, usize>,
-    words: usize,
     /// Per block, `words` words for each node.
-    bits: Vec<Vec<u64>>,
+    bits: Vec<Vec<FixedBitSet>>,
 }
 
 impl Liveness {
@@ -97,60 +97,39 @@ impl Liveness {
         let syms = path.symbols(terms);
         let position: FxHashMap<SymId, usize> =
             syms.iter().enumerate().map(|(i, &s)| (s, i)).collect();
-        let words = syms.len().div_ceil(64).max(1);
         let mut reads = Reads::default();
-        let mut exit = vec![0u64; words];
-        let mut bits: Vec<Vec<u64>> = Vec::with_capacity(path.len());
+        let none = FixedBitSet::with_capacity(syms.len());
+        let mut bits: Vec<Vec<FixedBitSet>> = Vec::with_capacity(path.len());
         for b in (0..path.len()).rev() {
             let (dag, graph) = (path.dag(b), &path.graphs[b]);
-            let nodes = dag.nodes as usize;
-            let mut at = vec![0u64; nodes * words];
-            at[(nodes - 1) * words..].copy_from_slice(&exit);
+            let mut at = vec![none.clone(); dag.nodes as usize - 1];
+            at.push(bits.last().map_or(&none, |next| &next[0]).clone());
             for node in (0..dag.nodes - 1).rev() {
                 for &e in graph.outs(node) {
-                    let to = dag.edges[e as usize].to as usize * words;
-                    let mut live: Vec<u64> = at[to..to + words].to_vec();
-                    let read = match slice.stmt(path, b, e) {
-                        Stmt::Skip => None,
-                        Stmt::Assume(t) => Some(t),
-                        Stmt::Assign(sym, t) => {
-                            clear(&mut live, position[&sym]);
-                            Some(t)
-                        }
-                        Stmt::Havoc(sym) => {
-                            clear(&mut live, position[&sym]);
-                            None
-                        }
-                    };
-                    for sym in read.map_or(&[][..], |t| reads.of(terms, t)) {
-                        let i = position[sym];
-                        live[i / 64] |= 1 << (i % 64);
+                    let mut live = at[dag.edges[e as usize].to as usize].clone();
+                    let stmt = slice.stmt(path, b, e);
+                    if let Some(sym) = stmt.target() {
+                        live.remove(position[&sym]);
                     }
-                    let here = node as usize * words;
-                    for (mine, theirs) in at[here..here + words].iter_mut().zip(live) {
-                        *mine |= theirs;
+                    if let Some(t) = stmt.term() {
+                        live.extend(reads.of(terms, t).iter().map(|sym| position[sym]));
                     }
+                    at[node as usize].union_with(&live);
                 }
             }
-            exit.copy_from_slice(&at[..words]);
             bits.push(at);
         }
         bits.reverse();
-        Liveness { syms, position, words, bits }
+        Liveness { syms, position, bits }
     }
 
     /// Whether the variable is live at the node.
     pub(crate) fn is_live(&self, block: usize, node: u32, sym: SymId) -> bool {
-        let i = self.position[&sym];
-        self.bits[block][node as usize * self.words + i / 64] >> (i % 64) & 1 == 1
+        self.bits[block][node as usize].contains(self.position[&sym])
     }
 
     /// The variables that are live at the entry of a block, in the order of their ids.
     pub(crate) fn at_entry(&self, block: usize) -> Vec<SymId> {
         self.syms.iter().copied().filter(|&sym| self.is_live(block, 0, sym)).collect()
     }
-}
-
-fn clear(live: &mut [u64], i: usize) {
-    live[i / 64] &= !(1 << (i % 64));
 }

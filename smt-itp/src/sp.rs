@@ -9,7 +9,7 @@
 use rustc_hash::FxHashMap;
 
 use crate::cover::constant_leaves;
-use crate::engine::{Interpolator, ItpOutcome, Task};
+use crate::engine::{Proposal, Task};
 use crate::facts::conjunctive;
 use crate::newton::slice;
 use crate::slice::Liveness;
@@ -19,45 +19,25 @@ use smt::term::{BvBin, Sort, SymId, TermId, Terms};
 /// Among more variables than this, constant differences are not looked for.
 const MAX_PAIRED: usize = 10;
 
-/// The engine.
-#[derive(Clone, Debug)]
-pub struct Strongest {
-    /// Attempts to make the core smaller that gives the slice.
-    pub core_attempts: usize,
-    /// Attempts to make the conjunction of a cut smaller.
-    pub attempts: usize,
-}
-
-impl Interpolator for Strongest {
-    fn name(&self) -> &'static str {
-        "sp"
-    }
-
-    fn interpolate(&mut self, task: &mut Task<'_>) -> ItpOutcome {
-        let slice = match slice(task, self.core_attempts) {
-            Ok(slice) => slice,
-            Err(why) => return ItpOutcome::GaveUp(why),
-        };
-        let liveness = Liveness::new(task.terms, task.path, &slice);
-        let mut formula = PathFormula::empty();
-        let mut candidates = Vec::new();
-        for b in 0..task.path.len() - 1 {
-            match slice.extend(task.terms, task.path, b, formula.next_piece()) {
-                Some(next) => formula = next,
-                // Nothing gets here: false holds at this cut and the later ones.
-                None => {
-                    candidates.resize(task.path.len() - 1, vec![TermId::FALSE]);
-                    break;
-                }
+/// Interpolates with facts from the symbolic store.
+pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
+    let slice = slice(task)?;
+    let liveness = Liveness::new(task.terms, task.path, &slice);
+    let mut formula = PathFormula::empty();
+    let mut candidates = Vec::new();
+    for b in 0..task.path.len() - 1 {
+        match slice.extend(task.terms, task.path, b, formula.next_piece()) {
+            Some(next) => formula = next,
+            // Nothing gets here: false holds at this cut and the later ones.
+            None => {
+                candidates.resize(task.path.len() - 1, vec![TermId::FALSE]);
+                break;
             }
-            let live = liveness.at_entry(b + 1);
-            candidates.push(facts(task.terms, &formula, &live));
         }
-        match conjunctive(task, candidates, false, self.attempts) {
-            Some(cuts) => ItpOutcome::Sequence(cuts),
-            None => ItpOutcome::GaveUp("constants and equalities are too weak".to_owned()),
-        }
+        let live = liveness.at_entry(b + 1);
+        candidates.push(facts(task.terms, &formula, &live));
     }
+    conjunctive(task, candidates, false).ok_or("constants and equalities are too weak".into())
 }
 
 /// What the symbolic store says about the live variables.
@@ -87,9 +67,7 @@ fn facts(terms: &mut Terms, formula: &PathFormula, live: &[SymId]) -> Vec<TermId
     if open.len() <= MAX_PAIRED {
         for (i, &(x, v)) in open.iter().enumerate() {
             for &(y, w) in &open[..i] {
-                if let Some(fact) = difference(terms, (x, v), (y, w)) {
-                    facts.push(fact);
-                }
+                facts.extend(difference(terms, (x, v), (y, w)));
             }
         }
     }

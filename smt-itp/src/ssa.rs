@@ -14,12 +14,13 @@
 //! Assignments to memory are in every slice and have no labels: memory is a term over the versions of the other variables, so
 //! that reads find the writes they belong to without a solver.
 
+use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
 use crate::graph::Path;
 use crate::slice::{Liveness, Slice};
+use smt::path::PathFormula;
 use smt::path::Stmt;
-use smt::path::map::PMap;
 use smt::term::{Sort, SymId, TermId, Terms};
 
 /// Names of the symbols that the encoding introduces.
@@ -42,31 +43,14 @@ pub(crate) struct Labelled {
     /// In the order of execution.
     pub(crate) labels: Vec<Label>,
     /// The values at the end; none when the end cannot be reached.
-    end: Option<Values>,
-}
-
-/// The current version of each variable that has been written.
-type Versions = PMap<(SymId, u32)>;
-
-/// What variables hold.
-#[derive(Clone, Default)]
-struct Values {
-    versions: Versions,
-    /// The contents of the arrays that have been written.
-    arrays: PMap<(SymId, TermId)>,
-}
-
-impl Values {
-    fn array(&self, terms: &mut Terms, sym: SymId) -> TermId {
-        self.arrays.get(sym.index() as u32).map_or_else(|| terms.var(sym, 0), |(_, array)| array)
-    }
+    end: Option<PathFormula>,
 }
 
 /// A node in the making: its reach literal and the values there.
 #[derive(Clone)]
 struct Point {
     reach: TermId,
-    values: Values,
+    values: PathFormula,
 }
 
 struct Builder<'a, 'q> {
@@ -114,7 +98,11 @@ impl Labelled {
             path,
             slice,
             is_live,
-            out: Labelled { asserts: Vec::new(), labels: Vec::new(), end: Some(Values::default()) },
+            out: Labelled {
+                asserts: Vec::new(),
+                labels: Vec::new(),
+                end: Some(PathFormula::empty()),
+            },
             next_version: FxHashMap::default(),
             next_reach: 1,
             label_sym,
@@ -132,10 +120,7 @@ impl Labelled {
 
     /// A term over program variables, taken at the end.
     pub(crate) fn at_end(&self, terms: &mut Terms, term: TermId) -> TermId {
-        match &self.end {
-            Some(values) => read(terms, values, term),
-            None => term,
-        }
+        self.end.as_ref().map_or(term, |values| values.instantiate(terms, term))
     }
 }
 
@@ -143,18 +128,8 @@ fn is_array(terms: &Terms, sym: SymId) -> bool {
     matches!(terms.symbol_sort(sym), Sort::Array { .. })
 }
 
-fn read(terms: &mut Terms, values: &Values, term: TermId) -> TermId {
-    terms.substitute(term, &mut |terms: &mut Terms, sym, index| {
-        debug_assert_eq!(index, 0, "statements speak about program variables");
-        if let Some((_, array)) = values.arrays.get(sym.index() as u32) {
-            return Some(array);
-        }
-        values.versions.get(sym.index() as u32).map(|(_, version)| terms.var(sym, version))
-    })
-}
-
 impl Builder<'_, '_> {
-    fn block(&mut self, b: usize, start: Values) -> Option<Values> {
+    fn block(&mut self, b: usize, start: PathFormula) -> Option<PathFormula> {
         let (dag, graph) = (self.path.dag(b), &self.path.graphs[b]);
         if !graph.is_connected() {
             return None;
@@ -193,34 +168,27 @@ impl Builder<'_, '_> {
         literal
     }
 
-    fn fresh(&mut self, sym: SymId) -> (u32, TermId) {
+    fn fresh(&mut self, sym: SymId) -> TermId {
         let version = self.next_version.entry(sym).or_insert(0);
         *version += 1;
-        (*version, self.terms.var(sym, *version))
+        self.terms.var(sym, *version)
     }
 
     fn edge(&mut self, point: &mut Point, block: usize, edge: u32, stmt: Stmt) {
         let constraint = match stmt {
             Stmt::Skip => return,
             Stmt::Havoc(sym) => {
-                let (version, fresh) = self.fresh(sym);
-                if is_array(self.terms, sym) {
-                    point.values.arrays.set(sym.index() as u32, Some((sym, fresh)));
-                } else {
-                    point.values.versions.set(sym.index() as u32, Some((sym, version)));
-                }
-                return;
+                let fresh = self.fresh(sym);
+                return point.values.set(self.terms, sym, fresh);
             }
-            Stmt::Assume(cond) => read(self.terms, &point.values, cond),
-            Stmt::Assign(sym, value) if is_array(self.terms, sym) => {
-                let value = read(self.terms, &point.values, value);
-                point.values.arrays.set(sym.index() as u32, Some((sym, value)));
-                return;
+            Stmt::Assume(cond) => point.values.instantiate(self.terms, cond),
+            Stmt::Assign(sym, _) if is_array(self.terms, sym) => {
+                return point.values.apply(self.terms, &stmt);
             }
             Stmt::Assign(sym, value) => {
-                let value = read(self.terms, &point.values, value);
-                let (version, target) = self.fresh(sym);
-                point.values.versions.set(sym.index() as u32, Some((sym, version)));
+                let value = point.values.instantiate(self.terms, value);
+                let target = self.fresh(sym);
+                point.values.set(self.terms, sym, target);
                 self.terms.eq(target, value)
             }
         };
@@ -242,35 +210,25 @@ impl Builder<'_, '_> {
         let reached = self.terms.implies(reach, some_way);
         self.out.asserts.push(reached);
         let mut values = points[0].values.clone();
-        let mut differing = std::collections::BTreeMap::new();
-        for point in &points[1..] {
-            point.values.versions.diff(&points[0].values.versions, |key, mine, theirs| {
-                let sym = mine.or(theirs).expect("diff visits keys that one of the maps has").0;
-                differing.insert(key, sym);
-            });
-            point.values.arrays.diff(&points[0].values.arrays, |key, mine, theirs| {
-                let sym = mine.or(theirs).expect("diff visits keys that one of the maps has").0;
-                differing.insert(key, sym);
-            });
-        }
-        for (key, sym) in differing {
+        let differing = points[1..].iter().flat_map(|p| p.values.changed(&points[0].values));
+        for sym in differing.sorted().dedup() {
             // A dead variable takes any of its versions.
             if !(self.is_live)(block, node, sym) {
                 continue;
             }
             if is_array(self.terms, sym) {
-                let mut array = points[0].values.array(self.terms, sym);
+                let mut array = points[0].values.value(self.terms, sym);
                 for point in &points[1..] {
-                    let other = point.values.array(self.terms, sym);
+                    let other = point.values.value(self.terms, sym);
                     array = self.terms.ite(point.reach, other, array);
                 }
-                values.arrays.set(key, Some((sym, array)));
+                values.set(self.terms, sym, array);
                 continue;
             }
-            let (version, target) = self.fresh(sym);
-            values.versions.set(key, Some((sym, version)));
+            let target = self.fresh(sym);
+            values.set(self.terms, sym, target);
             for point in points {
-                let source = self.terms.var(sym, point.values.versions.get(key).map_or(0, |v| v.1));
+                let source = point.values.value(self.terms, sym);
                 let equal = self.terms.eq(target, source);
                 let equation = self.terms.implies(point.reach, equal);
                 self.out.asserts.push(equation);

@@ -9,9 +9,8 @@
 //! project's own.)
 
 use crate::cover::Gap;
-use crate::engine::{Interpolator, ItpOutcome, Task};
+use crate::engine::{Proposal, Task};
 use crate::feasible::Composed;
-use crate::hoare::OpenBlock;
 use crate::polish::fewer_disjuncts;
 use crate::slice::Slice;
 use crate::unwrap::Cases;
@@ -22,102 +21,77 @@ use smt::term::TermId;
 /// More atoms than this are not considered at a cut.
 const MAX_ATOMS: usize = 200;
 
-/// The engine.
-#[derive(Clone, Debug)]
-pub struct Stepwise {
-    /// Solver calls to make one interpolant smaller.
-    pub attempts: usize,
+/// Interpolates backwards, one block at a time.
+pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
+    let cuts = task.path.len() - 1;
+    let composed = Composed::new(task.terms, task.path);
+    let cases = Cases::new(task);
+    let mut interpolants = vec![TermId::FALSE; cuts];
+    let mut goal = TermId::FALSE;
+    // Cuts that nothing reaches, as far as the builders see, keep false.
+    for cut in (0..cuts.min(composed.conditions.len())).rev() {
+        let prefix = composed.prefix(task.terms, cut);
+        goal = step(task, cut + 1, &prefix, goal, &cases)?;
+        interpolants[cut] = goal;
+        if goal == TermId::TRUE {
+            interpolants[..cut].fill(TermId::TRUE);
+            break;
+        }
+    }
+    Ok(interpolants)
 }
 
-impl Interpolator for Stepwise {
-    fn name(&self) -> &'static str {
-        "stepwise"
+/// Something that holds after `prefix` and implies `goal` over the block.
+fn step(
+    task: &mut Task<'_>,
+    block: usize,
+    prefix: &PathFormula,
+    goal: TermId,
+    cases: &Cases,
+) -> Result<TermId, String> {
+    if task.open_block(block).implies(&[], goal) {
+        return Ok(TermId::TRUE);
     }
-
-    fn interpolate(&mut self, task: &mut Task<'_>) -> ItpOutcome {
-        let cuts = task.path.len() - 1;
-        let composed = Composed::new(task.terms, task.path);
-        let cases = Cases::new(task);
-        let mut interpolants = vec![TermId::FALSE; cuts];
-        let mut goal = TermId::FALSE;
-        // Cuts that nothing reaches, as far as the builders see, keep false.
-        for cut in (0..cuts.min(composed.conditions.len())).rev() {
-            let prefix = composed.prefix(task.terms, cut);
-            match self.step(task, cut + 1, &prefix, goal, &cases) {
-                Ok(interpolant) => goal = interpolant,
-                Err(why) => return ItpOutcome::GaveUp(format!("block {}: {why}", cut + 1)),
-            }
-            interpolants[cut] = goal;
-            if goal == TermId::TRUE {
-                interpolants[..cut].fill(TermId::TRUE);
-                break;
+    // The guess that nothing wraps around comes first; what it gives is checked here.
+    if !cases.is_empty() {
+        for cases in [cases, &cases.without_requirements()] {
+            if let Ok(guess) = replaced(task, block, prefix, goal, cases) {
+                return Ok(guess);
             }
         }
-        ItpOutcome::Sequence(interpolants)
     }
+    replaced(task, block, prefix, goal, &Cases::default())
 }
 
-impl Stepwise {
-    /// Something that holds after `prefix` and implies `goal` over the block.
-    fn step(
-        &self,
-        task: &mut Task<'_>,
-        block: usize,
-        prefix: &PathFormula,
-        goal: TermId,
-        cases: &Cases,
-    ) -> Result<TermId, String> {
-        let formula = task.path.formulas[block].as_ref();
-        let mut open = OpenBlock::new(task.terms, task.solver, formula, task.attempt);
-        if open.implies(&[], goal).is_yes() {
-            return Ok(TermId::TRUE);
-        }
-        drop(open);
-        // The guess that nothing wraps around comes first; what it gives is checked here.
-        if !cases.is_empty() {
-            for cases in [cases, &cases.without_requirements()] {
-                if let Ok(guess) = self.replaced(task, block, prefix, goal, cases) {
-                    return Ok(guess);
-                }
-            }
-        }
-        self.replaced(task, block, prefix, goal, &Cases::default())
+/// The precondition of `goal` over the block, with the cases chosen, or something simpler that holds after `prefix`.
+fn replaced(
+    task: &mut Task<'_>,
+    block: usize,
+    prefix: &PathFormula,
+    goal: TermId,
+    cases: &Cases,
+) -> Result<TermId, String> {
+    let formula = task.path.formulas[block].as_ref();
+    let slice = Slice::uniform(task.path, true);
+    let mut backward = Backward::new(task.path, slice, cases, task.solver, &task.attempt);
+    let precondition = backward.block(task.terms, block, goal)?;
+    let mut atoms = task.terms.atoms(precondition);
+    atoms.truncate(MAX_ATOMS);
+    let gap = Gap {
+        arrival: Some(prefix),
+        before: TermId::TRUE,
+        departure: formula,
+        goal,
+        known: task.known(block - 1),
+    };
+    if let Some(filled) = gap.fill(task, &atoms) {
+        return Ok(filled);
     }
-
-    /// The precondition of `goal` over the block, with the cases chosen, or something simpler that holds after `prefix`.
-    fn replaced(
-        &self,
-        task: &mut Task<'_>,
-        block: usize,
-        prefix: &PathFormula,
-        goal: TermId,
-        cases: &Cases,
-    ) -> Result<TermId, String> {
-        let formula = task.path.formulas[block].as_ref();
-        let slice = Slice::uniform(task.path, true);
-        let mut backward = Backward::new(task.path, slice, cases, task.solver, task.attempt);
-        let precondition = backward.block(task.terms, block, goal)?;
-        let mut atoms = task.terms.atoms(precondition);
-        atoms.truncate(MAX_ATOMS);
-        let gap = Gap {
-            arrival: Some(prefix),
-            before: TermId::TRUE,
-            departure: formula,
-            goal,
-            known: task.known(block - 1),
-            attempts: self.attempts,
-        };
-        if let Some(filled) = gap.fill(task, &atoms) {
-            return Ok(filled);
-        }
-        let mut open = OpenBlock::new(task.terms, task.solver, formula, task.attempt);
-        let suffices = cases.is_empty() || open.implies(&[precondition], goal).is_yes();
-        drop(open);
-        let mut open = OpenBlock::new(task.terms, task.solver, Some(prefix), task.attempt);
-        let explained = cases.is_empty() || suffices && open.implies(&[], precondition).is_yes();
-        if !explained {
-            return Err("the path may wrap around".to_owned());
-        }
-        Ok(fewer_disjuncts(&mut open, &[], precondition, self.attempts))
+    let suffices = cases.is_empty() || task.open(formula).implies(&[precondition], goal);
+    let mut open = task.open(Some(prefix));
+    let explained = cases.is_empty() || suffices && open.implies(&[], precondition);
+    if !explained {
+        return Err("the path may wrap around".to_owned());
     }
+    Ok(fewer_disjuncts(&mut open, &[], precondition))
 }

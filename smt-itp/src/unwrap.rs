@@ -9,8 +9,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rustc_hash::FxHashMap;
-
 use crate::engine::Task;
 use crate::graph::Path;
 use crate::samples::{Samples, State};
@@ -31,16 +29,9 @@ impl Cases {
     /// Chooses the cases that all samples take.
     pub(crate) fn new(task: &mut Task<'_>) -> Self {
         let mut states: BTreeMap<(usize, u32), Vec<State>> = BTreeMap::new();
-        let wrapping: BTreeMap<(usize, u32), TermId> = task
-            .path
-            .edges()
-            .filter_map(|(b, e, stmt)| match stmt {
-                Stmt::Assume(t) | Stmt::Assign(_, t) if may_wrap(task.terms, t) => {
-                    Some(((b, e), t))
-                }
-                Stmt::Skip | Stmt::Assume(_) | Stmt::Assign(..) | Stmt::Havoc(_) => None,
-            })
-            .collect();
+        let evaluated = task.path.edges().filter_map(|(b, e, stmt)| Some(((b, e), stmt.term()?)));
+        let wrapping: BTreeMap<_, _> =
+            evaluated.filter(|&(_, t)| may_wrap(task.terms, t)).collect();
         if wrapping.is_empty() {
             return Cases::default();
         }
@@ -83,13 +74,8 @@ impl Cases {
 
     /// The same cases, required by nothing but the check in the end.
     pub(crate) fn without_requirements(&self) -> Self {
-        Cases {
-            chosen: self
-                .chosen
-                .iter()
-                .map(|(&place, &(stmt, _))| (place, (stmt, TermId::TRUE)))
-                .collect(),
-        }
+        let relaxed = self.chosen.iter().map(|(&at, &(stmt, _))| (at, (stmt, TermId::TRUE)));
+        Cases { chosen: relaxed.collect() }
     }
 
     /// The slice together with the assumptions about variables that the cases speak about: the slice may have done without
@@ -112,12 +98,7 @@ impl Cases {
 
     /// The statement to use for an edge that does `stmt` otherwise, and what must hold before it.
     pub(crate) fn of(&self, block: usize, edge: u32, stmt: Stmt) -> (Stmt, TermId) {
-        match (stmt, self.chosen.get(&(block, edge))) {
-            (Stmt::Assume(_) | Stmt::Assign(..), Some(&case)) => case,
-            (Stmt::Skip | Stmt::Havoc(_) | Stmt::Assume(_) | Stmt::Assign(..), _) => {
-                (stmt, TermId::TRUE)
-            }
-        }
+        stmt.term().and(self.chosen.get(&(block, edge))).copied().unwrap_or((stmt, TermId::TRUE))
     }
 }
 
@@ -131,23 +112,16 @@ fn wraps(terms: &Terms, t: TermId) -> bool {
 }
 
 fn may_wrap(terms: &Terms, t: TermId) -> bool {
-    terms.post_order(&[t], |_| false).into_iter().any(|s| wraps(terms, s))
+    terms.subterms(t).into_iter().any(|s| wraps(terms, s))
 }
 
 /// The term with the cases that it takes in all of the states, and the condition for these cases.
 fn choose(terms: &mut Terms, t: TermId, states: &[State]) -> (TermId, TermId) {
-    let mut memo: FxHashMap<TermId, TermId> = FxHashMap::default();
     let mut required = Vec::new();
-    for s in terms.post_order(&[t], |_| false) {
-        let rebuilt = terms.rebuild(s, |c| memo[&c]);
-        let chosen = if wraps(terms, rebuilt) {
-            one_case(terms, rebuilt, states, &mut required)
-        } else {
-            rebuilt
-        };
-        memo.insert(s, chosen);
-    }
-    (memo[&t], terms.and_all(&required))
+    let chosen = terms.rewrite(t, |terms, s| {
+        if wraps(terms, s) { one_case(terms, s, states, &mut required) } else { s }
+    });
+    (chosen, terms.and_all(&required))
 }
 
 fn one_case(terms: &mut Terms, t: TermId, states: &[State], required: &mut Vec<TermId>) -> TermId {

@@ -138,10 +138,7 @@ impl<'a, 'q> Backward<'a, 'q> {
             let mut put_back = false;
             // Later inputs first, as they are the inner ones.
             for &(instance, sym, edge) in havocked.iter().rev() {
-                let dropped = match self.path.dag(block).edges[edge as usize].stmt {
-                    Stmt::Assign(_, value) => Some(value),
-                    Stmt::Skip | Stmt::Assume(_) | Stmt::Havoc(_) => None,
-                };
+                let dropped = self.path.dag(block).edges[edge as usize].stmt.term();
                 let instances = match dropped {
                     // With a constant the formula only gets simpler.
                     Some(value) if terms.as_value(value).is_some() => 0,
@@ -187,22 +184,12 @@ impl<'a, 'q> Backward<'a, 'q> {
         let mut needed = Vec::new();
         for &edge in chain.iter().rev() {
             let (stmt, case) = self.cases.of(block, edge, self.slice.stmt(self.path, block, edge));
-            match stmt {
-                Stmt::Skip => continue,
-                Stmt::Assume(cond) => live.extend(self.reads.of(terms, cond)),
-                Stmt::Assign(sym, value) => {
-                    if !live.remove(&sym) {
-                        continue;
-                    }
-                    live.extend(self.reads.of(terms, value));
-                }
-                Stmt::Havoc(sym) => {
-                    if !live.remove(&sym) {
-                        continue;
-                    }
-                }
+            if stmt == Stmt::Skip || stmt.target().is_some_and(|sym| !live.remove(&sym)) {
+                continue;
             }
-            live.extend(self.reads.of(terms, case));
+            for t in stmt.term().into_iter().chain([case]) {
+                live.extend(self.reads.of(terms, t));
+            }
             needed.push((edge, stmt, case));
         }
         needed

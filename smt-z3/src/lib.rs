@@ -1,57 +1,79 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Z3, the only solver so far; nothing outside this folder names it.
+//! The Z3 back end of [`smt::solver::Solver`] (de Moura and Bjørner, 2008).
 //!
-//! Z3 is used through its C interface (crate `z3-sys`), not through the crate `z3`: each solver has a context of its
-//! own, errors come back as values through an error handler that does nothing (Z3's default one ends the process),
-//! and translated terms stay referenced for the life of the context.
+//! ```
+//! use smt::solver::{Limits, Solver};
+//! use smt::{BvBin, Sort, Terms};
+//! use smt_z3::{Z3Config, Z3Solver};
 //!
-//! * `context`: a context, its errors and its translated terms;
-//! * `translate`, `arrays`, `floats`: terms to Z3; `back`: Z3 to terms;
-//! * `watchdog`: time limits and interrupts;
-//! * `incremental`: [`Z3Solver`]; `eager`: single checks of bit vectors, by clauses;
-//! * [`spacer`]: Horn clauses; `tactic`: simplification and quantifier elimination.
+//! let mut terms = Terms::new();
+//! let symbol = terms.symbol("x", Sort::Bv(8));
+//! let (x, two) = (terms.var(symbol, 0), terms.bv(8, 2));
+//! let square = terms.bv_bin(BvBin::Mul, x, x);
+//! let formula = terms.eq(square, two);
+//! let mut solver = Z3Solver::new(&Z3Config::default());
+//! assert!(solver.check(&terms, &[formula], &Limits::none()).is_unsat());
+//! ```
 //!
-//! # Choice of Z3's solver
+//! | Module | Contents |
+//! |---|---|
+//! | `solver`, `stack`, `model` | the incremental solver and its recovery from failures |
+//! | `translate`, `import` | terms to Z3 (Ackermann's reduction, floating point) and back |
+//! | `bitblast`, `tactic`, `sat` | eager bit-blasting to CaDiCaL, for one-shot queries |
+//! | [`spacer`] | linear chains of constrained Horn clauses |
+//! | `context`, `watchdog` | errors, reference counting, timeouts and interrupts |
 //!
-//! Measured with Z3 5.3.2 on what predicate abstraction asks: the path formula of a loop body (240 statements, a state
-//! machine with 30 states over 9 variables, 475 nodes after simplification), 10 predicates, 6 times with different
-//! regions between push and pop; user CPU time in seconds on a busy machine, so +-30 %. "tree" decides the predicates
-//! one by one with assumptions (2618 checks), "block" asserts the negation of each model (1038 checks), "core" is 120
-//! single checks with two compound assumptions. 1032 models (BV) and 1000 (Int). "named": the predicates were made
-//! equivalent to Boolean variables outside the scopes, and those were assumed.
+//! # `z3` and `z3-sys`
 //!
-//! | solver | tree | block | core | tree, named | block, named | core, named |
-//! |---|---|---|---|---|---|---|
-//! | BV, `Z3_mk_solver` | 8.6 | 5.9 | 0.40 | 6.2 | 4.2 | 0.58 |
-//! | BV, logic QF_BV | 41.7 | 44.3 | 5.2 | 7.7 | 5.9 | 0.88 |
-//! | Int, `Z3_mk_solver` | 2.7 | 1.2 | 0.09 | 0.90 | 0.51 | 0.08 |
-//! | Int, logic QF_LIA | 3.4 | 1.5 | 0.11 | 1.1 | 0.61 | 0.12 |
+//! The `z3` crate owns contexts and terms, builds and inspects terms, and drives Spacer. `z3-sys`
+//! is called where version 0.22 does not suffice:
 //!
-//! * The general solver (`logic: None`) is the best choice for both; QF_BV also leaks when memory runs out, and
-//!   answers nonsense ("unknown") after an interrupt until it is rebuilt.
-//! * Compound assumptions that are repeated in a scope get a name (tree: 8.4 to 6.9 s for BV, 2.5 to 2.2 s for Int).
-//!   Naming them outside the scopes, as a caller can, saves more, as the definitions then are translated once.
-//! * Parameters tried for BV without a gain beyond the noise: relevancy 0 and 1 (30-50 % slower), phase_selection 0, 1
-//!   and 5, restart_strategy 0 and 3, random seeds, delay_units, bv.solver, bv.size_reduce, bv.watch_diseq, solve_eqs,
-//!   elim_unconstrained, propagate_values, auto_config.
-//! * A new solver costs 0.8 ms; push, two small assertions, a check with an assumption and pop 0.06 ms (Int) and
-//!   0.27 ms (32 bits). Limits add nothing measurable, and a timeout of 100 ms ended hard checks after 100-106 ms.
+//! * **Errors.** It does not expose Z3's error code, so a failed assertion would go unnoticed.
+//! * **Solvers, goals and models.** It lacks `Z3_mk_simple_solver` and `Z3_goal_convert_model`, and
+//!   its types for these objects neither accept nor reveal raw handles.
+//! * **Leaves and n-ary terms.** Their constructors use an implicit thread-local context, and
+//!   selecting another one allocates that context too. Here each solver has its own.
+//! * **Interrupts.** Its handle borrows the context, so a long-lived thread cannot hold it.
+//! * Conversions from bit-vectors to floating point, and numerals above 64 bits.
+//!
+//! # Linking
+//!
+//! By default the prebuilt library in `Z3_LIBRARY_PATH_OVERRIDE` is linked, which `scripts/setup`
+//! fetches. The feature `vendored` builds Z3 5.3.2 from source; it needs CMake 3.26, GCC 13 or
+//! Clang 17, Python 3 and about 40 CPU minutes.
+//!
+//! # Performance
+//!
+//! CPU seconds (Z3 5.3.2, ±30 %) for the Boolean abstraction of a 240-statement block over ten
+//! predicates, by a decision tree over assumptions or by blocking clauses. In parentheses: with
+//! proxy variables for the predicates defined in the outermost scope.
+//!
+//! | Solver | Decision tree | Blocking clauses |
+//! |---|---|---|
+//! | bit-vectors, general | 8.6 (6.2) | 5.9 (4.2) |
+//! | bit-vectors, QF_BV | 41.7 (7.7) | 44.3 (5.9) |
+//! | integers, general | 2.7 (0.9) | 1.2 (0.5) |
+//! | integers, QF_LIA | 3.4 (1.1) | 1.5 (0.6) |
+//!
+//! Tuning relevancy, phase selection, restarts or preprocessing gained nothing. A new solver costs
+//! 0.8 ms, and a small scoped check 0.06 ms (integers) to 0.27 ms (32 bits).
 #![allow(unsafe_code)]
 
-mod arrays;
-mod back;
+mod bitblast;
+mod config;
 mod context;
-mod eager;
-mod floats;
-mod incremental;
+mod import;
+mod model;
 mod sat;
+mod solver;
 pub mod spacer;
+mod stack;
 mod tactic;
 #[cfg(test)]
 mod tests;
 mod translate;
 mod watchdog;
 
+pub use config::{Z3Config, Z3Logic};
 pub use context::{set_memory_limit, version};
-pub use incremental::{Z3Config, Z3Logic, Z3Solver};
-pub use tactic::{eliminate, tactic_apply};
+pub use solver::Z3Solver;

@@ -9,14 +9,14 @@
 //!
 //! The answers are Z3's; callers check them.
 
-use z3_sys::*;
-
-use crate::back::Names;
-use crate::context::{Context, Param, text};
-use crate::incremental::Z3Config;
-use smt::Error;
 use smt::solver::Limits;
-use smt::term::{SymId, TermId, Terms};
+use smt::{Error, Sort, SymId, TermId, Terms};
+use z3::ast::{Ast, Bool, Dynamic, forall_const};
+use z3::{Fixedpoint, FuncDecl, Params, SatResult};
+
+use crate::config::Z3Config;
+use crate::context::enter;
+use crate::translate::{Translator, cast};
 
 /// A step of a chain.
 #[derive(Clone, Debug)]
@@ -44,214 +44,97 @@ pub enum ChainResult {
 /// Asks Spacer whether a chain can be walked.
 ///
 /// Instances of bounded symbols in a step, `pre` included, are within their bounds; the values in `post` need not be.
-pub fn solve_chain(
+pub fn solve_chain(terms: &mut Terms, steps: &[ChainStep], limits: &Limits) -> ChainResult {
+    let solved = Translator::new(&Z3Config::default()).and_then(|mut translator| {
+        let context = translator.context.z3.clone();
+        enter(&context, || solve(&mut translator, terms, steps, limits))
+    });
+    solved.unwrap_or_else(|error| ChainResult::Unknown(error.to_string()))
+}
+
+fn solve(
+    translator: &mut Translator,
     terms: &mut Terms,
-    config: &Z3Config,
     steps: &[ChainStep],
     limits: &Limits,
-) -> ChainResult {
-    let mut chain = match Chain::new(config) {
-        Ok(chain) => chain,
-        Err(error) => return ChainResult::Unknown(error.to_string()),
+) -> Result<ChainResult, Error> {
+    let engine = Fixedpoint::new();
+    let mut params = Params::new();
+    params.set_symbol("engine", "spacer");
+    for name in ["xform.inline_eager", "xform.inline_linear", "xform.slice"] {
+        params.set_bool(name, false);
+    }
+    engine.set_params(&params);
+    translator.context.error()?;
+    let mut predicates = Vec::with_capacity(steps.len());
+    for (i, step) in steps.iter().enumerate() {
+        let sorts: Vec<_> =
+            step.post.iter().map(|&(sym, _)| sort(terms.symbol_sort(sym))).collect();
+        let predicate =
+            FuncDecl::new(format!("cut{i}"), &Vec::from_iter(&sorts), &z3::Sort::bool());
+        engine.register_relation(&predicate);
+        translator.context.error()?;
+        predicates.push(predicate);
+    }
+    for (i, step) in steps.iter().enumerate() {
+        let rule = rule(translator, terms, step, predicates[..i].last(), &predicates[i])?;
+        engine.add_rule(&rule, Some(&format!("step{i}")));
+        translator.context.error()?;
+    }
+    let Some((end, cuts)) = predicates.split_last() else { return Ok(ChainResult::Reachable) };
+    let query = || Some(engine.query_relations(&[end])).filter(|&r| r != SatResult::Unknown);
+    let solution = |(step, predicate): (&ChainStep, _)| {
+        // Level -1 holds the inductive solution.
+        let cover = translator.context.checked(engine.get_cover_delta(-1, predicate))?;
+        let bound: Vec<TermId> = step.post.iter().map(|&(sym, _)| terms.var(sym, 0)).collect();
+        translator.import(terms, &cover.into(), &bound)
     };
-    match chain.solve(terms, steps, limits) {
-        Ok(result) => result,
-        Err(error) => ChainResult::Unknown(error.to_string()),
+    Ok(match translator.context.limited(limits, query)? {
+        Some(SatResult::Unsat) => ChainResult::Unreachable(
+            steps.iter().zip(cuts).map(solution).collect::<Result<_, _>>()?,
+        ),
+        Some(_) => ChainResult::Reachable,
+        None => ChainResult::Unknown(engine.get_reason_unknown()),
+    })
+}
+
+fn sort(of: Sort) -> z3::Sort {
+    match of {
+        Sort::Bool => z3::Sort::bool(),
+        Sort::Int => z3::Sort::int(),
+        Sort::Bv(width) => z3::Sort::bitvector(width),
+        Sort::Array { index, element } => {
+            z3::Sort::array(&sort(Sort::Bv(index)), &sort(Sort::Bv(element)))
+        }
     }
 }
 
-struct Chain {
-    engine: Z3_fixedpoint,
-    // Declared last, so that it is dropped last.
-    context: Context,
+/// The universal closure of `before(pre) & relation => after(post)`.
+fn rule(
+    translator: &mut Translator,
+    terms: &mut Terms,
+    step: &ChainStep,
+    before: Option<&FuncDecl>,
+    after: &FuncDecl,
+) -> Result<Bool, Error> {
+    let pre: Vec<TermId> = step.pre.iter().map(|&sym| terms.var(sym, 0)).collect();
+    let post: Vec<TermId> = step.post.iter().map(|&(_, value)| value).collect();
+    let instances = terms.symbols_of_all(&[&pre[..], &[step.relation], &post].concat());
+    let variables: Vec<TermId> = instances.into_iter().map(|(sym, i)| terms.var(sym, i)).collect();
+    let mut body = vec![translator.formula(terms, step.relation)?];
+    for &x in &variables {
+        body.extend(translator.bounds(terms, x)?);
+    }
+    let mut all = |xs: &[TermId]| -> Result<Vec<Dynamic>, Error> {
+        xs.iter().map(|&x| translator.term(terms, x).cloned()).collect()
+    };
+    if let Some(before) = before {
+        body.push(cast(&before.apply(&erased(&all(&pre)?))));
+    }
+    let head: Bool = cast(&after.apply(&erased(&all(&post)?)));
+    Ok(forall_const(&erased(&all(&variables)?), &[], &Bool::and(&body).implies(head)))
 }
 
-impl Chain {
-    fn new(config: &Z3Config) -> Result<Self, Error> {
-        let context = Context::new()?;
-        let c = context.raw();
-        // SAFETY: the context is alive; the engine is referenced until `Chain` is dropped.
-        let engine = unsafe {
-            let engine = context.made(Z3_mk_fixedpoint(c))?;
-            Z3_fixedpoint_inc_ref(c, engine);
-            engine
-        };
-        let chain = Chain { engine, context };
-        let params = [
-            Param::Symbol("engine", "spacer"),
-            Param::Bool("xform.inline_eager", false),
-            Param::Bool("xform.inline_linear", false),
-            Param::Bool("xform.slice", false),
-            Param::Uint("spacer.random_seed", config.seed),
-        ];
-        chain.context.with_params(&params, |set| {
-            // SAFETY: engine and parameters are alive.
-            unsafe { Z3_fixedpoint_set_params(c, engine, set) };
-            chain.context.error()
-        })?;
-        Ok(chain)
-    }
-
-    fn solve(
-        &mut self,
-        terms: &mut Terms,
-        steps: &[ChainStep],
-        limits: &Limits,
-    ) -> Result<ChainResult, Error> {
-        let (c, engine) = (self.context.raw(), self.engine);
-        let mut predicates: Vec<Z3_func_decl> = Vec::with_capacity(steps.len());
-        for (i, step) in steps.iter().enumerate() {
-            let predicate = self.predicate(terms, i, step)?;
-            predicates.push(predicate);
-        }
-        for (i, step) in steps.iter().enumerate() {
-            let before = i.checked_sub(1).map(|i| predicates[i]);
-            let rule = self.rule(terms, step, before, predicates[i])?;
-            let name = self.context.symbol(&format!("step{i}"))?;
-            // SAFETY: the rule is referenced for the life of the context.
-            unsafe { Z3_fixedpoint_add_rule(c, engine, rule, Some(name)) };
-            self.context.error()?;
-        }
-        let Some(&end) = predicates.last() else { return Ok(ChainResult::Reachable) };
-        let (answer, cause) = self.context.watchdog().guard(limits, || {
-            // SAFETY: engine and predicate are alive.
-            unsafe { Z3_fixedpoint_query_relations(c, engine, 1, &raw const end) }
-        });
-        let error = self.context.error();
-        match answer {
-            Some(Z3_L_TRUE) if error.is_ok() => Ok(ChainResult::Reachable),
-            Some(Z3_L_FALSE) if error.is_ok() => {
-                let covers: Result<Vec<TermId>, Error> = steps[..steps.len() - 1]
-                    .iter()
-                    .zip(&predicates)
-                    .map(|(step, &predicate)| self.cover(terms, step, predicate))
-                    .collect();
-                Ok(ChainResult::Unreachable(covers?))
-            }
-            _ => {
-                if let Some(cause) = cause {
-                    return Ok(ChainResult::Unknown(cause.reason()));
-                }
-                error?;
-                // SAFETY: the engine is alive.
-                Ok(ChainResult::Unknown(text(unsafe {
-                    Z3_fixedpoint_get_reason_unknown(c, engine)
-                })))
-            }
-        }
-    }
-
-    /// The predicate of the cut after a step, registered.
-    fn predicate(&self, terms: &Terms, i: usize, step: &ChainStep) -> Result<Z3_func_decl, Error> {
-        let c = self.context.raw();
-        let name = self.context.symbol(&format!("cut{i}"))?;
-        let mut sorts = Vec::with_capacity(step.post.len());
-        for &(sym, _) in &step.post {
-            sorts.push(self.context.sort(terms.symbol_sort(sym))?);
-        }
-        let bool_sort = self.context.sort(smt::term::Sort::Bool)?;
-        // SAFETY: the sorts are those of constants or basic; the engine keeps the declaration alive once registered.
-        unsafe {
-            let decl = Z3_mk_func_decl(c, name, sorts.len() as u32, sorts.as_ptr(), bool_sort);
-            let decl = self.context.made(decl)?;
-            self.context.keep(Z3_func_decl_to_ast(c, decl))?;
-            Z3_fixedpoint_register_relation(c, self.engine, decl);
-            self.context.error()?;
-            Ok(decl)
-        }
-    }
-
-    /// `before(pre) & relation => after(post)` for all variables, referenced.
-    fn rule(
-        &mut self,
-        terms: &mut Terms,
-        step: &ChainStep,
-        before: Option<Z3_func_decl>,
-        after: Z3_func_decl,
-    ) -> Result<Z3_ast, Error> {
-        let c = self.context.raw();
-        let pre: Vec<TermId> = step.pre.iter().map(|&sym| terms.var(sym, 0)).collect();
-        let mut roots = pre.clone();
-        roots.push(step.relation);
-        roots.extend(step.post.iter().map(|&(_, value)| value));
-        let variables: Vec<TermId> = terms
-            .symbols_of_all(&roots)
-            .into_iter()
-            .map(|(sym, index)| terms.var(sym, index))
-            .collect();
-
-        let mut body = vec![self.context.translate(terms, step.relation)?];
-        let mut bounded: Vec<(TermId, (i128, i128))> = Vec::new();
-        for &x in &variables {
-            if let Some(bounds) = terms.as_var(x).and_then(|(sym, _)| terms.symbol_bounds(sym)) {
-                bounded.push((x, bounds));
-            }
-        }
-        for (x, (lo, hi)) in bounded {
-            let x = self.context.translate(terms, x)?;
-            body.push(self.context.in_range(x, lo, hi)?);
-        }
-        if let Some(before) = before {
-            body.push(self.applied(terms, before, &pre)?);
-        }
-        let values: Vec<TermId> = step.post.iter().map(|&(_, value)| value).collect();
-        let head = self.applied(terms, after, &values)?;
-        let bound = self.context.apps(terms, &variables)?;
-        // SAFETY: all parts are referenced for the life of the context; there are no patterns.
-        unsafe {
-            let body = self.context.keep(Z3_mk_and(c, body.len() as u32, body.as_ptr()))?;
-            let clause = self.context.keep(Z3_mk_implies(c, body, head))?;
-            if bound.is_empty() {
-                return Ok(clause);
-            }
-            let rule = Z3_mk_forall_const(
-                c,
-                0,
-                bound.len() as u32,
-                bound.as_ptr(),
-                0,
-                std::ptr::null(),
-                clause,
-            );
-            self.context.keep(rule)
-        }
-    }
-
-    fn applied(
-        &mut self,
-        terms: &Terms,
-        predicate: Z3_func_decl,
-        args: &[TermId],
-    ) -> Result<Z3_ast, Error> {
-        let mut asts = Vec::with_capacity(args.len());
-        for &x in args {
-            asts.push(self.context.translate(terms, x)?);
-        }
-        // SAFETY: predicate and arguments are referenced for the life of the context.
-        self.context.keep(unsafe {
-            Z3_mk_app(self.context.raw(), predicate, asts.len() as u32, asts.as_ptr())
-        })
-    }
-
-    fn cover(
-        &self,
-        terms: &mut Terms,
-        step: &ChainStep,
-        predicate: Z3_func_decl,
-    ) -> Result<TermId, Error> {
-        // SAFETY: engine and predicate are alive. Level -1 stands for the solution.
-        let cover = unsafe {
-            Z3_fixedpoint_get_cover_delta(self.context.raw(), self.engine, -1, predicate)
-        };
-        let cover = self.context.keep(cover)?;
-        let bound = step.post.iter().map(|&(sym, _)| terms.var(sym, 0)).collect();
-        self.context.back(terms, cover, &Names { bound, ..Names::default() })
-    }
-}
-
-impl Drop for Chain {
-    fn drop(&mut self) {
-        // SAFETY: the engine is alive and not used afterwards.
-        unsafe { Z3_fixedpoint_dec_ref(self.context.raw(), self.engine) };
-    }
+fn erased(asts: &[Dynamic]) -> Vec<&dyn Ast> {
+    asts.iter().map(|ast| ast as &dyn Ast).collect()
 }

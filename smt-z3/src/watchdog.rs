@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use z3_sys::{Z3_context, Z3_interrupt};
 
+use smt::Error;
 use smt::solver::Deadline;
 use smt::solver::Limits;
 
@@ -21,28 +22,33 @@ const PERIOD: Duration = Duration::from_millis(4);
 /// Idle periods before the thread goes to sleep.
 const IDLE: u32 = 25;
 
-/// Why a call was interrupted.
-#[derive(Copy, Clone, Eq, PartialEq, Debug)]
-pub(crate) enum Cause {
-    Deadline,
-    Flag,
+/// The limits of a running call, in a form that other threads can poll.
+#[derive(Clone)]
+pub(crate) struct StopCondition {
+    deadline: Option<Deadline>,
+    flag: Option<Arc<AtomicBool>>,
 }
 
-impl Cause {
-    pub(crate) fn reason(self) -> String {
-        match self {
-            Cause::Deadline => "timeout".to_owned(),
-            Cause::Flag => "interrupted".to_owned(),
+impl StopCondition {
+    /// The condition for a call that starts now, on this thread.
+    pub(crate) fn new(limits: &Limits, timeout: Option<Duration>) -> Self {
+        Self { deadline: timeout.and_then(Deadline::after), flag: limits.interrupt.clone() }
+    }
+
+    /// Why the call must stop, if it must.
+    pub(crate) fn cause(&self) -> Option<Error> {
+        if self.flag.as_ref().is_some_and(|flag| flag.load(Ordering::Relaxed)) {
+            return Some(Error::GaveUp("interrupted".to_owned()));
         }
+        self.deadline?.is_over().then(|| Error::GaveUp("timeout".to_owned()))
     }
 }
 
 #[derive(Default)]
 struct State {
-    active: bool,
-    deadline: Option<Deadline>,
-    flag: Option<Arc<AtomicBool>>,
-    cause: Option<Cause>,
+    /// The stop condition of the running call, if there is one.
+    active: Option<StopCondition>,
+    cause: Option<Error>,
     /// The thread looks at the state by itself soon.
     polling: bool,
     quit: bool,
@@ -84,34 +90,19 @@ impl Watchdog {
         &self,
         limits: &Limits,
         call: impl FnOnce() -> T,
-    ) -> (Option<T>, Option<Cause>) {
+    ) -> Result<(T, Option<Error>), Error> {
         if limits.interrupted() {
-            return (None, Some(Cause::Flag));
+            return Err(Error::GaveUp("interrupted".to_owned()));
         }
         let timeout = limits.time_for_call();
-        if timeout.is_some_and(|t| t.is_zero()) {
-            return (None, Some(Cause::Deadline));
+        match timeout {
+            Some(Duration::ZERO) => return Err(Error::GaveUp("timeout".to_owned())),
+            None if limits.interrupt.is_none() => return Ok((call(), None)),
+            _ => {}
         }
-        if timeout.is_none() && limits.interrupt.is_none() {
-            return (Some(call()), None);
-        }
-        self.start(limits, timeout);
-        let result = call();
         let mut state = self.shared.lock();
-        state.active = false;
-        state.deadline = None;
-        state.flag = None;
-        (Some(result), state.cause.take())
-    }
-
-    fn start(&self, limits: &Limits, timeout: Option<Duration>) {
-        let mut state = self.shared.lock();
-        state.active = true;
-        state.cause = None;
-        state.deadline = timeout.and_then(Deadline::after);
-        state.flag.clone_from(&limits.interrupt);
-        if !state.polling {
-            state.polling = true;
+        state.active = Some(StopCondition::new(limits, timeout));
+        if !std::mem::replace(&mut state.polling, true) {
             self.shared.wake.notify_one();
         }
         drop(state);
@@ -119,14 +110,19 @@ impl Watchdog {
             let (handle, shared) = (Handle(self.context), Arc::clone(&self.shared));
             std::thread::spawn(move || watch(&handle, &shared))
         });
+        let result = call();
+        let mut state = self.shared.lock();
+        state.active = None;
+        Ok((result, state.cause.take()))
     }
+}
 
-    /// Ends the thread.
-    pub(crate) fn stop(&mut self) {
+impl Drop for Watchdog {
+    fn drop(&mut self) {
         self.shared.lock().quit = true;
         self.shared.wake.notify_one();
         if let Some(thread) = self.thread.take() {
-            // A panic of the thread has been reported already and leaves nothing to do.
+            // A panic of the thread has already been reported.
             let _ = thread.join();
         }
     }
@@ -136,16 +132,9 @@ fn watch(context: &Handle, shared: &Shared) {
     let mut idle = 0;
     let mut state = shared.lock();
     while !state.quit {
-        if state.active {
+        if let Some(stop) = &state.active {
             idle = 0;
-            let cause = if state.flag.as_ref().is_some_and(|f| f.load(Ordering::Relaxed)) {
-                Some(Cause::Flag)
-            } else if state.deadline.is_some_and(|deadline| deadline.is_over()) {
-                Some(Cause::Deadline)
-            } else {
-                None
-            };
-            if let Some(cause) = cause {
+            if let Some(cause) = stop.cause() {
                 state.cause.get_or_insert(cause);
                 // SAFETY: see `Handle`. The state is locked, so the call has not been declared finished.
                 unsafe { Z3_interrupt(context.0) };

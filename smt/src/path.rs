@@ -30,7 +30,7 @@
 //! When branching is deterministic: of the edges that leave a node at most one can be taken in any state. Then a valuation
 //! (s, i) drives at most one path to any node. Counters are merged by maximum, so the inputs along one path are distinct.
 
-pub mod map;
+mod map;
 
 use crate::term::{SymId, Term, TermId, Terms};
 use map::PMap;
@@ -46,6 +46,24 @@ pub enum Stmt {
     Assign(SymId, TermId),
     /// The variable takes any value of its sort (within its bounds).
     Havoc(SymId),
+}
+
+impl Stmt {
+    /// The variable that the statement writes.
+    pub fn target(self) -> Option<SymId> {
+        match self {
+            Stmt::Assign(sym, _) | Stmt::Havoc(sym) => Some(sym),
+            Stmt::Skip | Stmt::Assume(_) => None,
+        }
+    }
+
+    /// The term that the statement evaluates.
+    pub fn term(self) -> Option<TermId> {
+        match self {
+            Stmt::Assume(t) | Stmt::Assign(_, t) => Some(t),
+            Stmt::Skip | Stmt::Havoc(_) => None,
+        }
+    }
 }
 
 /// The name of the Boolean symbol that selects between operands of a merge that are not exclusive.
@@ -112,7 +130,8 @@ impl PathFormula {
         }
     }
 
-    fn set(&mut self, terms: &mut Terms, sym: SymId, value: TermId) {
+    /// Binds a variable to a term over start values and instances, without instantiating it.
+    pub fn set(&mut self, terms: &mut Terms, sym: SymId, value: TermId) {
         let entry = (value != terms.var(sym, 0)).then_some((sym, value));
         self.store.set(key(sym), entry);
     }

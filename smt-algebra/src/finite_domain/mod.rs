@@ -17,46 +17,4 @@ mod tables;
 #[cfg(test)]
 mod tests;
 
-use rustc_hash::FxHashMap;
-
-use smt::term::{SymId, TermId, Terms, Value};
-
-use search::Search;
-use tables::Problem;
-
-/// A search that can be gone on with.
-pub struct FiniteDomainSolver {
-    search: Search,
-}
-
-/// How far a search came.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Progress {
-    /// To a model.
-    Found(Found),
-    /// To the end: there is no model.
-    Exhausted,
-    /// To the limit.
-    Stopped,
-}
-
-/// Values for all instances of symbols in a formula.
-pub type Found = FxHashMap<(SymId, u32), Value>;
-
-impl FiniteDomainSolver {
-    /// The search for a model of `formula`; none if some instance may have more than 128 values or the constraints are not mostly
-    /// between two or three of them, or if `over` says that it is time to stop.
-    pub fn new(
-        terms: &mut Terms,
-        formula: TermId,
-        over: &dyn Fn() -> bool,
-    ) -> Option<FiniteDomainSolver> {
-        let problem = Problem::new(terms, formula, over)?;
-        Some(FiniteDomainSolver { search: Search::new(problem) })
-    }
-
-    /// Searches on, until constraints were looked at so often, or `over` says that it is time to stop.
-    pub fn run(&mut self, terms: &Terms, steps: u64, over: &dyn Fn() -> bool) -> Progress {
-        self.search.run(terms, steps, over)
-    }
-}
+pub use search::{FiniteDomainSolver, Found, Progress};

@@ -4,10 +4,26 @@
 use std::cmp::Reverse;
 use std::collections::VecDeque;
 
-use smt::term::{Terms, Value};
+use rand::{RngExt, SeedableRng};
+use rand_pcg::Pcg32;
+use rustc_hash::FxHashMap;
+use smt::term::{SymId, TermId, Terms, Value};
 
 use super::tables::{Domain, Kind, Problem, Table, ones};
-use super::{Found, Progress};
+
+/// How far a search came.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Progress {
+    /// To a model.
+    Found(Found),
+    /// To the end: there is no model.
+    Exhausted,
+    /// To the limit.
+    Stopped,
+}
+
+/// Values for all instances of symbols in a formula.
+pub type Found = FxHashMap<(SymId, u32), Value>;
 
 /// How many failures the first restart allows.
 const FAILURES: u64 = 50;
@@ -56,7 +72,7 @@ struct Decision {
 struct Failure;
 
 /// The state of a search.
-pub(super) struct Search {
+pub struct FiniteDomainSolver {
     problem: Problem,
     /// The constraints of each variable, and how many values it has at most when they are looked at.
     watched: Vec<Vec<(usize, u32)>>,
@@ -68,7 +84,7 @@ pub(super) struct Search {
     queued: Vec<bool>,
     /// How many restarts there were.
     restarts: usize,
-    random: u64,
+    random: Pcg32,
     /// How often a constraint was looked at, when the search stops, and when it next asks whether it is time to.
     steps: u64,
     end: u64,
@@ -76,8 +92,12 @@ pub(super) struct Search {
     begun: bool,
 }
 
-impl Search {
-    pub(super) fn new(problem: Problem) -> Search {
+impl FiniteDomainSolver {
+    /// The search for a model of `formula`; none if some instance may have more than 128 values or the constraints are not mostly
+    /// between two or three of them, or if `over` says that it is time to stop.
+    pub fn new(terms: &mut Terms, formula: TermId, over: &dyn Fn() -> bool) -> Option<Self> {
+        let problem = Problem::new(terms, formula, over)?;
+
         let mut watched = vec![Vec::new(); problem.vars.len()];
         for (at, constraint) in problem.constraints.iter().enumerate() {
             for (place, &var) in constraint.vars.iter().enumerate() {
@@ -93,7 +113,7 @@ impl Search {
             .iter_mut()
             .for_each(|constraints| constraints.sort_by_key(|&(_, threshold)| Reverse(threshold)));
         let count = problem.constraints.len();
-        Search {
+        Some(Self {
             problem,
             watched,
             weights: vec![1; count],
@@ -101,16 +121,16 @@ impl Search {
             queue: (0..count).collect(),
             queued: vec![true; count],
             restarts: 0,
-            random: 0x9e37_79b9_7f4a_7c15,
+            random: Pcg32::seed_from_u64(0),
             steps: 0,
             end: 0,
             asked: 0,
             begun: false,
-        }
+        })
     }
 
     /// Searches until the steps are used up or it is time to stop.
-    pub(super) fn run(&mut self, terms: &Terms, steps: u64, over: &dyn Fn() -> bool) -> Progress {
+    pub fn run(&mut self, terms: &Terms, steps: u64, over: &dyn Fn() -> bool) -> Progress {
         self.end = self.steps.saturating_add(steps);
         if !self.begun {
             if self.problem.domains.contains(&0) || self.propagate(terms).is_err() {
@@ -209,10 +229,7 @@ impl Search {
             Pick::Least => 1 << domain.trailing_zeros(),
             Pick::Greatest => 1 << (Domain::BITS - 1 - domain.leading_zeros()),
             Pick::Random => {
-                self.random ^= self.random << 13;
-                self.random ^= self.random >> 7;
-                self.random ^= self.random << 17;
-                let number = (self.random % u64::from(domain.count_ones())) as usize;
+                let number = self.random.random_range(0..domain.count_ones()) as usize;
                 1 << ones(domain).nth(number).expect("the number is less than their count")
             }
         }

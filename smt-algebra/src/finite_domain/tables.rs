@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Constraints between finite domains, and what they exclude.
 
+use itertools::iproduct;
+use numeric::Interval;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use rustc_hash::FxHashMap;
 
-use crate::Bounds;
+use crate::bounds::Bounds;
 use smt::term::semantics::{from_signed, to_signed};
 use smt::term::{Evaluator, Sort, SymId, Term, TermId, Terms, Value};
 
@@ -181,7 +183,7 @@ fn values(terms: &Terms, sym: SymId, index: u32, conditions: &[TermId]) -> Optio
     let candidates: Vec<Value> = match terms.symbol_sort(sym) {
         Sort::Bool => vec![Value::Bool(false), Value::Bool(true)],
         Sort::Bv(width) if width <= 64 => {
-            let (low, high) = range(terms, terms.find_var(sym, index)?, conditions);
+            let Interval { low, high } = range(terms, terms.find_var(sym, index)?, conditions);
             if high - low >= 2 * VALUES as i128 {
                 return None;
             }
@@ -191,13 +193,9 @@ fn values(terms: &Terms, sym: SymId, index: u32, conditions: &[TermId]) -> Optio
         }
         Sort::Bv(_) | Sort::Int | Sort::Array { .. } => return None,
     };
-    let mut holding = Vec::new();
-    for value in candidates {
-        if conditions.iter().all(|&c| terms.eval(c, &mut |_, _| value.clone()) == Value::Bool(true))
-        {
-            holding.push(value);
-        }
-    }
+    let holds = |c, value: &Value| terms.eval(c, &mut |_, _| value.clone()) == Value::Bool(true);
+    let mut holding = candidates;
+    holding.retain(|value| conditions.iter().all(|&c| holds(c, value)));
     debug_assert!(
         conditions.iter().all(|&c| terms.symbols(c).into_iter().all(|found| found == (sym, index)))
     );
@@ -205,24 +203,23 @@ fn values(terms: &Terms, sym: SymId, index: u32, conditions: &[TermId]) -> Optio
 }
 
 /// Bounds of an instance as a signed number, from conditions that compare it with a constant.
-fn range(terms: &Terms, instance: TermId, conditions: &[TermId]) -> (i128, i128) {
+fn range(terms: &Terms, instance: TermId, conditions: &[TermId]) -> Interval {
     let width = terms.width(instance);
     let bounds = Bounds::new(terms, conditions);
-    let (mut low, mut high) = bounds.range(terms, instance, true);
+    let mut range = bounds.range(terms, instance, true);
     let unsigned = bounds.range(terms, instance, false);
-    if unsigned.1 < 1 << (width - 1) {
-        (low, high) = (low.max(unsigned.0), high.min(unsigned.1));
+    if unsigned.high < 1 << (width - 1) {
+        range = range.meet(unsigned);
     }
     for &condition in conditions {
         if let Term::Eq(left, right) = *terms.get(condition)
             && left == instance
             && let Some(bits) = terms.as_bv(right)
         {
-            let number = to_signed(width, bits);
-            (low, high) = (low.max(number), high.min(number));
+            range = range.meet(Interval::constant(to_signed(width, bits)));
         }
     }
-    (low, high)
+    range
 }
 
 impl Table {
@@ -252,12 +249,10 @@ impl Table {
         match *domains {
             [ref first, ref second] => {
                 let mut rows = [vec![0; first.len()], vec![0; second.len()]];
-                for a in 0..first.len() {
-                    for b in 0..second.len() {
-                        if holds(&[a, b])? {
-                            rows[0][a] |= 1 << b;
-                            rows[1][b] |= 1 << a;
-                        }
+                for (a, b) in iproduct!(0..first.len(), 0..second.len()) {
+                    if holds(&[a, b])? {
+                        rows[0][a] |= 1 << b;
+                        rows[1][b] |= 1 << a;
                     }
                 }
                 let worst = |rows: &[Domain], size: usize| {
@@ -272,15 +267,11 @@ impl Table {
                     let (one, other) = others(third);
                     vec![0; sizes[one] * sizes[other]]
                 });
-                for a in 0..first.len() {
-                    for b in 0..second.len() {
-                        for c in 0..third.len() {
-                            if holds(&[a, b, c])? {
-                                cells[2][a * sizes[1] + b] |= 1 << c;
-                                cells[1][a * sizes[2] + c] |= 1 << b;
-                                cells[0][b * sizes[2] + c] |= 1 << a;
-                            }
-                        }
+                for (a, b, c) in iproduct!(0..sizes[0], 0..sizes[1], 0..sizes[2]) {
+                    if holds(&[a, b, c])? {
+                        cells[2][a * sizes[1] + b] |= 1 << c;
+                        cells[1][a * sizes[2] + c] |= 1 << b;
+                        cells[0][b * sizes[2] + c] |= 1 << a;
                     }
                 }
                 Some(Table::Three { cells, sizes })

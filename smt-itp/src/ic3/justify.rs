@@ -8,7 +8,7 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::super::cover::atom;
+use crate::cover::atom;
 use smt::term::{Evaluator, Sort, SymId, Term, TermId, Terms, Value};
 
 /// Values of instances.
@@ -131,12 +131,8 @@ impl Justification<'_> {
                     _ => t,
                 }),
                 ref node => {
-                    let mut missing = Vec::new();
-                    node.for_each_child(|c| {
-                        if !self.resolved.contains_key(&c) {
-                            missing.push(c);
-                        }
-                    });
+                    let mut missing = node.children();
+                    missing.retain(|c| !self.resolved.contains_key(c));
                     if missing.is_empty() {
                         let resolved = &self.resolved;
                         Some(self.terms.rebuild(t, |c| resolved[&c]))

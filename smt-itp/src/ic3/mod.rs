@@ -23,11 +23,10 @@ use indexmap::{IndexMap, IndexSet};
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
 use super::cover::worst_first;
-use super::engine::{Interpolator, ItpOutcome, Task};
-use super::facts::place;
+use super::engine::{Proposal, Task};
+use crate::backoff::Backoff;
 use relation::{Passage, Relation};
 use smt::term::TermId;
-use smt_z3::{Z3Config, Z3Logic};
 
 /// Questions to solvers for one path: so many, and more for each cut.
 const MAX_QUESTIONS: usize = 200;
@@ -41,37 +40,19 @@ const MAX_RELATIONS: usize = 40;
 /// States with more literals than this are not described.
 const MAX_LITERALS: usize = 200;
 
-/// The longest wait is that after so many attempts in vain, each of which doubles it.
-const MAX_MISSES: u32 = 8;
-
 type Clauses = IndexSet<TermId, FxBuildHasher>;
 
 /// The engine. It keeps the clauses of all places for the paths to come.
-pub struct Ic3 {
-    logic: Option<Z3Logic>,
+#[derive(Default)]
+pub(crate) struct Ic3 {
+    backoff: Backoff<8>,
     relations: IndexMap<TermId, Relation, FxBuildHasher>,
     lemmas: BTreeMap<u32, Clauses>,
     /// Clauses that do not hold behind a block (by its condition) from the states of a frame.
     stuck: FxHashSet<(TermId, TermId, TermId)>,
-    /// How often the engine gave up since it last had an answer.
-    misses: u32,
-    /// Paths to leave to others before the next attempt.
-    wait: u32,
 }
 
 impl Ic3 {
-    /// An engine that knows nothing yet; its solvers are made for the logic.
-    pub fn new(logic: Option<Z3Logic>) -> Self {
-        Ic3 {
-            logic,
-            relations: IndexMap::default(),
-            lemmas: BTreeMap::new(),
-            stuck: FxHashSet::default(),
-            misses: 0,
-            wait: 0,
-        }
-    }
-
     /// The name of the solver of a block, which is made if there is none.
     fn relation(&mut self, task: &mut Task<'_>, block: usize) -> TermId {
         let formula =
@@ -79,51 +60,40 @@ impl Ic3 {
         // The condition alone is the name: where blocks with other values share it, the younger one stays.
         let name = formula.pc;
         if self.relations.get(&name).is_none_or(|known| known.formula != *formula) {
-            let config =
-                Z3Config { logic: self.logic, eliminate_arrays: true, ..Z3Config::default() };
+            let config = task.config.solver();
             self.relations.insert(name, Relation::new(task.terms, formula.clone(), &config));
         }
         name
     }
-}
 
-impl Interpolator for Ic3 {
-    fn name(&self) -> &'static str {
-        "ic3"
-    }
-
-    fn interpolate(&mut self, task: &mut Task<'_>) -> ItpOutcome {
+    /// Unlike the other engines, this one may be given a feasible path.
+    pub(crate) fn interpolate(&mut self, task: &mut Task<'_>) -> Proposal {
         let cuts = task.path.len() - 1;
         if cuts == 0 {
-            return ItpOutcome::GaveUp("there is nothing to explain in one block".to_owned());
+            return Err("there is nothing to explain in one block".to_owned());
         }
         if let Some(block) = task.path.formulas.iter().position(Option::is_none) {
             let cut = |i| if i < block { TermId::TRUE } else { TermId::FALSE };
-            return ItpOutcome::Sequence((0..cuts).map(cut).collect());
+            return Ok((0..cuts).map(cut).collect());
         }
         // Where the engine does not get on, the other ones are not to wait for it each time.
-        if self.wait > 0 {
-            self.wait -= 1;
-            return ItpOutcome::GaveUp("it was in vain before".to_owned());
+        if !self.backoff.is_due() {
+            return Err("it was in vain before".to_owned());
         }
         let blocks: BTreeSet<TermId> =
             task.path.formulas.iter().flatten().map(|formula| formula.pc).collect();
         if blocks.len() > MAX_RELATIONS / 2 {
-            return ItpOutcome::GaveUp("there are too many different blocks".to_owned());
+            return Err("there are too many different blocks".to_owned());
         }
         if self.relations.len() > MAX_RELATIONS {
             self.relations.clear();
         }
         let frames = (0..cuts).map(|cut| {
             let holds = task.hints.cuts.get(cut).map_or(TermId::TRUE, |hint| hint.holds);
-            if holds == TermId::TRUE {
-                Clauses::default()
-            } else {
-                task.terms.conjuncts(holds).into_iter().collect()
-            }
+            task.terms.conjuncts(holds).into_iter().filter(|&t| t != TermId::TRUE).collect()
         });
         let frames: Vec<Clauses> = frames.collect();
-        let places = (0..cuts).map(|cut| place(task, cut)).collect();
+        let places = (0..cuts).map(|cut| task.place(cut)).collect();
         let questions = MAX_QUESTIONS + QUESTIONS_PER_CUT * cuts;
         let mut search = Search { engine: self, task, frames, places, questions };
         let outcome = search.run();
@@ -134,18 +104,9 @@ impl Interpolator for Ic3 {
         for relation in self.relations.values_mut() {
             task.found.outside += std::mem::take(&mut relation.time);
         }
-        match outcome {
-            Ok(()) => {
-                self.misses = 0;
-                let parts = frames.iter().map(|frame| frame.iter().copied().collect::<Vec<_>>());
-                ItpOutcome::Sequence(parts.map(|parts| task.terms.and_all(&parts)).collect())
-            }
-            Err(why) => {
-                self.misses = (self.misses + 1).min(MAX_MISSES);
-                self.wait = (1 << self.misses) / 4;
-                ItpOutcome::GaveUp(why)
-            }
-        }
+        self.backoff.record(outcome.is_ok());
+        outcome?;
+        Ok(frames.into_iter().map(|frame| task.terms.and_all(&Vec::from_iter(frame))).collect())
     }
 }
 
@@ -171,6 +132,13 @@ struct Group {
     before: Vec<TermId>,
     /// Whether the cuts before belong to the same place.
     is_loop: bool,
+}
+
+impl Group {
+    /// The premises for relative induction of `clause`.
+    fn premises(&self, clause: TermId) -> Vec<TermId> {
+        self.before.iter().copied().chain(self.is_loop.then_some(clause)).collect()
+    }
 }
 
 /// What became of a set of states.
@@ -236,7 +204,7 @@ impl Search<'_, '_> {
         self.questions -= 1;
         let name = self.engine.relation(self.task, block);
         let relation = &mut self.engine.relations[&name];
-        Ok(relation.pass(self.task.terms, before, after, self.task.attempt))
+        Ok(relation.pass(self.task.terms, before, after, &self.task.attempt))
     }
 
     /// States with all of `before` from which the block leads to states with all of `after`; none if there are no such states.
@@ -349,10 +317,7 @@ impl Search<'_, '_> {
             Scope::Place => {
                 let clause = self.clause(states);
                 for group in groups {
-                    let mut before = group.before.clone();
-                    if group.is_loop {
-                        before.push(clause);
-                    }
+                    let before = group.premises(clause);
                     if !note(self.pass(group.block, &before, states)?)? {
                         return Ok(None);
                     }
@@ -378,10 +343,7 @@ impl Search<'_, '_> {
     fn excluded_again(&mut self, states: &[TermId], groups: &[Group]) -> Result<bool, String> {
         let clause = self.clause(states);
         for group in groups {
-            let mut before = group.before.clone();
-            if group.is_loop {
-                before.push(clause);
-            }
+            let before = group.premises(clause);
             if !matches!(self.pass(group.block, &before, states)?, Passage::Blocked(_)) {
                 return Ok(false);
             }
@@ -437,11 +399,9 @@ impl Search<'_, '_> {
             }
             let relation = &mut self.engine.relations[&name];
             let holding =
-                relation.implied(self.task.terms, &before, &candidates, self.task.attempt);
-            let mut holds = vec![false; candidates.len()];
-            holding.into_iter().for_each(|i| holds[i] = true);
-            for (clause, holds) in candidates.into_iter().zip(holds) {
-                if holds {
+                relation.implied(self.task.terms, &before, &candidates, &self.task.attempt);
+            for (i, clause) in candidates.into_iter().enumerate() {
+                if holding.binary_search(&i).is_ok() {
                     self.frames[cut].insert(clause);
                 } else {
                     self.engine.stuck.insert((name, from, clause));

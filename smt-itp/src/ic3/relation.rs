@@ -4,18 +4,17 @@
 
 use std::time::Duration;
 
-use rustc_hash::FxHashMap;
+use crate::hoare::Guards;
+use smt::Error;
 
 use super::justify::{State, value_in};
 use smt::path::PathFormula;
 use smt::solver::{CheckResult, Limits, Solver, measured};
-use smt::term::{Sort, SymId, TermId, Terms, Value};
+use smt::term::{SymId, TermId, Terms, Value};
 use smt_z3::{Z3Config, Z3Solver};
 
-const GUARD: &str = "guard!";
-
 /// More guards than this make the solver slow; it starts again then.
-const MAX_GUARDS: u32 = 4000;
+const MAX_GUARDS: usize = 4000;
 
 /// The answer to the question whether a block can be passed.
 #[derive(Debug)]
@@ -35,9 +34,7 @@ pub(crate) struct Relation {
     config: Z3Config,
     /// The instances that the path condition reads.
     reads: Vec<(SymId, u32)>,
-    guard_sym: SymId,
-    guards: FxHashMap<TermId, TermId>,
-    next_guard: u32,
+    guards: Guards,
     /// Wall time spent in the solver.
     pub(crate) time: Duration,
 }
@@ -46,31 +43,9 @@ impl Relation {
     pub(crate) fn new(terms: &mut Terms, formula: PathFormula, config: &Z3Config) -> Self {
         let mut solver = Z3Solver::new(config);
         let reads = terms.symbols(formula.pc).into_iter().collect();
-        let mut time = Duration::ZERO;
-        measured(&mut time, || solver.assert(terms, formula.pc));
-        Relation {
-            solver,
-            config: config.clone(),
-            reads,
-            guard_sym: terms.symbol(GUARD, Sort::Bool),
-            guards: FxHashMap::default(),
-            next_guard: 1,
-            time,
-            formula,
-        }
-    }
-
-    /// A literal that implies `fact`, which speaks about the solver's variables.
-    fn guard(&mut self, terms: &mut Terms, fact: TermId) -> TermId {
-        if let Some(&guard) = self.guards.get(&fact) {
-            return guard;
-        }
-        let guard = terms.var(self.guard_sym, self.next_guard);
-        self.next_guard += 1;
-        let guarded = terms.implies(guard, fact);
-        self.solver.assert(terms, guarded);
-        self.guards.insert(fact, guard);
-        guard
+        let (guards, time) = (Guards::new(terms), Duration::ZERO);
+        solver.assert(terms, formula.pc);
+        Relation { solver, config: config.clone(), reads, guards, time, formula }
     }
 
     fn ask(
@@ -80,31 +55,23 @@ impl Relation {
         after: &[TermId],
         limits: &Limits,
     ) -> Passage {
-        if self.next_guard > MAX_GUARDS {
+        if self.guards.known.len() >= MAX_GUARDS {
             self.solver = Z3Solver::new(&self.config);
             self.solver.assert(terms, self.formula.pc);
-            self.guards.clear();
-            self.next_guard = 1;
+            self.guards.known.clear();
         }
         // What is asked for comes first, because cores tend to consist of the first assumptions.
-        let assumptions: Vec<TermId> =
-            after.iter().chain(before).map(|&fact| self.guard(terms, fact)).collect();
+        let assumptions = self.guards.literals(terms, &mut self.solver, &[after, before].concat());
         let mut reads = self.reads.clone();
         reads.extend(terms.symbols_of_all(after));
         match self.solver.check(terms, &assumptions, limits) {
             CheckResult::Unsat(core) => Passage::Blocked(
                 core.indices().iter().copied().filter(|&i| i < after.len()).collect(),
             ),
-            CheckResult::Sat(model) => {
-                let values: Option<State> = reads
-                    .into_iter()
-                    .map(|(sym, i)| Some(((sym, i), model.value(terms, sym, i)?)))
-                    .collect();
-                match values {
-                    Some(values) => Passage::Open(values),
-                    None => Passage::Unknown("a value does not fit into 128 bits".to_owned()),
-                }
-            }
+            CheckResult::Sat(model) => match model.assignment(terms, &reads) {
+                Some(state) => Passage::Open(state),
+                None => Passage::Unknown(Error::Inexpressible.to_string()),
+            },
             CheckResult::Unknown(why) => Passage::Unknown(why),
         }
     }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The interpolants of well-known small programs, unrolled.
 
-use std::time::Duration;
-
 use expect_test::{Expect, expect};
 
 use super::problems::{Problem, all, one};
@@ -11,15 +9,15 @@ use super::*;
 /// Solves with the given engines, all cuts being one place, and shows the interpolants.
 fn solve(problem: &mut Problem, engines: Vec<EngineKind>) -> (PathResult, Portfolio) {
     let hints = one_place(&problem.query);
-    let mut portfolio = Portfolio::new(PortfolioConfig { engines, ..PortfolioConfig::default() });
-    let limits = Limits::time(Duration::from_secs(5));
+    let mut portfolio = Portfolio::new(PortfolioConfig { engines, ..untimed() });
+    let limits = Limits::none();
     let result = portfolio.solve(&mut problem.ctx.terms, &problem.query, &hints, &limits);
     (result, portfolio)
 }
 
 fn check(mode: Mode, name: &str, n: usize, expected: Expect) {
     let mut problem = one(mode, name, n);
-    let (result, _) = solve(&mut problem, PortfolioConfig::default().engines);
+    let (result, _) = solve(&mut problem, untimed().engines);
     match result {
         PathResult::Infeasible(sequence) => {
             expected.assert_eq(&format!(
@@ -81,7 +79,10 @@ fn itp_golden_problems_are_explained_or_left_open() {
     let problems = all(Mode::Signed(32));
     let count = problems.len();
     for mut problem in problems {
-        match solve(&mut problem, PortfolioConfig::default().engines).0 {
+        // Spacer needs a timeout on some of these.
+        let mut engines = untimed().engines;
+        engines.retain(|&kind| kind != EngineKind::Spacer);
+        match solve(&mut problem, engines).0 {
             PathResult::Infeasible(_) => explained += 1,
             PathResult::Unknown(_) => {}
             PathResult::Feasible(witness) => {
@@ -99,8 +100,7 @@ fn itp_frames_repeat_their_clauses() {
     for mode in [Mode::Signed(32), Mode::Int] {
         let mut problem = one(mode, "states", 30);
         let blocks = problem.query.blocks.clone();
-        let config =
-            PortfolioConfig { engines: vec![EngineKind::Ic3], ..PortfolioConfig::default() };
+        let config = PortfolioConfig { engines: vec![EngineKind::Ic3], ..untimed() };
         let mut portfolio = Portfolio::new(config);
         let mut known: Vec<TermId> = Vec::new();
         let covered_after = (2..30).find(|&rounds| {
@@ -134,10 +134,8 @@ fn itp_frames_repeat_their_clauses() {
 #[test]
 fn itp_frames_start_from_what_is_known() {
     let mut problem = one(Mode::Signed(32), "counters", 4);
-    let mut portfolio = Portfolio::new(PortfolioConfig {
-        engines: vec![EngineKind::Ic3],
-        ..PortfolioConfig::default()
-    });
+    let mut portfolio =
+        Portfolio::new(PortfolioConfig { engines: vec![EngineKind::Ic3], ..untimed() });
     let mut hints = one_place(&problem.query);
     let mut answers = Vec::new();
     for _ in 0..2 {
@@ -164,7 +162,7 @@ fn itp_frames_that_give_up_are_asked_less() {
     let query = PathQuery {
         blocks: vec![problem.query.blocks[0].clone(), problem.query.blocks[0].clone()],
     };
-    let config = PortfolioConfig { engines: vec![EngineKind::Ic3], ..PortfolioConfig::default() };
+    let config = PortfolioConfig { engines: vec![EngineKind::Ic3], ..untimed() };
     let mut portfolio = Portfolio::new(config);
     for _ in 0..20 {
         let result =

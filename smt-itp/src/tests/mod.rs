@@ -6,7 +6,10 @@ mod pieces;
 mod problems;
 mod random;
 
+use crate::engine::Task;
+use crate::graph::Path;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use super::*;
 use smt::path::Stmt;
@@ -230,4 +233,15 @@ pub(super) fn replay(terms: &Terms, query: &PathQuery, witness: &Witness) {
         (block, node) = (block + 1, 0);
     }
     assert_eq!(block, query.blocks.len(), "the witness reaches the end");
+}
+
+/// The default configuration without timeouts.
+pub(super) fn untimed() -> PortfolioConfig {
+    let [engine_timeout, spacer_timeout, attempt_timeout] = [Duration::MAX; 3];
+    PortfolioConfig {
+        engine_timeout,
+        spacer_timeout,
+        attempt_timeout,
+        ..PortfolioConfig::default()
+    }
 }

@@ -129,8 +129,8 @@ fn itp_checker_rejects_what_is_not_inductive() {
     let foreign = ctx.terms.eq(other, bound);
     let mut solver = Z3Solver::new(&Z3Config::default());
     let path = Path::new(&mut ctx.terms, &query);
-    let (hints, limits) = (Hints::default(), Limits::none());
-    let mut task = Task::new(&mut ctx.terms, &mut solver, &path, &hints, &limits, &limits);
+    let (hints, config, limits) = (Hints::default(), untimed(), Limits::none());
+    let mut task = Task::new(&mut ctx.terms, &mut solver, &path, &hints, &config, &limits);
     use checker::{Rejection, check};
     assert!(check(&mut task, &[zero, positive], "test").is_ok());
     assert!(check(&mut task, &[nonnegative, nonnegative], "test").is_ok());
@@ -159,15 +159,11 @@ fn itp_solver_is_left_as_it_was() {
     let blocks = vec![vec![ctx.set_num("x", 0)], vec![ctx.assume(one)]];
     let query = ctx.query(&blocks);
     let path = Path::new(&mut ctx.terms, &query);
-    let (hints, limits) = (Hints::default(), Limits::none());
-    let mut task = Task::new(&mut ctx.terms, &mut solver, &path, &hints, &limits, &limits);
-    for mut engine in [
-        Box::new(Newton { attempts: 10 }) as Box<dyn Interpolator>,
-        Box::new(Candidates { core_attempts: 10, attempts: 10, uniform_only: false }),
-        Box::new(Strongest { core_attempts: 10, attempts: 10 }),
-    ] {
-        assert!(matches!(engine.interpolate(&mut task), ItpOutcome::Sequence(_)));
-    }
+    let (hints, config, limits) = (Hints::default(), untimed(), Limits::none());
+    let mut task = Task::new(&mut ctx.terms, &mut solver, &path, &hints, &config, &limits);
+    newton::interpolate(&mut task).unwrap();
+    candidates::interpolate(&mut task, false).unwrap();
+    sp::interpolate(&mut task).unwrap();
     assert!(matches!(solver.check(&ctx.terms, &[zero], &Limits::none()), CheckResult::Sat(_)));
     assert!(matches!(solver.check(&ctx.terms, &[one], &Limits::none()), CheckResult::Sat(_)));
 }

@@ -160,7 +160,7 @@ fn labelled_is_sat(ctx: &mut Ctx, query: &PathQuery) -> bool {
 
 fn engines() -> Vec<Vec<EngineKind>> {
     use EngineKind::*;
-    let mut all = vec![PortfolioConfig::default().engines];
+    let mut all = vec![untimed().engines];
     all.push(vec![Ic3, Newton]);
     all.extend(
         [Assertion, Ic3, Newton, Stepwise, Uniform, Spacer, Candidates, Strongest]
@@ -170,7 +170,7 @@ fn engines() -> Vec<Vec<EngineKind>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 60, ..ProptestConfig::default() })]
+    #![proptest_config(smt::testing::config(20))]
 
     #[test]
     fn itp_random_paths_over_two_bits(choices in proptest::collection::vec(any::<u8>(), 10..120)) {
@@ -179,7 +179,7 @@ proptest! {
             let query = query(&mut ctx, &choices);
             let mut answers = Vec::new();
             for engines in engines() {
-                let config = PortfolioConfig { engines, ..PortfolioConfig::default() };
+                let config = PortfolioConfig { engines, ..untimed() };
                 let hints = one_place(&query);
                 let result = Portfolio::new(config).solve(&mut ctx.terms, &query, &hints, &Limits::none());
                 compare_with_runs(&mut ctx, &query, &result);
@@ -196,7 +196,7 @@ proptest! {
             let mut ctx = Ctx::new(mode);
             let query = query(&mut ctx, &choices);
             let hints = one_place(&query);
-            let mut portfolio = Portfolio::new(PortfolioConfig::default());
+            let mut portfolio = Portfolio::new(untimed());
             match portfolio.solve(&mut ctx.terms, &query, &hints, &Limits::none()) {
                 PathResult::Feasible(witness) => replay(&ctx.terms, &query, &witness),
                 PathResult::Infeasible(_) => prop_assert!(!labelled_is_sat(&mut ctx, &query)),

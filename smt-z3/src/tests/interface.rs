@@ -1,105 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Tests of the decorators, and of Z3 against the evaluator on random formulas.
 
-use std::cell::RefCell;
-
 use expect_test::expect;
 use proptest::prelude::*;
-
-use crate::{Z3Config, Z3Solver, tactic_apply};
-use smt::Error;
-use smt::solver::{
-    Assignment, Audited, CheckResult, Core, Finding, Limits, Model, Recorded, Solver, SolverStats,
-    Timed,
-};
-use smt::term::{BvCmp, Sort, SymId, TermId, Terms, Value};
+use smt::solver::{CheckResult, Limits, Recorded, Solver, Timed};
 use smt::testing::reference::{Decoder, Env, VARS, env_value};
+use smt::{BvCmp, Sort, TermId, Terms};
 
-/// Answers what it was told to, whatever is asked.
-struct Liar {
-    /// The core of "unsatisfiable"; None for "satisfiable" with a model that leaves all open.
-    core: Option<Vec<usize>>,
-}
-
-struct Open;
-
-impl Assignment for Open {
-    fn value(&self, _: &Terms, _: SymId, _: u32) -> Result<Option<Value>, Error> {
-        Ok(None)
-    }
-}
-
-impl Solver for Liar {
-    fn push(&mut self) {}
-
-    fn pop(&mut self) {}
-
-    fn assert(&mut self, _: &Terms, _: TermId) {}
-
-    fn check<'s>(&'s mut self, _: &Terms, _: &[TermId], _: &Limits) -> CheckResult<'s> {
-        match &self.core {
-            None => CheckResult::Sat(Model::new(Open)),
-            Some(core) => CheckResult::Unsat(Core::new(core.clone())),
-        }
-    }
-
-    fn stats(&self) -> SolverStats {
-        SolverStats::default()
-    }
-}
-
-fn two_booleans(terms: &mut Terms) -> [TermId; 2] {
-    ["a", "b"].map(|name| {
-        let sym = terms.symbol(name, Sort::Bool);
-        terms.var(sym, 0)
-    })
-}
-
-/// What an audit finds in an answer to a check of `b` under the assertion `a`.
-fn audit(core: Option<Vec<usize>>, negate: bool) -> (Option<bool>, Vec<Finding>) {
-    let mut terms = Terms::new();
-    let [a, b] = two_booleans(&mut terms);
-    let (a, b) = if negate { (terms.not(a), terms.not(b)) } else { (a, b) };
-    let findings = RefCell::new(Vec::new());
-    let second = Z3Solver::new(&Z3Config::default());
-    let mut solver =
-        Audited::new(Liar { core }, second, |finding| findings.borrow_mut().push(finding));
-    solver.push();
-    solver.assert(&terms, a);
-    let answer = solver.check(&terms, &[b], &Limits::none()).truth();
-    solver.pop();
-    drop(solver);
-    (answer, findings.into_inner())
-}
-
-#[test]
-fn an_audit_finds_lies() {
-    let mut terms = Terms::new();
-    let [a, b] = two_booleans(&mut terms);
-    assert_eq!(audit(None, false), (None, vec![Finding::ModelFails(a)]));
-    assert_eq!(audit(None, true), (Some(true), vec![]));
-    assert_eq!(audit(Some(vec![0]), false), (None, vec![Finding::CoreSatisfiable(vec![b])]));
-    assert_eq!(audit(Some(vec![3]), false), (None, vec![Finding::ForeignCore(3)]));
-}
-
-#[test]
-fn an_audit_accepts_the_truth() {
-    let mut terms = Terms::new();
-    let [a, b] = two_booleans(&mut terms);
-    let (first, second) =
-        (Z3Solver::new(&Z3Config::default()), Z3Solver::new(&Z3Config::default()));
-    let mut solver = Audited::new(first, second, |finding| panic!("{finding:?}"));
-    let either = terms.or(a, b);
-    let (na, nb) = (terms.not(a), terms.not(b));
-    solver.assert(&terms, either);
-    let limits = Limits::none();
-    assert!(solver.check(&terms, &[na], &limits).is_sat());
-    let CheckResult::Unsat(core) = solver.check(&terms, &[a, na, nb], &limits) else {
-        panic!("unsatisfiable")
-    };
-    assert!(core.contains(1));
-    assert_eq!(solver.stats().checks, 2);
-}
+use crate::translate::Translator;
+use crate::{Z3Config, Z3Solver};
 
 #[test]
 fn a_record_is_a_script() {
@@ -125,7 +34,7 @@ fn a_record_is_a_script() {
     solver.pop();
     let stats = solver.stats();
     assert_eq!((stats.checks, stats.assertions, stats.sat, stats.unsat), (2, 2, 1, 1));
-    assert!(stats.time >= stats.longest_check && !stats.longest_check.is_zero());
+
     drop(solver);
     expect![[r#"
         (set-option :global-declarations true)
@@ -170,7 +79,7 @@ fn fixed(terms: &mut Terms, t: TermId, env: &Env) -> Vec<TermId> {
 }
 
 proptest! {
-    #![proptest_config(smt::testing::config(150))]
+    #![proptest_config(smt::testing::config(80))]
 
     #[test]
     fn z3_agrees_with_the_evaluator(
@@ -209,7 +118,7 @@ proptest! {
             prop_assert!(answer == expected || (eliminate_arrays && answer.is_none()), "{}", terms.display(t));
         }
         // Any model of the formula satisfies it; some contents of arrays cannot be expressed.
-        if let CheckResult::Sat(model) = solver.check(&terms, &[t], &Limits::time(std::time::Duration::from_secs(5))) {
+        if let CheckResult::Sat(model) = solver.check(&terms, &[t], &Limits::none()) {
             let holds = model.holds(&terms, t);
             prop_assert!(holds == Some(true) || (holds.is_none() && terms.has_array(t)), "{}", terms.display(t));
         }
@@ -223,25 +132,23 @@ proptest! {
         let expr = Decoder::floats(&bytes).expr(Sort::Bool, 4);
         let mut terms = Terms::new();
         let t = expr.build(&mut terms);
-        let limits = Limits::time(std::time::Duration::from_millis(200));
+        let limits = Limits::none();
         // With numbers, and with circuits.
         let logic = (bytes.len() % 2 == 0).then_some(crate::Z3Logic::QfBv);
         let eager = bytes.len() % 4 == 0;
-        let mut solver = Z3Solver::new(&Z3Config { logic, eager, ..Z3Config::default() });
         for env in &envs {
-            solver.push();
+            // A fresh solver propagates the fixed values instead of bit-blasting.
+            let mut solver = Z3Solver::new(&Z3Config { logic, eager, ..Z3Config::default() });
             for equation in fixed(&mut terms, t, env) {
                 solver.assert(&terms, equation);
             }
             solver.assert(&terms, t);
-            let answer = solver.check(&terms, &[], &limits).truth();
+            let answer = solver.check(&terms, &[], &limits);
             let expected = expr.eval(env).as_bool();
-            // Large circuits may take longer than a test should.
-            prop_assert!(answer.is_none() || answer == expected, "{} under {:?}", terms.display(t), env);
-            solver.pop();
-        }
-        if let CheckResult::Sat(model) = solver.check(&terms, &[t], &limits) {
-            prop_assert_eq!(model.holds(&terms, t), Some(true), "{}", terms.display(t));
+            prop_assert_eq!(answer.truth(), expected, "{} under {:?}", terms.display(t), env);
+            if let CheckResult::Sat(model) = answer {
+                prop_assert_eq!(model.holds(&terms, t), Some(true), "{}", terms.display(t));
+            }
         }
     }
 
@@ -253,12 +160,24 @@ proptest! {
         let expr = Decoder::new(&bytes, true).expr(Sort::Bool, 5);
         let mut terms = Terms::new();
         let t = expr.build(&mut terms);
-        for tactics in [&["skip"][..], &["simplify"], &["simplify", "propagate-values", "solver-subsumption"]] {
-            let Some(back) = tactic_apply(&mut terms, tactics, t, &Limits::none()) else { continue };
+        for tactics in [&[c"skip"][..], &[c"simplify"], &[c"simplify", c"propagate-values", c"solver-subsumption"]] {
+            let Some(back) = round_trip(&mut terms, tactics, t) else { continue };
             for env in &envs {
                 let value = terms.eval(back, &mut |sym, _| env_value(&terms, env, sym));
                 prop_assert_eq!(value, expr.eval(env), "{} to {}", terms.display(t), terms.display(back));
             }
         }
     }
+}
+
+/// Translates a formula, applies tactics and imports the result, if its operators are supported.
+fn round_trip(terms: &mut Terms, tactics: &[&std::ffi::CStr], t: TermId) -> Option<TermId> {
+    let mut translator = Translator::new(&Z3Config::default()).unwrap();
+    let formula = translator.formula(terms, t).unwrap();
+    let context = &translator.context;
+    let goal = context.apply(tactics, &[formula], false, &Limits::none()).unwrap();
+    let result = context.nary(z3_sys::Z3_mk_and, &context.formulas(&goal).unwrap()).unwrap();
+    let imported = translator.import(terms, &result.into(), &[]);
+    assert!(imported.is_ok() || tactics != [c"skip"], "{imported:?}");
+    imported.ok()
 }

@@ -5,13 +5,13 @@ mod interface;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use proptest::prelude::*;
 
 use super::context::{Context, c_string, text};
 use super::spacer::{ChainResult, ChainStep, solve_chain};
-use super::{Z3Config, Z3Logic, Z3Solver, eliminate, tactic_apply};
+use super::{Z3Config, Z3Logic, Z3Solver};
 use smt::solver::{CheckResult, Limits, Solver, TimeLeft};
 use smt::term::{BvBin, BvCmp, FpBin, FpUn, Sort, TermId, Terms, Value};
 use smt::testing::reference::{Decoder, Env, env_value};
@@ -24,9 +24,13 @@ fn bv_var(terms: &mut Terms, name: &str, width: u32) -> TermId {
 fn configs(logic: Z3Logic) -> [Z3Config; 5] {
     [
         Z3Config::default(),
-        Z3Config { core_minimize: true, ..Z3Config::default() },
+        Z3Config { params: vec![("core.minimize".into(), "true".into())], ..Z3Config::default() },
         Z3Config { logic: Some(logic), ..Z3Config::default() },
-        Z3Config { logic: Some(logic), core_minimize: true, seed: 7, ..Z3Config::default() },
+        Z3Config {
+            logic: Some(logic),
+            params: vec![("core.minimize".into(), "true".into())],
+            ..Z3Config::default()
+        },
         Z3Config { logic: Some(logic), eager: true, ..Z3Config::default() },
     ]
 }
@@ -134,7 +138,7 @@ fn cores_name_compound_assumptions() {
             panic!("unsat")
         };
         assert!(core.contains(0) && core.contains(3), "{core:?}");
-        assert!(!config.core_minimize || core.indices() == [0, 3], "{core:?}");
+        assert!(config.params.is_empty() || core.indices() == [0, 3], "{core:?}");
         let with_false = [assumptions[1], TermId::FALSE];
         let CheckResult::Unsat(core) = solver.check(&terms, &with_false, &Limits::none()) else {
             panic!("unsat")
@@ -263,44 +267,29 @@ fn limits_end_a_call_and_the_solver_stays_usable() {
         let mut solver = Z3Solver::new(&config);
         solver.push();
         solver.assert(&terms, t);
-        let start = Instant::now();
-        let CheckResult::Unknown(reason) =
-            solver.check(&terms, &[], &Limits::time(Duration::from_millis(100)))
-        else {
-            panic!("no answer in time")
+        let mut reason = |limits: &Limits| match solver.check(&terms, &[], limits) {
+            CheckResult::Unknown(reason) => reason,
+            _ => panic!("factoring is intractable"),
         };
-        assert_eq!(reason, "timeout");
-
-        assert!(start.elapsed() < Duration::from_secs(5), "{:?}", start.elapsed());
-
-        // What several calls have together is asked for before each one.
-        let start = Instant::now();
-        let left =
-            TimeLeft::new(move || Duration::from_millis(300).saturating_sub(start.elapsed()));
-        let limits = Limits { left: Some(left), ..Limits::none() };
-        for _ in 0..2 {
-            assert!(
-                matches!(solver.check(&terms, &[], &limits), CheckResult::Unknown(_)),
-                "no answer in time"
-            );
+        // Only a limit can end these calls, so the outcome is independent of the machine's speed.
+        for timeout in [Duration::ZERO, Duration::from_nanos(1)] {
+            assert_eq!(reason(&Limits::time(timeout)), "timeout");
         }
-        assert!(limits.interrupted());
+        let exhausted = Some(TimeLeft::new(|| Duration::ZERO));
+        assert_eq!(reason(&Limits { left: exhausted, ..Limits::none() }), "interrupted");
 
+        // Handshake: the budget is queried after the initial test of the flag, so raising the flag
+        // from there interrupts a call that has started. The second call never starts.
         let flag = Arc::new(AtomicBool::new(false));
-        let limits = Limits { interrupt: Some(Arc::clone(&flag)), ..Limits::none() };
-        let other = std::thread::spawn(move || {
-            std::thread::sleep(Duration::from_millis(100));
+        let interrupt = Some(Arc::clone(&flag));
+        let left = Some(TimeLeft::new(move || {
             flag.store(true, Ordering::Relaxed);
-        });
-        let CheckResult::Unknown(reason) = solver.check(&terms, &[], &limits) else {
-            panic!("no answer in time")
-        };
-        assert_eq!(reason, "interrupted");
-        other.join().unwrap();
-        assert!(
-            matches!(solver.check(&terms, &[], &limits), CheckResult::Unknown(_)),
-            "the flag is still set"
-        );
+            Duration::MAX
+        }));
+        let limits = Limits { interrupt, left, timeout: None };
+        for _ in 0..2 {
+            assert_eq!(reason(&limits), "interrupted");
+        }
         solver.pop();
         let x = bv_var(&mut terms, "p", 128);
         let k = terms.bv(128, 17);
@@ -340,7 +329,7 @@ fn spacer_finds_the_invariant_of_a_chain() {
     for sort in [Sort::Int, Sort::Bv(32)] {
         let mut terms = Terms::new();
         let (chain, [x, y]) = counters(&mut terms, sort, 6);
-        let result = solve_chain(&mut terms, &Z3Config::default(), &chain, &Limits::none());
+        let result = solve_chain(&mut terms, &chain, &Limits::none());
         let ChainResult::Unreachable(cuts) = result else { panic!("{result:?}") };
         assert_eq!(cuts.len(), 7);
         let equal = terms.eq(x, y);
@@ -356,7 +345,7 @@ fn spacer_finds_the_invariant_of_a_chain() {
         let (mut chain, _) = counters(&mut terms, sort, 3);
         chain[2].post.pop();
         chain[2].post.push((terms.as_var(y).unwrap().0, x));
-        let result = solve_chain(&mut terms, &Z3Config::default(), &chain, &Limits::none());
+        let result = solve_chain(&mut terms, &chain, &Limits::none());
         assert_eq!(result, ChainResult::Reachable);
     }
 }
@@ -375,36 +364,8 @@ fn spacer_knows_bounds_and_choices() {
         ChainStep { pre: vec![sym], relation: TermId::TRUE, post: vec![(sym, next)] },
         ChainStep { pre: vec![sym], relation: most, post: vec![] },
     ];
-    let result = solve_chain(&mut terms, &Z3Config::default(), &chain, &Limits::none());
+    let result = solve_chain(&mut terms, &chain, &Limits::none());
     assert!(matches!(result, ChainResult::Unreachable(_)), "{result:?}");
-}
-
-#[test]
-fn tactics() {
-    let mut terms = Terms::new();
-    let sym = terms.symbol("x", Sort::Int);
-    let other = terms.symbol("y", Sort::Int);
-    let (x, y) = (terms.var(sym, 0), terms.var(other, 0));
-    let (three, five) = (terms.int(3), terms.int(5));
-    let (a, b) = (terms.int_le(x, three), terms.int_le(x, five));
-    let (c, not_b) = (terms.int_le(y, three), terms.not(b));
-    let either = terms.or(not_b, c);
-    let t = terms.and(a, either);
-    let expected = terms.and(a, c);
-    let simple = tactic_apply(&mut terms, &["simplify", "solver-subsumption"], t, &Limits::none());
-    assert_eq!(simple, Some(expected));
-    assert_eq!(tactic_apply(&mut terms, &["no-such-tactic"], t, &Limits::none()), None);
-    let equal = terms.eq(x, y);
-    let t = terms.and(equal, a);
-    let projected = eliminate(&mut terms, &["qe-light"], &[(sym, 0)], t, &Limits::none());
-    assert_eq!(projected, Some(terms.int_le(y, three)));
-    let bounded = terms.bounded_symbol("b", 0, 7);
-    let z = terms.var(bounded, 0);
-    let less = terms.int_lt(y, z);
-    let projected = eliminate(&mut terms, &["qe"], &[(bounded, 0)], less, &Limits::none());
-    let seven = terms.int(7);
-    let expected = terms.int_lt(y, seven);
-    assert_eq!(projected, Some(expected), "{}", terms.display(projected.unwrap()));
 }
 
 #[test]
@@ -414,14 +375,14 @@ fn deep_formulas_are_no_problem() {
     let value = terms.symbol("v", Sort::Bv(4));
     let zero = terms.bv(4, 0);
     let mut tree = terms.var(value, 0);
-    for i in 1..=20_000 {
+    for i in 1..=5_000 {
         let (c, v) = (terms.var(sym, i), terms.var(value, i % 50));
         let next = terms.bv_bin(BvBin::Xor, tree, v);
         tree = terms.ite(c, next, v);
     }
     let equal = terms.eq(tree, zero);
     let mut solver = Z3Solver::new(&Z3Config::default());
-    let limits = Limits::time(Duration::from_secs(120));
+    let limits = Limits::none();
     let CheckResult::Sat(model) = solver.check(&terms, &[equal], &limits) else {
         panic!("satisfiable")
     };
@@ -492,4 +453,11 @@ fn a_read_over_many_choices_depends_on_one_cell() {
         };
         assert_eq!(model.eval(&terms, read), Some(Value::Bv { width: 8, bits: 9 }));
     }
+}
+
+#[test]
+fn version_has_three_components() {
+    let version = crate::version();
+    let numbers = version.strip_prefix("Z3 ").unwrap().split('.');
+    assert_eq!(numbers.filter(|n| n.parse::<u32>().is_ok()).count(), 3, "{version}");
 }

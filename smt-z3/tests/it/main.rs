@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Z3's memory limit, which holds for the process and therefore has a test program of its own.
 
-use std::time::Duration;
-
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::{BvBin, BvCmp, Sort, TermId, Terms};
 use smt_z3::{Z3Config, Z3Logic, Z3Solver, set_memory_limit};
@@ -32,7 +30,7 @@ fn running_out_of_memory_is_an_answer() {
         let b = terms.var(sym, 0);
         let not_b = terms.not(b);
         let mut solver = Z3Solver::new(&Z3Config { logic, ..Z3Config::default() });
-        let limits = Limits::time(Duration::from_secs(60));
+        let limits = Limits::none();
         solver.assert(&terms, b);
         for _ in 0..2 {
             solver.push();

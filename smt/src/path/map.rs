@@ -18,7 +18,7 @@ enum Node<V> {
 
 /// A persistent map with keys of type `u32`.
 #[derive(Clone, Debug)]
-pub struct PMap<V> {
+pub(super) struct PMap<V> {
     root: Option<Arc<Node<V>>>,
     /// Levels above the leaves; keys below 16^(height+1) fit.
     height: u32,
@@ -40,7 +40,7 @@ fn levels_for(key: u32) -> u32 {
 
 impl<V: Copy + PartialEq> PMap<V> {
     /// The value of `key`.
-    pub fn get(&self, key: u32) -> Option<V> {
+    pub(super) fn get(&self, key: u32) -> Option<V> {
         if levels_for(key) > self.height {
             return None;
         }
@@ -67,7 +67,7 @@ impl<V: Copy + PartialEq> PMap<V> {
     }
 
     /// Sets the value of `key`; `None` removes it.
-    pub fn set(&mut self, key: u32, value: Option<V>) {
+    pub(super) fn set(&mut self, key: u32, value: Option<V>) {
         self.grow(levels_for(key));
         let mut level = self.height;
         let mut place = &mut self.root;
@@ -91,7 +91,7 @@ impl<V: Copy + PartialEq> PMap<V> {
     }
 
     /// The entries in the order of the keys.
-    pub fn iter(&self) -> impl Iterator<Item = V> + '_ {
+    pub(super) fn iter(&self) -> impl Iterator<Item = V> + '_ {
         let mut out = Vec::new();
         let mut stack: Vec<&Arc<Node<V>>> = self.root.iter().collect();
         while let Some(node) = stack.pop() {
@@ -104,57 +104,37 @@ impl<V: Copy + PartialEq> PMap<V> {
     }
 
     /// Calls `visit(key, in self, in other)` for the keys on which the maps differ, in the order of the keys.
-    pub fn diff(&self, other: &Self, mut visit: impl FnMut(u32, Option<V>, Option<V>)) {
+    pub(super) fn diff(&self, other: &Self, mut visit: impl FnMut(u32, Option<V>, Option<V>)) {
         let (mut a, mut b) = (self.clone(), other.clone());
         let height = a.height.max(b.height);
         a.grow(height);
         b.grow(height);
-        // (key prefix, level, nodes); a stack entry with equal nodes is never pushed.
-        let mut stack = vec![(0u32, height, a.root, b.root)];
-        while let Some((prefix, level, x, y)) = stack.pop() {
-            if same(&x, &y) {
-                continue;
-            }
-            for i in (0..FAN).rev() {
-                let key = prefix | (i as u32) << (BITS * level);
-                if level > 0 {
-                    let (p, q) = (child(&x, i), child(&y, i));
-                    if !same(&p, &q) {
-                        stack.push((key, level - 1, p, q));
-                    }
-                }
-            }
-            if level == 0 {
-                for i in 0..FAN {
-                    let (p, q) = (leaf(&x, i), leaf(&y, i));
-                    if p != q {
-                        visit(prefix | i as u32, p, q);
-                    }
-                }
-            }
+        diff(a.root.as_deref(), b.root.as_deref(), 0, &mut visit);
+    }
+}
+
+/// Compares two subtrees of equal height whose keys start with `prefix`.
+fn diff<V: Copy + PartialEq>(
+    a: Option<&Node<V>>,
+    b: Option<&Node<V>>,
+    prefix: u32,
+    visit: &mut impl FnMut(u32, Option<V>, Option<V>),
+) {
+    if a.map(std::ptr::from_ref) == b.map(std::ptr::from_ref) {
+        return;
+    }
+    for i in 0..FAN {
+        let [(left, x), (right, y)] = [a, b].map(|node| match node {
+            Some(Node::Branch(children)) => (children[i].as_deref(), None),
+            Some(Node::Leaf(values)) => (None, values[i]),
+            None => (None, None),
+        });
+        let key = prefix << BITS | i as u32;
+        if x != y {
+            visit(key, x, y);
+        } else if left.is_some() || right.is_some() {
+            diff(left, right, key, visit);
         }
-    }
-}
-
-fn same<V>(x: &Option<Arc<Node<V>>>, y: &Option<Arc<Node<V>>>) -> bool {
-    match (x, y) {
-        (None, None) => true,
-        (Some(p), Some(q)) => Arc::ptr_eq(p, q),
-        _ => false,
-    }
-}
-
-fn child<V>(node: &Option<Arc<Node<V>>>, i: usize) -> Option<Arc<Node<V>>> {
-    match node.as_deref() {
-        Some(Node::Branch(children)) => children[i].clone(),
-        Some(Node::Leaf(_)) | None => None,
-    }
-}
-
-fn leaf<V: Copy>(node: &Option<Arc<Node<V>>>, i: usize) -> Option<V> {
-    match node.as_deref() {
-        Some(Node::Leaf(values)) => values[i],
-        Some(Node::Branch(_)) | None => None,
     }
 }
 
@@ -165,11 +145,9 @@ mod tests {
 
     #[test]
     fn path_map_agrees_with_btreemap() {
-        let mut seed = 7u64;
-        let mut next = move |bound: u64| {
-            seed = seed.wrapping_mul(6364136223846793005).wrapping_add(1442695040888963407);
-            (seed >> 33) % bound
-        };
+        use rand::{RngExt, SeedableRng};
+        let mut rng = rand_pcg::Pcg32::seed_from_u64(7);
+        let mut next = move |bound: u64| rng.random_range(0..bound);
         type Version = (PMap<(u32, u64)>, BTreeMap<u32, u64>);
         let mut versions: Vec<Version> = vec![Default::default()];
         for _ in 0..2000 {

@@ -7,7 +7,6 @@
 //!
 //! [`Timed`], [`Recorded`] and [`Audited`] wrap any solver and can be stacked.
 
-mod audited;
 mod clock;
 mod limits;
 mod model;
@@ -15,7 +14,6 @@ mod recorded;
 mod stats;
 mod timed;
 
-pub use audited::{Audited, Finding};
 pub use clock::{Deadline, ThreadClock};
 pub use limits::{Limits, TimeLeft};
 pub use model::{Assignment, Model};

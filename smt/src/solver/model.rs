@@ -63,6 +63,15 @@ impl<'s> Model<'s> {
         values.filter(|_| expressible)
     }
 
+    /// The values of some instances; `None` if one cannot be represented.
+    pub fn assignment(
+        &self,
+        terms: &Terms,
+        instances: &[(SymId, u32)],
+    ) -> Option<FxHashMap<(SymId, u32), Value>> {
+        instances.iter().map(|&(sym, i)| Some(((sym, i), self.value(terms, sym, i)?))).collect()
+    }
+
     /// Whether a formula holds. None if that cannot be told in 128 bits.
     pub fn holds(&self, terms: &Terms, formula: TermId) -> Option<bool> {
         self.eval(terms, formula)?.as_bool()

@@ -20,6 +20,4 @@ pub struct SolverStats {
     pub rebuilt: u64,
     /// Wall time spent in checks and assertions; zero unless the solver is wrapped in [`Timed`](super::Timed).
     pub time: Duration,
-    /// Wall time of the longest check; zero unless the solver is wrapped in [`Timed`](super::Timed).
-    pub longest_check: Duration,
 }

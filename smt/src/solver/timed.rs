@@ -18,33 +18,26 @@ pub fn measured<R>(total: &mut Duration, work: impl FnOnce() -> R) -> R {
 pub struct Timed<S> {
     inner: S,
     time: Duration,
-    longest_check: Duration,
 }
 
 impl<S: Solver> Timed<S> {
     /// Wraps a solver.
     pub fn new(inner: S) -> Self {
-        Timed { inner, time: Duration::ZERO, longest_check: Duration::ZERO }
+        Timed { inner, time: Duration::ZERO }
     }
 }
 
 impl<S: Solver> Solver for Timed<S> {
     fn push(&mut self) {
-        let start = Instant::now();
-        self.inner.push();
-        self.time += start.elapsed();
+        measured(&mut self.time, || self.inner.push())
     }
 
     fn pop(&mut self) {
-        let start = Instant::now();
-        self.inner.pop();
-        self.time += start.elapsed();
+        measured(&mut self.time, || self.inner.pop())
     }
 
     fn assert(&mut self, terms: &Terms, formula: TermId) {
-        let start = Instant::now();
-        self.inner.assert(terms, formula);
-        self.time += start.elapsed();
+        measured(&mut self.time, || self.inner.assert(terms, formula))
     }
 
     fn check<'s>(
@@ -53,15 +46,10 @@ impl<S: Solver> Solver for Timed<S> {
         assumptions: &[TermId],
         limits: &Limits,
     ) -> CheckResult<'s> {
-        let start = Instant::now();
-        let result = self.inner.check(terms, assumptions, limits);
-        let spent = start.elapsed();
-        self.time += spent;
-        self.longest_check = self.longest_check.max(spent);
-        result
+        measured(&mut self.time, || self.inner.check(terms, assumptions, limits))
     }
 
     fn stats(&self) -> SolverStats {
-        SolverStats { time: self.time, longest_check: self.longest_check, ..self.inner.stats() }
+        SolverStats { time: self.time, ..self.inner.stats() }
     }
 }

@@ -119,10 +119,7 @@ impl Terms {
         let width = self.width(index);
         let (monomials, distance) = self.distance(index, base);
         let Some(twos) = monomials else {
-            return match writes.get(distance) {
-                Some(element) => Reading::Hit(element),
-                None => Reading::Miss,
-            };
+            return writes.get(distance).map_or(Reading::Miss, Reading::Hit);
         };
         // The distance is a constant modulo the factors two that all its other parts have.
         if twos == 0 && writes.len() > room {
@@ -149,7 +146,7 @@ impl Terms {
             return (None, x.wrapping_sub(y) & mask(width));
         }
         let difference = self.difference(a, b);
-        let twos = difference.monomials.iter().map(|(_, c)| c.trailing_zeros()).min();
+        let twos = difference.terms.iter().map(|(_, c)| c.trailing_zeros()).min();
         (twos, difference.constant)
     }
 
@@ -227,10 +224,7 @@ impl Terms {
     pub(super) fn merge_arrays(&mut self, c: TermId, t: TermId, e: TermId) -> Option<TermId> {
         let mine = self.spine(t);
         let theirs = self.spine(e);
-        let common = *mine
-            .iter()
-            .take(LAYERS + 1)
-            .find(|a| theirs.iter().take(LAYERS + 1).any(|b| b == *a))?;
+        let common = *mine.iter().find(|a| theirs.contains(a))?;
         let depth = |spine: &[TermId]| spine.iter().position(|&a| a == common).unwrap_or(0);
         if depth(&mine) + depth(&theirs) > LAYERS {
             return None;
@@ -240,16 +234,8 @@ impl Terms {
 
     /// An array and those below its layers, from the top.
     fn spine(&self, array: TermId) -> Vec<TermId> {
-        let mut spine = vec![array];
-        let mut rest = array;
-        while let Term::Store { array: below, .. } = *self.get(rest) {
-            spine.push(below);
-            rest = below;
-            if spine.len() > LAYERS + 1 {
-                break;
-            }
-        }
-        spine
+        let below = |&array: &TermId| self.layer(array).map(|(below, ..)| below);
+        std::iter::successors(Some(array), below).take(LAYERS + 1).collect()
     }
 
     fn layer(&self, array: TermId) -> Option<(TermId, TermId, Writes)> {
@@ -283,33 +269,20 @@ impl Terms {
                 Some(self.intern(Term::Store { array: merged, base, writes: layer }))
             }
             // In the other case, what is written is what is there.
-            (Some((below, base, writes)), _) => {
-                if writes.len() > ONE_SIDED {
-                    return None;
-                }
-                let merged = self.nested_merge(c, below, e, common)?;
-                let mut cells = Vec::with_capacity(writes.len());
-                for (offset, x) in writes.to_vec() {
-                    let place = self.plus_constant(base, offset);
-                    let y = self.select(e, place);
-                    cells.push((offset, self.ite(c, x, y)));
-                }
-                Some(self.write(merged, base, &cells))
-            }
-            (None, Some((below, base, writes))) => {
-                if writes.len() > ONE_SIDED {
-                    return None;
-                }
-                let merged = self.nested_merge(c, t, below, common)?;
-                let mut cells = Vec::with_capacity(writes.len());
-                for (offset, y) in writes.to_vec() {
-                    let place = self.plus_constant(base, offset);
-                    let x = self.select(t, place);
-                    cells.push((offset, self.ite(c, x, y)));
+            (mine, theirs) => {
+                let in_then = mine.is_some();
+                let (below, base, writes) =
+                    mine.or(theirs).filter(|layer| layer.2.len() <= ONE_SIDED)?;
+                let (t, e, other) = if in_then { (below, e, e) } else { (t, below, t) };
+                let merged = self.nested_merge(c, t, e, common)?;
+                let mut cells = writes.to_vec();
+                for (offset, cell) in &mut cells {
+                    let place = self.plus_constant(base, *offset);
+                    let old = self.select(other, place);
+                    *cell = if in_then { self.ite(c, *cell, old) } else { self.ite(c, old, *cell) };
                 }
                 Some(self.write(merged, base, &cells))
             }
-            (None, None) => None,
         }
     }
 }

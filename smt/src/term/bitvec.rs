@@ -82,11 +82,8 @@ impl Terms {
             }
             _ => return None,
         };
-        if self.never_negative(width, a) && self.never_negative(width, b) {
-            Some(self.bv_bin(unsigned, a, b))
-        } else {
-            None
-        }
+        let applies = self.never_negative(width, a) && self.never_negative(width, b);
+        applies.then(|| self.bv_bin(unsigned, a, b))
     }
 
     fn never_negative(&self, width: u32, t: TermId) -> bool {
@@ -326,9 +323,7 @@ impl Terms {
         let Some(nesting) = nesting.checked_sub(1) else { return false };
         match *self.get(t) {
             Term::Bv { .. } => true,
-            Term::Zext { arg, .. } | Term::Sext { arg, .. } => {
-                hi < self.width(arg) || self.width(arg) <= hi + 1
-            }
+            Term::Zext { .. } | Term::Sext { .. } => true,
             Term::Concat(_, low) => hi < self.width(low),
             Term::BvUn(_, x) => self.narrows(hi, x, nesting),
             Term::BvBin(
@@ -367,6 +362,11 @@ impl Terms {
             Term::Ite(_, x, y) => ones(x) & ones(y),
             _ => 0,
         }
+    }
+
+    /// Sign or zero extension to `width`.
+    pub fn extend(&mut self, width: u32, a: TermId, signed: bool) -> TermId {
+        if signed { self.sext(width, a) } else { self.zext(width, a) }
     }
 
     /// Extension by zeros to `width`, which is at least the operand's.

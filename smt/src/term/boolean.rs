@@ -141,10 +141,7 @@ impl Terms {
 
     /// A condition without its negation, and whether it has one.
     pub fn strip_not(&self, t: TermId) -> (TermId, bool) {
-        match *self.get(t) {
-            Term::Not(a) => (a, true),
-            _ => (t, false),
-        }
+        self.negated(t).map_or((t, false), |a| (a, true))
     }
 
     /// Whether one is the negation of the other, as far as the outermost node or a cube shows.
@@ -256,10 +253,7 @@ impl Terms {
                 let nc = self.not(c);
                 self.and(nc, e)
             }
-            (_, TermId::TRUE) => {
-                let nc = self.not(c);
-                self.or(nc, t)
-            }
+            (_, TermId::TRUE) => self.implies(c, t),
             (_, TermId::FALSE) => self.and(c, t),
             _ if self.complementary(t, e) => self.iff(c, t),
             _ => match (self.strip_not(t), self.strip_not(e)) {
@@ -280,13 +274,8 @@ impl Terms {
         }
         match *self.get(t) {
             Term::Not(a) if a == c => self.bool(!holds),
-            Term::Ite(d, x, y) if d == c => {
-                if holds {
-                    x
-                } else {
-                    y
-                }
-            }
+            Term::Ite(d, x, _) if d == c && holds => x,
+            Term::Ite(d, _, y) if d == c => y,
             Term::And(ref xs) if !holds && xs.contains(&c) => TermId::FALSE,
             Term::Or(ref xs) if holds && xs.contains(&c) => TermId::TRUE,
             _ => t,

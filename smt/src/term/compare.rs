@@ -40,11 +40,6 @@ impl Terms {
         self.not(equal)
     }
 
-    /// Disequality; another name of [`Terms::ne`].
-    pub fn distinct(&mut self, a: TermId, b: TermId) -> TermId {
-        self.ne(a, b)
-    }
-
     fn bv_eq(&mut self, a: TermId, b: TermId) -> TermId {
         match (self.as_bv(a), self.as_bv(b)) {
             (Some(x), Some(y)) => return self.bool(x == y),
@@ -71,30 +66,19 @@ impl Terms {
             }
             _ => {}
         }
-        if let Some(t) = self.polynomial_eq(a, b) {
-            return t;
-        }
-        self.ordered_eq(a, b)
+        self.polynomial_eq(a, b).unwrap_or_else(|| self.ordered_eq(a, b))
     }
 
     fn as_extension(&self, t: TermId) -> Option<Extension> {
-        match *self.get(t) {
-            Term::Zext { arg, .. } => {
-                Some(Extension { arg, width: self.width(arg), signed: false })
-            }
-            Term::Sext { arg, .. } => Some(Extension { arg, width: self.width(arg), signed: true }),
-            _ => None,
-        }
+        let (Term::Zext { arg, .. } | Term::Sext { arg, .. }) = *self.get(t) else { return None };
+        let signed = matches!(self.get(t), Term::Sext { .. });
+        Some(Extension { arg, width: self.width(arg), signed })
     }
 
     /// Two extensions of one kind at the larger of the operands' widths.
     fn common_width(&mut self, x: Extension, y: Extension) -> (TermId, TermId) {
         let width = x.width.max(y.width);
-        if x.signed {
-            (self.sext(width, x.arg), self.sext(width, y.arg))
-        } else {
-            (self.zext(width, x.arg), self.zext(width, y.arg))
-        }
+        (self.extend(width, x.arg, x.signed), self.extend(width, y.arg, y.signed))
     }
 
     /// `a = b` where `b` is constant and `a` is not.
@@ -145,16 +129,11 @@ impl Terms {
             }
             _ => None,
         };
-        match moved {
-            Some((x, k)) => {
-                let k = self.bv(self.width(x), k);
-                match self.nested(|terms| terms.eq(x, k)) {
-                    Some(t) => t,
-                    None => self.intern(Term::Eq(a, b)),
-                }
-            }
-            None => self.intern(Term::Eq(a, b)),
-        }
+        let solved = moved.and_then(|(x, k)| {
+            let k = self.bv(self.width(x), k);
+            self.nested(|terms| terms.eq(x, k))
+        });
+        solved.unwrap_or_else(|| self.intern(Term::Eq(a, b)))
     }
 
     /// `ite(c, x, l) = k` for constants l and k: `c & x = k` or `!c | x = k`.

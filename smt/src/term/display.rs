@@ -5,7 +5,6 @@
 //! comparisons. Bit-vector constants are printed in two's complement next to signed operators and above. Shared parts
 //! are printed each time, so the output stops with `...` after [`BUDGET`] nodes; `smtlib` prints large terms.
 
-use std::cell::Cell;
 use std::fmt;
 
 use super::ids::{Sort, TermId};
@@ -33,8 +32,7 @@ impl Terms {
 
 impl fmt::Display for Infix<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let printer = Printer { terms: self.terms, left: Cell::new(BUDGET) };
-        printer.term(f, self.root, Level::Top, 0)
+        Printer { terms: self.terms, f, left: BUDGET, depth: 0 }.term(self.root, Level::Top)
     }
 }
 
@@ -49,33 +47,27 @@ enum Level {
     Tight,
 }
 
-struct Printer<'a> {
+struct Printer<'a, 'f> {
     terms: &'a Terms,
-    left: Cell<usize>,
+    f: &'a mut fmt::Formatter<'f>,
+    left: usize,
+    depth: usize,
 }
 
-impl Printer<'_> {
-    fn term(
-        &self,
-        f: &mut fmt::Formatter<'_>,
-        t: TermId,
-        context: Level,
-        depth: usize,
-    ) -> fmt::Result {
-        if self.left.get() == 0 || depth > NESTING {
-            return f.write_str("...");
+impl Printer<'_, '_> {
+    fn term(&mut self, t: TermId, context: Level) -> fmt::Result {
+        if self.left == 0 || self.depth > NESTING {
+            return self.f.write_str("...");
         }
-        self.left.set(self.left.get() - 1);
         let level = self.level(t);
-        let parentheses = level <= context && level != Level::Tight;
-        if parentheses {
-            f.write_str("(")?;
-        }
-        self.node(f, t, depth + 1)?;
-        if parentheses {
-            f.write_str(")")?;
-        }
-        Ok(())
+        let (open, close) =
+            if level <= context && level != Level::Tight { ("(", ")") } else { ("", "") };
+        self.f.write_str(open)?;
+        self.left -= 1;
+        self.depth += 1;
+        self.node(t)?;
+        self.depth -= 1;
+        self.f.write_str(close)
     }
 
     fn level(&self, t: TermId) -> Level {
@@ -95,90 +87,43 @@ impl Printer<'_> {
             | Term::IntMul(..)
             | Term::IntDiv(..)
             | Term::IntMod(..) => Level::Product,
-            Term::True
-            | Term::False
-            | Term::Bv { .. }
-            | Term::Int(_)
-            | Term::Var { .. }
-            | Term::Ite(..)
-            | Term::Concat(..)
-            | Term::ConstArray { .. }
-            | Term::Select(..)
-            | Term::Store { .. }
-            | Term::FpUn(..)
-            | Term::Extract { .. }
-            | Term::Zext { .. }
-            | Term::Sext { .. } => Level::Tight,
+            _ => Level::Tight,
         }
     }
 
-    fn list(
-        &self,
-        f: &mut fmt::Formatter<'_>,
-        xs: &[TermId],
-        separator: &str,
-        d: usize,
-    ) -> fmt::Result {
+    fn list(&mut self, xs: &[TermId], separator: &str) -> fmt::Result {
         for (i, &x) in xs.iter().enumerate() {
             if i > 0 {
-                f.write_str(separator)?;
+                self.f.write_str(separator)?;
             }
-            if self.left.get() == 0 {
-                return f.write_str("...");
+            if self.left == 0 {
+                return self.f.write_str("...");
             }
-            self.term(f, x, Level::Junction, d)?;
+            self.term(x, Level::Junction)?;
         }
         Ok(())
     }
 
-    fn infix(
-        &self,
-        f: &mut fmt::Formatter<'_>,
-        l: Level,
-        a: TermId,
-        op: &str,
-        b: TermId,
-        d: usize,
-    ) -> fmt::Result {
+    fn infix(&mut self, l: Level, a: TermId, op: &str, b: TermId) -> fmt::Result {
         // Sums and products lean to the left.
-        let left = match l {
-            Level::Sum if self.level(a) == Level::Sum => Level::Comparison,
-            Level::Top
-            | Level::Junction
-            | Level::Comparison
-            | Level::Sum
-            | Level::Product
-            | Level::Tight => l,
-        };
-        self.term(f, a, left, d)?;
-        write!(f, " {op} ")?;
-        self.term(f, b, l, d)
+        let left = if l == Level::Sum && self.level(a) == l { Level::Comparison } else { l };
+        self.term(a, left)?;
+        write!(self.f, " {op} ")?;
+        self.term(b, l)
     }
 
-    fn call(
-        &self,
-        f: &mut fmt::Formatter<'_>,
-        name: &str,
-        args: &[TermId],
-        d: usize,
-    ) -> fmt::Result {
-        write!(f, "{name}(")?;
+    fn call(&mut self, name: &str, args: &[TermId]) -> fmt::Result {
+        write!(self.f, "{name}(")?;
         for (i, &x) in args.iter().enumerate() {
             if i > 0 {
-                f.write_str(", ")?;
+                self.f.write_str(", ")?;
             }
-            self.term(f, x, Level::Top, d)?;
+            self.term(x, Level::Top)?;
         }
-        f.write_str(")")
+        self.f.write_str(")")
     }
 
-    fn comparison(
-        &self,
-        f: &mut fmt::Formatter<'_>,
-        t: TermId,
-        negated: bool,
-        d: usize,
-    ) -> fmt::Result {
+    fn comparison(&mut self, t: TermId, negated: bool) -> fmt::Result {
         let level = Level::Comparison;
         match *self.terms.get(t) {
             Term::Eq(a, b) => {
@@ -188,76 +133,76 @@ impl Printer<'_> {
                     (Sort::Bv(_) | Sort::Int | Sort::Array { .. }, false) => "=",
                     (Sort::Bv(_) | Sort::Int | Sort::Array { .. }, true) => "!=",
                 };
-                self.infix(f, level, a, op, b, d)
+                self.infix(level, a, op, b)
             }
             // The negation of a <= b is b < a; next to a constant the order is kept.
             Term::BvCmp(op, a, b) => {
                 let sign = if op == BvCmp::Sle { 's' } else { 'u' };
                 match (negated, self.terms.as_value(b)) {
-                    (false, _) => self.infix(f, level, a, &format!("<={sign}"), b, d),
-                    (true, Some(_)) => self.infix(f, level, a, &format!(">{sign}"), b, d),
-                    (true, None) => self.infix(f, level, b, &format!("<{sign}"), a, d),
+                    (false, _) => self.infix(level, a, &format!("<={sign}"), b),
+                    (true, Some(_)) => self.infix(level, a, &format!(">{sign}"), b),
+                    (true, None) => self.infix(level, b, &format!("<{sign}"), a),
                 }
             }
-            Term::IntLe(a, b) => self.infix(f, level, a, if negated { ">" } else { "<=" }, b, d),
-            _ => self.term(f, t, Level::Tight, d),
+            Term::IntLe(a, b) => self.infix(level, a, if negated { ">" } else { "<=" }, b),
+            _ => self.term(t, Level::Tight),
         }
     }
 
-    fn node(&self, f: &mut fmt::Formatter<'_>, t: TermId, d: usize) -> fmt::Result {
+    fn node(&mut self, t: TermId) -> fmt::Result {
         match self.terms.get(t) {
-            Term::True => f.write_str("true"),
-            Term::False => f.write_str("false"),
-            &Term::Bv { width, bits } => write!(f, "{}", to_signed(width, bits)),
-            Term::Int(v) => write!(f, "{v}"),
-            &Term::Var { sym, index } => f.write_str(&self.terms.instance_name(sym, index)),
+            Term::True => self.f.write_str("true"),
+            Term::False => self.f.write_str("false"),
+            &Term::Bv { width, bits } => write!(self.f, "{}", to_signed(width, bits)),
+            Term::Int(v) => write!(self.f, "{v}"),
+            &Term::Var { sym, index } => self.f.write_str(&self.terms.instance_name(sym, index)),
             &Term::Not(a) => {
                 if self.level(a) == Level::Comparison {
-                    return self.comparison(f, a, true, d);
+                    return self.comparison(a, true);
                 }
-                f.write_str("!")?;
-                self.term(f, a, Level::Product, d)
+                self.f.write_str("!")?;
+                self.term(a, Level::Product)
             }
-            Term::And(xs) => self.list(f, xs, " & ", d),
-            Term::Or(xs) => self.list(f, xs, " | ", d),
-            &Term::Ite(c, a, b) => self.call(f, "ite", &[c, a, b], d),
-            Term::Eq(..) | Term::BvCmp(..) | Term::IntLe(..) => self.comparison(f, t, false, d),
+            Term::And(xs) => self.list(xs, " & "),
+            Term::Or(xs) => self.list(xs, " | "),
+            &Term::Ite(c, a, b) => self.call("ite", &[c, a, b]),
+            Term::Eq(..) | Term::BvCmp(..) | Term::IntLe(..) => self.comparison(t, false),
             &Term::BvUn(op, a) => {
-                f.write_str(if op == BvUn::Neg { "-" } else { "~" })?;
-                self.term(f, a, Level::Product, d)
+                self.f.write_str(if op == BvUn::Neg { "-" } else { "~" })?;
+                self.term(a, Level::Product)
             }
             &Term::BvBin(BvBin::Add, a, b) => match self.terms.get(b) {
                 // Adding a negative number reads better as a difference.
                 &Term::Bv { width, bits } if to_signed(width, bits) < 0 => {
-                    self.term(f, a, Level::Comparison, d)?;
-                    write!(f, " - {}", to_signed(width, bits).unsigned_abs())
+                    self.term(a, Level::Comparison)?;
+                    write!(self.f, " - {}", to_signed(width, bits).unsigned_abs())
                 }
-                _ => self.infix(f, Level::Sum, a, "+", b, d),
+                _ => self.infix(Level::Sum, a, "+", b),
             },
             &Term::BvBin(op, a, b) => {
                 let level = if op == BvBin::Sub { Level::Sum } else { Level::Product };
-                self.infix(f, level, a, binary_name(op), b, d)
+                self.infix(level, a, binary_name(op), b)
             }
             &Term::Extract { hi, lo, arg } => {
-                self.term(f, arg, Level::Product, d)?;
-                write!(f, "[{hi}:{lo}]")
+                self.term(arg, Level::Product)?;
+                write!(self.f, "[{hi}:{lo}]")
             }
-            &Term::Zext { width, arg } => self.call(f, &format!("zext{width}"), &[arg], d),
-            &Term::Sext { width, arg } => self.call(f, &format!("sext{width}"), &[arg], d),
-            &Term::Concat(a, b) => self.call(f, "concat", &[a, b], d),
+            &Term::Zext { width, arg } => self.call(&format!("zext{width}"), &[arg]),
+            &Term::Sext { width, arg } => self.call(&format!("sext{width}"), &[arg]),
+            &Term::Concat(a, b) => self.call("concat", &[a, b]),
             &Term::ConstArray { element, .. } => {
-                f.write_str("[..: ")?;
-                self.term(f, element, Level::Top, d)?;
-                f.write_str("]")
+                self.f.write_str("[..: ")?;
+                self.term(element, Level::Top)?;
+                self.f.write_str("]")
             }
             &Term::Select(a, i) => {
-                self.term(f, a, Level::Product, d)?;
-                f.write_str("[")?;
-                self.term(f, i, Level::Top, d)?;
-                f.write_str("]")
+                self.term(a, Level::Product)?;
+                self.f.write_str("[")?;
+                self.term(i, Level::Top)?;
+                self.f.write_str("]")
             }
-            &Term::Store { array, base, ref writes } => self.store(f, array, base, writes, d),
-            &Term::FpUn(op, a) => self.call(f, &float_name(op), &[a], d),
+            &Term::Store { array, base, ref writes } => self.store(array, base, writes),
+            &Term::FpUn(op, a) => self.call(&float_name(op), &[a]),
             &Term::FpBin(op, a, b) => {
                 let (level, name) = match op {
                     FpBin::Add => (Level::Sum, "+."),
@@ -265,7 +210,7 @@ impl Printer<'_> {
                     FpBin::Mul => (Level::Product, "*."),
                     FpBin::Div => (Level::Product, "/."),
                 };
-                self.infix(f, level, a, name, b, d)
+                self.infix(level, a, name, b)
             }
             &Term::FpCmp(op, a, b) => {
                 let name = match op {
@@ -273,76 +218,74 @@ impl Printer<'_> {
                     FpCmp::Lt => "<.",
                     FpCmp::Le => "<=.",
                 };
-                self.infix(f, Level::Comparison, a, name, b, d)
+                self.infix(Level::Comparison, a, name, b)
             }
-            Term::IntAdd(xs) => self.sum(f, xs, d),
+            Term::IntAdd(xs) => self.sum(xs),
             &Term::IntMulConst(k, a) => {
-                write!(f, "{k} * ")?;
-                self.term(f, a, Level::Product, d)
+                write!(self.f, "{k} * ")?;
+                self.term(a, Level::Product)
             }
-            &Term::IntMul(a, b) => self.infix(f, Level::Product, a, "*", b, d),
+            &Term::IntMul(a, b) => self.infix(Level::Product, a, "*", b),
             &Term::IntDiv(a, k) => {
-                self.term(f, a, Level::Product, d)?;
-                write!(f, " div {k}")
+                self.term(a, Level::Product)?;
+                write!(self.f, " div {k}")
             }
             &Term::IntMod(a, k) => {
-                self.term(f, a, Level::Product, d)?;
-                write!(f, " mod {k}")
+                self.term(a, Level::Product)?;
+                write!(self.f, " mod {k}")
             }
         }
     }
 
     /// `mem[i := x, i + 1 := y]`
     fn store(
-        &self,
-        f: &mut fmt::Formatter<'_>,
+        &mut self,
         array: TermId,
         base: TermId,
         writes: &super::writes::Writes,
-        d: usize,
     ) -> fmt::Result {
-        self.term(f, array, Level::Product, d)?;
+        self.term(array, Level::Product)?;
         let is_constant = self.terms.as_bv(base) == Some(0);
         for (i, (offset, element)) in writes.to_vec().into_iter().enumerate() {
-            f.write_str(if i == 0 { "[" } else { ", " })?;
-            if self.left.get() == 0 {
-                f.write_str("...")?;
+            self.f.write_str(if i == 0 { "[" } else { ", " })?;
+            if self.left == 0 {
+                self.f.write_str("...")?;
                 break;
             }
             if is_constant {
-                write!(f, "{offset}")?;
+                write!(self.f, "{offset}")?;
             } else {
-                self.term(f, base, Level::Comparison, d)?;
+                self.term(base, Level::Comparison)?;
                 if offset != 0 {
-                    write!(f, " + {}", to_signed(self.terms.width(base), offset))?;
+                    write!(self.f, " + {}", to_signed(self.terms.width(base), offset))?;
                 }
             }
-            f.write_str(" := ")?;
-            self.term(f, element, Level::Top, d)?;
+            self.f.write_str(" := ")?;
+            self.term(element, Level::Top)?;
         }
-        f.write_str("]")
+        self.f.write_str("]")
     }
 
-    fn sum(&self, f: &mut fmt::Formatter<'_>, xs: &[TermId], d: usize) -> fmt::Result {
+    fn sum(&mut self, xs: &[TermId]) -> fmt::Result {
         for (i, &x) in xs.iter().enumerate() {
             let (negative, factor, rest) = match *self.terms.get(x) {
                 Term::IntMulConst(k, a) => (k < 0, k.unsigned_abs(), Some(a)),
                 Term::Int(k) => (k < 0, k.unsigned_abs(), None),
                 _ => (false, 1, Some(x)),
             };
-            f.write_str(match (i, negative) {
+            self.f.write_str(match (i, negative) {
                 (0, true) => "-",
                 (0, false) => "",
                 (_, true) => " - ",
                 (_, false) => " + ",
             })?;
             match rest {
-                None => write!(f, "{factor}")?,
+                None => write!(self.f, "{factor}")?,
                 Some(a) => {
                     if factor != 1 {
-                        write!(f, "{factor} * ")?;
+                        write!(self.f, "{factor} * ")?;
                     }
-                    self.term(f, a, Level::Sum, d)?;
+                    self.term(a, Level::Sum)?;
                 }
             }
         }

@@ -41,20 +41,12 @@ impl Evaluator {
         self.values.clear();
         for &t in &self.order {
             let (positions, values) = (&self.positions, &self.values);
-            let value = terms.eval_node(
-                t,
-                &|operand| &values[positions[operand.index()] as usize],
-                f,
-                &mut exact,
-            );
+            let operand = |t: TermId| &values[positions[t.index()] as usize];
+            let value = terms.eval_node(t, &operand, f, &mut exact);
             self.values.push(value);
         }
-        exact.then(|| {
-            self.roots
-                .iter()
-                .map(|root| self.values[self.positions[root.index()] as usize].clone())
-                .collect()
-        })
+        let value = |root: &TermId| self.values[self.positions[root.index()] as usize].clone();
+        exact.then(|| self.roots.iter().map(value).collect())
     }
 }
 
@@ -89,29 +81,16 @@ impl Terms {
         f: &mut dyn FnMut(SymId, u32) -> Value,
         exact: &mut bool,
     ) -> Value {
-        let truth = |t: &TermId| match memo(*t) {
-            Value::Bool(b) => *b,
-            Value::Bv { .. } | Value::Int(_) | Value::Array(_) => {
-                panic!("constructors guarantee a Boolean operand")
-            }
-        };
+        const ILL_SORTED: &str = "constructors guarantee the sorts of operands";
+        let truth = |t: &TermId| memo(*t).as_bool().expect(ILL_SORTED);
+        let int = |t: &TermId| memo(*t).as_signed().expect(ILL_SORTED);
         let bits = |t: &TermId| match memo(*t) {
             Value::Bv { bits, .. } => *bits,
-            Value::Bool(_) | Value::Int(_) | Value::Array(_) => {
-                panic!("constructors guarantee a bit-vector operand")
-            }
-        };
-        let int = |t: &TermId| match memo(*t) {
-            Value::Int(v) => *v,
-            Value::Bool(_) | Value::Bv { .. } | Value::Array(_) => {
-                panic!("constructors guarantee an integer operand")
-            }
+            _ => panic!("{ILL_SORTED}"),
         };
         let array = |t: &TermId| match memo(*t) {
             Value::Array(a) => a,
-            Value::Bool(_) | Value::Bv { .. } | Value::Int(_) => {
-                panic!("constructors guarantee an array operand")
-            }
+            _ => panic!("{ILL_SORTED}"),
         };
         let mut fit = |result: Option<i128>, nearest: i128| {
             *exact &= result.is_some();

@@ -9,7 +9,7 @@
 use super::ids::TermId;
 use super::leaves::LeafOp;
 use super::node::{FpBin, FpCmp, FpUn, Rounding, Term};
-use super::semantics::{from_signed, mask, to_signed};
+use super::semantics::{from_signed, to_signed};
 use super::store::Terms;
 
 /// The canonical pattern of "not a number".
@@ -23,6 +23,16 @@ fn single(bits: u128) -> f32 {
 
 fn double(bits: u128) -> f64 {
     f64::from_bits(bits as u64)
+}
+
+/// The value of a bit pattern; exact in both formats.
+fn decode(width: u32, bits: u128) -> f64 {
+    if width == 32 { f64::from(single(bits)) } else { double(bits) }
+}
+
+/// Rounds to the nearest value of a format.
+fn encode(width: u32, v: f64) -> u128 {
+    if width == 32 { of_single(v as f32) } else { of_double(v) }
 }
 
 fn of_single(v: f32) -> u128 {
@@ -54,15 +64,11 @@ pub(crate) fn fp_bin(op: FpBin, width: u32, a: u128, b: u128) -> u128 {
 }
 
 pub(crate) fn fp_cmp(op: FpCmp, width: u32, a: u128, b: u128) -> bool {
-    let order = if width == 32 {
-        single(a).partial_cmp(&single(b))
-    } else {
-        double(a).partial_cmp(&double(b))
-    };
+    let (a, b) = (decode(width, a), decode(width, b));
     match op {
-        FpCmp::Eq => order.is_some_and(|o| o.is_eq()),
-        FpCmp::Lt => order.is_some_and(|o| o.is_lt()),
-        FpCmp::Le => order.is_some_and(|o| o.is_le()),
+        FpCmp::Eq => a == b,
+        FpCmp::Lt => a < b,
+        FpCmp::Le => a <= b,
     }
 }
 
@@ -85,11 +91,7 @@ pub fn int_limits(width: u32, signed: bool, bits: u32) -> (u128, u128) {
     } else {
         (0.0, 2f64.powi(bits as i32))
     };
-    if width == 32 {
-        (of_single(least as f32), of_single(limit as f32))
-    } else {
-        (of_double(least), of_double(limit))
-    }
+    (encode(width, least), encode(width, limit))
 }
 
 /// The pattern that a conversion to an integer has where the number does not fit: that of the x86 instructions.
@@ -102,27 +104,20 @@ pub(crate) fn fp_un(op: FpUn, width: u32, a: u128) -> u128 {
         FpUn::Sqrt if width == 32 => of_single(single(a).sqrt()),
         FpUn::Sqrt => of_double(double(a).sqrt()),
         // Rounding a number with 32 bits gives one, so the larger format changes nothing.
-        FpUn::Round(rounding) if width == 32 => {
-            of_single(rounded(rounding, f64::from(single(a))) as f32)
-        }
-        FpUn::Round(rounding) => of_double(rounded(rounding, double(a))),
-        FpUn::ToFloat { bits } => match (width, bits) {
-            (32, 64) => of_double(f64::from(single(a))),
-            (64, 32) => of_single(double(a) as f32),
-            (32, _) => of_single(single(a)),
-            _ => of_double(double(a)),
+        FpUn::Round(rounding) => encode(width, rounded(rounding, decode(width, a))),
+        FpUn::ToFloat { bits } => encode(bits, decode(width, a)),
+        FpUn::FromInt { signed, bits } => match (signed, bits) {
+            (true, 32) => of_single(to_signed(width, a) as f32),
+            (true, _) => of_double(to_signed(width, a) as f64),
+            (false, 32) => of_single(a as f32),
+            (false, _) => of_double(a as f64),
         },
-        FpUn::FromInt { signed, bits } => {
-            let v = if signed { to_signed(width, a) } else { a as i128 };
-            if bits == 32 { of_single(v as f32) } else { of_double(v as f64) }
-        }
         FpUn::ToInt { signed, bits } => {
-            let number =
-                |bits: u128| if width == 32 { f64::from(single(bits)) } else { double(bits) };
+            let number = |bits| decode(width, bits);
             let (least, limit) = int_limits(width, signed, bits);
             let v = number(a).trunc();
             if v >= number(least) && v < number(limit) {
-                from_signed(bits, v as i128)
+                if signed { from_signed(bits, v as i128) } else { v as u128 }
             } else {
                 unfit(bits)
             }
@@ -179,11 +174,7 @@ impl Terms {
                         self.width(x) <= precision
                     } =>
             {
-                if from {
-                    self.sext(bits, x)
-                } else {
-                    self.zext(bits, x)
-                }
+                self.extend(bits, x, from)
             }
             _ => self.intern(Term::FpUn(op, a)),
         }
@@ -205,10 +196,7 @@ impl Terms {
             (Some(_), None) => self.on_leaves(LeafOp::FpRight(op, a), b, false),
             (None, None) => None,
         };
-        match pushed {
-            Some(t) => t,
-            None => self.intern(Term::FpBin(op, a, b)),
-        }
+        pushed.unwrap_or_else(|| self.intern(Term::FpBin(op, a, b)))
     }
 
     /// A comparison of floating-point numbers of one format; none holds if an operand is not a number.
@@ -237,26 +225,6 @@ impl Terms {
             }
             _ => self.intern(Term::FpCmp(op, a, b)),
         }
-    }
-
-    /// The number with the other sign; of what is no number, too.
-    pub fn fp_neg(&mut self, a: TermId) -> TermId {
-        let width = self.width(a);
-        let sign = self.bv(width, 1 << (width - 1));
-        self.bv_bin(super::node::BvBin::Xor, a, sign)
-    }
-
-    /// The number without its sign.
-    pub fn fp_abs(&mut self, a: TermId) -> TermId {
-        let width = self.width(a);
-        let rest = self.bv(width, mask(width - 1));
-        self.bv_bin(super::node::BvBin::And, a, rest)
-    }
-
-    /// Whether the operand is not a number.
-    pub fn fp_is_nan(&mut self, a: TermId) -> TermId {
-        let number = self.fp_cmp(FpCmp::Eq, a, a);
-        self.not(number)
     }
 
     /// Whether the bits that are known say that it is not a number.

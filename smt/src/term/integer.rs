@@ -10,8 +10,11 @@
 use super::ids::TermId;
 use super::leaves::{Comparison, LeafOp};
 use super::node::Term;
-use super::semantics::{gcd, int_div, int_mod};
+use super::semantics::{int_div, int_mod};
 use super::store::Terms;
+use num_integer::gcd;
+use numeric::affine::Affine;
+use numeric::ring::Integers;
 
 /// Number of monomials up to which sums are merged.
 const MONOMIALS: usize = 64;
@@ -21,64 +24,31 @@ const PRODUCTS: usize = 36;
 const DEGREE: usize = 8;
 
 /// `sum of coefficient * base + constant`, sorted by base, no coefficient zero.
-struct Linear {
-    monomials: Vec<(TermId, i128)>,
-    constant: i128,
-}
+type Linear = Affine<TermId, i128>;
 
-impl Linear {
-    /// `self + factor * other`; None if a number or the sum gets too large.
-    fn plus(&self, factor: i128, other: &Linear) -> Option<Linear> {
-        if self.monomials.len() + other.monomials.len() > MONOMIALS {
-            return None;
-        }
-        let mut monomials = Vec::with_capacity(self.monomials.len() + other.monomials.len());
-        let (mut i, mut j) = (0, 0);
-        while i < self.monomials.len() || j < other.monomials.len() {
-            let mine = self.monomials.get(i).copied();
-            let theirs = other.monomials.get(j).copied();
-            let (base, coefficient) = match (mine, theirs) {
-                (Some((x, c)), Some((y, d))) if x == y => {
-                    (i, j) = (i + 1, j + 1);
-                    (x, c.checked_add(factor.checked_mul(d)?)?)
-                }
-                (Some((x, c)), theirs) if theirs.is_none_or(|(y, _)| x < y) => {
-                    i += 1;
-                    (x, c)
-                }
-                (_, theirs) => {
-                    let (y, d) = theirs?;
-                    j += 1;
-                    (y, factor.checked_mul(d)?)
-                }
-            };
-            if coefficient != 0 {
-                monomials.push((base, coefficient));
-            }
-        }
-        let constant = self.constant.checked_add(factor.checked_mul(other.constant)?)?;
-        Some(Linear { monomials, constant })
-    }
+/// `a + factor * b`; `None` on overflow or if there are too many summands.
+fn plus(a: &Linear, factor: i128, b: &Linear) -> Option<Linear> {
+    (a.terms.len() + b.terms.len() <= MONOMIALS).then(|| a.add_scaled(Integers, factor, b))?
 }
 
 impl Terms {
     fn linear(&self, t: TermId) -> Linear {
-        let mut linear = Linear { monomials: Vec::new(), constant: 0 };
+        let mut linear = Linear::constant(0);
         match self.get(t) {
             Term::IntAdd(xs) if self.is_normal_sum(xs) => {
                 for &x in xs {
                     match *self.get(x) {
                         Term::Int(k) => linear.constant = k,
-                        Term::IntMulConst(c, base) => linear.monomials.push((base, c)),
-                        _ => linear.monomials.push((x, 1)),
+                        Term::IntMulConst(c, base) => linear.terms.push((base, c)),
+                        _ => linear.terms.push((x, 1)),
                     }
                 }
             }
             &Term::Int(k) => linear.constant = k,
             &Term::IntMulConst(c, base) if !matches!(self.get(base), Term::IntAdd(_)) => {
-                linear.monomials.push((base, c));
+                linear.terms.push((base, c));
             }
-            _ => linear.monomials.push((t, 1)),
+            _ => linear.terms.push((t, 1)),
         }
         linear
     }
@@ -92,14 +62,14 @@ impl Terms {
         xs.len() <= MONOMIALS + 1
             && xs.iter().all(|&x| !matches!(self.get(base(x)), Term::IntAdd(_)))
             && xs.windows(2).all(|w| {
-                self.as_int(w[1]).is_some()
-                    || (self.as_int(w[0]).is_none() && base(w[0]) < base(w[1]))
+                self.as_int(w[0]).is_none()
+                    && (self.as_int(w[1]).is_some() || base(w[0]) < base(w[1]))
             })
     }
 
     fn linear_term(&mut self, linear: &Linear) -> TermId {
-        let mut operands = Vec::with_capacity(linear.monomials.len() + 1);
-        for &(base, c) in &linear.monomials {
+        let mut operands = Vec::with_capacity(linear.terms.len() + 1);
+        for &(base, c) in &linear.terms {
             operands.push(if c == 1 { base } else { self.intern(Term::IntMulConst(c, base)) });
         }
         if linear.constant != 0 || operands.is_empty() {
@@ -149,7 +119,7 @@ impl Terms {
         if let Some(t) = pushed {
             return t;
         }
-        if let Some(sum) = self.linear(a).plus(factor, &self.linear(b)) {
+        if let Some(sum) = plus(&self.linear(a), factor, &self.linear(b)) {
             return self.linear_term(&sum);
         }
         let b = match (factor, self.as_int(b)) {
@@ -167,11 +137,11 @@ impl Terms {
         if let Some(t) = self.on_leaves(LeafOp::IntMulConst(k), a, false) {
             return t;
         }
-        let zero = Linear { monomials: Vec::new(), constant: 0 };
+        let zero = Linear::constant(0);
         if k == 0 {
             return self.linear_term(&zero);
         }
-        match zero.plus(k, &self.linear(a)) {
+        match plus(&zero, k, &self.linear(a)) {
             Some(product) => self.linear_term(&product),
             None => self.intern(Term::IntMulConst(k, a)),
         }
@@ -186,10 +156,7 @@ impl Terms {
                 if let Some(t) = self.on_const_choices(a, b, |terms, x, y| terms.int_mul(x, y)) {
                     return t;
                 }
-                match self.product(a, b) {
-                    Some(t) => t,
-                    None => self.intern(Term::IntMul(a.min(b), a.max(b))),
-                }
+                self.product(a, b).unwrap_or_else(|| self.intern(Term::IntMul(a.min(b), a.max(b))))
             }
         }
     }
@@ -197,18 +164,17 @@ impl Terms {
     /// The product of two sums as a sum of products; None if that would be large.
     fn product(&mut self, a: TermId, b: TermId) -> Option<TermId> {
         let (left, right) = (self.linear(a), self.linear(b));
-        if left.monomials.len() * right.monomials.len() > PRODUCTS {
+        if left.terms.len() * right.terms.len() > PRODUCTS {
             return None;
         }
-        let zero = Linear { monomials: Vec::new(), constant: 0 };
-        let mut sum = zero.plus(right.constant, &left)?;
-        sum =
-            sum.plus(left.constant, &Linear { monomials: right.monomials.clone(), constant: 0 })?;
-        for &(x, c) in &left.monomials {
-            for &(y, d) in &right.monomials {
+        let zero = Linear::constant(0);
+        let mut sum = plus(&zero, right.constant, &left)?;
+        sum = plus(&sum, left.constant, &Linear { terms: right.terms.clone(), constant: 0 })?;
+        for &(x, c) in &left.terms {
+            for &(y, d) in &right.terms {
                 let base = self.base_product(x, y)?;
-                let monomials = vec![(base, c.checked_mul(d)?)];
-                sum = sum.plus(1, &Linear { monomials, constant: 0 })?;
+                let terms = vec![(base, c.checked_mul(d)?)];
+                sum = plus(&sum, 1, &Linear { terms, constant: 0 })?;
             }
         }
         Some(self.linear_term(&sum))
@@ -288,14 +254,8 @@ impl Terms {
         if let (Some(x), Some(y)) = (self.as_int(a), self.as_int(b)) {
             return self.bool(x <= y);
         }
-        match self
-            .linear(a)
-            .plus(-1, &self.linear(b))
-            .and_then(|difference| self.le_zero(&difference))
-        {
-            Some(t) => t,
-            None => self.intern(Term::IntLe(a, b)),
-        }
+        let normal = plus(&self.linear(a), -1, &self.linear(b)).and_then(|d| self.le_zero(&d));
+        normal.unwrap_or_else(|| self.intern(Term::IntLe(a, b)))
     }
 
     /// Less than.
@@ -316,24 +276,22 @@ impl Terms {
 
     /// The greatest common divisor of the coefficients with the sign of the first one.
     fn content(linear: &Linear) -> Option<i128> {
-        let (_, first) = *linear.monomials.first()?;
-        let g = linear.monomials.iter().fold(0, |g, &(_, c)| gcd(g, c.unsigned_abs()));
+        let (_, first) = *linear.terms.first()?;
+        let g = linear.terms.iter().fold(0, |g, &(_, c)| gcd(g, c.unsigned_abs()));
         let g = i128::try_from(g).ok()?;
         Some(if first < 0 { -g } else { g })
     }
 
     fn divided(linear: &Linear, g: i128) -> Option<Linear> {
-        let monomials = linear
-            .monomials
-            .iter()
-            .map(|&(x, c)| Some((x, c.checked_div(g)?)))
-            .collect::<Option<Vec<_>>>()?;
-        Some(Linear { monomials, constant: 0 })
+        let terms = linear.terms.iter().map(|&(x, c)| Some((x, c.checked_div(g)?)));
+        Some(Linear { terms: terms.collect::<Option<_>>()?, constant: 0 })
     }
 
     /// `linear <= 0`.
     fn le_zero(&mut self, linear: &Linear) -> Option<TermId> {
-        let Some(g) = Self::content(linear) else { return Some(self.bool(linear.constant <= 0)) };
+        let Some(g) = Self::content(linear) else {
+            return linear.as_constant().map(|k| self.bool(k <= 0));
+        };
         let sum = Self::divided(linear, g)?;
         // g * sum + constant <= 0. For g > 0: sum <= floor(-constant / g). For g < 0: sum >= constant / -g, rounded
         // up, which is the negation of sum <= ceil(constant / -g) - 1.
@@ -364,19 +322,15 @@ impl Terms {
         if let Some(t) = self.on_same_condition(Comparison::Eq, a, b) {
             return t;
         }
-        match self
-            .linear(a)
-            .plus(-1, &self.linear(b))
-            .and_then(|difference| self.eq_zero(&difference))
-        {
-            Some(t) => t,
-            None => self.intern(Term::Eq(a, b)),
-        }
+        let normal = plus(&self.linear(a), -1, &self.linear(b)).and_then(|d| self.eq_zero(&d));
+        normal.unwrap_or_else(|| self.intern(Term::Eq(a, b)))
     }
 
     /// `linear = 0`.
     fn eq_zero(&mut self, linear: &Linear) -> Option<TermId> {
-        let Some(g) = Self::content(linear) else { return Some(self.bool(linear.constant == 0)) };
+        let Some(g) = Self::content(linear) else {
+            return linear.as_constant().map(|k| self.bool(k == 0));
+        };
         let sum = Self::divided(linear, g)?;
         if linear.constant.checked_rem(g)? != 0 {
             return Some(TermId::FALSE);

@@ -234,6 +234,13 @@ pub enum Term {
 }
 
 impl Term {
+    /// The operands, left to right.
+    pub fn children(&self) -> Vec<TermId> {
+        let mut children = Vec::new();
+        self.for_each_child(|child| children.push(child));
+        children
+    }
+
     /// Calls `f` on the operands, left to right.
     pub fn for_each_child(&self, mut f: impl FnMut(TermId)) {
         match *self {

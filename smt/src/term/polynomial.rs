@@ -10,6 +10,7 @@
 //! Left out: equations whose difference has more than [`MONOMIALS`] monomials or a degree above [`DEGREE`] (they stay as
 //! they are written), ideal membership, and division by even contents.
 
+use numeric::ring::Modular;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -27,46 +28,24 @@ const DEGREE: usize = 8;
 pub type Monomial = Vec<TermId>;
 
 /// Coefficients by monomial, none zero.
-pub type Polynomial = Arc<BTreeMap<Monomial, u128>>;
-
-fn add(to: &mut BTreeMap<Monomial, u128>, ones: u128, monomial: Monomial, c: u128) {
-    let slot = to.entry(monomial).or_insert(0);
-    *slot = slot.wrapping_add(c) & ones;
-}
+pub type Polynomial = numeric::polynomial::Polynomial<TermId, u128>;
 
 /// `a + factor * b`; None if it is too large.
-pub fn plus(ones: u128, a: &Polynomial, factor: u128, b: &Polynomial) -> Option<Polynomial> {
-    let mut sum = BTreeMap::clone(a);
-    for (monomial, &c) in b.iter() {
-        add(&mut sum, ones, monomial.clone(), factor.wrapping_mul(c));
-    }
-    sum.retain(|_, c| *c != 0);
-    (sum.len() <= MONOMIALS).then(|| Arc::new(sum))
-}
-
-/// The product of two monomials.
-pub fn product(left: &Monomial, right: &Monomial) -> Monomial {
-    let mut product = [left.as_slice(), right.as_slice()].concat();
-    product.sort_unstable();
-    product
+pub fn plus(width: u32, a: &Polynomial, factor: u128, b: &Polynomial) -> Option<Polynomial> {
+    a.add_scaled(Modular(width), factor, b).filter(|sum| sum.len() <= MONOMIALS)
 }
 
 /// The product of two polynomials; none if it is too large.
-pub fn times(ones: u128, a: &Polynomial, b: &Polynomial) -> Option<Polynomial> {
-    if a.len() * b.len() > MONOMIALS * MONOMIALS / 4 {
+pub fn times(width: u32, a: &Polynomial, b: &Polynomial) -> Option<Polynomial> {
+    if a.len() * b.len() > MONOMIALS * MONOMIALS / 4 || a.degree() + b.degree() > DEGREE {
         return None;
     }
-    let mut result = BTreeMap::new();
-    for (x, &c) in a.iter() {
-        for (y, &d) in b.iter() {
-            if x.len() + y.len() > DEGREE {
-                return None;
-            }
-            add(&mut result, ones, product(x, y), c.wrapping_mul(d));
-        }
-    }
-    result.retain(|_, c| *c != 0);
-    (result.len() <= MONOMIALS).then(|| Arc::new(result))
+    a.mul(Modular(width), b).filter(|product| product.len() <= MONOMIALS)
+}
+
+/// `a - b`; `None` if the result is too large.
+pub fn minus(width: u32, a: &Polynomial, b: &Polynomial) -> Option<Polynomial> {
+    plus(width, a, u128::MAX, b)
 }
 
 impl Terms {
@@ -80,55 +59,39 @@ impl Terms {
     }
 
     /// A bit vector as a polynomial over its parts.
-    pub fn polynomial(&mut self, root: TermId) -> Polynomial {
+    pub fn polynomial(&mut self, root: TermId) -> Arc<Polynomial> {
         let order = self.post_order(&[root], |t| {
             self.polynomials.contains_key(&t) || !(self.is_arithmetic(t) || self.as_bv(t).is_some())
         });
-        let ones = mask(self.width(root));
+
         for t in order {
             // A part that is too large as a polynomial is one variable.
-            let polynomial =
-                self.expand(ones, t).unwrap_or_else(|| Arc::new(BTreeMap::from([(vec![t], 1)])));
-            self.polynomials.insert(t, polynomial);
+            let polynomial = self.expand(self.width(t), t).unwrap_or_else(|| Polynomial::var(t));
+            self.polynomials.insert(t, Arc::new(polynomial));
         }
         self.known_polynomial(root)
     }
 
-    fn known_polynomial(&self, t: TermId) -> Polynomial {
-        match self.polynomials.get(&t) {
-            Some(polynomial) => Arc::clone(polynomial),
-            None => Arc::new(BTreeMap::from([(vec![t], 1)])),
-        }
+    fn known_polynomial(&self, t: TermId) -> Arc<Polynomial> {
+        self.polynomials.get(&t).cloned().unwrap_or_else(|| Arc::new(Polynomial::var(t)))
     }
 
-    fn expand(&self, ones: u128, t: TermId) -> Option<Polynomial> {
-        let empty = Polynomial::default();
+    fn expand(&self, width: u32, t: TermId) -> Option<Polynomial> {
+        let (of, minus_one) = (|x| self.known_polynomial(x), mask(width));
         match *self.get(t) {
-            Term::Bv { bits: 0, .. } => Some(empty),
-            Term::Bv { bits, .. } => Some(Arc::new(BTreeMap::from([(Vec::new(), bits)]))),
-            Term::BvUn(BvUn::Neg, x) => plus(ones, &empty, ones, &self.known_polynomial(x)),
-            Term::BvUn(BvUn::Not, x) => {
-                let minus_one = Arc::new(BTreeMap::from([(Vec::new(), ones)]));
-                plus(ones, &minus_one, ones, &self.known_polynomial(x))
-            }
-            Term::BvBin(op, x, y) => {
-                let (x, y) = (self.known_polynomial(x), self.known_polynomial(y));
-                match op {
-                    BvBin::Add => plus(ones, &x, 1, &y),
-                    BvBin::Sub => plus(ones, &x, ones, &y),
-                    BvBin::Mul => times(ones, &x, &y),
-                    _ => None,
-                }
-            }
+            Term::Bv { bits, .. } => Some(Polynomial::constant(bits)),
+            Term::BvUn(BvUn::Neg, x) => minus(width, &Polynomial::default(), &of(x)),
+            Term::BvUn(BvUn::Not, x) => minus(width, &Polynomial::constant(minus_one), &of(x)),
+            Term::BvBin(BvBin::Add, x, y) => plus(width, &of(x), 1, &of(y)),
+            Term::BvBin(BvBin::Sub, x, y) => minus(width, &of(x), &of(y)),
+            Term::BvBin(BvBin::Mul, x, y) => times(width, &of(x), &of(y)),
             _ => None,
         }
     }
 
     /// `a - b`; None if that is too large.
     pub fn polynomial_difference(&mut self, a: TermId, b: TermId) -> Option<Polynomial> {
-        let (p, q) = (self.polynomial(a), self.polynomial(b));
-        let ones = mask(self.width(a));
-        plus(ones, &p, ones, &q)
+        minus(self.width(a), &self.polynomial(a), &self.polynomial(b))
     }
 
     /// Whether a polynomial is zero.
@@ -146,7 +109,7 @@ impl Terms {
         let width = self.width(a);
         let ones = mask(width);
         let difference = self.polynomial_difference(a, b)?;
-        let constant = difference.get(&Vec::new()).copied().unwrap_or(0);
+        let constant = difference.coefficient(&[]);
         let twos =
             difference.iter().filter(|(m, _)| !m.is_empty()).map(|(_, c)| c.trailing_zeros()).min();
         let Some(twos) = twos else { return Some(self.bool(constant == 0)) };

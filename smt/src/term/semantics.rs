@@ -47,13 +47,8 @@ pub(crate) fn bv_bin(op: BvBin, width: u32, a: u128, b: u128) -> u128 {
         BvBin::Udiv => a.checked_div(b).unwrap_or(ones),
         BvBin::Urem => a.checked_rem(b).unwrap_or(a),
         // SMT-LIB defines the signed operators by the unsigned ones on absolute values.
-        BvBin::Sdiv if b == 0 => {
-            if sa < 0 {
-                1
-            } else {
-                ones
-            }
-        }
+        BvBin::Sdiv if b == 0 && sa < 0 => 1,
+        BvBin::Sdiv if b == 0 => ones,
         BvBin::Sdiv => sa.wrapping_div(sb) as u128,
         BvBin::Srem if b == 0 => a,
         BvBin::Srem => sa.wrapping_rem(sb) as u128,
@@ -104,13 +99,4 @@ pub fn inverse_odd(width: u32, a: u128) -> u128 {
         x = x.wrapping_mul(2u128.wrapping_sub(a.wrapping_mul(x)));
     }
     x & mask(width)
-}
-
-/// The greatest common divisor of the absolute values; 0 for two zeros.
-pub fn gcd(a: u128, b: u128) -> u128 {
-    let (mut a, mut b) = (a, b);
-    while b != 0 {
-        (a, b) = (b, a % b);
-    }
-    a
 }

@@ -7,7 +7,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::float::{canonical_nan, int_limits, unfit};
 use super::ids::{Sort, TermId};
-use super::node::{BvBin, BvCmp, BvUn, FpBin, FpCmp, FpUn, Rounding, Term};
+use super::node::{FpCmp, FpUn, Rounding, Term};
 use super::store::Terms;
 
 /// A printer that remembers what it has declared and defined. The script must keep definitions over `(pop)`, as
@@ -26,11 +26,7 @@ impl SmtLib {
 
     /// The name of a term, and declarations and definitions that have to come first are appended to `script`.
     pub fn term(&mut self, terms: &Terms, t: TermId, script: &mut String) -> String {
-        let order = {
-            let names = &self.names;
-            terms.post_order(&[t], |s| names.contains_key(&s))
-        };
-        for s in order {
+        for s in terms.post_order(&[t], |s| self.names.contains_key(&s)) {
             let sort = sort_name(terms.sort(s));
             let name = match terms.get(s) {
                 Term::True => "true".to_owned(),
@@ -43,30 +39,7 @@ impl SmtLib {
                     let _ = writeln!(script, "(declare-const {name} {sort})");
                     name
                 }
-                Term::Not(_)
-                | Term::And(_)
-                | Term::Or(_)
-                | Term::Ite(..)
-                | Term::Eq(..)
-                | Term::BvUn(..)
-                | Term::BvBin(..)
-                | Term::BvCmp(..)
-                | Term::Extract { .. }
-                | Term::Zext { .. }
-                | Term::Sext { .. }
-                | Term::Concat(..)
-                | Term::ConstArray { .. }
-                | Term::Select(..)
-                | Term::Store { .. }
-                | Term::FpUn(..)
-                | Term::FpBin(..)
-                | Term::FpCmp(..)
-                | Term::IntAdd(_)
-                | Term::IntMulConst(..)
-                | Term::IntMul(..)
-                | Term::IntDiv(..)
-                | Term::IntMod(..)
-                | Term::IntLe(..) => {
+                _ => {
                     let name = format!("t!{}", s.index());
                     let body = self.application(terms, s);
                     let _ = writeln!(script, "(define-fun {name} () {sort} {body})");
@@ -92,9 +65,9 @@ impl SmtLib {
             Term::Or(_) => "or".to_owned(),
             Term::Ite(..) => "ite".to_owned(),
             Term::Eq(..) => "=".to_owned(),
-            Term::BvUn(op, _) => unary_name(op).to_owned(),
-            Term::BvBin(op, ..) => binary_name(op).to_owned(),
-            Term::BvCmp(op, ..) => comparison_name(op).to_owned(),
+            Term::BvUn(op, _) => operator("bv", op),
+            Term::BvBin(op, ..) => operator("bv", op),
+            Term::BvCmp(op, ..) => operator("bv", op),
             Term::Extract { hi, lo, .. } => format!("(_ extract {hi} {lo})"),
             Term::Zext { width, arg } => format!("(_ zero_extend {})", width - terms.width(arg)),
             Term::Sext { width, arg } => format!("(_ sign_extend {})", width - terms.width(arg)),
@@ -116,12 +89,7 @@ impl SmtLib {
             Term::FpBin(op, a, b) => {
                 let width = terms.width(a);
                 let (x, y) = (number(width, &self.names[&a]), number(width, &self.names[&b]));
-                let name = match op {
-                    FpBin::Add => "fp.add",
-                    FpBin::Sub => "fp.sub",
-                    FpBin::Mul => "fp.mul",
-                    FpBin::Div => "fp.div",
-                };
+                let name = operator("fp.", op);
                 return number_bits(width, &format!("({name} RNE {x} {y})"));
             }
             Term::FpCmp(op, a, b) => {
@@ -250,36 +218,7 @@ fn quote(name: &str) -> String {
     format!("|{}|", name.replace(['|', '\\'], "_"))
 }
 
-fn unary_name(op: BvUn) -> &'static str {
-    match op {
-        BvUn::Neg => "bvneg",
-        BvUn::Not => "bvnot",
-    }
-}
-
-fn binary_name(op: BvBin) -> &'static str {
-    match op {
-        BvBin::Add => "bvadd",
-        BvBin::Sub => "bvsub",
-        BvBin::Mul => "bvmul",
-        BvBin::Udiv => "bvudiv",
-        BvBin::Sdiv => "bvsdiv",
-        BvBin::Urem => "bvurem",
-        BvBin::Srem => "bvsrem",
-        BvBin::Shl => "bvshl",
-        BvBin::Lshr => "bvlshr",
-        BvBin::Ashr => "bvashr",
-        BvBin::And => "bvand",
-        BvBin::Or => "bvor",
-        BvBin::Xor => "bvxor",
-    }
-}
-
-fn comparison_name(op: BvCmp) -> &'static str {
-    match op {
-        BvCmp::Ult => "bvult",
-        BvCmp::Ule => "bvule",
-        BvCmp::Slt => "bvslt",
-        BvCmp::Sle => "bvsle",
-    }
+/// The variants of the operator enums are named after their SMT-LIB symbols.
+fn operator(prefix: &str, op: impl std::fmt::Debug) -> String {
+    format!("{prefix}{op:?}").to_lowercase()
 }

@@ -3,6 +3,7 @@
 
 use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
+use std::sync::Arc;
 
 use super::extremum::Extremum;
 use super::identity::StoreId;
@@ -46,7 +47,7 @@ pub struct Terms {
     /// Comparisons of trees over the same condition.
     pub(super) compared: FxHashMap<(Comparison, TermId, TermId), TermId>,
     pub(super) selections: FxHashMap<(TermId, TermId), TermId>,
-    pub(super) polynomials: FxHashMap<TermId, Polynomial>,
+    pub(super) polynomials: FxHashMap<TermId, Arc<Polynomial>>,
     /// The sides of equations of sums as they were before they got their normal form.
     pub(super) written: FxHashMap<TermId, (TermId, TermId)>,
     pub(super) extrema: FxHashMap<TermId, Extremum>,
@@ -104,18 +105,6 @@ impl Terms {
         })
     }
 
-    /// A symbol with a name that no symbol has so far: the prefix, `!` and a number.
-    pub fn fresh_symbol(&mut self, prefix: &str, sort: Sort) -> SymId {
-        let mut n = self.symbols.len();
-        loop {
-            let name = format!("{prefix}!{n}");
-            if !self.name_uses.contains_key(&name) {
-                return self.symbol(&name, sort);
-            }
-            n += 1;
-        }
-    }
-
     fn intern_symbol(&mut self, symbol: Symbol) -> SymId {
         if let Some(i) = self.symbols.get_index_of(&symbol) {
             return SymId(i as u32);
@@ -143,11 +132,6 @@ impl Terms {
     /// The interval of a bounded symbol.
     pub fn symbol_bounds(&self, sym: SymId) -> Option<(i128, i128)> {
         self.symbol_ref(sym).bounds
-    }
-
-    /// Number of symbols; their ids are `0..n` in order of creation.
-    pub fn symbol_count(&self) -> usize {
-        self.symbols.len()
     }
 
     /// A name for an instance that no other instance has: `x` for index 0, `x@3` otherwise, and `x!7` with the

@@ -11,73 +11,44 @@ use super::leaves::LeafOp;
 use super::node::{BvBin, BvUn, Term};
 use super::semantics::{mask, signed_max};
 use super::store::Terms;
+use numeric::affine::Affine;
+use numeric::ring::Modular;
 
 /// Number of monomials up to which sums are merged.
 const MONOMIALS: usize = 60;
 
 /// `sum of coefficient * base + constant` modulo 2^width, sorted by base, no coefficient zero.
-#[derive(Debug)]
-pub(super) struct Sum {
-    pub(super) width: u32,
-    pub(super) monomials: Vec<(TermId, u128)>,
-    pub(super) constant: u128,
+pub(super) type Sum = Affine<TermId, u128>;
+
+/// `a + factor * b`.
+fn plus(width: u32, a: &Sum, factor: u128, b: &Sum) -> Sum {
+    a.add_scaled(Modular(width), factor, b).expect("modular arithmetic is total")
 }
 
-impl Sum {
-    /// `self + factor * other`.
-    fn plus(&self, factor: u128, other: &Sum) -> Sum {
-        let ones = mask(self.width);
-        let mut monomials = Vec::with_capacity(self.monomials.len() + other.monomials.len());
-        let (mut i, mut j) = (0, 0);
-        loop {
-            let (base, coefficient) = match (self.monomials.get(i), other.monomials.get(j)) {
-                (Some(&(x, c)), Some(&(y, d))) if x == y => {
-                    (i, j) = (i + 1, j + 1);
-                    (x, c.wrapping_add(factor.wrapping_mul(d)))
-                }
-                (Some(&(x, c)), theirs) if theirs.is_none_or(|&(y, _)| x < y) => {
-                    i += 1;
-                    (x, c)
-                }
-                (_, Some(&(y, d))) => {
-                    j += 1;
-                    (y, factor.wrapping_mul(d))
-                }
-                (_, None) => break,
-            };
-            if coefficient & ones != 0 {
-                monomials.push((base, coefficient & ones));
-            }
-        }
-        let constant = self.constant.wrapping_add(factor.wrapping_mul(other.constant)) & ones;
-        Sum { width: self.width, monomials, constant }
-    }
-
-    /// The magnitude of a coefficient and whether it is better subtracted.
-    fn magnitude(&self, c: u128) -> (u128, bool) {
-        let negated = c.wrapping_neg() & mask(self.width);
-        if c > signed_max(self.width) && negated < c { (negated, true) } else { (c, false) }
-    }
+/// The absolute value of a coefficient, and whether it is negative.
+fn magnitude(width: u32, c: u128) -> (u128, bool) {
+    let negated = c.wrapping_neg() & mask(width);
+    if c > signed_max(width) && negated < c { (negated, true) } else { (c, false) }
 }
 
 impl Terms {
     /// `a + factor * b`.
     pub(super) fn bv_plus(&mut self, a: TermId, factor: u128, b: TermId) -> TermId {
-        let (left, right) = (self.sum_of(a), self.sum_of(b));
-        let sum = left.plus(factor, &right);
-        if sum.monomials.len() <= MONOMIALS {
-            return self.sum_term(sum);
+        let (width, left, right) = (self.width(a), self.sum_of(a), self.sum_of(b));
+        let sum = plus(width, &left, factor, &right);
+        if sum.terms.len() <= MONOMIALS {
+            return self.sum_term(width, sum);
         }
-        if factor == 1 {
-            self.intern(Term::BvBin(BvBin::Add, a.min(b), a.max(b)))
-        } else {
-            self.intern(Term::BvBin(BvBin::Sub, a, b))
+        if factor != 1 && factor == mask(width) {
+            return self.intern(Term::BvBin(BvBin::Sub, a, b));
         }
+        let b = self.multiple(width, b, factor);
+        self.intern(Term::BvBin(BvBin::Add, a.min(b), a.max(b)))
     }
 
     /// `a - b`.
     pub(super) fn difference(&self, a: TermId, b: TermId) -> Sum {
-        self.sum_of(a).plus(u128::MAX, &self.sum_of(b))
+        plus(self.width(a), &self.sum_of(a), u128::MAX, &self.sum_of(b))
     }
 
     /// `factor * a`, where `factor` is a constant. Sums are multiplied as a whole.
@@ -86,24 +57,19 @@ impl Terms {
         let ones = mask(width);
         let mut sum = self.sum_of(a);
         let constant = sum.constant.wrapping_mul(factor) & ones;
-        if sum.monomials.len() > 1 && factor != ones {
+        if sum.terms.len() > 1 && factor != ones {
             sum.constant = 0;
-            let base = self.sum_term(sum);
-            let monomials = vec![(base, factor)];
-            return self.sum_term(Sum { width, monomials, constant });
+            let base = self.sum_term(width, sum);
+            let terms = vec![(base, factor)];
+            return self.sum_term(width, Sum { terms, constant });
         }
-        for (_, c) in &mut sum.monomials {
-            *c = c.wrapping_mul(factor) & ones;
-        }
-        sum.monomials.retain(|&(_, c)| c != 0);
-        sum.constant = constant;
-        self.sum_term(sum)
+        self.sum_term(width, plus(width, &Sum::constant(0), factor, &sum))
     }
 
     /// The monomials of a term; those of a term that has too many are the term itself.
     pub(super) fn sum_of(&self, t: TermId) -> Sum {
         let width = self.width(t);
-        let mut sum = Sum { width, monomials: Vec::new(), constant: 0 };
+        let mut sum = Sum::constant(0);
         let mut rest = t;
         loop {
             let (next, part, factor) = match *self.get(rest) {
@@ -117,33 +83,33 @@ impl Terms {
                     sum.constant = sum.constant.wrapping_add(factor.wrapping_mul(bits))
                 }
                 Term::BvUn(BvUn::Neg, x) => {
-                    sum.monomials.push((x, factor.wrapping_neg() & mask(width)))
+                    sum.terms.push((x, factor.wrapping_neg() & mask(width)))
                 }
                 Term::BvBin(BvBin::Mul, x, k) => match self.as_bv(k) {
-                    Some(k) => sum.monomials.push((x, factor.wrapping_mul(k) & mask(width))),
-                    None => sum.monomials.push((part, factor & mask(width))),
+                    Some(k) => sum.terms.push((x, factor.wrapping_mul(k) & mask(width))),
+                    None => sum.terms.push((part, factor & mask(width))),
                 },
-                _ => sum.monomials.push((part, factor & mask(width))),
+                _ => sum.terms.push((part, factor & mask(width))),
             }
             match next {
                 Some(next) => rest = next,
                 None => break,
             }
-            if sum.monomials.len() > MONOMIALS {
-                return Sum { width, monomials: vec![(t, 1)], constant: 0 };
+            if sum.terms.len() > MONOMIALS {
+                return Sum::var(t);
             }
         }
         sum.constant &= mask(width);
-        sum.monomials.sort_unstable();
+        sum.terms.sort_unstable();
         // Terms made beyond the limit may hold a base twice.
-        sum.monomials.dedup_by(|later, earlier| {
+        sum.terms.dedup_by(|later, earlier| {
             let same = later.0 == earlier.0;
             if same {
                 earlier.1 = earlier.1.wrapping_add(later.1) & mask(width);
             }
             same
         });
-        sum.monomials.retain(|&(_, c)| c != 0);
+        sum.terms.retain(|&(_, c)| c != 0);
         sum
     }
 
@@ -155,7 +121,7 @@ impl Terms {
         let mut moved = self.bv(width, 0);
         let is_divisible = |c: u128| c.trailing_zeros() >= lo;
         let divisible: Vec<(TermId, u128)> =
-            rest.monomials.iter().copied().filter(|&(_, c)| is_divisible(c)).collect();
+            rest.terms.iter().copied().filter(|&(_, c)| is_divisible(c)).collect();
         if divisible.is_empty() && rest.constant >> lo == 0 {
             return self.intern(Term::Extract { hi, lo, arg: t });
         }
@@ -164,14 +130,14 @@ impl Terms {
             let part = self.extract(width - 1, 0, base);
             moved = self.bv_plus(moved, c >> lo & mask(width), part);
         }
-        rest.monomials.retain(|&(_, c)| !is_divisible(c));
+        rest.terms.retain(|&(_, c)| !is_divisible(c));
         let high = self.bv(width, rest.constant >> lo);
         rest.constant &= mask(lo);
-        if rest.monomials.is_empty() {
+        if rest.terms.is_empty() {
             return self.bv_plus(moved, 1, high);
         }
         let moved = self.bv_plus(moved, 1, high);
-        let rest = self.sum_term(rest);
+        let rest = self.sum_term(width, rest);
         let part = self.extract(hi, lo, rest);
         self.bv_plus(moved, 1, part)
     }
@@ -181,30 +147,29 @@ impl Terms {
     }
 
     /// The term in normal form.
-    fn sum_term(&mut self, sum: Sum) -> TermId {
-        let Sum { width, constant, .. } = sum;
+    fn sum_term(&mut self, width: u32, sum: Sum) -> TermId {
+        let constant = sum.constant;
         // A sum that was multiplied as a whole comes apart when its coefficient becomes 1.
-        if sum.monomials.len() > 1
-            && let Some(i) = sum.monomials.iter().position(|&(base, c)| {
+        if sum.terms.len() > 1
+            && let Some(i) = sum.terms.iter().position(|&(base, c)| {
                 self.is_sum(base)
-                    && sum.magnitude(c).0 == 1
-                    && self.sum_of(base).monomials[..] != [(base, 1)]
+                    && magnitude(width, c).0 == 1
+                    && self.sum_of(base).terms[..] != [(base, 1)]
             })
         {
             let mut others = sum;
-            let (base, c) = others.monomials.remove(i);
-            let merged = others.plus(c, &self.sum_of(base));
-            if merged.monomials.len() <= MONOMIALS {
-                return self.sum_term(merged);
+            let (base, c) = others.terms.remove(i);
+            let merged = plus(width, &others, c, &self.sum_of(base));
+            if merged.terms.len() <= MONOMIALS {
+                return self.sum_term(width, merged);
             }
-            return self
-                .written(&others.plus(c, &Sum { width, monomials: vec![(base, 1)], constant: 0 }));
+            return self.written(width, &plus(width, &others, c, &Sum::var(base)));
         }
-        match sum.monomials[..] {
+        match sum.terms[..] {
             [] => self.bv(width, constant),
             [(base, 1)] if constant == 0 => base,
             [(base, c)] => self.monomial_plus(width, base, c, constant),
-            _ => self.written(&sum),
+            _ => self.written(width, &sum),
         }
     }
 
@@ -217,9 +182,9 @@ impl Terms {
             }
             if self.is_sum(base) {
                 let mut whole = self.sum_of(base);
-                if whole.monomials[..] != [(base, 1)] {
+                if whole.terms[..] != [(base, 1)] {
                     whole.constant = whole.constant.wrapping_add(constant) & mask(width);
-                    return self.written(&whole);
+                    return self.written(width, &whole);
                 }
             }
         } else if c == mask(width) {
@@ -228,10 +193,9 @@ impl Terms {
                 return t;
             }
             if self.is_sum(base) {
-                let negated =
-                    Sum { width, monomials: Vec::new(), constant }.plus(c, &self.sum_of(base));
-                if negated.monomials[..] != [(base, c)] {
-                    return self.sum_term(negated);
+                let negated = plus(width, &Sum::constant(constant), c, &self.sum_of(base));
+                if negated.terms[..] != [(base, c)] {
+                    return self.sum_term(width, negated);
                 }
             }
         } else {
@@ -240,34 +204,27 @@ impl Terms {
                 return if constant == 0 { t } else { self.monomial_plus(width, t, 1, constant) };
             }
         }
-        self.written(&Sum { width, monomials: vec![(base, c)], constant })
+        self.written(width, &Sum { terms: vec![(base, c)], constant })
     }
 
-    fn written(&mut self, sum: &Sum) -> TermId {
-        let parts: Vec<(TermId, u128, bool)> = sum
-            .monomials
-            .iter()
-            .map(|&(base, c)| {
-                let (magnitude, negative) = sum.magnitude(c);
-                (base, magnitude, negative)
-            })
-            .collect();
+    fn written(&mut self, width: u32, sum: &Sum) -> TermId {
+        let parts = || sum.terms.iter().map(|&(base, c)| (base, magnitude(width, c)));
         let mut result = None;
         let mut constant = sum.constant;
-        for &(base, magnitude, _) in parts.iter().filter(|p| !p.2) {
-            let part = self.multiple(sum.width, base, magnitude);
+        for (base, (magnitude, _)) in parts().filter(|(_, (_, negative))| !negative) {
+            let part = self.multiple(width, base, magnitude);
             result = Some(match result {
                 None => part,
                 Some(t) => self.intern(Term::BvBin(BvBin::Add, t, part)),
             });
         }
-        for &(base, magnitude, _) in parts.iter().filter(|p| p.2) {
-            let part = self.multiple(sum.width, base, magnitude);
+        for (base, (magnitude, _)) in parts().filter(|&(_, (_, negative))| negative) {
+            let part = self.multiple(width, base, magnitude);
             result = Some(match result {
                 Some(t) => self.intern(Term::BvBin(BvBin::Sub, t, part)),
                 // Nothing positive: the constant starts.
                 None if constant != 0 => {
-                    let k = self.bv(sum.width, constant);
+                    let k = self.bv(width, constant);
                     constant = 0;
                     self.intern(Term::BvBin(BvBin::Sub, k, part))
                 }
@@ -275,10 +232,10 @@ impl Terms {
             });
         }
         match result {
-            None => self.bv(sum.width, constant),
+            None => self.bv(width, constant),
             Some(t) if constant == 0 => t,
             Some(t) => {
-                let k = self.bv(sum.width, constant);
+                let k = self.bv(width, constant);
                 self.intern(Term::BvBin(BvBin::Add, t, k))
             }
         }

@@ -47,6 +47,25 @@ impl Terms {
         order
     }
 
+    /// The distinct subterms of `t`, including itself, in post-order.
+    pub fn subterms(&self, t: TermId) -> Vec<TermId> {
+        self.post_order(&[t], |_| false)
+    }
+
+    /// Rewrites bottom-up: applies `f` to each node after rebuilding it over the rewritten operands.
+    pub fn rewrite(
+        &mut self,
+        t: TermId,
+        mut f: impl FnMut(&mut Terms, TermId) -> TermId,
+    ) -> TermId {
+        let mut memo = FxHashMap::default();
+        for s in self.subterms(t) {
+            let rebuilt = self.rebuild(s, |c| memo[&c]);
+            memo.insert(s, f(self, rebuilt));
+        }
+        memo[&t]
+    }
+
     /// The array and the index of each read in a term.
     pub fn reads(&self, t: TermId) -> Vec<(TermId, TermId)> {
         let order = self.post_order(&[t], |s| !self.has_array(s));
@@ -183,11 +202,7 @@ impl Substitution {
         t: TermId,
         f: &mut impl FnMut(&mut Terms, SymId, u32) -> Option<TermId>,
     ) -> TermId {
-        let order = {
-            let memo = &self.memo;
-            terms.post_order(&[t], |s| memo.contains_key(&s))
-        };
-        for s in order {
+        for s in terms.post_order(&[t], |s| self.memo.contains_key(&s)) {
             let replaced = match terms.as_var(s) {
                 Some((sym, index)) => f(terms, sym, index).unwrap_or(s),
                 None => terms.rebuild(s, |c| self.memo[&c]),

@@ -22,6 +22,16 @@ struct Node {
     kind: Kind,
 }
 
+/// `Arc` compares addresses first, so shared subtrees are not visited. `traits` is a cache.
+impl PartialEq for Node {
+    fn eq(&self, other: &Self) -> bool {
+        self.hash == other.hash && self.kind == other.kind
+    }
+}
+
+impl Eq for Node {}
+
+#[derive(PartialEq, Eq)]
 enum Kind {
     Leaf {
         key: u128,
@@ -151,27 +161,6 @@ fn insert(node: &Arc<Node>, key: u128, value: TermId, traits: Traits) -> Arc<Nod
     }
 }
 
-fn same(a: &Arc<Node>, b: &Arc<Node>) -> bool {
-    if Arc::ptr_eq(a, b) {
-        return true;
-    }
-    if a.hash != b.hash || a.len != b.len {
-        return false;
-    }
-    match (&a.kind, &b.kind) {
-        (Kind::Leaf { key, value }, Kind::Leaf { key: other, value: theirs }) => {
-            key == other && value == theirs
-        }
-        (
-            Kind::Branch { bit, parts, prefix },
-            Kind::Branch { bit: b, parts: theirs, prefix: p },
-        ) => bit == b && prefix == p && same(&parts[0], &theirs[0]) && same(&parts[1], &theirs[1]),
-        (Kind::Leaf { .. }, Kind::Branch { .. }) | (Kind::Branch { .. }, Kind::Leaf { .. }) => {
-            false
-        }
-    }
-}
-
 /// An offset at which two maps differ, with what each has there.
 pub(super) type Difference = (u128, Option<TermId>, Option<TermId>);
 
@@ -182,7 +171,7 @@ fn only(node: &Arc<Node>, mine: bool, out: &mut Vec<Difference>) {
 }
 
 fn diff(a: &Arc<Node>, b: &Arc<Node>, out: &mut Vec<Difference>) {
-    if same(a, b) {
+    if a == b {
         return;
     }
     match (&a.kind, &b.kind) {
@@ -200,30 +189,17 @@ fn diff(a: &Arc<Node>, b: &Arc<Node>, out: &mut Vec<Difference>) {
             if b.height() < a.height() && above(b.some_key(), bit) == prefix =>
         {
             let i = side(b.some_key(), bit);
-            if i == 1 {
-                only(&parts[0], true, out);
-            }
             diff(&parts[i], b, out);
-            if i == 0 {
-                only(&parts[1], true, out);
-            }
+            only(&parts[1 - i], true, out);
         }
         (_, &Kind::Branch { bit, ref parts, prefix })
             if a.height() < b.height() && above(a.some_key(), bit) == prefix =>
         {
             let i = side(a.some_key(), bit);
-            if i == 1 {
-                only(&parts[0], false, out);
-            }
             diff(a, &parts[i], out);
-            if i == 0 {
-                only(&parts[1], false, out);
-            }
+            only(&parts[1 - i], false, out);
         }
-        _ if a.some_key() < b.some_key() => {
-            only(a, true, out);
-            only(b, false, out);
-        }
+
         _ => {
             only(b, false, out);
             only(a, true, out);
@@ -232,7 +208,7 @@ fn diff(a: &Arc<Node>, b: &Arc<Node>, out: &mut Vec<Difference>) {
 }
 
 /// Offsets and the terms written there; never empty.
-#[derive(Clone)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Writes(Arc<Node>);
 
 impl Writes {
@@ -283,17 +259,10 @@ impl Writes {
     pub(super) fn differences(&self, other: &Writes) -> Vec<Difference> {
         let mut out = Vec::new();
         diff(&self.0, &other.0, &mut out);
+        out.sort_unstable();
         out
     }
 }
-
-impl PartialEq for Writes {
-    fn eq(&self, other: &Self) -> bool {
-        same(&self.0, &other.0)
-    }
-}
-
-impl Eq for Writes {}
 
 impl Hash for Writes {
     fn hash<H: Hasher>(&self, state: &mut H) {
@@ -315,13 +284,9 @@ mod tests {
 
     #[test]
     fn writes_agree_with_btreemap() {
-        let mut seed = 11u64;
-        let mut next = move |bound: u64| {
-            seed = seed
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(1_442_695_040_888_963_407);
-            (seed >> 33) % bound
-        };
+        use rand::{RngExt, SeedableRng};
+        let mut rng = rand_pcg::Pcg32::seed_from_u64(7);
+        let mut next = move |bound: u64| rng.random_range(0..bound);
         let mut versions = vec![(
             Writes::one(5, TermId(1), Traits::default()),
             BTreeMap::from([(5u128, TermId(1))]),

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The reference evaluation of floating-point operations: everything in the larger format, then rounded.
 
+use crate::term::semantics::mask;
+use crate::term::{BvBin, FpCmp, TermId, Terms};
 use crate::term::{FpBin, FpUn, Rounding, Value};
 
 pub fn number(width: u32, bits: u128) -> f64 {
@@ -85,5 +87,28 @@ pub fn float_unary(op: FpUn, width: u32, a: u128) -> Value {
             let fits = v.is_finite() && v.abs() < 1e30 && low <= whole && whole < high;
             bv(bits, if fits { whole as u128 & ((1 << bits) - 1) } else { 1 << (bits - 1) })
         }
+    }
+}
+
+/// Derived operations that only tests use.
+impl Terms {
+    /// The number with the other sign; of what is no number, too.
+    pub fn fp_neg(&mut self, a: TermId) -> TermId {
+        let width = self.width(a);
+        let sign = self.bv(width, 1 << (width - 1));
+        self.bv_bin(BvBin::Xor, a, sign)
+    }
+
+    /// The number without its sign.
+    pub fn fp_abs(&mut self, a: TermId) -> TermId {
+        let width = self.width(a);
+        let rest = self.bv(width, mask(width - 1));
+        self.bv_bin(BvBin::And, a, rest)
+    }
+
+    /// Whether the operand is not a number.
+    pub fn fp_is_nan(&mut self, a: TermId) -> TermId {
+        let number = self.fp_cmp(FpCmp::Eq, a, a);
+        self.not(number)
     }
 }

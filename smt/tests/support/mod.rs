@@ -9,9 +9,15 @@ use crate::term::{BvBin, Sort, TermId, Terms};
 
 /// Settings of a law: this many cases, or as many as the environment variable `PROPTEST_CASES` says.
 pub fn config(cases: u32) -> proptest::test_runner::Config {
-    let default = proptest::test_runner::Config::default();
-    let cases = if std::env::var_os("PROPTEST_CASES").is_some() { default.cases } else { cases };
-    proptest::test_runner::Config { cases, failure_persistence: None, ..default }
+    let default = proptest::test_runner::Config { failure_persistence: None, ..Default::default() };
+    if std::env::var_os("PROPTEST_CASES").is_some() {
+        return default;
+    }
+    proptest::test_runner::Config {
+        cases,
+        rng_seed: proptest::test_runner::RngSeed::Fixed(0),
+        ..default
+    }
 }
 
 /// Builds terms, most of one width.

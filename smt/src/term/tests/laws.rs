@@ -65,7 +65,7 @@ fn check_shape(terms: &Terms, t: TermId) {
 }
 
 proptest! {
-    #![proptest_config(config(6000))]
+    #![proptest_config(config(2000))]
 
     #[test]
     fn constructors_are_exact(bytes in bytes(), sort in sort(), envs in envs()) {

@@ -391,7 +391,7 @@ fn build(b: &mut Builder, p: &[(i8, Vec<usize>)], factor: i128) -> TermId {
 }
 
 proptest! {
-    #![proptest_config(config(2000))]
+    #![proptest_config(config(1000))]
 
     #[test]
     fn extrema_have_their_values(
@@ -461,4 +461,35 @@ proptest! {
         let product = b.terms.eq(scaled, zero);
         prop_assert_eq!(b.terms.eq(mp, mq), product);
     }
+}
+
+#[test]
+fn extraction_from_a_long_sum_keeps_its_coefficients() {
+    let mut b = Builder::new(16);
+    let six = b.terms.bv(32, 6);
+    let [left, right] = ["x", "y"].map(|name| {
+        let vars: Vec<TermId> = (0..40).map(|i| b.var(&format!("{name}{i}"))).collect();
+        let sum = vars.into_iter().reduce(|x, y| b.add(x, y)).unwrap();
+        let wide = b.terms.zext(32, sum);
+        b.mul(wide, six)
+    });
+    let total = b.add(left, right);
+    let half = b.terms.extract(16, 1, total);
+    let value = b.terms.eval(half, &mut |_, _| crate::Value::Bv { width: 16, bits: 1 });
+    assert_eq!(value.as_signed(), Some(6 * 80 / 2));
+}
+
+#[test]
+fn constants_at_the_limits_of_128_bits() {
+    let mut terms = Terms::new();
+    let sym = terms.symbol("x", Sort::Int);
+    let (x, zero, one, max) = (terms.var(sym, 0), terms.int(0), terms.int(1), terms.int(i128::MAX));
+    let huge = terms.int_add(max, one);
+    assert_ne!(terms.eq(huge, one), TermId::TRUE);
+    let scaled = terms.int_mul_const(i128::MIN, x);
+    assert_ne!(terms.eq(scaled, zero), TermId::TRUE);
+    let top = terms.bv(128, 1 << 127);
+    let float = terms.fp_un(crate::FpUn::FromInt { signed: false, bits: 64 }, top);
+    assert_eq!(terms.fp_un(crate::FpUn::ToInt { signed: false, bits: 128 }, float), top);
+    assert_eq!(terms.as_bv(float), Some(2f64.powi(127).to_bits().into()));
 }

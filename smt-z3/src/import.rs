@@ -5,158 +5,72 @@
 //! reductions) are expressed by others.
 
 use rustc_hash::FxHashMap;
+use smt::{BvBin, BvCmp, BvUn, Error, Sort, TermId, Terms, Value};
+use z3::ast::{Ast, Dynamic};
 use z3_sys::*;
 
-use crate::context::{Context, text};
-use smt::Error;
-use smt::term::{BvBin, BvCmp, BvUn, Sort, TermId, Terms, Value};
+use crate::context::text;
+use crate::translate::Translator;
 
-/// What constants and bound variables of Z3 stand for, in addition to the constants that the context made itself.
-#[derive(Default)]
-pub(crate) struct Names {
-    /// Terms for constants.
-    pub(crate) constants: FxHashMap<Z3_ast, TermId>,
-    /// Terms for bound variables, by de Bruijn index.
-    pub(crate) bound: Vec<TermId>,
-}
-
-impl Context {
+impl Translator {
     /// The term for `root`, which is referenced by the caller.
-    pub(crate) fn back(
+    pub(crate) fn import(
         &self,
         terms: &mut Terms,
-        root: Z3_ast,
-        names: &Names,
+        root: &Dynamic,
+        bound: &[TermId],
     ) -> Result<TermId, Error> {
-        let c = self.raw();
         let mut memo: FxHashMap<Z3_ast, TermId> = FxHashMap::default();
-        let mut stack = vec![root];
-        while let Some(&ast) = stack.last() {
-            if memo.contains_key(&ast) {
-                stack.pop();
+        let mut stack = vec![root.clone()];
+        while let Some(ast) = stack.pop() {
+            let raw = ast.get_z3_ast();
+            if memo.contains_key(&raw) {
                 continue;
             }
-            let operands = self.operands(ast)?;
-            let missing: Vec<Z3_ast> =
-                operands.iter().copied().filter(|x| !memo.contains_key(x)).collect();
-            if !missing.is_empty() {
-                stack.extend(missing);
-                continue;
-            }
-            let xs: Vec<TermId> = operands.iter().map(|x| memo[x]).collect();
-            // SAFETY: `ast` is part of `root`, as are all terms below.
-            let kind = unsafe { Z3_get_ast_kind(c, ast) };
-            let t = match kind {
-                AstKind::Numeral => {
-                    let value = self.value_of(self.sort_of(ast)?, ast)?;
-                    terms.value(value)
-                }
+            let t = match ast.kind() {
+                AstKind::Numeral => terms.value(constant(&ast)?),
                 AstKind::Var => {
-                    // SAFETY: as above.
-                    let index = unsafe { Z3_get_index_value(c, ast) };
-                    let bound = names.bound.get(index as usize).copied();
-                    bound.ok_or_else(|| {
-                        Error::Untranslatable("a foreign bound variable".to_owned())
-                    })?
+                    // SAFETY: `ast` is a live bound variable.
+                    let index = unsafe { Z3_get_index_value(self.context.raw(), raw) };
+                    *bound
+                        .get(index as usize)
+                        .ok_or_else(|| unsupported("an unknown bound variable"))?
                 }
-                AstKind::App => self.application(terms, ast, &xs, names)?,
-                AstKind::Quantifier => {
-                    return Err(Error::Untranslatable("a quantifier".to_owned()));
-                }
-                AstKind::Sort | AstKind::FuncDecl | AstKind::Unknown => {
-                    return Err(Error::Untranslatable("no term".to_owned()));
-                }
-            };
-            memo.insert(ast, t);
-            stack.pop();
-        }
-        Ok(memo[&root])
-    }
-
-    fn operands(&self, ast: Z3_ast) -> Result<Vec<Z3_ast>, Error> {
-        let c = self.raw();
-        // SAFETY: `ast` is alive, and so are its operands.
-        unsafe {
-            if Z3_get_ast_kind(c, ast) != AstKind::App {
-                return Ok(Vec::new());
-            }
-            let app = self.made(Z3_to_app(c, ast))?;
-            (0..Z3_get_app_num_args(c, app)).map(|i| self.made(Z3_get_app_arg(c, app, i))).collect()
-        }
-    }
-
-    pub(crate) fn sort_of(&self, ast: Z3_ast) -> Result<Sort, Error> {
-        let c = self.raw();
-        // SAFETY: `ast` is alive, and so is its sort.
-        unsafe {
-            let sort = self.made(Z3_get_sort(c, ast))?;
-            match Z3_get_sort_kind(c, sort) {
-                SortKind::Bool => Ok(Sort::Bool),
-                SortKind::Int => Ok(Sort::Int),
-                SortKind::Bv => match Z3_get_bv_sort_size(c, sort) {
-                    width @ 1..=128 => Ok(Sort::Bv(width)),
-                    width => Err(Error::Untranslatable(format!("a width of {width} bits"))),
-                },
-                SortKind::Array => {
-                    let width = |sort: Option<Z3_sort>| {
-                        let sort = self.made(sort)?;
-                        if Z3_get_sort_kind(c, sort) == SortKind::Bv
-                            && let width @ 1..=128 = Z3_get_bv_sort_size(c, sort)
-                        {
-                            return Ok(width);
-                        }
-                        Err(Error::Untranslatable(
-                            "an array of other things than small bit-vectors".to_owned(),
-                        ))
+                AstKind::App => {
+                    let operands = ast.children();
+                    let known = |x: &Dynamic| memo.get(&x.get_z3_ast()).copied();
+                    let Some(xs) = operands.iter().map(known).collect::<Option<Vec<_>>>() else {
+                        stack.push(ast);
+                        stack.extend(operands);
+                        continue;
                     };
-                    let index = width(Z3_get_array_sort_domain(c, sort))?;
-                    Ok(Sort::Array { index, element: width(Z3_get_array_sort_range(c, sort))? })
+                    self.application(terms, &ast, &xs)?
                 }
-                kind => Err(Error::Untranslatable(format!("the sort {kind:?}"))),
-            }
+                _ => return Err(unsupported("a quantifier")),
+            };
+            memo.insert(raw, t);
         }
+        Ok(memo[&root.get_z3_ast()])
     }
 
     fn application(
         &self,
         terms: &mut Terms,
-        ast: Z3_ast,
+        ast: &Dynamic,
         xs: &[TermId],
-        names: &Names,
     ) -> Result<TermId, Error> {
-        let c = self.raw();
-        // SAFETY: `ast` is alive, and so is its declaration.
-        let (decl, kind) = unsafe {
-            let app = self.made(Z3_to_app(c, ast))?;
-            let decl = self.made(Z3_get_app_decl(c, app))?;
-            (decl, Z3_get_decl_kind(c, decl))
-        };
-        if kind == DeclKind::Uninterpreted {
-            if let Some(&t) = names.constants.get(&ast) {
-                return Ok(t);
-            }
-            if let Some(&(sym, index)) = self.instances.get(&ast) {
-                return Ok(terms.var(sym, index));
-            }
-            // SAFETY: as above.
-            let name = unsafe {
-                Z3_get_decl_name(c, decl).map(|name| text(Z3_get_symbol_string(c, name)))
-            };
-            return Err(Error::Untranslatable(format!(
-                "the function {}",
-                name.unwrap_or_default()
-            )));
-        }
-        // SAFETY: as above; Z3 reports an error for a parameter that does not exist.
+        let (c, kind) = (self.context.raw(), ast.decl().kind());
+        // SAFETY: `ast` is a live application.
+        let decl = unsafe { self.context.declaration(ast.get_z3_ast())? };
+        // SAFETY: `ast` keeps `decl` alive; Z3 checks the position.
         let parameter = |i: u32| unsafe { Z3_get_decl_int_parameter(c, decl, i) } as u32;
-        // The sort matters for bit-vector results only.
-        let width = || match self.sort_of(ast)? {
-            Sort::Bv(width) => Ok(width),
-            Sort::Bool | Sort::Int | Sort::Array { .. } => {
-                Err(Error::Untranslatable("a bit-vector operator without width".to_owned()))
-            }
-        };
+        let width = || bv_width(c, Some(ast.get_sort()));
         let t = match (kind, xs) {
+            (DeclKind::Uninterpreted, _) => {
+                let known =
+                    self.memo.iter().find(|&(&t, x)| terms.as_var(t).is_some() && *x == ast);
+                *known.ok_or_else(|| unsupported("an uninterpreted function"))?.0
+            }
             (DeclKind::True, _) => TermId::TRUE,
             (DeclKind::False, _) => TermId::FALSE,
             (DeclKind::Not, &[a]) => terms.not(a),
@@ -175,12 +89,9 @@ impl Context {
             }
             (DeclKind::Select, &[a, i]) if is_array(terms, a) => terms.select(a, i),
             (DeclKind::Store, &[a, i, v]) if is_array(terms, a) => terms.store(a, i, v),
-            (DeclKind::ConstArray, &[element]) => match self.sort_of(ast)? {
-                Sort::Array { index, .. } => terms.const_array(index, element),
-                Sort::Bool | Sort::Bv(_) | Sort::Int => {
-                    return Err(Error::Untranslatable("a constant array".to_owned()));
-                }
-            },
+            (DeclKind::ConstArray, &[element]) if matches!(terms.sort(element), Sort::Bv(_)) => {
+                terms.const_array(bv_width(c, ast.get_sort().array_domain())?, element)
+            }
             (DeclKind::Extract, &[a]) => terms.extract(parameter(0), parameter(1), a),
             (DeclKind::ZeroExt, &[a]) => terms.zext(width()?, a),
             (DeclKind::SignExt, &[a]) => terms.sext(width()?, a),
@@ -229,6 +140,46 @@ impl Context {
             },
         };
         Ok(t)
+    }
+}
+
+fn unsupported(what: &str) -> Error {
+    Error::Untranslatable(what.to_owned())
+}
+
+/// The width of a bit-vector sort of the context `c`.
+fn bv_width(c: Z3_context, sort: Option<z3::Sort>) -> Result<u32, Error> {
+    let sort = sort.filter(|sort| sort.kind() == SortKind::Bv);
+    // SAFETY: the sort is alive.
+    let width = sort.map(|sort| unsafe { Z3_get_bv_sort_size(c, sort.get_z3_sort()) });
+    width.filter(|&width| width <= 128).ok_or_else(|| unsupported("an unsupported sort"))
+}
+
+/// The value of a numeral or Boolean constant.
+pub(crate) fn constant(ast: &Dynamic) -> Result<Value, Error> {
+    let value = match ast.sort_kind() {
+        SortKind::Bool => ast.as_bool().and_then(|b| b.as_bool()).map(Value::Bool),
+        SortKind::Int => Some(Value::Int(numeral(ast)?)),
+        _ => {
+            let width = bv_width(ast.get_ctx().get_z3_context(), Some(ast.get_sort()))?;
+            Some(Value::Bv { width, bits: numeral(ast)? })
+        }
+    };
+    value.ok_or(Error::Inexpressible)
+}
+
+/// The value of a numeral. The `z3` crate only reads bit-vectors of up to 64 bits.
+pub(crate) fn numeral<N: From<u64> + std::str::FromStr>(ast: &Dynamic) -> Result<N, Error> {
+    if ast.kind() != AstKind::Numeral {
+        return Err(Error::Inexpressible);
+    }
+    let (c, ast, mut small) = (ast.get_ctx().get_z3_context(), ast.get_z3_ast(), 0);
+    // SAFETY: the term is alive, and the out-parameter is valid.
+    unsafe {
+        if Z3_get_numeral_uint64(c, ast, &raw mut small) {
+            return Ok(small.into());
+        }
+        text(Z3_get_numeral_string(c, ast)).parse().map_err(|_| Error::Inexpressible)
     }
 }
 

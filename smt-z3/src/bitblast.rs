@@ -10,32 +10,33 @@
 //! The clauses are those of Tseitin, *On the Complexity of Derivation in Propositional Calculus*, 1968. Z3's tactic for that takes five
 //! times as long as all others together.
 
+use std::ffi::CStr;
 use std::time::Duration;
 
 use rustc_hash::FxHashMap;
-use z3_sys::*;
-
-use crate::context::Context;
-use crate::sat::{Literal, Sat};
 use smt::Error;
 use smt::solver::{Limits, measured};
-use smt::term::Sort;
+use z3::ast::{Ast, Bool};
+use z3_sys::*;
+
+use crate::context::{Context, Owned};
+use crate::sat::{Literal, Sat};
 
 /// What turns a formula about bit vectors into one about their bits.
-const TACTICS: [&str; 7] = [
-    "simplify",
-    "propagate-values",
-    "solve-eqs",
-    "elim-uncnstr",
-    "simplify",
-    "max-bv-sharing",
-    "bit-blast",
+const TACTICS: [&CStr; 7] = [
+    c"simplify",
+    c"propagate-values",
+    c"solve-eqs",
+    c"elim-uncnstr",
+    c"simplify",
+    c"max-bv-sharing",
+    c"bit-blast",
 ];
 
 /// The answer to an eager check.
 pub(crate) enum Decision {
     /// Satisfiable, with a model that the caller has to release.
-    Sat(Z3_model),
+    Sat(Owned<Z3_model>),
     Unsat,
     /// There is more in the formulas than bits.
     Inapplicable,
@@ -44,89 +45,20 @@ pub(crate) enum Decision {
 /// Whether the formulas, which the caller keeps alive, are satisfiable together.
 pub(crate) fn decide(
     context: &Context,
-    formulas: &[Z3_ast],
+    formulas: &[Bool],
     limits: &Limits,
 ) -> Result<Decision, Error> {
     let mut spent = Duration::ZERO;
     let prepared = measured(&mut spent, || {
-        let goal = Goal::blasted(context, formulas, limits)?;
-        Ok(Clauses::of(&goal)?.map(|clauses| (goal, clauses)))
+        let goal = context.apply(&TACTICS, formulas, true, limits)?;
+        Ok(Clauses::of(context, &goal)?.map(|clauses| (goal, clauses)))
     })?;
     let Some((goal, mut clauses)) = prepared else { return Ok(Decision::Inapplicable) };
     let rest = limits.timeout.map(|timeout| timeout.saturating_sub(spent));
     if clauses.sat.solve(&Limits { timeout: rest, ..limits.clone() })? {
-        clauses.model().and_then(|model| goal.converted(model)).map(Decision::Sat)
+        clauses.model(&goal).map(Decision::Sat)
     } else {
         Ok(Decision::Unsat)
-    }
-}
-
-/// A goal of Z3: a conjunction, and how models of it become models of the formulas from which it was made.
-struct Goal<'c> {
-    context: &'c Context,
-    raw: Z3_goal,
-}
-
-impl<'c> Goal<'c> {
-    /// A goal that stays alive as long as this one.
-    fn new(context: &'c Context, raw: Z3_goal) -> Self {
-        // SAFETY: the goal was made by the last call and is alive.
-        unsafe { Z3_goal_inc_ref(context.raw(), raw) };
-        Goal { context, raw }
-    }
-
-    /// The goal after [`TACTICS`].
-    fn blasted(context: &'c Context, formulas: &[Z3_ast], limits: &Limits) -> Result<Self, Error> {
-        let c = context.raw();
-        // SAFETY: models are asked for, and nothing else.
-        let given = Goal::new(context, context.made(unsafe { Z3_mk_goal(c, true, false, false) })?);
-        for &formula in formulas {
-            // SAFETY: goal and formula are alive.
-            unsafe { Z3_goal_assert(c, given.raw, formula) };
-            context.error()?;
-        }
-        // SAFETY: the result is alive while it is read.
-        context.apply_to(given.raw, &TACTICS, limits, |applied| unsafe {
-            match Z3_apply_result_get_num_subgoals(c, applied) {
-                1 => Ok(Goal::new(
-                    context,
-                    context.made(Z3_apply_result_get_subgoal(c, applied, 0))?,
-                )),
-                _ => Err(Error::Solver("a tactic splits the formula".to_owned())),
-            }
-        })
-    }
-
-    fn size(&self) -> u32 {
-        // SAFETY: the goal is alive.
-        unsafe { Z3_goal_size(self.context.raw(), self.raw) }
-    }
-
-    /// One of the formulas, which lives as long as the goal.
-    fn formula(&self, i: u32) -> Result<Z3_ast, Error> {
-        // SAFETY: the goal is alive.
-        self.context.made(unsafe { Z3_goal_formula(self.context.raw(), self.raw, i) })
-    }
-
-    /// The model of the first goal that a model of this one stands for; the latter is released.
-    fn converted(&self, model: Z3_model) -> Result<Z3_model, Error> {
-        let c = self.context.raw();
-        // SAFETY: goal and model are alive; the result is referenced before the model is released.
-        unsafe {
-            let converted = self.context.made(Z3_goal_convert_model(c, self.raw, model));
-            if let Ok(converted) = converted {
-                Z3_model_inc_ref(c, converted);
-            }
-            Z3_model_dec_ref(c, model);
-            converted
-        }
-    }
-}
-
-impl Drop for Goal<'_> {
-    fn drop(&mut self) {
-        // SAFETY: the goal is alive and not used afterwards.
-        unsafe { Z3_goal_dec_ref(self.context.raw(), self.raw) };
     }
 }
 
@@ -143,21 +75,16 @@ struct Clauses<'c> {
 
 impl<'c> Clauses<'c> {
     /// The formulas of a goal; none if there is more in them than Boolean variables and operators.
-    fn of(goal: &Goal<'c>) -> Result<Option<Self>, Error> {
+    fn of(context: &'c Context, goal: &Owned<Z3_goal>) -> Result<Option<Self>, Error> {
         let mut sat = Sat::new();
         let truth = sat.variable();
         sat.clause([truth]);
-        let mut clauses = Clauses {
-            context: goal.context,
-            sat,
-            literals: FxHashMap::default(),
-            variables: Vec::new(),
-            truth,
-        };
-        let mut formulas =
-            (0..goal.size()).map(|i| goal.formula(i)).collect::<Result<Vec<Z3_ast>, Error>>()?;
+        let mut clauses =
+            Clauses { context, sat, literals: FxHashMap::default(), variables: Vec::new(), truth };
+        let mut formulas: Vec<Z3_ast> =
+            context.formulas(goal)?.iter().map(Ast::get_z3_ast).collect();
         while let Some(formula) = formulas.pop() {
-            let disjuncts = match clauses.context.connective(formula)? {
+            let disjuncts = match clauses.connective(formula)? {
                 (DeclKind::And, parts) => {
                     formulas.extend(parts);
                     continue;
@@ -183,7 +110,7 @@ impl<'c> Clauses<'c> {
                 open.pop();
                 continue;
             }
-            let (operator, operands) = self.context.connective(next)?;
+            let (operator, operands) = self.connective(next)?;
             let missing = open.len();
             open.extend(operands.iter().filter(|&operand| !self.literals.contains_key(operand)));
             if open.len() > missing {
@@ -227,9 +154,7 @@ impl<'c> Clauses<'c> {
             (DeclKind::Xor, &[x, ref rest @ ..]) => {
                 rest.iter().fold(x, |x, &y| self.difference(x, y))
             }
-            (DeclKind::Uninterpreted, [])
-                if matches!(self.context.sort_of(formula), Ok(Sort::Bool)) =>
-            {
+            (DeclKind::Uninterpreted, []) if self.is_bool(formula) => {
                 let literal = self.sat.variable();
                 self.variables.push((formula, literal));
                 literal
@@ -257,19 +182,42 @@ impl<'c> Clauses<'c> {
     }
 
     /// A model of Z3 with the values that were found, referenced.
-    fn model(&self) -> Result<Z3_model, Error> {
+    fn model(&self, goal: &Owned<Z3_goal>) -> Result<Owned<Z3_model>, Error> {
         let (context, c) = (self.context, self.context.raw());
-        // SAFETY: the model is referenced; variables live as long as the formulas, the constants as long as the context.
+        let values: [Bool; 2] = [context.truth(false)?, context.truth(true)?];
+        // SAFETY: the goal keeps the variables alive.
         unsafe {
-            let (yes, no) = (context.keep(Z3_mk_true(c))?, context.keep(Z3_mk_false(c))?);
-            let model = context.made(Z3_mk_model(c))?;
-            Z3_model_inc_ref(c, model);
+            let model = context.own(Z3_mk_model(c))?;
             for &(variable, literal) in &self.variables {
-                let decl =
-                    context.made(Z3_get_app_decl(c, context.made(Z3_to_app(c, variable))?))?;
-                Z3_add_const_interp(c, model, decl, if self.sat.value(literal) { yes } else { no });
+                let value = values[usize::from(self.sat.value(literal))].get_z3_ast();
+                Z3_add_const_interp(c, model.raw, context.declaration(variable)?, value);
+                context.error()?;
             }
-            context.error().map(|()| model)
+            context.own(Z3_goal_convert_model(c, goal.raw, model.raw))
+        }
+    }
+
+    fn is_bool(&self, ast: Z3_ast) -> bool {
+        let c = self.context.raw();
+        // SAFETY: the goal keeps the term alive.
+        unsafe {
+            Z3_get_sort(c, ast).is_some_and(|sort| Z3_get_sort_kind(c, sort) == SortKind::Bool)
+        }
+    }
+
+    /// The operator and operands of a term. Goals have millions of nodes, so this avoids the
+    /// reference counting of `Ast::children`.
+    fn connective(&self, ast: Z3_ast) -> Result<(DeclKind, Vec<Z3_ast>), Error> {
+        let (context, c) = (self.context, self.context.raw());
+        // SAFETY: the goal keeps the term and its operands alive.
+        unsafe {
+            if Z3_get_ast_kind(c, ast) != AstKind::App {
+                return Ok((DeclKind::Uninterpreted, Vec::new()));
+            }
+            let app = context.checked(Z3_to_app(c, ast))?;
+            let kind = Z3_get_decl_kind(c, context.checked(Z3_get_app_decl(c, app))?);
+            let args = (0..Z3_get_app_num_args(c, app)).map(|i| Z3_get_app_arg(c, app, i));
+            Ok((kind, context.checked(args.collect())?))
         }
     }
 }

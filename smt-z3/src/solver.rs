@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The incremental solver.
+//!
+//! The assertions are remembered, so that the solver can be rebuilt where its state cannot be trusted: in a new context
+//! after Z3 ran out of memory, in the same one after any other failure or interrupt. (Z3's solver for QF_BV, when
+//! interrupted while it translates to SAT, later answers "unknown: interpreted functions sent to SAT solver".)
+
+use smt::solver::{CheckResult, Limits, Model, Solver, SolverStats};
+use smt::{Error, Sort, TermId, Terms};
+
+use crate::config::Z3Config;
+use crate::stack::{Answer, AssertionStack, NOT_TRANSLATED};
+
+/// An incremental Z3 solver in a context of its own.
+pub struct Z3Solver {
+    config: Z3Config,
+    /// None before the first check and after a failed attempt to make a context; the next use tries again.
+    state: Option<AssertionStack>,
+    /// Whether nothing was checked yet.
+    is_new: bool,
+    /// Formulas asserted, by scope.
+    assertions: Vec<Vec<TermId>>,
+    /// What to report instead of an answer, by scope.
+    errors: Vec<Option<Error>>,
+    /// What has to be replaced before the next use.
+    stale: Stale,
+    stats: SolverStats,
+}
+
+#[derive(Copy, Clone, Eq, PartialEq, Ord, PartialOrd)]
+enum Stale {
+    No,
+    Solver,
+    Context,
+}
+
+impl Stale {
+    fn after(error: &Error) -> Stale {
+        match error {
+            Error::OutOfMemory => Stale::Context,
+            Error::Incomplete(_) => Stale::No,
+            Error::GaveUp(_)
+            | Error::Solver(_)
+            | Error::Inexpressible
+            | Error::Untranslatable(_) => Stale::Solver,
+        }
+    }
+}
+
+impl Z3Solver {
+    /// A solver without assertions. Its context, which costs as much as many small queries, is made by the first check.
+    pub fn new(config: &Z3Config) -> Self {
+        Z3Solver {
+            config: config.clone(),
+            stale: Stale::Context,
+            state: None,
+            is_new: true,
+            assertions: vec![Vec::new()],
+            errors: vec![None],
+            stats: SolverStats::default(),
+        }
+    }
+
+    /// Does something in the context, unless that is to be replaced; notes an error for the next check.
+    fn act(&mut self, action: impl FnOnce(&mut AssertionStack) -> Result<(), Error>) {
+        if self.stale == Stale::No
+            && let Some(state) = &mut self.state
+        {
+            let result = action(state);
+            self.note(result);
+        }
+    }
+
+    fn note(&mut self, result: Result<(), Error>) {
+        let Err(error) = result else { return };
+        self.stale = self.stale.max(Stale::after(&error));
+        self.errors.last_mut().expect("the outermost scope is never closed").get_or_insert(error);
+    }
+
+    /// Replaces what is stale and asserts everything anew.
+    fn rebuild(&mut self, terms: &Terms) -> Result<(), Error> {
+        self.stats.rebuilt += u64::from(!std::mem::take(&mut self.is_new));
+        match (self.stale, &mut self.state) {
+            (Stale::No, _) => return Ok(()),
+            (Stale::Solver, Some(state)) => state.clear(&self.config)?,
+            (Stale::Context, _) | (Stale::Solver, None) => {
+                // The old context must give its memory back first.
+                self.state = None;
+                self.state = Some(AssertionStack::new(&self.config)?);
+            }
+        }
+        self.stale = Stale::No;
+        self.errors.clear();
+        for depth in 0..self.assertions.len() {
+            self.errors.push(None);
+            if depth > 0 {
+                self.act(AssertionStack::push);
+            }
+            for i in 0..self.assertions[depth].len() {
+                let t = self.assertions[depth][i];
+                self.act(|state| state.assert(terms, t));
+            }
+        }
+        Ok(())
+    }
+
+    fn check_inner(
+        &mut self,
+        terms: &Terms,
+        assumptions: &[TermId],
+        limits: &Limits,
+    ) -> Result<Answer, Error> {
+        if self.stale != Stale::No {
+            self.rebuild(terms)?;
+        }
+        if let Some(error) = self.errors.iter().flatten().next() {
+            return Err(error.clone());
+        }
+        self.state.as_mut().ok_or(Error::OutOfMemory)?.check(terms, assumptions, limits)
+    }
+}
+
+impl Solver for Z3Solver {
+    fn push(&mut self) {
+        self.assertions.push(Vec::new());
+        self.errors.push(None);
+        self.act(AssertionStack::push);
+    }
+
+    fn pop(&mut self) {
+        assert!(self.assertions.len() > 1, "the caller guarantees an open scope");
+        self.assertions.pop();
+        self.errors.pop();
+        self.act(AssertionStack::pop);
+    }
+
+    fn assert(&mut self, terms: &Terms, formula: TermId) {
+        debug_assert_eq!(terms.sort(formula), Sort::Bool, "formulas are asserted");
+        self.stats.assertions += 1;
+        self.assertions.last_mut().expect("the outermost scope is never closed").push(formula);
+        self.act(|state| state.assert(terms, formula));
+    }
+
+    fn check<'s>(
+        &'s mut self,
+        terms: &Terms,
+        assumptions: &[TermId],
+        limits: &Limits,
+    ) -> CheckResult<'s> {
+        self.stats.checks += 1;
+        let mut answer = self.check_inner(terms, assumptions, limits);
+        if matches!(&answer, Err(Error::GaveUp(reason)) if reason.contains("cancel")) {
+            // Nobody asked this call to stop: the interrupt was meant for an earlier one, and came when that was at its end.
+            self.stale = Stale::Context;
+            answer = self.check_inner(terms, assumptions, limits);
+        }
+        if matches!(&answer, Err(Error::Solver(reason)) if reason.contains(NOT_TRANSLATED))
+            && self.config.logic.is_some()
+        {
+            // Z3's solver for bit vectors leaves some of what it simplified untranslated; its general one knows all of it.
+            self.config.logic = None;
+            self.stale = self.stale.max(Stale::Solver);
+            answer = self.check_inner(terms, assumptions, limits);
+        }
+        match answer {
+            Ok(Answer::Unsat(core)) => {
+                self.stats.unsat += 1;
+                CheckResult::Unsat(core)
+            }
+            Ok(Answer::Sat(model)) => {
+                self.stats.sat += 1;
+                let state = self.state.as_ref().expect("the check has built the stack");
+                CheckResult::Sat(Model::new(state.assignment(model)))
+            }
+            Err(error) => {
+                self.stats.unknown += 1;
+                self.stale = self.stale.max(Stale::after(&error));
+                CheckResult::Unknown(error.to_string())
+            }
+        }
+    }
+
+    fn stats(&self) -> SolverStats {
+        self.stats.clone()
+    }
+}
