@@ -93,7 +93,10 @@ proptest! {
         let keep_sums = bytes.len() % 3 != 0;
         // What is more than bits is decided by Z3 alone.
         let eager = bytes.len() % 5 < 3;
-        let mut solver = Z3Solver::new(&Z3Config { eliminate_arrays, keep_sums, eager, ..Z3Config::default() });
+        // A deterministic budget, since nonlinear integer formulas may not be decided.
+        let params = vec![("rlimit".into(), "300000".into())];
+        let config = Z3Config { eliminate_arrays, keep_sums, eager, params, ..Z3Config::default() };
+        let mut solver = Z3Solver::new(&config);
         for env in &envs {
             let mut assumptions = fixed(&mut terms, t, env);
             if eliminate_arrays {

@@ -137,7 +137,7 @@ impl Terms {
             return self.bv_plus(moved, 1, high);
         }
         let moved = self.bv_plus(moved, 1, high);
-        let rest = self.sum_term(width, rest);
+        let rest = self.sum_term(self.width(t), rest);
         let part = self.extract(hi, lo, rest);
         self.bv_plus(moved, 1, part)
     }
