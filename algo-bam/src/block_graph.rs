@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The ARG of a block for one reduced entry state and precision (section 2.2).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cfa::BlockId;
+use cpa_core::{ArgId, Exploration, Precision, State, Waitlist};
+
+cfa::entity!(/** Identifies a block graph. */ GraphId, "g");
+
+/// The application of a block summary at a node.
+#[derive(Clone, Debug)]
+pub struct BlockUse {
+    /// The graph of the block.
+    pub inner: GraphId,
+    /// The state at the entry of the block, not reduced.
+    pub entry: State,
+    /// The precision there.
+    pub precision: Precision,
+    /// The exit nodes already expanded here, with their states at that time.
+    pub done: Vec<(ArgId, State)>,
+    /// Whether the complete summary was applied, so that later changes of the graph are irrelevant.
+    pub sealed: bool,
+}
+
+/// The origin of a node that results from applying a summary.
+#[derive(Clone, Debug)]
+pub struct ExitLink {
+    /// The graph of the block.
+    pub inner: GraphId,
+    /// The node at the end of the block.
+    pub exit: ArgId,
+    /// The state at the entry of the block, not reduced.
+    pub entry: State,
+    /// The precision there.
+    pub precision: Precision,
+}
+
+/// The graph of a block.
+pub struct BlockGraph {
+    /// The block.
+    pub block: BlockId,
+    /// The reduced state that it was entered with.
+    pub entry: State,
+    /// The reduced precision that it was entered with.
+    pub precision: Precision,
+    /// The ARG and its waitlist.
+    pub exploration: Exploration,
+    /// The blocks that begin at nodes of the graph.
+    pub uses: BTreeMap<ArgId, Vec<BlockUse>>,
+    /// The origin of each summary edge, by parent and child.
+    pub links: BTreeMap<(ArgId, ArgId), ExitLink>,
+    /// The exit nodes, possibly covered or removed.
+    pub(crate) exits: BTreeSet<ArgId>,
+    /// The targets found, possibly removed.
+    pub(crate) targets: BTreeSet<ArgId>,
+    /// The nodes that use an unsettled graph.
+    pub(crate) pending: BTreeSet<ArgId>,
+    /// Whether this graph and all graphs it uses are fully explored and free of targets.
+    pub settled: bool,
+    /// The logical time of the last lookup, for LRU eviction.
+    pub(crate) used: u64,
+}
+
+impl BlockGraph {
+    pub(crate) fn new(
+        block: BlockId,
+        entry: State,
+        precision: Precision,
+        exploration: Exploration,
+    ) -> Self {
+        Self {
+            block,
+            entry,
+            precision,
+            exploration,
+            uses: BTreeMap::new(),
+            links: BTreeMap::new(),
+            exits: BTreeSet::new(),
+            targets: BTreeSet::new(),
+            pending: BTreeSet::new(),
+            settled: false,
+            used: 0,
+        }
+    }
+
+    pub(crate) fn arg(&self) -> &cpa_core::Arg {
+        self.exploration.arg()
+    }
+
+    /// A shallow copy that shares the states.
+    pub(crate) fn duplicate(&self, waitlist: Box<dyn Waitlist>) -> Self {
+        Self {
+            block: self.block,
+            entry: self.entry.clone(),
+            precision: self.precision.clone(),
+            exploration: self.exploration.duplicate(waitlist),
+            uses: self.uses.clone(),
+            links: self.links.clone(),
+            exits: self.exits.clone(),
+            targets: self.targets.clone(),
+            pending: self.pending.clone(),
+            settled: false,
+            used: self.used,
+        }
+    }
+
+    /// Drops the entries of removed and requeued nodes.
+    pub(crate) fn purge(&mut self) {
+        let arg = self.exploration.arg();
+        let stays = |id: &ArgId| arg.is_alive(*id);
+        let expanded = |id: &ArgId| arg.is_alive(*id) && !arg.is_waiting(*id);
+        self.uses.retain(|id, _| expanded(id));
+        self.pending.retain(expanded);
+        self.exits.retain(expanded);
+        self.targets.retain(stays);
+        self.links.retain(|(from, to), _| stays(from) && stays(to));
+    }
+
+    /// A target that has not been removed.
+    pub(crate) fn target(&self) -> Option<ArgId> {
+        let arg = self.arg();
+        self.targets.iter().copied().find(|&id| arg.is_alive(id) && arg.target(id).is_some())
+    }
+
+    /// The uncovered exit nodes: the summary of the block.
+    pub fn exits(&self) -> impl Iterator<Item = ArgId> + '_ {
+        let arg = self.arg();
+        self.exits
+            .iter()
+            .copied()
+            .filter(move |&id| arg.is_alive(id) && arg.covered_by(id).is_none())
+    }
+
+    /// The exit nodes whose current state has not been applied at `usage`.
+    pub(crate) fn new_exits(&self, usage: &BlockUse) -> Vec<ArgId> {
+        let arg = self.arg();
+        let known = |id: ArgId| {
+            usage.done.iter().any(|(done, state)| *done == id && state.same(arg.state(id)))
+        };
+        self.exits().filter(|&id| !known(id)).collect()
+    }
+}
