@@ -219,7 +219,7 @@ impl ImpactCovering {
                 let place =
                     u32::try_from(arg.location(node).index()).expect("fewer than 2^32 locations");
                 let holds = manager.formula_term(arg.state(node).get(self.handle).formula());
-                cuts.push(CutHint { place, known: Vec::new(), holds });
+                cuts.push(CutHint { location: place, known: Vec::new(), holds });
             }
             let query = PathQuery { blocks };
             let limits = limits(cx).at_most(ATTEMPT);

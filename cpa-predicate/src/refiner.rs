@@ -109,7 +109,7 @@ impl PredicateRefiner {
                     }
                 };
                 CutHint {
-                    place: u32::try_from(location.index()).expect("fewer than 2^32 locations"),
+                    location: u32::try_from(location.index()).expect("fewer than 2^32 locations"),
                     known: known.iter().map(|&p| manager.predicates.atom(p)).collect(),
                     holds,
                 }

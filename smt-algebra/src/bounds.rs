@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What comparisons say: bounds of terms, terms that are equal, and extensions that lose nothing.
+//! Interval reasoning over the comparisons of a conjunction.
 
 use numeric::Interval;
 use numeric::machine::IntTy;
@@ -8,7 +8,7 @@ use rustc_hash::FxHashMap;
 use smt::term::semantics::to_signed;
 use smt::term::{BvBin, BvCmp, Term, TermId, Terms};
 
-/// A comparison that holds: the first term is at most the second one, or greater.
+/// The literal `left <= right`, or its negation.
 struct Comparison {
     signed: bool,
     left: TermId,
@@ -16,11 +16,11 @@ struct Comparison {
     holds: bool,
 }
 
-/// The comparisons of a case, and the bounds of terms that follow from those with constants.
+/// The comparisons of a conjunction and the intervals that they imply.
 #[derive(Default)]
 pub(crate) struct Bounds {
     comparisons: Vec<Comparison>,
-    /// Least and greatest value, by term and whether it is read in two's complement.
+    /// Keyed by term and signedness.
     ranges: FxHashMap<(TermId, bool), Interval>,
 }
 
@@ -29,13 +29,13 @@ fn all(width: u32, signed: bool) -> Interval {
     Interval::of_type(IntTy { bits: width, signed })
 }
 
-/// The widest numbers that are looked at, so that sums of a few products fit into 128 bits.
+/// Wider comparisons are ignored, so that bounds fit in 128 bits.
 const WIDTH: u32 = 64;
-/// How often bounds are passed on.
-const ROUNDS: usize = 3;
+/// Iterations of bound propagation.
+const MAX_ITERATIONS: usize = 3;
 
 impl Bounds {
-    /// What the literals among the parts of a conjunction say.
+    /// Collects the comparisons among the conjuncts `parts`.
     pub(crate) fn new(terms: &Terms, parts: &[TermId]) -> Self {
         let mut bounds = Bounds::default();
         for &part in parts {
@@ -73,12 +73,12 @@ impl Bounds {
         self.ranges.entry((t, signed)).and_modify(|old| *old = old.meet(bound)).or_insert(bound);
     }
 
-    /// These bounds with what follows from comparisons of terms that have bounds.
+    /// Propagates bounds through comparisons of non-constant terms.
     pub(crate) fn propagated(mut self, terms: &Terms) -> Self {
-        for _ in 0..ROUNDS {
+        for _ in 0..MAX_ITERATIONS {
             for at in 0..self.comparisons.len() {
                 let Comparison { signed, left, right, holds } = self.comparisons[at];
-                // What is at most what, or less.
+                // The literal means `low + strict <= high`.
                 let (low, high, strict) = if holds { (left, right, 0) } else { (right, left, 1) };
                 let least = self.range(terms, low, signed).low;
                 let most = self.range(terms, high, signed).high;
@@ -89,7 +89,7 @@ impl Bounds {
         self
     }
 
-    /// Pairs of terms that are equal, as one is at most the other one, and greater than the number before it.
+    /// Pairs that are equal by antisymmetry: `a <= b` with `b <= a` or `b < a + 1`.
     pub(crate) fn equal(&self, terms: &mut Terms) -> Vec<(TermId, TermId)> {
         let mut equal = Vec::new();
         for most in self.comparisons.iter().filter(|comparison| comparison.holds) {
@@ -98,7 +98,7 @@ impl Bounds {
                 let found = if other.holds {
                     other.left == right && other.right == left
                 } else if other.right == right {
-                    // right < other.left, which is left + 1; without a number after left nothing would be less.
+                    // `right < left + 1`, which is false if the increment wraps around.
                     is_next(terms, left, other.left)
                 } else {
                     // left > other.right, which is right - 1.
@@ -112,9 +112,9 @@ impl Bounds {
         equal
     }
 
-    /// The least and the greatest value of a term, such as a part of a sum.
+    /// An interval that contains the signed or unsigned value of a term.
     pub(crate) fn range(&self, terms: &Terms, part: TermId, signed: bool) -> Interval {
-        let range = self.said(terms, part, signed);
+        let range = self.asserted_range(terms, part, signed);
         let Term::BvBin(op @ (BvBin::Udiv | BvBin::Sdiv | BvBin::Lshr), dividend, by) =
             *terms.get(part)
         else {
@@ -124,18 +124,18 @@ impl Bounds {
         quotient.map_or(range, |quotient| quotient.meet(range))
     }
 
-    /// What the comparisons say about a term, or what it is an extension of.
-    fn said(&self, terms: &Terms, part: TermId, signed: bool) -> Interval {
+    /// The interval implied by the comparisons and by extensions.
+    fn asserted_range(&self, terms: &Terms, part: TermId, signed: bool) -> Interval {
         let width = terms.width(part);
         let structural = match *terms.get(part) {
-            Term::Sext { arg, .. } if signed => self.said(terms, arg, true),
-            Term::Zext { arg, .. } => self.said(terms, arg, false),
+            Term::Sext { arg, .. } if signed => self.asserted_range(terms, arg, true),
+            Term::Zext { arg, .. } => self.asserted_range(terms, arg, false),
             _ => all(width, signed),
         };
         self.ranges.get(&(part, signed)).map_or(structural, |&bound| bound.meet(structural))
     }
 
-    /// The values of a quotient by a positive constant of a dividend that is not negative.
+    /// The interval of a non-negative dividend's quotient by a positive constant.
     fn quotient(
         &self,
         terms: &Terms,
@@ -151,9 +151,12 @@ impl Bounds {
             BvBin::Udiv | BvBin::Sdiv if constant > 0 => i128::try_from(constant).ok()?,
             _ => return None,
         };
-        let Interval { low, high } =
-            natural(self.said(terms, dividend, false), self.said(terms, dividend, true));
-        // With the highest bit clear, signed and unsigned division by a positive number are the same.
+        let Interval { low, high } = natural(
+            self.asserted_range(terms, dividend, false),
+            self.asserted_range(terms, dividend, true),
+        );
+        // With the highest bit clear, signed and unsigned division by a positive number are the
+        // same.
         let small = all(width, true).high;
         if (op == BvBin::Sdiv && (high > small || divisor > small))
             || (signed && high / divisor > small)
@@ -163,7 +166,7 @@ impl Bounds {
         Some(Interval::new(low / divisor, high / divisor))
     }
 
-    /// The values of a product, read as natural numbers, if it does not wrap around and something is known.
+    /// Unsigned bounds of a monomial, if it cannot wrap around.
     pub(crate) fn product(&self, terms: &Terms, monomial: &[TermId]) -> Option<(u128, u128)> {
         let width = terms.width(*monomial.first()?);
         if width > WIDTH {
@@ -177,7 +180,7 @@ impl Bounds {
         product.leq(all(width, false)).then_some((product.low as u128, product.high as u128))
     }
 
-    /// The extension of a sum as the sum of the extensions, if the sum leaves its width for no value of its parts.
+    /// Distributes an extension over a polynomial that cannot overflow.
     pub(crate) fn extended(&self, terms: &mut Terms, t: TermId) -> Option<TermId> {
         let (wide, arg, signed) = match *terms.get(t) {
             Term::Sext { width, arg } => (width, arg, true),
@@ -200,7 +203,7 @@ impl Bounds {
     }
 }
 
-/// The values read as natural numbers, by those of both readings.
+/// Refines an unsigned interval by the signed one.
 fn natural(unsigned: Interval, signed: Interval) -> Interval {
     if signed.low >= 0 { unsigned.meet(signed) } else { unsigned }
 }
@@ -211,7 +214,7 @@ fn is_next(terms: &mut Terms, first: TermId, second: TermId) -> bool {
         && terms.polynomial_difference(second, first).is_some_and(|d| d.as_constant() == Some(1))
 }
 
-/// The sum of the extensions of what is added, if nothing but multiples of unknowns is added.
+/// The polynomial `sum` over extended operands. Equals its extension unless it overflows.
 pub(crate) fn extend_operands(terms: &mut Terms, wide: u32, sum: TermId, signed: bool) -> TermId {
     let width = terms.width(sum);
     let polynomial = terms.polynomial(sum);

@@ -12,23 +12,24 @@ use smt::term::polynomial::{Monomial, Polynomial};
 use smt::{BvBin, Sort, Term, TermId, Terms};
 
 use crate::bounds::Bounds;
-use crate::counts::without_counts;
-use crate::definitions::Definitions;
-use crate::ideal::Ideal;
-use crate::{SIZE, equation, is_number, lemmas};
+use crate::cardinality::without_counts;
+use crate::elimination::Definitions;
+use crate::groebner::Ideal;
+use crate::{MAX_SIZE, equation, is_bitvector, linearisation};
 
-/// The most cases.
-const CASES: usize = 64;
-/// The fewest choices in a sum that is taken apart.
-const CHOICES: usize = 4;
-/// How often a case is simplified by what its simplification brought.
-const ROUNDS: usize = 4;
+/// Maximum number of cases.
+const MAX_CASES: usize = 64;
+/// Sums with at least this many if-then-elses are split.
+const MIN_ITES: usize = 4;
+/// Maximum number of simplification passes per case.
+const MAX_ITERATIONS: usize = 4;
 
-/// A formula with the same models. It is `false` if in each case the equations contradict what else is said.
+/// Simplifies a formula by case splitting. The result is equivalent, and `false` if every case is
+/// refuted.
 pub fn by_cases(terms: &mut Terms, formula: TermId) -> TermId {
     let mut formula = formula;
     let mut nodes = terms.subterms(formula);
-    if nodes.len() > SIZE {
+    if nodes.len() > MAX_SIZE {
         return formula;
     }
     if let Some(decided) = without_counts(terms, formula, &nodes) {
@@ -42,35 +43,34 @@ pub fn by_cases(terms: &mut Terms, formula: TermId) -> TermId {
     cases(terms, formula).map_or(formula, |left| terms.or_all(&left))
 }
 
-/// Whether there are few nodes and an equation among them that is hard as a circuit.
+/// Whether a formula is small and has an equation that is hard to bit-blast.
 fn is_hard(terms: &mut Terms, nodes: &[TermId]) -> bool {
-    nodes.len() <= SIZE && nodes.iter().any(|&node| hard(terms, node, CHOICES).is_some())
+    nodes.len() <= MAX_SIZE && nodes.iter().any(|&node| hard(terms, node, MIN_ITES).is_some())
 }
 
-/// A formula with the same models, in which sums share what they only add a constant to in some cases:
-/// `if c then x + 1 else x` is `x + (if c then 1 else 0)`, and what the equations then say of `x` is used.
+/// Factors out conditional increments: `ite(c, x + 1, x)` becomes `x + ite(c, 1, 0)`, so that
+/// equations about `x` apply.
 fn without_increments(terms: &mut Terms, formula: TermId) -> TermId {
     let (mut increments, mut found) = (Increments::default(), false);
     let rewritten = terms.rewrite(formula, |terms, t| {
-        let sum = increments.taken_out(terms, t);
+        let sum = increments.factor_out(terms, t);
         found |= sum.is_some();
         sum.unwrap_or(t)
     });
-    if found { settled(terms, rewritten) } else { formula }
+    if found { simplify_case(terms, rewritten) } else { formula }
 }
 
-/// Which numbers depend on conditions only.
+/// A cache of which terms are piecewise constant.
 #[derive(Default)]
 struct Increments {
     memo: FxHashMap<TermId, bool>,
 }
 
 impl Increments {
-    /// A choice between numbers with a difference that depends on conditions only, as the second one and a choice between that
-    /// difference and 0.
-    fn taken_out(&mut self, terms: &mut Terms, t: TermId) -> Option<TermId> {
+    /// Rewrites `ite(c, a, b)` to `b + ite(c, a - b, 0)` if the difference is piecewise constant.
+    fn factor_out(&mut self, terms: &mut Terms, t: TermId) -> Option<TermId> {
         let Term::Ite(condition, yes, no) = *terms.get(t) else { return None };
-        if !is_number(terms, yes) || self.is_choice(terms, yes) || self.is_choice(terms, no) {
+        if !is_bitvector(terms, yes) || self.is_choice(terms, yes) || self.is_choice(terms, no) {
             return None;
         }
         let difference = terms.polynomial_difference(yes, no)?;
@@ -85,10 +85,10 @@ impl Increments {
         Some(terms.bv_bin(BvBin::Add, no, choice))
     }
 
-    /// Whether a number is a constant in each case.
+    /// Whether a term is piecewise constant.
     fn is_choice(&mut self, terms: &Terms, t: TermId) -> bool {
-        for node in
-            terms.post_order(&[t], |node| self.memo.contains_key(&node) || !is_number(terms, node))
+        for node in terms
+            .post_order(&[t], |node| self.memo.contains_key(&node) || !is_bitvector(terms, node))
         {
             let is_choice = match *terms.get(node) {
                 Term::Ite(_, yes, no) => self.memo[&yes] && self.memo[&no],
@@ -103,8 +103,8 @@ impl Increments {
     }
 }
 
-/// The cases of a formula that is hard, without those that are contradictory; none if it is not hard, or if there are too many
-/// cases or none is contradictory.
+/// Splits a formula into unrefuted cases whose disjunction is equivalent to it. `None` if it is
+/// easy to bit-blast, has too many cases, or is neither split nor refuted.
 pub fn cases(terms: &mut Terms, formula: TermId) -> Option<Vec<TermId>> {
     let nodes = terms.subterms(formula);
     if !is_hard(terms, &nodes) {
@@ -115,10 +115,10 @@ pub fn cases(terms: &mut Terms, formula: TermId) -> Option<Vec<TermId>> {
     let mut cases = 0;
     while let Some(case) = open.pop() {
         cases += 1;
-        if cases > CASES {
+        if cases > MAX_CASES {
             return None;
         }
-        let case = settled(terms, case);
+        let case = simplify_case(terms, case);
         if case == Terms::fls() {
             continue;
         }
@@ -130,18 +130,18 @@ pub fn cases(terms: &mut Terms, formula: TermId) -> Option<Vec<TermId>> {
     (left.len() < cases).then_some(left)
 }
 
-/// What a condition that holds says: a condition without negation, and whether that holds.
+/// The atom of a literal, and the truth value that the literal gives it.
 fn truth(terms: &Terms, condition: TermId) -> (TermId, TermId) {
     let (condition, negated) = terms.strip_not(condition);
     (condition, terms.bool(!negated))
 }
 
-/// The difference of the sides of an equation that is hard as a circuit: about products, or about a long sum with at least
-/// `choices` choices.
+/// The polynomial of an equation that is hard to bit-blast: nonlinear, or a long sum with at least
+/// `choices` if-then-elses.
 fn hard(terms: &mut Terms, node: TermId, choices: usize) -> Option<Polynomial> {
     let (a, b) = equation(terms, node)?;
     let difference = terms.polynomial_difference(a, b)?;
-    // A choice between constants is no hard part of a circuit.
+    // An if-then-else of constants is cheap.
     let is_choice = |monomial: &&Monomial| {
         monomial.iter().any(|&part| match *terms.get(part) {
             Term::Ite(_, yes, no) => terms.as_value(yes).is_none() || terms.as_value(no).is_none(),
@@ -149,16 +149,16 @@ fn hard(terms: &mut Terms, node: TermId, choices: usize) -> Option<Polynomial> {
         })
     };
     let long =
-        difference.len() >= CHOICES && difference.keys().filter(is_choice).count() >= choices;
+        difference.len() >= MIN_ITES && difference.keys().filter(is_choice).count() >= choices;
     (long || difference.degree() > 1).then_some(difference)
 }
 
-/// The conjunction, its parts simplified by what the others say.
-fn settled(terms: &mut Terms, formula: TermId) -> TermId {
+/// Simplifies each conjunct in the context of the others, up to a fixed point.
+fn simplify_case(terms: &mut Terms, formula: TermId) -> TermId {
     let mut formula = formula;
-    for _ in 0..ROUNDS {
-        let widened = widened(terms, formula);
-        let next = rewritten(terms, widened);
+    for _ in 0..MAX_ITERATIONS {
+        let apply_bounds = apply_bounds(terms, formula);
+        let next = rewritten(terms, apply_bounds);
         if next == formula {
             break;
         }
@@ -167,12 +167,12 @@ fn settled(terms: &mut Terms, formula: TermId) -> TermId {
     formula
 }
 
-/// The conjunction with sums extended in their parts, and with the equations that its comparisons imply.
-fn widened(terms: &mut Terms, formula: TermId) -> TermId {
+/// Distributes extensions and adds the equations that the comparisons imply.
+fn apply_bounds(terms: &mut Terms, formula: TermId) -> TermId {
     let mut parts = terms.conjuncts(formula);
     let bounds = Bounds::new(terms, &parts);
     let equal = bounds.equal(terms);
-    let mut rewriting = Rewriting { bounds, ..Rewriting::default() };
+    let mut rewriting = CaseRewriter { bounds, ..CaseRewriter::default() };
     for part in &mut parts {
         *part = rewriting.all(terms, *part);
     }
@@ -189,32 +189,32 @@ fn rewritten(terms: &mut Terms, formula: TermId) -> TermId {
             known.extend([truth(terms, part)]);
         }
     }
-    let zeros = lemmas::equations(terms, &parts);
+    let zeros = linearisation::equations(terms, &parts);
     let nodes = terms.subterms(formula);
-    let definitions = lemmas::all_definitions(terms, &zeros, &nodes);
+    let definitions = linearisation::all_definitions(terms, &zeros, &nodes);
     let ideals =
         zeros.into_iter().map(|(width, zeros)| (width, Ideal::new(width, zeros))).collect();
-    let mut rewriting = Rewriting { known, ideals, definitions, ..Rewriting::default() };
+    let mut rewriting = CaseRewriter { known, ideals, definitions, ..CaseRewriter::default() };
     let simpler: Vec<TermId> = parts.into_iter().map(|part| rewriting.part(terms, part)).collect();
     terms.and_all(&simpler)
 }
 
-/// What is known in a case.
+/// A rewriter under the assumptions of one case.
 #[derive(Default)]
-struct Rewriting {
-    /// The literals of the conjunction, and whether they hold. A part is rewritten with those that occur in it.
+struct CaseRewriter {
+    /// The truth values of the top-level literals.
     known: FxHashMap<TermId, TermId>,
-    /// What the equations among them imply, by width.
+    /// The ideal of the equations, by width.
     ideals: BTreeMap<u32, Ideal>,
-    /// The same by elimination, with what is known of quotients.
+    /// Their solved form, including division identities.
     definitions: BTreeMap<u32, Definitions>,
     bounds: Bounds,
     memo: FxHashMap<TermId, TermId>,
 }
 
-impl Rewriting {
-    /// A part of the conjunction. Equations stay as they are, as the rules come from them; other literals are rewritten by
-    /// these rules only, and the rest by all that is known.
+impl CaseRewriter {
+    /// Rewrites a conjunct. Equations are kept, since they justify the rules, and no literal is
+    /// used to rewrite itself.
     fn part(&mut self, terms: &mut Terms, part: TermId) -> TermId {
         if equation(terms, part).is_some() {
             return part;
@@ -276,7 +276,7 @@ impl Rewriting {
         terms.bv_cmp(op, a, b)
     }
 
-    /// A number, reduced where that makes it simpler.
+    /// Reduces a term if that lowers its degree.
     fn number(&self, terms: &mut Terms, t: TermId) -> TermId {
         let width = terms.width(t);
         let Some(ideal) = self.ideals.get(&width).filter(|_| terms.is_arithmetic(t)) else {
@@ -296,8 +296,7 @@ fn simpler(reduced: &Polynomial, before: &Polynomial) -> bool {
     (reduced.degree(), reduced.len()) < (before.degree(), before.len())
 }
 
-/// The cases of a formula: by a condition that the polynomial of a hard equation depends on, or by the parts of a disjunction
-/// that has such an equation; none if there is neither.
+/// Splits on a condition inside a hard equation, or on a disjunction that contains one.
 fn split(terms: &mut Terms, formula: TermId) -> Option<Vec<TermId>> {
     for node in terms.subterms(formula) {
         let Some(polynomial) = hard(terms, node, 1) else { continue };
@@ -338,15 +337,15 @@ fn split(terms: &mut Terms, formula: TermId) -> Option<Vec<TermId>> {
     None
 }
 
-/// The formula where a condition holds, with the condition replaced by what it is there.
+/// The conjunction of `condition` with the corresponding cofactor of `formula`.
 fn assume(terms: &mut Terms, formula: TermId, condition: TermId) -> TermId {
     let parts = terms.conjuncts(condition).into_iter().chain([condition]);
     let mut known: FxHashMap<TermId, TermId> = parts.map(|part| truth(terms, part)).collect();
-    // The negation of a conjunction is a disjunction, so it has to be named as well.
+    // The negation of a cube is a separate node and needs its own entry.
     let opposite = terms.not(condition);
     let (opposite, holds) = truth(terms, opposite);
     known.insert(opposite, terms.not(holds));
-    let mut rewriting = Rewriting { known, ..Rewriting::default() };
+    let mut rewriting = CaseRewriter { known, ..CaseRewriter::default() };
     let rest = rewriting.all(terms, formula);
     terms.and(rest, condition)
 }

@@ -1,23 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Formulas about products and sums, simplified by what their equations imply.
+//! Word-level reasoning for bit-vector formulas that are hard to bit-blast.
 //!
-//! Solvers translate products of 32 and 64 bits to circuits, for which `x*u + y*v = c` after a step of Euclid's algorithm
-//! is hopeless; as polynomials both are the same. So are sums of which each branch of a loop increases another part.
-//! [`by_cases`] splits a formula at the conditions that its polynomials depend on, and in each case rewrites all polynomials
-//! with the equations that hold there (`ideal`). What is computed with few bits and then extended is computed with many
-//! where the bounds of the case say that nothing is lost (`bounds`).
-//! Numbers that count how many of some conditions hold are compared as sums (`counts`).
-//! [`without_products`] is for contradictions that hold whatever the products are.
+//! ```
+//! use smt::{BvBin, Sort, TermId, Terms};
+//!
+//! let mut terms = Terms::new();
+//! let symbol = terms.symbol("x", Sort::Bv(64));
+//! let [x, y, z] = [0, 1, 2].map(|index| terms.var(symbol, index));
+//! let (xz, yz) = (terms.bv_bin(BvBin::Mul, x, z), terms.bv_bin(BvBin::Mul, y, z));
+//! let (equal, different) = (terms.eq(x, y), terms.ne(xz, yz));
+//! let formula = terms.and(equal, different);
+//! assert_eq!(smt_algebra::by_cases(&mut terms, formula), TermId::FALSE);
+//! ```
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `case_split` | equivalence-preserving simplification ([`by_cases`]) |
+//! | `groebner`, `elimination` | reduction modulo polynomial equations |
+//! | `bounds`, `cardinality` | interval reasoning and pseudo-Boolean sums |
+//! | `product_abstraction`, `linearisation` | nonlinear terms as variables, and lemmas for them |
+//! | `int_blasting` | over-approximation in linear integer arithmetic ([`in_integers`]) |
+//! | [`finite_domain`] | a constraint solver for small domains |
 
 mod bounds;
+mod cardinality;
 mod case_split;
-mod counts;
-mod definitions;
+mod elimination;
 pub mod finite_domain;
-mod ideal;
-mod integers;
-mod lemmas;
-mod opaque;
+mod groebner;
+mod int_blasting;
+mod linearisation;
+mod product_abstraction;
 #[cfg(test)]
 mod tests;
 
@@ -25,23 +38,23 @@ use smt::{Sort, Term, TermId, Terms};
 
 pub use case_split::{by_cases, cases};
 
-pub use integers::{InIntegers, in_integers};
-pub use lemmas::{conjectures, consequences, low_bits_of_products};
-pub use opaque::{
+pub use int_blasting::{InIntegers, in_integers};
+pub use linearisation::{conjectures, consequences, low_bits_of_products};
+pub use product_abstraction::{
     all_without_products, has_product, has_quotient, needs_circuits, without_products,
 };
 
-/// The most nodes of a formula.
-const SIZE: usize = 4_000;
+/// Larger formulas are left alone.
+const MAX_SIZE: usize = 4_000;
 
-fn is_number(terms: &Terms, t: TermId) -> bool {
+fn is_bitvector(terms: &Terms, t: TermId) -> bool {
     matches!(terms.sort(t), Sort::Bv(_))
 }
 
-/// The sides of an equation of numbers.
+/// The sides of a bit-vector equation.
 fn equation(terms: &Terms, t: TermId) -> Option<(TermId, TermId)> {
     match *terms.get(t) {
-        Term::Eq(a, b) if is_number(terms, a) => Some((a, b)),
+        Term::Eq(a, b) if is_bitvector(terms, a) => Some((a, b)),
         _ => None,
     }
 }

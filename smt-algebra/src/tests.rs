@@ -3,14 +3,14 @@
 
 use proptest::prelude::*;
 
-use crate::opaque::{Parts, without_products};
+use crate::product_abstraction::{ProductAbstraction, without_products};
 use crate::{by_cases, conjectures, consequences, in_integers};
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::term::{ArrayValue, BvBin, BvCmp, BvUn, Sort, Term, TermId, Terms, Value};
 use smt::testing::{Builder, config};
 use smt_z3::{Z3Config, Z3Logic, Z3Solver};
 
-/// Whether the facts and the negation of the goal are found to contradict each other.
+/// Whether case splitting proves that the facts imply the goal.
 fn proves(n: &mut Builder, facts: &[TermId], goal: TermId) -> bool {
     let not = n.terms.not(goal);
     let all: Vec<TermId> = facts.iter().copied().chain([not]).collect();
@@ -55,7 +55,7 @@ fn equations_are_used_together() {
 }
 
 #[test]
-fn what_is_added_may_depend_on_several_conditions() {
+fn increments_may_depend_on_several_conditions() {
     // A machine that takes coins: 25 or 10 go in, 35 go out.
     let mut n = Builder::new(32);
     let [balance, q, d, v] = ["balance", "q", "d", "v"].map(|name| n.var(name));
@@ -129,7 +129,7 @@ fn the_lowest_bits_of_a_product_are_those_of_its_factors() {
         let all: Vec<TermId> = facts.iter().copied().chain([goal]).collect();
         let all = n.terms.and_all(&all);
         let mut more = consequences(&mut n.terms, all);
-        // Only what holds in any case.
+        // An invalid goal is not proved.
         more.retain(|part| !n.terms.conjuncts(all).contains(part));
         more.extend(facts);
         follows(&mut n, &more, goal)
@@ -139,7 +139,7 @@ fn the_lowest_bits_of_a_product_are_those_of_its_factors() {
     assert!(!proved(&facts[..1], is_two));
 }
 
-/// Whether a solver finds what is left of the facts and the negation of the goal contradictory, whatever quotients are.
+/// Whether the solver proves the goal after simplification and abstraction of quotients.
 fn follows(n: &mut Builder, facts: &[TermId], goal: TermId) -> bool {
     let not = n.terms.not(goal);
     let all: Vec<TermId> = facts.iter().copied().chain([not]).collect();
@@ -151,7 +151,7 @@ fn follows(n: &mut Builder, facts: &[TermId], goal: TermId) -> bool {
     solver.check(&n.terms, &[], &Limits::none()).truth() == Some(false)
 }
 
-/// A round of a loop in which the first of some divisors of x counts, in a place of its own.
+/// One loop iteration, which increments the counter of the first divisor of `x`.
 fn counted(n: &mut Builder, x: TermId, counts: [TermId; 7]) -> [TermId; 7] {
     let (mut after, mut others, one) = (counts, Terms::tru(), n.k(1));
     for (count, by) in after.iter_mut().zip([9, 7, 5, 4, 3, 2, 1]) {
@@ -168,15 +168,15 @@ fn counted(n: &mut Builder, x: TermId, counts: [TermId; 7]) -> [TermId; 7] {
 }
 
 #[test]
-fn each_branch_counts_in_another_place() {
+fn each_branch_increments_another_counter() {
     let mut n = Builder::new(32);
     let [total, x, y] = ["total", "x", "y"].map(|name| n.var(name));
     let counts = ["a", "b", "c", "d", "e", "f", "g"].map(|name| n.var(name));
-    // The sum of all counts after some rounds.
-    let equation = |n: &mut Builder, counts: &[TermId], rounds: i128| {
+    // The sum of all counts after some iterations.
+    let equation = |n: &mut Builder, counts: &[TermId], iterations: i128| {
         let sum = counts[1..].iter().fold(counts[0], |sum, &part| n.add(sum, part));
-        let rounds = n.k(rounds);
-        let expected = n.add(total, rounds);
+        let iterations = n.k(iterations);
+        let expected = n.add(total, iterations);
         n.terms.eq(sum, expected)
     };
     let before = equation(&mut n, &counts, 0);
@@ -185,7 +185,7 @@ fn each_branch_counts_in_another_place() {
     assert!(follows(&mut n, &[before], goal));
     let few = equation(&mut n, &after[1..], 1);
     assert!(!follows(&mut n, &[before], few));
-    // In two rounds there are 49 cases.
+    // In two iterations there are 49 cases.
     let last = counted(&mut n, y, after);
     let end = equation(&mut n, &last, 2);
     assert!(follows(&mut n, &[goal], end));
@@ -195,7 +195,7 @@ fn each_branch_counts_in_another_place() {
 }
 
 #[test]
-fn bounds_make_equal_and_extensions_exact() {
+fn bounds_imply_equalities_and_exact_extensions() {
     // With i <= m < i + 1 and 0 < z: x (z - 1) = i z x - i x at twice the width if i is 1 ...
     let mut n = Builder::new(32);
     let [z] = ["z"].map(|name| n.var(name));
@@ -331,7 +331,7 @@ impl Maker<'_> {
         match self.below(5) {
             0 => self.terms.bv_cmp(BvCmp::Sle, a, b),
             1 => self.terms.bv_cmp(BvCmp::Ult, a, b),
-            // One more than something, so that bounds meet.
+            // A successor, so that bounds can coincide.
             2 => {
                 let one = self.terms.bv(width, 1);
                 let next = self.terms.bv_bin(BvBin::Add, a, one);
@@ -353,7 +353,7 @@ impl Maker<'_> {
                 b = self.terms.bv_bin(BvBin::Add, a, more);
             }
             if self.below(3) == 0 {
-                // What is added depends on more conditions.
+                // The increment depends on further conditions.
                 let (d, more, other) =
                     (self.atom(0), self.terms.bv(NARROW, 2), self.terms.bv(NARROW, 5));
                 let more = self.terms.ite(d, more, other);
@@ -368,7 +368,7 @@ impl Maker<'_> {
         self.terms.eq(sum, other)
     }
 
-    /// How many of some conditions hold, in one order and in another one, with something added.
+    /// The same count in two orders, with an offset.
     fn counted(&mut self) -> TermId {
         let mut conditions: Vec<TermId> = (0..4).map(|_| self.atom(0)).collect();
         let steps = [1, 1, 2, 5].map(|step| self.terms.bv(NARROW, step));
@@ -414,7 +414,7 @@ proptest! {
     #![proptest_config(config(500))]
 
     #[test]
-    fn the_models_stay_the_same(bytes in prop::collection::vec(any::<u8>(), 20..160)) {
+    fn case_splitting_preserves_models(bytes in prop::collection::vec(any::<u8>(), 20..160)) {
         let mut maker = Maker { bytes: bytes.iter(), terms: Terms::new(), reads: false };
         let formula = maker.formula();
         let mut terms = maker.terms;
@@ -437,7 +437,7 @@ proptest! {
         let formula = maker.formula();
         let mut terms = maker.terms;
         let more = consequences(&mut terms, formula);
-        let parts = Parts::default();
+        let parts = ProductAbstraction::default();
         let holds = |t, bits| value(&terms, &parts, bits, t) == Value::Bool(true);
         for bits in (0..1u128 << (3 * NARROW)).filter(|&bits| holds(formula, bits)) {
             for &part in &more {
@@ -447,11 +447,11 @@ proptest! {
     }
 
     #[test]
-    fn products_are_among_the_values_of_their_variables(bytes in prop::collection::vec(any::<u8>(), 20..160)) {
+    fn product_abstraction_over_approximates(bytes in prop::collection::vec(any::<u8>(), 20..160)) {
         let mut maker = Maker { bytes: bytes.iter(), terms: Terms::new(), reads: false };
         let formula = maker.formula();
         let mut terms = maker.terms;
-        let mut parts = Parts::default();
+        let mut parts = ProductAbstraction::default();
         let free = parts.without(&mut terms, formula).expect("the formula is small");
         prop_assert!(!terms.subterms(free).into_iter().any(|t| is_opaque(&terms, t)));
         for bits in 0..1u128 << (3 * NARROW) {
@@ -461,7 +461,7 @@ proptest! {
     }
 }
 
-/// Whether a solver finds no model over integers.
+/// Whether the int-blasted formula is unsatisfiable.
 fn contradicts(terms: &mut Terms, formula: TermId) -> bool {
     let Some(integers) = in_integers(terms, formula) else { return false };
     let mut solver = Z3Solver::new(&Z3Config::default());
@@ -473,11 +473,11 @@ proptest! {
     #![proptest_config(config(150))]
 
     #[test]
-    fn what_has_a_model_has_one_over_integers(bytes in prop::collection::vec(any::<u8>(), 20..160)) {
+    fn int_blasting_over_approximates(bytes in prop::collection::vec(any::<u8>(), 20..160)) {
         let mut maker = Maker { bytes: bytes.iter(), terms: Terms::new(), reads: true };
         let formula = maker.formula();
         let mut terms = maker.terms;
-        let holds = |bits| value(&terms, &Parts::default(), bits, formula) == Value::Bool(true);
+        let holds = |bits| value(&terms, &ProductAbstraction::default(), bits, formula) == Value::Bool(true);
         if (0..1u128 << (3 * NARROW)).any(holds) {
             prop_assert!(!contradicts(&mut terms, formula), "{}", terms.display(formula));
         }
@@ -498,18 +498,18 @@ fn equal_indices_mean_equal_elements_over_integers() {
         let same = n.terms.eq(a, b);
         n.terms.not(same)
     };
-    let apart = differ(&mut n, first, second);
-    let formula = n.terms.and_all(&[above, below, apart]);
+    let distinct = differ(&mut n, first, second);
+    let formula = n.terms.and_all(&[above, below, distinct]);
     assert!(contradicts(&mut n.terms, formula));
-    let formula = n.terms.and(above, apart);
+    let formula = n.terms.and(above, distinct);
     assert!(!contradicts(&mut n.terms, formula));
-    let apart = differ(&mut n, first, third);
-    let formula = n.terms.and_all(&[above, below, apart]);
+    let distinct = differ(&mut n, first, third);
+    let formula = n.terms.and_all(&[above, below, distinct]);
     assert!(!contradicts(&mut n.terms, formula));
 }
 
 #[test]
-fn a_model_over_integers_tells_bits() {
+fn integer_models_map_to_bitvectors() {
     let mut n = Builder::new(32);
     let [i, j, x] = ["i", "j", "x"].map(|name| n.var(name));
     let (array, flag) = (
@@ -563,7 +563,7 @@ fn sums_and_multiples_contradict_each_other_over_integers() {
     let not = n.terms.not(after);
     let formula = n.terms.and(step, not);
     assert!(contradicts(&mut n.terms, formula));
-    // Without the bound of d the number may be lost.
+    // Without the bound on `d`, the sum may overflow.
     let not = n.terms.not(after);
     facts.pop();
     facts.push(not);
@@ -580,8 +580,8 @@ fn sums_and_multiples_contradict_each_other_over_integers() {
     assert!(contradicts(&mut n.terms, formula));
 }
 
-/// The value of a term where variables have the given bits, and those of products the values of the products.
-fn value(terms: &Terms, parts: &Parts, bits: u128, t: TermId) -> Value {
+/// Evaluates a term, giving each abstraction variable the value of its product.
+fn value(terms: &Terms, parts: &ProductAbstraction, bits: u128, t: TermId) -> Value {
     terms.eval(t, &mut |symbol, index| {
         if let Some(at) = NAMES.iter().position(|name| *name == terms.symbol_name(symbol)) {
             return Value::Bv { width: NARROW, bits: bits >> (at as u32 * NARROW) & 7 };
@@ -604,7 +604,8 @@ fn value(terms: &Terms, parts: &Parts, bits: u128, t: TermId) -> Value {
     })
 }
 
-/// Whether a term is a product of unknowns, or a remainder by an unknown or by a number that is no power of two.
+/// Whether a term is a product of unknowns, or a remainder by an unknown or by a number that is no
+/// power of two.
 fn is_opaque(terms: &Terms, t: TermId) -> bool {
     match *terms.get(t) {
         Term::BvBin(BvBin::Mul, a, b) => terms.as_value(a).is_none() && terms.as_value(b).is_none(),

@@ -1,31 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Interpolants over candidate atoms: those of weakest preconditions, of the path's conditions, and simple variants.
+//! Interpolation over candidate atoms.
 //!
-//! Conjunctions first, with the same candidates kept at all cuts of a place, then cut by cut (see [`facts`](super::facts)),
-//! at last any Boolean combination of few atoms (see [`minterms`](super::minterms)). The candidates are what the program
-//! compares with what, the neighbours of these comparisons, and linear equations that hold in samples.
+//! Candidates are the path's conditions and their variants, comparisons of live variables, sampled
+//! affine equalities and the atoms of weakest preconditions. The engine tries Cartesian abstraction
+//! per location, then per cut, and finally Boolean abstraction.
 
 use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::affine::equations;
-use crate::cover::atom;
-use crate::engine::{Proposal, Task};
-use crate::facts::conjunctive;
-use crate::minterms;
+use crate::affine_equalities::equations;
+use crate::boolean_abstraction;
+use crate::cartesian::conjunctive;
+use crate::generalise::atom;
 use crate::newton::slice;
 use crate::samples::{Samples, State};
 use crate::slice::{Liveness, Reads};
+use crate::task::{Proposal, Task};
 use smt::path::Stmt;
 use smt::term::{BvCmp, Sort, SymId, Term, TermId, Terms};
 
-/// More candidates than this at a cut are cut off.
+/// Maximum number of candidates per cut.
 const MAX_CANDIDATES: usize = 300;
 
-/// Among more live variables than this, pairs are not compared.
+/// Maximum number of live variables that are compared pairwise.
 const MAX_PAIRED: usize = 8;
 
-/// Path conditions of blocks with more nodes than this are not taken apart.
+/// Maximum size of a path condition from which memory atoms are extracted.
 const MAX_CONDITION: usize = 2000;
 
 /// Interpolates over candidate atoms; with `uniform_only`, only by conjunctions that hold at every
@@ -39,12 +39,12 @@ pub(crate) fn interpolate(task: &mut Task<'_>, uniform_only: bool) -> Proposal {
     let pool = pool(task, &slice);
     let mut reads = Reads::default();
     let mut candidates = Vec::with_capacity(cuts);
-    let affine = affine_at_places(task, &live);
+    let affine = affine_at_locations(task, &live);
     for (cut, live) in live.iter().enumerate() {
         let mut found = pool.clone();
         found.retain(|&t| reads.of(task.terms, t).iter().all(|s| live.contains(s)));
         found.extend(pairs(task.terms, live, &pool));
-        found.extend(&affine[&task.place(cut)]);
+        found.extend(&affine[&task.location(cut)]);
         candidates.push(found.into_iter().unique().take(MAX_CANDIDATES).collect_vec());
     }
     if let Some(cuts) = conjunctive(task, candidates.clone(), true) {
@@ -63,17 +63,20 @@ pub(crate) fn interpolate(task: &mut Task<'_>, uniform_only: bool) -> Proposal {
     }
     let atoms = own.iter().map(|literals| literals.iter().map(|&l| atom(task.terms, l)));
     let atoms = atoms.map(|atoms| atoms.sorted().dedup().collect()).collect_vec();
-    minterms::boolean(task, &atoms).ok_or("the candidate atoms are too weak".into())
+    boolean_abstraction::boolean(task, &atoms).ok_or("the candidate atoms are too weak".into())
 }
 
-/// Equations between the live variables that hold in all samples at the cuts of a place.
-fn affine_at_places(task: &mut Task<'_>, live: &[BTreeSet<SymId>]) -> BTreeMap<u32, Vec<TermId>> {
+/// Per location, the affine equalities between live variables that hold in all samples.
+fn affine_at_locations(
+    task: &mut Task<'_>,
+    live: &[BTreeSet<SymId>],
+) -> BTreeMap<u32, Vec<TermId>> {
     let mut variables: BTreeMap<u32, BTreeSet<SymId>> = BTreeMap::new();
     let mut states: BTreeMap<u32, Vec<State>> = BTreeMap::new();
     for (cut, live) in live.iter().enumerate() {
         // Variables that are live at some cuts only are left to the preconditions.
         variables
-            .entry(task.place(cut))
+            .entry(task.location(cut))
             .and_modify(|all| all.retain(|s| live.contains(s)))
             .or_insert(live.clone());
     }
@@ -81,22 +84,23 @@ fn affine_at_places(task: &mut Task<'_>, live: &[BTreeSet<SymId>]) -> BTreeMap<u
     samples.replay(
         task,
         |_, _, _| {},
-        |cut, state| states.entry(task.place(cut)).or_default().push(state.clone()),
+        |cut, state| states.entry(task.location(cut)).or_default().push(state.clone()),
     );
     let mut found = BTreeMap::new();
-    for (place, variables) in variables {
+    for (location, variables) in variables {
         let variables: Vec<SymId> = variables.into_iter().collect();
-        let states = states.remove(&place).unwrap_or_default();
+        let states = states.remove(&location).unwrap_or_default();
         let few = states.len() <= 1;
         found.insert(
-            place,
+            location,
             if few { Vec::new() } else { equations(task.terms, &variables, &states) },
         );
     }
     found
 }
 
-/// The literals of the preconditions of all cuts of the same place, for each cut; empty when no engine left them.
+/// Per cut, the literals of the weakest preconditions at its location, if an engine has computed
+/// them.
 fn preconditions(task: &mut Task<'_>) -> Vec<Vec<TermId>> {
     let cuts = task.path.len() - 1;
     let Some(preconditions) = task.found.preconditions.clone() else {
@@ -108,7 +112,7 @@ fn preconditions(task: &mut Task<'_>) -> Vec<Vec<TermId>> {
             let mut all = own[cut].clone();
             for (other, literals) in own.iter().enumerate() {
                 if other != cut
-                    && task.place(other) == task.place(cut)
+                    && task.location(other) == task.location(cut)
                     && all.len() < MAX_CANDIDATES
                 {
                     all.extend(literals);
@@ -124,7 +128,7 @@ fn literals(terms: &mut Terms, t: TermId) -> Vec<TermId> {
     terms.atoms(t).into_iter().flat_map(|atom| [atom, terms.not(atom)]).collect()
 }
 
-/// What the conditions of the slice compare, in all variants, and what the caller knows.
+/// The atoms of the slice's conditions and of the tracked predicates, with their variants.
 fn pool(task: &mut Task<'_>, slice: &super::slice::Slice) -> Vec<TermId> {
     let conditions: BTreeSet<TermId> = task
         .path
@@ -143,8 +147,7 @@ fn pool(task: &mut Task<'_>, slice: &super::slice::Slice) -> Vec<TermId> {
     all.filter(|&t| t != TermId::TRUE && t != TermId::FALSE).unique().collect()
 }
 
-/// The conditions, and if they compare what was loaded from memory, also what they say about the memory at the start of the block:
-/// the loaded values are not live there.
+/// Adds conditions on memory at block entry, where the variables holding loaded values are dead.
 fn with_memory(task: &mut Task<'_>, mut conditions: BTreeSet<TermId>) -> BTreeSet<TermId> {
     let path = task.path;
     for formula in path.formulas.iter().flatten() {
@@ -207,7 +210,7 @@ fn pairs(terms: &mut Terms, live: &BTreeSet<SymId>, pool: &[TermId]) -> Vec<Term
     if live.len() > MAX_PAIRED {
         return out;
     }
-    // Signedness as the conditions have it.
+    // Use the signedness of the path's conditions.
     let ops: BTreeSet<BvCmp> = pool
         .iter()
         .filter_map(|&t| match *terms.get(atom(terms, t)) {

@@ -1,33 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The check that every proposed sequence passes before anybody uses it.
+//! The checker that every proposed sequence must pass.
 //!
-//! With I_0 = true and I_n = false: I_{i-1} and the exact formula of block i imply I_i, and I_i speaks about program
-//! variables (instances with index 0) only. The vocabulary is not restricted to variables shared between prefix and suffix
-//! as in Craig's theorem, because predicate abstraction does not need that.
+//! With `I_0 = true` and `I_n = false`, `I_(i-1)` and block `i` must imply `I_i`, and `I_i` may
+//! only mention program variables (instances of index 0). Craig's restriction to shared variables
+//! is not required, since predicate abstraction does not need it.
 
-use crate::engine::Task;
-use crate::hoare::{OpenBlock, Violation};
+use crate::hoare::{HoareChecker, Violation};
 use crate::query::Sequence;
+use crate::task::Task;
 use smt::term::TermId;
 
 /// Why a proposal is not accepted.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum Rejection {
-    /// It does not have one term for each cut.
+    /// There is not exactly one term per cut.
     #[error("{found} interpolants for {cuts} cuts")]
     Length { found: usize, cuts: usize },
-    /// A term speaks about an instance that is no program variable.
-    #[error("interpolant {cut} speaks about {name}")]
+    /// A term mentions an instance that is not a program variable.
+    #[error("interpolant {cut} mentions {name}")]
     Vocabulary { cut: usize, name: String },
     /// A step is not inductive.
     #[error("not inductive over block {block}")]
     NotInductive { block: usize },
-    /// The solver could not tell about a step.
+    /// The solver could not decide a step.
     #[error("block {block} could not be checked: {why}")]
     Unknown { block: usize, why: String },
 }
 
-/// Checks a proposal on the task's solver; only this makes a [`Sequence`].
+/// Checks a proposal. This is the only constructor of [`Sequence`].
 pub(crate) fn check(
     task: &mut Task<'_>,
     proposal: &[TermId],
@@ -50,7 +50,7 @@ pub(crate) fn check(
             continue;
         }
         let formula = task.path.formulas[block].as_ref();
-        let mut open = OpenBlock::new(task.terms, task.solver, formula, &task.limits, 0);
+        let mut open = HoareChecker::new(task.terms, task.solver, formula, &task.limits, 0);
         match open.violation(&[before], after, &[]) {
             Violation::None(_) => {}
             Violation::Found(_) => return Err(Rejection::NotInductive { block }),

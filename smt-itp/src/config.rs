@@ -8,15 +8,15 @@ use smt_z3::{Z3Config, Z3Logic};
 /// The engines.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum EngineKind {
-    /// Weakest preconditions of what the program asserts at the end.
+    /// Weakest preconditions of the violated assertion.
     Assertion,
-    /// Clauses block by block, the same ones at the cuts of a place where that is possible.
+    /// IC3/PDR along the path.
     Ic3,
     /// Weakest preconditions of a slice.
     Newton,
-    /// Weakest preconditions of single blocks, made simpler at every cut.
+    /// Weakest preconditions of single blocks, generalised at every cut.
     Stepwise,
-    /// Conjunctions of candidate atoms that hold at every visit of a place.
+    /// Conjunctions of candidate atoms that hold at every visit of a location.
     Uniform,
     /// Z3's Horn solver on the sliced path.
     Spacer,
@@ -27,7 +27,7 @@ pub enum EngineKind {
 }
 
 impl EngineKind {
-    /// All engines, in the order in which they are asked by default; then [`EngineKind::Ic3`] is not.
+    /// All engines in their default order. [`EngineKind::Ic3`] is disabled by default.
     pub const ALL: [EngineKind; 8] = [
         EngineKind::Assertion,
         EngineKind::Ic3,
@@ -53,7 +53,7 @@ impl EngineKind {
         }
     }
 
-    /// The engine of a name.
+    /// The inverse of [`EngineKind::name`].
     pub fn by_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
@@ -62,23 +62,23 @@ impl EngineKind {
 /// The configuration of a [`Portfolio`].
 #[derive(Clone, Debug)]
 pub struct PortfolioConfig {
-    /// The engines in the order in which they are asked.
+    /// The engines, in the order in which they run.
     pub engines: Vec<EngineKind>,
-    /// Solver calls that may be spent on making the unsatisfiable core of a path smaller.
+    /// Solver calls for minimising the unsatisfiable core of a path.
     pub core_attempts: usize,
-    /// Solver calls that may be spent on making the interpolant of one cut simpler, in each of two passes.
-    pub polish_attempts: usize,
-    /// Atoms at one place that differ only in constants count as divergence from this number on.
+    /// Solver calls for simplifying one interpolant, in each of two passes.
+    pub simplify_attempts: usize,
+    /// This many atoms at a location that differ only in constants indicate divergence.
     pub family: usize,
-    /// Engines that are asked for a better answer when one looks like divergence.
-    pub opinions: usize,
-    /// The logic of all formulas, if a solver made for it shall be used; none for any mixture.
+    /// How many more engines run after a diverging sequence.
+    pub alternatives: usize,
+    /// The logic of all formulas; `None` selects the general solver.
     pub logic: Option<Z3Logic>,
-    /// The time for a solver call on which an engine's answer depends.
+    /// CPU time per solver call that an engine depends on.
     pub engine_timeout: Duration,
-    /// The time for a call of Spacer.
+    /// CPU time per call of Spacer.
     pub spacer_timeout: Duration,
-    /// The time for a solver call whose answer only improves a result.
+    /// CPU time per solver call that only improves a result.
     pub attempt_timeout: Duration,
 }
 
@@ -87,9 +87,9 @@ impl Default for PortfolioConfig {
         PortfolioConfig {
             engines: EngineKind::ALL.into_iter().filter(|&kind| kind != EngineKind::Ic3).collect(),
             core_attempts: 8,
-            polish_attempts: 12,
+            simplify_attempts: 12,
             family: 3,
-            opinions: 3,
+            alternatives: 3,
             logic: None,
             engine_timeout: Duration::from_secs(10),
             spacer_timeout: Duration::from_secs(3),

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A path prepared for the engines: adjacency of the useful edges of each block, and the block's path formula.
+//! A path prepared for the engines: adjacency lists and a path formula per block.
 //!
-//! An edge is useful when it lies on a way from the entry to the exit of its block. Everything here is linear in the number
-//! of edges, apart from the terms that path formulas build.
+//! Only useful edges are kept: those on some path from the entry to the exit of their block.
 
 use crate::query::{BlockDag, PathQuery};
 use itertools::Itertools;
@@ -12,22 +11,22 @@ use smt::term::{Sort, SymId, TermId, Terms};
 /// The useful part of a block as a graph.
 #[derive(Debug)]
 pub(crate) struct Graph {
-    outs: Lists,
-    ins: Lists,
+    outs: Adjacency,
+    ins: Adjacency,
     /// Whether the branches of every node exclude each other syntactically.
     pub(crate) deterministic: bool,
-    /// Nodes that every way through the block passes.
-    bottleneck: Vec<bool>,
+    /// The dominators of the exit.
+    dominates_exit: Vec<bool>,
 }
 
-/// A list of edge numbers for each node, in one array.
+/// Adjacency lists in compressed sparse row form.
 #[derive(Debug)]
-struct Lists {
+struct Adjacency {
     start: Vec<u32>,
     items: Vec<u32>,
 }
 
-impl Lists {
+impl Adjacency {
     fn new(nodes: usize, entries: impl Iterator<Item = (u32, u32)> + Clone) -> Self {
         let mut start = vec![0u32; nodes + 1];
         for (node, _) in entries.clone() {
@@ -42,7 +41,7 @@ impl Lists {
             items[next[node as usize] as usize] = item;
             next[node as usize] += 1;
         }
-        Lists { start, items }
+        Adjacency { start, items }
     }
 
     fn of(&self, node: u32) -> &[u32] {
@@ -61,7 +60,7 @@ impl Graph {
                 "the edges of a block lead to later nodes"
             );
         }
-        let from_all = Lists::new(nodes, all().map(|(i, e)| (e.from, i as u32)));
+        let from_all = Adjacency::new(nodes, all().map(|(i, e)| (e.from, i as u32)));
         let mut reached = vec![false; nodes];
         reached[0] = true;
         for n in 0..nodes {
@@ -79,19 +78,22 @@ impl Graph {
         }
         let useful: Vec<bool> =
             dag.edges.iter().map(|e| reached[e.from as usize] && reaching[e.to as usize]).collect();
-        let outs =
-            Lists::new(nodes, all().filter(|&(i, _)| useful[i]).map(|(i, e)| (e.from, i as u32)));
+        let outs = Adjacency::new(
+            nodes,
+            all().filter(|&(i, _)| useful[i]).map(|(i, e)| (e.from, i as u32)),
+        );
         let ins =
-            Lists::new(nodes, all().filter(|&(i, _)| useful[i]).map(|(i, e)| (e.to, i as u32)));
-        let mut bottleneck = vec![false; nodes];
+            Adjacency::new(nodes, all().filter(|&(i, _)| useful[i]).map(|(i, e)| (e.to, i as u32)));
+        let mut dominates_exit = vec![false; nodes];
         let mut farthest = 0;
         for n in 0..dag.nodes {
-            bottleneck[n as usize] = reached[n as usize] && reaching[n as usize] && farthest <= n;
+            dominates_exit[n as usize] =
+                reached[n as usize] && reaching[n as usize] && farthest <= n;
             farthest =
                 outs.of(n).iter().map(|&e| dag.edges[e as usize].to).fold(farthest, u32::max);
         }
         let deterministic = (0..dag.nodes).all(|n| exclusive(terms, dag, outs.of(n)));
-        Graph { outs, ins, deterministic, bottleneck }
+        Graph { outs, ins, deterministic, dominates_exit }
     }
 
     /// The useful edges that leave `node`, in the order of the block.
@@ -104,18 +106,18 @@ impl Graph {
         self.ins.of(node)
     }
 
-    /// Whether every way from the entry to the exit passes `node`.
-    pub(crate) fn is_bottleneck(&self, node: u32) -> bool {
-        self.bottleneck[node as usize]
+    /// Whether `node` dominates the exit.
+    pub(crate) fn dominates_exit(&self, node: u32) -> bool {
+        self.dominates_exit[node as usize]
     }
 
     /// Whether the exit can be reached at all.
     pub(crate) fn is_connected(&self) -> bool {
-        self.bottleneck[0]
+        self.dominates_exit[0]
     }
 }
 
-/// Whether of these edges, which leave one node, at most one can be taken in any state, as far as is plain to see.
+/// Whether the outgoing edges of a node are syntactically mutually exclusive.
 fn exclusive(terms: &mut Terms, dag: &BlockDag, edges: &[u32]) -> bool {
     match edges {
         [] | [_] => true,
@@ -127,8 +129,8 @@ fn exclusive(terms: &mut Terms, dag: &BlockDag, edges: &[u32]) -> bool {
     }
 }
 
-/// Appends the block to `start`. `None` when no way through the block can be executed, as far as the simplifying builders
-/// see. `inputs` takes the number of each `Havoc` edge and the instance that it reads.
+/// Appends a block to `start`; `None` if it is syntactically infeasible. `inputs` receives each
+/// `Havoc` edge with its instance.
 pub(crate) fn extend(
     terms: &mut Terms,
     dag: &BlockDag,
@@ -141,8 +143,8 @@ pub(crate) fn extend(
     })
 }
 
-/// As [`extend`], with the statements given by the number of the edge; `exclusive` says that at most one of the edges that
-/// leave a node can be taken in any state.
+/// Like [`extend`], with `stmt` supplying each edge's statement. `exclusive` promises deterministic
+/// branching.
 pub(crate) fn extend_by(
     terms: &mut Terms,
     dag: &BlockDag,
@@ -179,7 +181,7 @@ pub(crate) fn extend_by(
     at.pop().expect("a block has an exit")
 }
 
-/// A query with what the engines derive from it first.
+/// A preprocessed query.
 #[derive(Debug)]
 pub(crate) struct Path<'q> {
     /// The query.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Many questions about one block on an incremental solver: do these facts and the block imply that fact?
+//! Incremental checks of Hoare triples over one block.
 //!
-//! The path condition of the block is asserted once; facts before and after are guarded by literals, so that a question is
-//! one check under assumptions and the answer says which facts were needed.
+//! The path condition is asserted once. Pre- and postconditions get activation literals, so each
+//! triple is one check under assumptions, whose core identifies the necessary preconditions.
 
 use rustc_hash::FxHashMap;
 use smt::Error;
@@ -11,22 +11,22 @@ use smt::path::PathFormula;
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::term::{Sort, SymId, TermId, Terms, Value};
 
-/// Counterexamples to look at before giving up on a set of facts.
-const MAX_ROUNDS: usize = 60;
+/// Maximum number of counterexamples when filtering candidates.
+const MAX_ITERATIONS: usize = 60;
 
-/// The answer to the search for a counterexample.
+/// The result of checking a Hoare triple.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Violation {
-    /// There is none, and these of the facts before (by position) suffice for that.
+    /// Valid, with the positions of sufficient preconditions.
     None(Vec<usize>),
-    /// There is one; these of the probes hold at its end.
+    /// Invalid, with the truth values of the probes in the counterexample's final state.
     Found(Vec<bool>),
     /// The solver gave up.
     Unknown(String),
 }
 
-/// A block that is asserted on a solver; closing it (by dropping) takes it back.
-pub(crate) struct OpenBlock<'a> {
+/// A block asserted in a solver scope, which is popped on drop.
+pub(crate) struct HoareChecker<'a> {
     pub(crate) terms: &'a mut Terms,
     solver: &'a mut dyn Solver,
     /// `None` for a block without executions, which implies everything.
@@ -37,7 +37,7 @@ pub(crate) struct OpenBlock<'a> {
     pub(crate) attempts: usize,
 }
 
-impl<'a> OpenBlock<'a> {
+impl<'a> HoareChecker<'a> {
     pub(crate) fn new(
         terms: &'a mut Terms,
         solver: &'a mut dyn Solver,
@@ -50,10 +50,10 @@ impl<'a> OpenBlock<'a> {
         if let Some(formula) = formula {
             solver.assert(terms, formula.pc);
         }
-        OpenBlock { terms, solver, formula, limits, guards, attempts }
+        HoareChecker { terms, solver, formula, limits, guards, attempts }
     }
 
-    /// Whether every execution of the block from a state with all of `before` ends in a state with `after`.
+    /// Whether the triple `{before} block {after}` is proved.
     pub(crate) fn implies(&mut self, before: &[TermId], after: TermId) -> bool {
         self.core(before, after).is_some()
     }
@@ -64,8 +64,7 @@ impl<'a> OpenBlock<'a> {
         Some(core.into_iter().map(|i| before[i]).collect())
     }
 
-    /// Looks for an execution of the block from a state with all of `before` to a state without `after`, and tells which of
-    /// `probes` hold in that state.
+    /// Checks `{before} block {after}` and evaluates `probes` at the end of any counterexample.
     pub(crate) fn violation(
         &mut self,
         before: &[TermId],
@@ -107,12 +106,11 @@ impl<'a> OpenBlock<'a> {
         }
     }
 
-    /// Those of `facts` that hold after every execution of the block from a state with all of `before`, by position; none
-    /// when the solver gives up.
+    /// The `facts` that hold after the block, given `before`. Empty if the solver gives up.
     pub(crate) fn implied(&mut self, before: &[TermId], facts: &[TermId]) -> Vec<TermId> {
         let mut open = facts.to_vec();
         // Each counterexample refutes several facts at once.
-        for _ in 0..MAX_ROUNDS {
+        for _ in 0..MAX_ITERATIONS {
             let conjunction = self.terms.and_all(&open);
             match self.violation(before, conjunction, &open) {
                 Violation::None(_) => return open,
@@ -130,7 +128,7 @@ impl<'a> OpenBlock<'a> {
     }
 }
 
-impl Drop for OpenBlock<'_> {
+impl Drop for HoareChecker<'_> {
     fn drop(&mut self) {
         self.solver.pop();
     }

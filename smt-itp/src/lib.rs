@@ -1,45 +1,65 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Interpolation: whether an abstract error path has an execution, and if not, why.
+//! Feasibility and sequence interpolation of abstract error paths.
 //!
-//! Z3 has no interpolation, so the interpolants are made here, by a [`Portfolio`] of engines whose answers are all checked
-//! on a persistent solver before anybody sees them:
+//! Z3 has no interpolation, so a [`Portfolio`] of engines proposes sequences, and each is checked
+//! before it is returned.
 //!
-//! * [`newton`]: unsatisfiable core, slice, weakest preconditions;
-//! * [`spacer`]: the path as a chain of Horn clauses for Z3's Spacer;
-//! * [`frames`]: clauses block by block, carried from cut to cut;
-//! * [`candidates`]: conjunctions and Boolean combinations of candidate atoms;
-//! * [`sp`]: constants and equalities of the symbolic store.
+//! ```
+//! use smt::solver::Limits;
+//! use smt::{Sort, Stmt, Terms};
+//! use smt_itp::{BlockDag, DagEdge, Hints, PathQuery, PathResult, Portfolio, PortfolioConfig};
+//!
+//! let mut terms = Terms::new();
+//! let symbol = terms.symbol("x", Sort::Bv(32));
+//! let (x, zero) = (terms.var(symbol, 0), terms.bv(32, 0));
+//! let block = |stmt| BlockDag { nodes: 2, edges: vec![DagEdge { from: 0, to: 1, stmt }] };
+//! let blocks = vec![block(Stmt::Assign(symbol, zero)), block(Stmt::Assume(terms.ne(x, zero)))];
+//! let (query, hints) = (PathQuery { blocks }, Hints::default());
+//! let mut portfolio = Portfolio::new(PortfolioConfig::default());
+//! let result = portfolio.solve(&mut terms, &query, &hints, &Limits::none());
+//! let PathResult::Infeasible(sequence) = result else { panic!("the path is infeasible") };
+//! assert_eq!(sequence.interpolants, [terms.eq(x, zero)]);
+//! ```
+//!
+//! * Driver: `portfolio`, `feasibility`, `checker`, `simplify`, `divergence`, `backoff`.
+//! * Engines: `newton`, `stepwise`, `ic3`, `spacer`, `candidates`, `strongest_post`.
+//! * Slicing: `graph`, `ssa`, `unsat_core`, `slice`.
+//! * Preconditions: `weakest_pre`, `quantifier_elimination`, `wraparound`.
+//! * Abstraction: `hoare`, `cartesian`, `boolean_abstraction`, `generalise`.
+//! * Candidate generation: `samples`, `affine_equalities`.
+//!
+//! A new engine is a function from a `Task` to a `Proposal` and a variant of [`EngineKind`].
 
-mod affine;
+mod affine_equalities;
 mod backoff;
+mod boolean_abstraction;
 mod candidates;
+mod cartesian;
 mod checker;
 mod config;
-mod cover;
-mod elim;
-mod engine;
-mod facts;
-mod feasible;
+mod divergence;
+mod feasibility;
+mod generalise;
 mod graph;
-mod growth;
 mod hoare;
 mod ic3;
-mod minimise;
-mod minterms;
 mod newton;
-mod polish;
 mod portfolio;
+mod quantifier_elimination;
 mod query;
 mod samples;
+mod simplify;
 mod slice;
-mod sp;
 mod spacer;
 mod ssa;
 mod stepwise;
+mod strongest_post;
+mod task;
 #[cfg(test)]
 mod tests;
-mod unwrap;
-mod wp;
+mod unsat_core;
+mod weakest_pre;
+mod wraparound;
 
 pub use config::{EngineKind, PortfolioConfig};
 pub use portfolio::{EngineStats, Portfolio};

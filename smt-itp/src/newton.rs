@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Newton-WP: slice the path by an unsatisfiable core, then take weakest preconditions of the slice.
+//! Newton-style interpolation: weakest preconditions of a path sliced by an unsatisfiable core.
 //!
-//! Follows Dietsch et al., *Craig vs. Newton in Software Model Checking* (FSE 2017), sections 3 and 4, with block graphs
-//! in place of single statements. Left out: projection to live variables after the fact; a precondition reads only
-//! variables that the slice reads later.
+//! Follows Dietsch et al. (2017), with acyclic blocks instead of single statements. Projection to
+//! live variables is unnecessary, since preconditions only mention variables that are read later.
 
 use crate::checker::check;
-use crate::engine::{Proposal, Task};
-use crate::minimise::{infeasible_slice, slice_for};
 use crate::slice::Slice;
-use crate::unwrap::Cases;
-use crate::wp::Backward;
+use crate::task::{Proposal, Task};
+use crate::unsat_core::{infeasible_slice, slice_for};
+use crate::weakest_pre::WeakestPre;
+use crate::wraparound::WrapCases;
 use smt::path::Stmt;
 use smt::term::TermId;
 
-/// An infeasible slice of the path: what an earlier sequence needs, or else what an unsatisfiable core of the path says.
+/// An infeasible slice, derived from an earlier sequence or else from an unsatisfiable core.
 pub(crate) fn slice(task: &mut Task<'_>) -> Result<Slice, String> {
     if let Some(slice) = &task.found.slice {
         return Ok(slice.clone());
@@ -28,11 +27,11 @@ pub(crate) fn slice(task: &mut Task<'_>) -> Result<Slice, String> {
 /// Interpolates with the weakest preconditions of an infeasible slice.
 pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
     let slice = slice(task)?;
-    let cases = Cases::new(task);
-    if let Some(found) = unwrapped(task, &slice, &cases, true) {
+    let cases = WrapCases::new(task);
+    if let Some(found) = without_wraparound(task, &slice, &cases, true) {
         return Ok(share(task, found));
     }
-    let (_, slice, cuts) = preconditions(task, &slice, &Cases::default())?;
+    let (_, slice, cuts) = preconditions(task, &slice, &WrapCases::default())?;
     Ok(share(task, (slice, cuts)))
 }
 
@@ -41,22 +40,22 @@ pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
 /// often gives the most general interpolants.
 pub(crate) fn assertion(task: &mut Task<'_>) -> Proposal {
     let slice = assertion_slice(task).ok_or("the path does not end in an assumption")?;
-    let cases = Cases::new(task);
-    if let Some(found) = unwrapped(task, &slice, &cases, false) {
+    let cases = WrapCases::new(task);
+    if let Some(found) = without_wraparound(task, &slice, &cases, false) {
         return Ok(share(task, found));
     }
     syntactic_assertion(task).ok_or("the final assumption alone does not suffice".into())
 }
 
-/// The sequence, if the builders see that the precondition of the path is true. Needs no solver, as a rule, and need not
-/// know that the path is infeasible.
+/// Like [`assertion`], but succeeds only if the path's precondition simplifies to true. The path
+/// may be feasible.
 pub(crate) fn syntactic_assertion(task: &mut Task<'_>) -> Option<Vec<TermId>> {
     let slice = assertion_slice(task)?;
-    let (front, slice, cuts) = preconditions(task, &slice, &Cases::default()).ok()?;
+    let (front, slice, cuts) = preconditions(task, &slice, &WrapCases::default()).ok()?;
     (front == TermId::TRUE).then(|| share(task, (slice, cuts)))
 }
 
-/// Leaves the findings for engines to come.
+/// Records the slice and its preconditions for later engines.
 fn share(task: &mut Task<'_>, (slice, cuts): (Slice, Vec<TermId>)) -> Vec<TermId> {
     task.found.slice = Some(slice);
     task.found.preconditions = Some(cuts.clone());
@@ -68,7 +67,7 @@ fn assertion_slice(task: &Task<'_>) -> Option<Slice> {
     let last = task.path.len() - 1;
     let (dag, graph) = (task.path.dag(last), &task.path.graphs[last]);
     let assertion = (0..dag.nodes - 1).rev().find_map(|node| match graph.outs(node) {
-        &[e] if graph.is_bottleneck(node) => match dag.edges[e as usize].stmt {
+        &[e] if graph.dominates_exit(node) => match dag.edges[e as usize].stmt {
             Stmt::Assume(_) => Some(e),
             Stmt::Skip | Stmt::Assign(..) | Stmt::Havoc(_) => None,
         },
@@ -84,19 +83,19 @@ fn assertion_slice(task: &Task<'_>) -> Option<Slice> {
     Some(slice)
 }
 
-/// The preconditions with the guess that nothing wraps around, if there is something to guess and the path bears it out.
-/// `guard` allows more assumptions to show that.
-fn unwrapped(
+/// Preconditions that speculate on the absence of wraparound, if they pass the checker. With
+/// `guard`, assumptions may be added to the slice to justify the speculation.
+fn without_wraparound(
     task: &mut Task<'_>,
     slice: &Slice,
-    cases: &Cases,
+    cases: &WrapCases,
     guard: bool,
 ) -> Option<(Slice, Vec<TermId>)> {
     if cases.is_empty() {
         return None;
     }
-    let bold = cases.without_requirements();
-    let mut guesses = vec![(slice.clone(), cases), (slice.clone(), &bold)];
+    let unguarded = cases.without_requirements();
+    let mut guesses = vec![(slice.clone(), cases), (slice.clone(), &unguarded)];
     if guard {
         guesses.insert(1, (cases.guarded(task.terms, task.path, slice), cases));
     }
@@ -110,13 +109,14 @@ fn unwrapped(
     None
 }
 
-/// The weakest preconditions of a slice: at the start, and at the cuts; and the slice with what had to be put back.
+/// The weakest precondition of the path, the slice with any restored assignments, and the
+/// preconditions at the cuts.
 fn preconditions(
     task: &mut Task<'_>,
     slice: &Slice,
-    cases: &Cases,
+    cases: &WrapCases,
 ) -> Result<(TermId, Slice, Vec<TermId>), String> {
-    let mut backward = Backward::new(task.path, slice.clone(), cases, task.solver, &task.attempt);
+    let mut backward = WeakestPre::new(task.path, slice.clone(), cases, task.solver, &task.attempt);
     let mut cuts = backward.sequence(task.terms)?;
     let front = cuts.remove(0);
     Ok((front, backward.slice, cuts))

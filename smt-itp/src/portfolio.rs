@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The portfolio: decides a path, then asks interpolation engines in order until one answers well enough.
+//! The portfolio: decides feasibility, then runs engines in order until one yields a good sequence.
 //!
-//! Every answer is checked by [`checker`](super::checker), made simpler, and checked again. An answer that looks like
-//! divergence (see [`growth`](super::growth)) is put aside while the next engines are asked; the best one is taken.
+//! Each proposal is checked, simplified and checked again. If it appears to diverge, further
+//! engines are tried and the best sequence wins.
 
 use std::time::Duration;
 
@@ -13,31 +13,31 @@ use smt_z3::Z3Solver;
 use crate::backoff::Backoff;
 use crate::checker::{Rejection, check};
 use crate::config::{EngineKind, PortfolioConfig};
-use crate::engine::{Proposal, Task};
-use crate::feasible::{Feasibility, feasibility};
+use crate::divergence::{Growth, growth};
+use crate::feasibility::{Feasibility, feasibility};
 use crate::graph::Path;
-use crate::growth::{Growth, growth};
 use crate::ic3::Ic3;
-use crate::polish::polish;
 use crate::query::{Hints, PathQuery, PathResult, Sequence, Witness};
-use crate::{candidates, newton, sp, spacer, stepwise};
+use crate::simplify::simplify;
+use crate::task::{Proposal, Task};
+use crate::{candidates, newton, spacer, stepwise, strongest_post};
 
-/// What became of one engine's work.
+/// Statistics of one engine.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct EngineStats {
     /// The name of the engine.
     pub name: &'static str,
-    /// Paths that it was asked about.
+    /// Invocations.
     pub asked: u64,
-    /// Sequences of it that passed the check.
+    /// Proposals that the checker accepted.
     pub answered: u64,
-    /// Sequences of it that did not.
+    /// Proposals that the checker rejected.
     pub rejected: u64,
-    /// Times it had no sequence.
+    /// Invocations without a proposal.
     pub given_up: u64,
-    /// Sequences of it that were given to the caller.
+    /// Sequences returned to the caller.
     pub taken: u64,
-    /// Sequences of it that looked like divergence.
+    /// Sequences that appeared to diverge.
     pub diverging: u64,
 }
 
@@ -51,12 +51,12 @@ pub struct Portfolio {
     stats: Vec<EngineStats>,
     /// Paths so far.
     paths: u64,
-    /// Wall time spent in Z3 beside the solver.
+    /// Wall time spent in Z3 outside `solver`.
     outside: Duration,
 }
 
-/// For so many paths frames are asked first; after that for every other path, if there is somebody else to ask.
-const FRAMES_ALONE: u64 = 6;
+/// If IC3 is listed first, it leads on this many paths, and then on every other path.
+const IC3_LEADING_PATHS: u64 = 6;
 
 impl Portfolio {
     /// A portfolio on a solver of its own.
@@ -65,13 +65,12 @@ impl Portfolio {
         Portfolio::with_solver(config, Box::new(Timed::new(solver)))
     }
 
-    /// A portfolio whose queries are written down; `out` receives whole lines.
+    /// A portfolio that logs its queries as SMT-LIB; `out` receives whole lines.
     pub fn recorded(config: PortfolioConfig, out: impl FnMut(&str) + 'static) -> Self {
         let solver = Recorded::new(Z3Solver::new(&config.solver()), out);
         Portfolio::with_solver(config, Box::new(Timed::new(solver)))
     }
 
-    /// A portfolio on the given solver, which may be decorated.
     fn with_solver(config: PortfolioConfig, solver: Box<dyn Solver>) -> Self {
         let named = |kind: &EngineKind| EngineStats { name: kind.name(), ..EngineStats::default() };
         let stats = config.engines.iter().map(named).collect();
@@ -79,17 +78,18 @@ impl Portfolio {
         Portfolio { config, solver, ic3, backoffs, stats, paths: 0, outside: Duration::ZERO }
     }
 
-    /// What the engines did so far, in their order.
+    /// Statistics per engine, in configuration order.
     pub fn stats(&self) -> &[EngineStats] {
         &self.stats
     }
 
-    /// The wall time spent in Z3 so far, as far as the solver measures its time.
+    /// The wall time spent in Z3 so far.
     pub fn solver_time(&self) -> Duration {
         self.solver.stats().time + self.outside
     }
 
-    /// Decides whether the path has an execution, and explains why if not. `limits` bounds each solver call.
+    /// Returns a witness or a checked interpolant sequence for a path. `limits` bounds each solver
+    /// call.
     pub fn solve(
         &mut self,
         terms: &mut Terms,
@@ -102,64 +102,65 @@ impl Portfolio {
         }
         let path = Path::new(terms, query);
         let mut task = Task::new(terms, &mut *self.solver, &path, hints, &self.config, limits);
-        let mut panel = Panel {
+        let mut selection = Selection {
             config: &self.config,
             stats: &mut self.stats,
             best: None,
-            opinions: 0,
-            complaints: Vec::new(),
+            alternatives: 0,
+            failures: Vec::new(),
         };
-        // What the program asserts may be its own reason; that is seen without a solver, so it comes before everything.
+        // This needs no feasibility check, so it runs first.
         let quick = self.config.engines.iter().position(|&kind| kind == EngineKind::Assertion);
         if let Some(engine) = quick
             && let Some(proposal) = newton::syntactic_assertion(&mut task)
         {
-            panel.hear(&mut task, engine, Ok(proposal));
+            selection.consider(&mut task, engine, Ok(proposal));
         }
-        // Neither needs the engine that looks at single blocks only to know that the path is infeasible.
-        let frames = self.config.engines.first() == Some(&EngineKind::Ic3);
+        // IC3 needs no feasibility check either.
+        let ic3_leads = self.config.engines.first() == Some(&EngineKind::Ic3);
         self.paths += 1;
-        // What it finds for each single path may still differ from path to path.
-        let is_alone = self.config.engines.len() == 1 || self.paths <= FRAMES_ALONE;
+        // Alternate, because IC3 can succeed on every path and still diverge.
+        let is_alone = self.config.engines.len() == 1 || self.paths <= IC3_LEADING_PATHS;
         let has_turn = is_alone || self.paths.is_multiple_of(2);
-        let first = panel.best.is_none() && frames && has_turn;
+        let first = selection.best.is_none() && ic3_leads && has_turn;
         if first {
             let outcome = self.ic3.interpolate(&mut task);
-            panel.hear(&mut task, 0, outcome);
+            selection.consider(&mut task, 0, outcome);
         }
         let mut undecided = None;
-        if panel.best.is_none() && !limits.interrupted() {
+        if selection.best.is_none() && !limits.interrupted() {
             match feasibility(task.terms, task.solver, &path, limits) {
                 Feasibility::Feasible(witness) => return PathResult::Feasible(witness),
                 Feasibility::Infeasible => {}
                 Feasibility::Unknown(why) => undecided = Some(why),
             }
         }
-        let others = usize::from(frames);
+        let others = usize::from(ic3_leads);
         let in_turn = (others..self.config.engines.len()).chain((0..others).filter(|_| !first));
         for i in in_turn {
             let kind = self.config.engines[i];
-            if limits.interrupted() || panel.is_content() {
+            if limits.interrupted() || selection.is_done() {
                 break;
             }
-            // A path that is not known to be infeasible is given only to engines that do without a core of the whole path.
+            // If feasibility is undecided, skip the engines that need a core of the whole path.
             if undecided.is_some() && !matches!(kind, EngineKind::Assertion | EngineKind::Stepwise)
             {
                 continue;
             }
-            let is_opinion = panel.best.is_some();
-            if is_opinion && !self.backoffs[i].is_due() {
+            let is_alternative = selection.best.is_some();
+            if is_alternative && !self.backoffs[i].is_due() {
                 continue;
             }
             let outcome = interpolate(kind, &mut self.ic3, &mut task);
-            panel.hear(&mut task, i, outcome);
-            if is_opinion {
-                panel.opinions += 1;
-                self.backoffs[i].record(panel.best.as_ref().is_some_and(|best| best.engine == i));
+            selection.consider(&mut task, i, outcome);
+            if is_alternative {
+                selection.alternatives += 1;
+                self.backoffs[i]
+                    .record(selection.best.as_ref().is_some_and(|best| best.engine == i));
             }
         }
         self.outside += task.found.outside;
-        match (panel.best, undecided) {
+        match (selection.best, undecided) {
             (Some(best), _) => {
                 self.stats[best.engine].taken += 1;
                 PathResult::Infeasible(best.sequence)
@@ -167,51 +168,50 @@ impl Portfolio {
             (None, Some(why)) => PathResult::Unknown(why),
             (None, None) if limits.interrupted() => PathResult::Unknown("interrupted".to_owned()),
             (None, None) => PathResult::Unknown(format!(
-                "infeasible, but not explained: {}",
-                panel.complaints.join("; ")
+                "infeasible, but no interpolants: {}",
+                selection.failures.join("; ")
             )),
         }
     }
 }
 
-/// The answers about one path so far.
-struct Panel<'a> {
+/// Selects the best proposal for one path.
+struct Selection<'a> {
     config: &'a PortfolioConfig,
     stats: &'a mut [EngineStats],
     best: Option<Best>,
-    /// Engines asked after the first answer.
-    opinions: usize,
-    complaints: Vec<String>,
+    /// Engines run since the first accepted proposal.
+    alternatives: usize,
+    failures: Vec<String>,
 }
 
-/// The best answer.
 struct Best {
     growth: Growth,
     engine: usize,
     sequence: Sequence,
 }
 
-impl Panel<'_> {
-    /// Whether nobody else need be asked.
-    fn is_content(&self) -> bool {
-        self.best
-            .as_ref()
-            .is_some_and(|best| is_good(best.growth) || self.opinions >= self.config.opinions)
+impl Selection<'_> {
+    /// Whether no further engine should run.
+    fn is_done(&self) -> bool {
+        self.best.as_ref().is_some_and(|best| {
+            is_good(best.growth) || self.alternatives >= self.config.alternatives
+        })
     }
 
-    /// Checks, simplifies and compares an answer.
-    fn hear(&mut self, task: &mut Task<'_>, engine: usize, outcome: Proposal) {
+    /// Checks, simplifies and rates a proposal.
+    fn consider(&mut self, task: &mut Task<'_>, engine: usize, outcome: Proposal) {
         let stats = &mut self.stats[engine];
         stats.asked += 1;
         let proposal = match outcome {
             Ok(proposal) => proposal,
             Err(why) => {
                 stats.given_up += 1;
-                self.complaints.push(format!("{}: {why}", stats.name));
+                self.failures.push(format!("{}: {why}", stats.name));
                 return;
             }
         };
-        // The clauses of frames are to be the same again and again: no part of them is superfluous, and no other answer better.
+        // IC3's clauses must recur verbatim to give coverage, so they are not simplified.
         let is_final = self.config.engines[engine] == EngineKind::Ic3;
         let checked = match is_final {
             true => check(task, &proposal, stats.name),
@@ -221,14 +221,14 @@ impl Panel<'_> {
             Ok(sequence) => sequence,
             Err(why) => {
                 stats.rejected += 1;
-                self.complaints.push(format!("{}: {why}", stats.name));
+                self.failures.push(format!("{}: {why}", stats.name));
                 return;
             }
         };
         stats.answered += 1;
         task.found.sequence = Some(sequence.interpolants.clone());
         let growth = match is_final {
-            // Unless the caller knows all of it and needs something else.
+            // They are good unless they add no predicate.
             true => Growth { stuck: is_known(task, &sequence.interpolants), ..Growth::default() },
             false => growth(task, &sequence.interpolants, self.config.family),
         };
@@ -239,7 +239,7 @@ impl Panel<'_> {
     }
 }
 
-/// Whether the caller tracks predicates, and at every cut all that the sequence speaks about there.
+/// Whether predicates are tracked and include all atoms of the sequence.
 fn is_known(task: &Task<'_>, cuts: &[TermId]) -> bool {
     let is_tracked = |cut: usize, term| {
         let known = task.known(cut);
@@ -249,7 +249,7 @@ fn is_known(task: &Task<'_>, cuts: &[TermId]) -> bool {
         && cuts.iter().enumerate().all(|(cut, &term)| is_tracked(cut, term))
 }
 
-/// Whether an answer gives no reason to look for a better one.
+/// Whether a sequence makes progress and does not appear to diverge.
 fn is_good(growth: Growth) -> bool {
     !growth.stuck && growth.diverging == 0
 }
@@ -261,11 +261,11 @@ fn refined(
     engine: &'static str,
 ) -> Result<Sequence, Rejection> {
     let sequence = check(task, proposal, engine)?;
-    let simpler = polish(task, proposal);
+    let simpler = simplify(task, proposal);
     if simpler == proposal {
         return Ok(sequence);
     }
-    // Polishing checks its steps, but only the checker is trusted.
+    // Simplification checks its steps, but only the checker is trusted.
     Ok(check(task, &simpler, engine).unwrap_or(sequence))
 }
 
@@ -278,6 +278,6 @@ fn interpolate(kind: EngineKind, ic3: &mut Ic3, task: &mut Task<'_>) -> Proposal
         EngineKind::Uniform => candidates::interpolate(task, true),
         EngineKind::Candidates => candidates::interpolate(task, false),
         EngineKind::Spacer => spacer::interpolate(task),
-        EngineKind::Strongest => sp::interpolate(task),
+        EngineKind::Strongest => strongest_post::interpolate(task),
     }
 }

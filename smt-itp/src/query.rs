@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What is asked about an abstract error path, and what is answered.
+//! Queries about abstract error paths, and their results.
 //!
-//! A path is a sequence of blocks; a block is a directed acyclic graph of statements, as adjustable-block encoding gives
-//! it (Beyer, Keremoglu, Wendler, FMCAD 2010). An answer is a concrete path or an inductive sequence of interpolants
-//! (McMillan, *Lazy Abstraction with Interpolants*, CAV 2006, section 3).
+//! A path is a sequence of acyclic blocks, as in adjustable-block encoding (Beyer, Keremoglu and
+//! Wendler, 2010). The result is an execution or an inductive interpolant sequence (McMillan,
+//! 2006).
 
 use smt::path::Stmt;
 use smt::term::{SymId, TermId, Value};
@@ -11,15 +11,15 @@ use smt::term::{SymId, TermId, Value};
 /// An edge of a block.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct DagEdge {
-    /// The node that it leaves.
+    /// The source node.
     pub from: u32,
-    /// The node where it arrives; greater than `from`.
+    /// The target node; greater than `from`.
     pub to: u32,
-    /// What happens on the way.
+    /// The statement.
     pub stmt: Stmt,
 }
 
-/// A block: a graph whose edges lead from smaller to greater nodes.
+/// An acyclic block whose nodes are numbered topologically.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct BlockDag {
     /// The number of nodes, at least 1: node 0 is the entry and the last node the exit.
@@ -28,22 +28,21 @@ pub struct BlockDag {
     pub edges: Vec<DagEdge>,
 }
 
-/// A path whose feasibility is asked for. The exit of a block is the entry of the next one; all variables are arbitrary at
-/// the start.
+/// A path of consecutive blocks. All variables are initially unconstrained.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PathQuery {
     /// The blocks in the order of execution.
     pub blocks: Vec<BlockDag>,
 }
 
-/// The answer about a path.
+/// The result of a query.
 #[derive(Clone, Debug)]
 pub enum PathResult {
-    /// There is an execution.
+    /// The path is feasible.
     Feasible(Witness),
-    /// There is none, and this is why.
+    /// The path is infeasible.
     Infeasible(Sequence),
-    /// Neither was found; the text says which engine gave up and why.
+    /// Neither a witness nor a sequence was found, for the given reason.
     Unknown(String),
 }
 
@@ -58,18 +57,20 @@ pub struct WitnessStep {
     pub input: Option<Value>,
 }
 
-/// A concrete execution of a path: replaying the statements from `initial` satisfies every assumption.
+/// A concrete execution of a path: replaying the statements from `initial` satisfies every
+/// assumption.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Witness {
     /// The edges from the entry of the first block to the exit of the last one.
     pub steps: Vec<WitnessStep>,
-    /// The values at the start of all variables of the path, in the order of the symbols.
+    /// The initial values of the path's variables, ordered by symbol.
     pub initial: Vec<(SymId, Value)>,
 }
 
-/// An inductive sequence of interpolants; only the checker makes one.
+/// A checked inductive interpolant sequence.
 ///
-/// With I_0 = true and I_n = false for n blocks: I_{i-1} and block i imply I_i, and I_i speaks about `var(x,0)` only.
+/// For `n` blocks, with `I_0 = true` and `I_n = false`, `I_(i-1)` and block `i` imply `I_i`.
+/// Interpolants only mention instances of index 0.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Sequence {
@@ -79,26 +80,26 @@ pub struct Sequence {
     pub engine: &'static str,
 }
 
-/// What the caller knows about a cut (the place between two blocks).
+/// Hints for a cut, the boundary between two blocks.
 #[derive(Clone, Debug)]
 pub struct CutHint {
-    /// Cuts with an equal number stand for the same place of the program, say a loop head.
-    pub place: u32,
+    /// Identifies the program location, such as a loop head.
+    pub location: u32,
     /// The predicates that are tracked there already.
     pub known: Vec<TermId>,
-    /// What is known to hold there: together with the block it implies the same at the next cut.
+    /// A known invariant. Together with the next block, it must imply that of the next cut.
     pub holds: TermId,
 }
 
 impl Default for CutHint {
     fn default() -> Self {
-        CutHint { place: 0, known: Vec::new(), holds: TermId::TRUE }
+        CutHint { location: 0, known: Vec::new(), holds: TermId::TRUE }
     }
 }
 
-/// What the caller knows about a path. Hints change what is found, never whether it is right.
+/// Hints for a path. They guide the engines but cannot affect correctness.
 #[derive(Clone, Default, Debug)]
 pub struct Hints {
-    /// One hint for each cut, that is, one less than there are blocks; may be empty.
+    /// One hint per cut, or none at all.
     pub cuts: Vec<CutHint>,
 }

@@ -1,29 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Concrete executions of the beginning of an infeasible path, as a source of guesses.
+//! Sampled executions of a feasible prefix of a path.
 //!
-//! What holds in a few executions is no fact, but a good guess of one; whatever is built on it is checked. The values of
-//! variables and inputs are small and different where the path allows that, so that chance agreement is rare.
+//! Samples only suggest candidates, which are checked later. Soft constraints steer inputs to small
+//! random values, which makes coincidental equalities rare.
 
 use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg32;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use crate::engine::Task;
-use crate::feasible::Composed;
+use crate::feasibility::ComposedPath;
 use crate::query::Witness;
+use crate::task::Task;
 use smt::path::Stmt;
 use smt::solver::CheckResult;
 use smt::term::{Sort, SymId, TermId, Value};
 
-/// The number of executions asked for.
+/// The number of executions to sample.
 const SAMPLES: usize = 4;
 
-/// Rounds of giving up wishes that the path does not allow.
-const ROUNDS: usize = 6;
+/// How often conflicting soft constraints are relaxed.
+const MAX_ITERATIONS: usize = 6;
 
-/// The wishes are guarded by instances of this symbol.
-const WISH: &str = "wish!";
+/// The symbol of the activation literals of soft constraints.
+const SOFT: &str = "soft!";
 
 /// The values of the variables at some point.
 pub(crate) type State = BTreeMap<SymId, Value>;
@@ -35,7 +35,7 @@ pub(crate) struct Samples {
 }
 
 impl Samples {
-    /// The samples of a task, made when they are first asked for.
+    /// The samples of a task, computed on first use.
     pub(crate) fn of(task: &mut Task<'_>) -> Rc<Self> {
         if let Some(samples) = &task.found.samples {
             return Rc::clone(samples);
@@ -45,10 +45,10 @@ impl Samples {
         samples
     }
 
-    /// Executions of as many blocks as have one, but for the last.
+    /// Samples the longest feasible proper prefix.
     fn new(task: &mut Task<'_>) -> Self {
-        let composed = Composed::new(task.terms, task.path);
-        // All blocks but the last have executions as a rule; if not, a binary search for how many do.
+        let composed = ComposedPath::new(task.terms, task.path);
+        // Usually only the last block is infeasible; otherwise bisect.
         let (mut few, mut many) = (0, composed.conditions.len().min(task.path.len() - 1));
         let (mut best, mut next) = (Vec::new(), many);
         for _ in 0..5 {
@@ -65,8 +65,8 @@ impl Samples {
         }
         Samples { runs: best }
     }
-    /// Calls `at_edge` for every edge that leaves a node which an execution passes, with the block, the edge and the state;
-    /// and `at_cut` for every cut that is reached. Executions go on behind their end as far as they can.
+    /// Replays the samples, continuing past their end where possible. Calls `at_edge` for each
+    /// outgoing edge of a visited node and `at_cut` for each cut reached.
     pub(crate) fn replay(
         &self,
         task: &Task<'_>,
@@ -119,7 +119,7 @@ impl Samples {
 }
 
 /// A few executions of the first blocks.
-fn runs(task: &mut Task<'_>, composed: &Composed, blocks: usize) -> Vec<Witness> {
+fn runs(task: &mut Task<'_>, composed: &ComposedPath, blocks: usize) -> Vec<Witness> {
     let choices = composed.choices(task.terms);
     task.solver.push();
     for &condition in &composed.conditions[..blocks] {
@@ -127,21 +127,21 @@ fn runs(task: &mut Task<'_>, composed: &Composed, blocks: usize) -> Vec<Witness>
     }
     let mut found = Vec::new();
     let mut rng = Pcg32::seed_from_u64(0);
-    let guard = task.terms.symbol(WISH, Sort::Bool);
+    let guard = task.terms.symbol(SOFT, Sort::Bool);
     for sample in 0..SAMPLES {
-        let mut wishes = Vec::with_capacity(choices.len());
+        let mut soft_literals = Vec::with_capacity(choices.len());
         for (i, &choice) in choices.iter().enumerate() {
             let number = rng.random_range(0..64u128) + (i % 16) as u128 + 1;
             let Some(value) = value(task, choice, number) else { continue };
             let equal = task.terms.eq(choice, value);
             let literal =
                 task.terms.var(guard, u32::try_from(sample * choices.len() + i + 1).unwrap_or(0));
-            let wish = task.terms.implies(literal, equal);
-            task.solver.assert(task.terms, wish);
-            wishes.push(literal);
+            let soft = task.terms.implies(literal, equal);
+            task.solver.assert(task.terms, soft);
+            soft_literals.push(literal);
         }
-        for _ in 0..ROUNDS {
-            match task.solver.check(task.terms, &wishes, &task.attempt) {
+        for _ in 0..MAX_ITERATIONS {
+            match task.solver.check(task.terms, &soft_literals, &task.attempt) {
                 CheckResult::Sat(model) => {
                     let run = composed.run(task.terms, &model);
                     found.extend(run.and_then(|run| run.walk(task.terms, task.path, blocks)));
@@ -150,7 +150,7 @@ fn runs(task: &mut Task<'_>, composed: &Composed, blocks: usize) -> Vec<Witness>
                 CheckResult::Unsat(core) if core.is_empty() => break,
                 CheckResult::Unsat(core) => {
                     let mut i = 0;
-                    wishes.retain(|_| {
+                    soft_literals.retain(|_| {
                         i += 1;
                         !core.contains(i - 1)
                     });
@@ -174,7 +174,6 @@ fn value(task: &mut Task<'_>, var: TermId, number: u128) -> Option<TermId> {
         Sort::Int => {
             let (sym, _) = task.terms.as_var(var)?;
             let (lo, hi) = task.terms.symbol_bounds(sym).unwrap_or((0, i128::MAX));
-            // Within the bounds, and far from them where there is room.
             Some(task.terms.int((number as i128).clamp(lo, hi)))
         }
     }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Slices of a path, and which variables are live in them.
+//! Path slices and their live variables.
 //!
-//! A slice keeps some statements; a dropped assumption becomes `Skip` and a dropped assignment becomes `Havoc`, so a slice
-//! has all executions of the path and more (Dietsch et al., *Craig vs. Newton in Software Model Checking*, FSE 2017,
-//! section 4). Liveness is the usual backward data-flow problem, solved in one sweep because blocks are acyclic.
+//! A dropped assumption becomes `Skip` and a dropped assignment becomes `Havoc`, so a slice
+//! over-approximates its path (Dietsch et al., 2017). Blocks are acyclic, so liveness takes one
+//! backward sweep.
 
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
@@ -19,7 +19,7 @@ pub(crate) struct Slice {
 }
 
 impl Slice {
-    /// The slice that keeps everything or nothing, but for assignments to memory, which every slice keeps: an arbitrary memory
+    /// The full or the empty slice. Array assignments are always kept, since a havocked array
     /// cannot be eliminated.
     pub(crate) fn uniform(path: &Path<'_>, keep: bool) -> Self {
         let mut slice = Slice {
@@ -39,7 +39,7 @@ impl Slice {
         self.keep[block][edge as usize]
     }
 
-    /// What the edge does in the slice.
+    /// The statement of an edge in the slice.
     pub(crate) fn stmt(&self, path: &Path<'_>, block: usize, edge: u32) -> Stmt {
         match path.dag(block).edges[edge as usize].stmt {
             Stmt::Assume(_) if !self.keeps(block, edge) => Stmt::Skip,
@@ -48,7 +48,7 @@ impl Slice {
         }
     }
 
-    /// Appends a block of the slice to `start`; `None` when it cannot be passed, as far as the builders see.
+    /// Appends a sliced block to `start`; `None` if it is syntactically infeasible.
     pub(crate) fn extend(
         &self,
         terms: &mut Terms,
@@ -70,7 +70,7 @@ impl Slice {
     }
 }
 
-/// The symbols that occur in terms with index 0, remembered per term.
+/// A cache of the program variables in terms.
 #[derive(Default)]
 pub(crate) struct Reads {
     memo: FxHashMap<TermId, Box<[SymId]>>,
@@ -84,11 +84,11 @@ impl Reads {
     }
 }
 
-/// Which variables are live at the nodes of a slice: their value there may be read before it is overwritten.
+/// The live variables at each node of a slice.
 pub(crate) struct Liveness {
     syms: Vec<SymId>,
     position: FxHashMap<SymId, usize>,
-    /// Per block, `words` words for each node.
+    /// Per block and node, a set of positions in `syms`.
     bits: Vec<Vec<FixedBitSet>>,
 }
 

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The sliced path as a chain of Horn clauses, solved by Z3's Spacer.
+//! Interpolation by solving the sliced path as Horn clauses (Hoder and Bjørner, 2012).
 //!
-//! Each cut becomes a predicate over the variables that are live there in the slice, each block a rule with its path
-//! formula as the body (Hoder, Bjørner, *Generalized Property Directed Reachability*, SAT 2012, for interpolants as Horn
-//! solutions). Spacer generalises over constants better than weakest preconditions do, but may take long: its time is
-//! limited.
+//! Each cut becomes a predicate over its live variables, and each block a rule. Spacer generalises
+//! constants better than weakest preconditions do, but is slower and has its own timeout.
 
-use crate::engine::{Proposal, Task};
 use crate::newton::slice;
 use crate::slice::Liveness;
+use crate::task::{Proposal, Task};
 use smt::path::PathFormula;
 use smt::solver::measured;
 use smt::term::TermId;
@@ -19,13 +17,13 @@ use smt_z3::spacer::{ChainResult, ChainStep, solve_chain};
 pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
     let slice = slice(task)?;
     if task.path.has_floats(task.terms) {
-        return Err("Spacer knows no floating-point numbers".to_owned());
+        return Err("Spacer does not support floating point".to_owned());
     }
     let liveness = Liveness::new(task.terms, task.path, &slice);
     let mut steps = Vec::with_capacity(task.path.len());
     for b in 0..task.path.len() {
         let Some(formula) = slice.extend(task.terms, task.path, b, PathFormula::empty()) else {
-            // Nothing passes this block; Spacer gives no useful covers then.
+            // The block is infeasible, for which Spacer gives no useful covers.
             let cut = |i| if i < b { TermId::TRUE } else { TermId::FALSE };
             return Ok((0..task.path.len() - 1).map(cut).collect());
         };
@@ -38,7 +36,7 @@ pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
     let chain = || solve_chain(task.terms, &steps, &limits);
     match measured(&mut task.found.outside, chain) {
         ChainResult::Unreachable(cuts) => Ok(cuts),
-        ChainResult::Reachable => Err("Spacer says that the slice has an execution".to_owned()),
+        ChainResult::Reachable => Err("Spacer found the slice feasible".to_owned()),
         ChainResult::Unknown(why) => Err(why),
     }
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The labelled SSA encoding of a slice of a path: one label for each kept assumption and assignment.
+//! The labelled SSA encoding of a slice, with one label per assumption and assignment.
 //!
-//! Every node of a block has a reach literal, and every edge a literal that says that the execution takes it; a node that
-//! all ways pass is reached unconditionally. The literal of an edge implies that its start is reached and, together with
-//! the edge's label, what the edge does; a reached node implies that one of its in-edges is taken. At joins, each in-edge
-//! equates the new versions of the variables that differ and are live with its own; these equations have no label, because
-//! they only say which way was taken.
+//! Nodes and edges have reachability literals; dominators of the exit are reached unconditionally.
+//! A taken edge implies its source and, under its label, its statement. A reached node implies one
+//! of its incoming edges. Live variables that differ at a join get unlabelled phi equations.
 //!
-//! With all labels assumed the formula is satisfiable if and only if the encoded slice of the path has an execution; with
-//! some of them, if and only if the slice that keeps only these statements has one. The encoding is linear in the number of edges, apart from
-//! the equations at joins.
-//!
-//! Assignments to memory are in every slice and have no labels: memory is a term over the versions of the other variables, so
-//! that reads find the writes they belong to without a solver.
+//! Under a set of labels, the formula is satisfiable exactly if the slice of those statements is
+//! feasible. Array assignments are unlabelled and substituted, so that read-over-write
+//! simplification applies.
 
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
@@ -27,7 +22,7 @@ use smt::term::{Sort, SymId, TermId, Terms};
 const LABEL: &str = "label!";
 const REACH: &str = "reach!";
 
-/// A label and the statement that it stands for.
+/// The label of a statement.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Label {
     pub(crate) block: usize,
@@ -37,35 +32,35 @@ pub(crate) struct Label {
 }
 
 /// The encoding.
-pub(crate) struct Labelled {
+pub(crate) struct LabelledSsa {
     /// To be asserted.
     pub(crate) asserts: Vec<TermId>,
     /// In the order of execution.
     pub(crate) labels: Vec<Label>,
-    /// The values at the end; none when the end cannot be reached.
+    /// The values at the end; `None` when the end cannot be reached.
     end: Option<PathFormula>,
 }
 
-/// A node in the making: its reach literal and the values there.
+/// A reachability literal with the current SSA versions.
 #[derive(Clone)]
 struct Point {
     reach: TermId,
     values: PathFormula,
 }
 
-struct Builder<'a, 'q> {
+struct SsaBuilder<'a, 'q> {
     terms: &'a mut Terms,
     path: &'a Path<'q>,
     slice: &'a Slice,
     is_live: &'a dyn Fn(usize, u32, SymId) -> bool,
-    out: Labelled,
+    out: LabelledSsa,
     next_version: FxHashMap<SymId, u32>,
     next_reach: u32,
     label_sym: SymId,
     reach_sym: SymId,
 }
 
-impl Labelled {
+impl LabelledSsa {
     /// The encoding of a slice of the path.
     pub(crate) fn new(terms: &mut Terms, path: &Path<'_>, slice: &Slice) -> Self {
         let liveness = Liveness::new(terms, path, slice);
@@ -74,7 +69,7 @@ impl Labelled {
         })
     }
 
-    /// The encoding of one block of a slice, which says all about the values at its end.
+    /// Encodes one block, treating all variables as live.
     pub(crate) fn of_block(
         terms: &mut Terms,
         path: &Path<'_>,
@@ -93,12 +88,12 @@ impl Labelled {
     ) -> Self {
         let label_sym = terms.symbol(LABEL, Sort::Bool);
         let reach_sym = terms.symbol(REACH, Sort::Bool);
-        let mut builder = Builder {
+        let mut builder = SsaBuilder {
             terms,
             path,
             slice,
             is_live,
-            out: Labelled {
+            out: LabelledSsa {
                 asserts: Vec::new(),
                 labels: Vec::new(),
                 end: Some(PathFormula::empty()),
@@ -118,7 +113,7 @@ impl Labelled {
         builder.out
     }
 
-    /// A term over program variables, taken at the end.
+    /// Instantiates a term over program variables with the final versions.
     pub(crate) fn at_end(&self, terms: &mut Terms, term: TermId) -> TermId {
         self.end.as_ref().map_or(term, |values| values.instantiate(terms, term))
     }
@@ -128,7 +123,7 @@ fn is_array(terms: &Terms, sym: SymId) -> bool {
     matches!(terms.symbol_sort(sym), Sort::Array { .. })
 }
 
-impl Builder<'_, '_> {
+impl SsaBuilder<'_, '_> {
     fn block(&mut self, b: usize, start: PathFormula) -> Option<PathFormula> {
         let (dag, graph) = (self.path.dag(b), &self.path.graphs[b]);
         if !graph.is_connected() {
@@ -141,7 +136,7 @@ impl Builder<'_, '_> {
             let here = match points.len() {
                 0 => continue,
                 1 => points.pop().expect("there is one"),
-                _ => self.join(&points, graph.is_bottleneck(node), b, node),
+                _ => self.join(&points, graph.dominates_exit(node), b, node),
             };
             if node == dag.nodes - 1 {
                 return Some(here.values);
@@ -149,7 +144,7 @@ impl Builder<'_, '_> {
             let outs = graph.outs(node);
             for &e in outs {
                 let mut next = here.clone();
-                // With one way on, being here and taking the edge are the same.
+                // A single outgoing edge shares the literal of its source.
                 if outs.len() > 1 {
                     next.reach = self.reach();
                     let implied = self.terms.implies(next.reach, here.reach);
@@ -203,11 +198,11 @@ impl Builder<'_, '_> {
         self.out.asserts.push(clause);
     }
 
-    fn join(&mut self, points: &[Point], bottleneck: bool, block: usize, node: u32) -> Point {
-        let ways: Vec<TermId> = points.iter().map(|p| p.reach).collect();
-        let some_way = self.terms.or_all(&ways);
-        let reach = if bottleneck { TermId::TRUE } else { self.reach() };
-        let reached = self.terms.implies(reach, some_way);
+    fn join(&mut self, points: &[Point], dominates_exit: bool, block: usize, node: u32) -> Point {
+        let incoming: Vec<TermId> = points.iter().map(|p| p.reach).collect();
+        let any_incoming = self.terms.or_all(&incoming);
+        let reach = if dominates_exit { TermId::TRUE } else { self.reach() };
+        let reached = self.terms.implies(reach, any_incoming);
         self.out.asserts.push(reached);
         let mut values = points[0].values.clone();
         let differing = points[1..].iter().flat_map(|p| p.values.changed(&points[0].values));

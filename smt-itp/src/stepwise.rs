@@ -1,34 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Backwards cut by cut: weakest preconditions of single blocks, replaced at once by what holds there and suffices.
+//! Stepwise interpolation: weakest preconditions of single blocks, generalised at every cut.
 //!
-//! At every cut the precondition of the next interpolant over one block is computed without slicing. Its atoms make a simple
-//! formula that holds after the whole beginning of the path and suffices for the next interpolant (see
-//! [`cover`](super::cover)); if there is none, the precondition itself without superfluous parts is taken. There is no
-//! unsatisfiable core of the whole path: on long paths through large blocks, where that core is expensive and constants
-//! decide most branches, this is the faster way. (A combination of Newton's preconditions with ideas of IC3; this
-//! project's own.)
+//! Going backwards, the atoms of the next interpolant's precondition are used to build a simple
+//! formula that the path prefix implies. Failing that, the pruned precondition is used. This
+//! combines Newton-style refinement with IC3-style generalisation. It needs no core of the whole
+//! path, and so is faster on long paths whose branches are mostly decided by constants.
 
-use crate::cover::Gap;
-use crate::engine::{Proposal, Task};
-use crate::feasible::Composed;
-use crate::polish::fewer_disjuncts;
+use crate::feasibility::ComposedPath;
+use crate::generalise::CutProblem;
+use crate::simplify::fewer_disjuncts;
 use crate::slice::Slice;
-use crate::unwrap::Cases;
-use crate::wp::Backward;
+use crate::task::{Proposal, Task};
+use crate::weakest_pre::WeakestPre;
+use crate::wraparound::WrapCases;
 use smt::path::PathFormula;
 use smt::term::TermId;
 
-/// More atoms than this are not considered at a cut.
+/// Maximum number of atoms per cut.
 const MAX_ATOMS: usize = 200;
 
 /// Interpolates backwards, one block at a time.
 pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
     let cuts = task.path.len() - 1;
-    let composed = Composed::new(task.terms, task.path);
-    let cases = Cases::new(task);
+    let composed = ComposedPath::new(task.terms, task.path);
+    let cases = WrapCases::new(task);
     let mut interpolants = vec![TermId::FALSE; cuts];
     let mut goal = TermId::FALSE;
-    // Cuts that nothing reaches, as far as the builders see, keep false.
+    // Syntactically unreachable cuts keep `false`.
     for cut in (0..cuts.min(composed.conditions.len())).rev() {
         let prefix = composed.prefix(task.terms, cut);
         goal = step(task, cut + 1, &prefix, goal, &cases)?;
@@ -41,18 +39,18 @@ pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
     Ok(interpolants)
 }
 
-/// Something that holds after `prefix` and implies `goal` over the block.
+/// A formula that holds after `prefix` and establishes `goal` after the block.
 fn step(
     task: &mut Task<'_>,
     block: usize,
     prefix: &PathFormula,
     goal: TermId,
-    cases: &Cases,
+    cases: &WrapCases,
 ) -> Result<TermId, String> {
     if task.open_block(block).implies(&[], goal) {
         return Ok(TermId::TRUE);
     }
-    // The guess that nothing wraps around comes first; what it gives is checked here.
+    // First speculate that nothing wraps around.
     if !cases.is_empty() {
         for cases in [cases, &cases.without_requirements()] {
             if let Ok(guess) = replaced(task, block, prefix, goal, cases) {
@@ -60,32 +58,32 @@ fn step(
             }
         }
     }
-    replaced(task, block, prefix, goal, &Cases::default())
+    replaced(task, block, prefix, goal, &WrapCases::default())
 }
 
-/// The precondition of `goal` over the block, with the cases chosen, or something simpler that holds after `prefix`.
+/// The precondition of `goal` under `cases`, generalised with respect to `prefix`.
 fn replaced(
     task: &mut Task<'_>,
     block: usize,
     prefix: &PathFormula,
     goal: TermId,
-    cases: &Cases,
+    cases: &WrapCases,
 ) -> Result<TermId, String> {
     let formula = task.path.formulas[block].as_ref();
     let slice = Slice::uniform(task.path, true);
-    let mut backward = Backward::new(task.path, slice, cases, task.solver, &task.attempt);
+    let mut backward = WeakestPre::new(task.path, slice, cases, task.solver, &task.attempt);
     let precondition = backward.block(task.terms, block, goal)?;
     let mut atoms = task.terms.atoms(precondition);
     atoms.truncate(MAX_ATOMS);
-    let gap = Gap {
-        arrival: Some(prefix),
+    let problem = CutProblem {
+        prefix: Some(prefix),
         before: TermId::TRUE,
-        departure: formula,
+        suffix: formula,
         goal,
         known: task.known(block - 1),
     };
-    if let Some(filled) = gap.fill(task, &atoms) {
-        return Ok(filled);
+    if let Some(solution) = problem.solve(task, &atoms) {
+        return Ok(solution);
     }
     let suffices = cases.is_empty() || task.open(formula).implies(&[precondition], goal);
     let mut open = task.open(Some(prefix));

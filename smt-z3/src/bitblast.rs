@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Formulas about bit vectors, decided eagerly: simplified and turned into Boolean formulas by Z3's tactics, and these into
-//! clauses for a solver that does nothing else.
+//! Eager bit-blasting: Z3's tactics reduce a formula to propositional logic, and CaDiCaL solves its
+//! Tseitin encoding (Tseitin, 1968).
 //!
-//! Z3's solver for bit vectors does the same, with a search of its own. Measured on queries of bounded model checking about
-//! schedulers and protocols (100,000 to 1,000,000 clauses), with the same clauses: CaDiCaL took 0.1 to 0.7 s where Z3 took 1.9 to
-//! 4.8 s, 34 instead of 51 s for the largest one, and refuted one in 28 s that Z3 did not in 100 s. Such a solver has no memory of earlier
-//! checks, so it is for single ones.
-//!
-//! The clauses are those of Tseitin, *On the Complexity of Derivation in Propositional Calculus*, 1968. Z3's tactic for that takes five
-//! times as long as all others together.
+//! On bounded model checking queries of 100,000 to 1,000,000 clauses, CaDiCaL typically took 0.1 to
+//! 0.7 s where Z3's SAT solver took 1.9 to 4.8 s. Nothing is retained between checks. The encoding
+//! is done here because Z3's tactic for it takes five times as long as all others together.
 
 use std::ffi::CStr;
 use std::time::Duration;
@@ -22,7 +18,7 @@ use z3_sys::*;
 use crate::context::{Context, Owned};
 use crate::sat::{Literal, Sat};
 
-/// What turns a formula about bit vectors into one about their bits.
+/// Preprocessing and bit-blasting.
 const TACTICS: [&CStr; 7] = [
     c"simplify",
     c"propagate-values",
@@ -35,14 +31,13 @@ const TACTICS: [&CStr; 7] = [
 
 /// The answer to an eager check.
 pub(crate) enum Decision {
-    /// Satisfiable, with a model that the caller has to release.
     Sat(Owned<Z3_model>),
     Unsat,
-    /// There is more in the formulas than bits.
+    /// The formulas are not propositional after bit-blasting.
     Inapplicable,
 }
 
-/// Whether the formulas, which the caller keeps alive, are satisfiable together.
+/// Decides the conjunction of `formulas`.
 pub(crate) fn decide(
     context: &Context,
     formulas: &[Bool],
@@ -62,19 +57,19 @@ pub(crate) fn decide(
     }
 }
 
-/// Boolean formulas as clauses.
+/// The Tseitin encoding of a goal.
 struct Clauses<'c> {
     context: &'c Context,
     sat: Sat,
-    /// The literals of formulas, which live as long as those that are asserted.
+    /// The literal of each subformula. The goal keeps the keys alive.
     literals: FxHashMap<Z3_ast, Literal>,
-    /// The Boolean variables of Z3 among them.
+    /// The propositional variables of the goal.
     variables: Vec<(Z3_ast, Literal)>,
     truth: Literal,
 }
 
 impl<'c> Clauses<'c> {
-    /// The formulas of a goal; none if there is more in them than Boolean variables and operators.
+    /// Encodes a goal; `None` if it is not propositional.
     fn of(context: &'c Context, goal: &Owned<Z3_goal>) -> Result<Option<Self>, Error> {
         let mut sat = Sat::new();
         let truth = sat.variable();
@@ -102,7 +97,7 @@ impl<'c> Clauses<'c> {
         Ok(Some(clauses))
     }
 
-    /// The literal of a formula; none if there is something in it that is not known here.
+    /// The literal of a formula; `None` if it is not propositional.
     fn literal(&mut self, formula: Z3_ast) -> Result<Option<Literal>, Error> {
         let mut open = vec![formula];
         while let Some(&next) = open.last() {
@@ -125,7 +120,7 @@ impl<'c> Clauses<'c> {
         Ok(Some(self.literals[&formula]))
     }
 
-    /// The literal of a formula with the literals of its operands.
+    /// Encodes one gate, given the literals of its inputs.
     fn gate(
         &mut self,
         formula: Z3_ast,
@@ -145,7 +140,7 @@ impl<'c> Clauses<'c> {
                     self.sat.clause([-c, -x, result]);
                     self.sat.clause([-c, x, -result]);
                 }
-                // These follow, but not by unit propagation.
+                // Redundant clauses that strengthen unit propagation.
                 self.sat.clause([-x, -y, result]);
                 self.sat.clause([x, y, -result]);
                 result
@@ -181,7 +176,7 @@ impl<'c> Clauses<'c> {
         result
     }
 
-    /// A model of Z3 with the values that were found, referenced.
+    /// Converts the SAT assignment to a model of the formulas from which `goal` was derived.
     fn model(&self, goal: &Owned<Z3_goal>) -> Result<Owned<Z3_model>, Error> {
         let (context, c) = (self.context, self.context.raw());
         let values: [Bool; 2] = [context.truth(false)?, context.truth(true)?];

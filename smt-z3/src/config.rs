@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Solver configuration.
 
-/// The logic a solver is made for.
+/// An SMT-LIB logic for which Z3 has a specialised solver.
 #[derive(Copy, Clone, Eq, PartialEq, Debug)]
 pub enum Z3Logic {
     /// Quantifier-free bit-vectors.
@@ -13,22 +13,19 @@ pub enum Z3Logic {
 /// Settings of a [`Z3Solver`].
 #[derive(Clone, Debug, Default)]
 pub struct Z3Config {
-    /// The logic of all formulas; None for any mixture.
+    /// The logic of all formulas; `None` selects the general solver.
     pub logic: Option<Z3Logic>,
-    /// Z3's SMT core alone, where there is no logic: without the tactics that simplify formulas before it, which for small
-    /// formulas take longer than the search.
+    /// Without a logic, use the bare SMT core. Its preprocessing would dominate on small formulas.
     pub simple: bool,
-    /// Express reads of arrays by variables, so that solvers without arrays can be used. Equations between arrays make the
-    /// answer unknown then.
+    /// Eliminate arrays by Ackermann's reduction. Equations between arrays then yield unknown.
     pub eliminate_arrays: bool,
-    /// Give equations of sums of bit vectors to Z3 with the sums that were there before their normal form was made, and in
-    /// parts that it does not normalise either. In formulas of many steps the sums of one step are parts of those of the next
-    /// ones, and with normal forms each equation has an adder of its own: bounded model checking of programs with arrays
-    /// at such positions took thirty times as long.
+    /// Pass equations between bit-vector sums in their original form, hidden from Z3's
+    /// normalisation. Unrolled programs share partial sums between steps; normalising gives each
+    /// equation its own adder, which slowed some queries down thirtyfold.
     pub keep_sums: bool,
-    /// Decide each check anew, by clauses that CaDiCaL gets: for single checks of formulas about bit vectors. Cores are all
-    /// assumptions then. What is not only about bits is left to Z3's solver.
+    /// Decide each check from scratch by bit-blasting to CaDiCaL. Cores then contain all
+    /// assumptions. Formulas that cannot be bit-blasted fall back to Z3.
     pub eager: bool,
-    /// Further parameters of Z3's solver, such as `("arith.solver", "2")`, for experiments.
+    /// Further solver parameters, such as `("arith.solver", "2")`.
     pub params: Vec<(String, String)>,
 }

@@ -42,7 +42,7 @@ pub(crate) fn text(s: Z3_string) -> String {
     unsafe { CStr::from_ptr(s) }.to_string_lossy().into_owned()
 }
 
-/// Z3 reports some conditions as exceptions with a text only.
+/// Classifies an error that Z3 reports only by its message.
 pub(crate) fn classify(message: String) -> Error {
     let lower = message.to_lowercase();
     if lower.contains("out of memory") || lower.contains("memout") || lower.contains("max. memory")
@@ -55,11 +55,11 @@ pub(crate) fn classify(message: String) -> Error {
     }
 }
 
-/// Z3 initialises global tables when the first contexts are made; that is not safe in several threads at once.
+/// Serialises context creation: Z3 initialises its global tables without synchronisation.
 static CREATION: Mutex<()> = Mutex::new(());
 
-/// Turns a panic into an error: the `z3` crate unwraps the results of term constructors, which
-/// fail when memory runs out.
+/// Turns a panic into an error: the `z3` crate unwraps the results of term constructors, which fail
+/// when memory runs out.
 pub(crate) fn catching<T>(call: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
     catch_unwind(AssertUnwindSafe(call))
         .unwrap_or_else(|_| Err(Error::Solver("a term could not be built".to_owned())))

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Z3 to terms.
+//! Translation of Z3 terms back into the term store.
 //!
-//! Operators that terms lack make the translation fail; those with an easy definition (concatenation, rotation,
-//! reductions) are expressed by others.
+//! Rotations, reductions and similar operators are expanded; other unsupported operators are
+//! errors.
 
 use rustc_hash::FxHashMap;
 use smt::{BvBin, BvCmp, BvUn, Error, Sort, TermId, Terms, Value};
@@ -13,7 +13,7 @@ use crate::context::text;
 use crate::translate::Translator;
 
 impl Translator {
-    /// The term for `root`, which is referenced by the caller.
+    /// The term for `root`. `bound` gives the terms for bound variables, by de Bruijn index.
     pub(crate) fn import(
         &self,
         terms: &mut Terms,
@@ -193,7 +193,7 @@ fn bit(terms: &mut Terms, b: TermId) -> TermId {
     terms.ite(b, one, zero)
 }
 
-/// The parts side by side, the first one highest.
+/// Concatenation, most significant part first.
 fn concat(terms: &mut Terms, width: u32, parts: &[TermId]) -> TermId {
     let joined = parts.iter().rev().copied().reduce(|low, high| terms.concat(high, low));
     joined.unwrap_or_else(|| terms.bv(width, 0))
@@ -215,7 +215,7 @@ fn binary(kind: DeclKind) -> Option<(BvBin, bool)> {
         DeclKind::Badd => (BvBin::Add, false),
         DeclKind::Bsub => (BvBin::Sub, false),
         DeclKind::Bmul => (BvBin::Mul, false),
-        // The variants "I" are used where the divisor is not zero, or where zero is treated as usual.
+        // Z3 uses the `I` variants if the divisor is non-zero or has the standard semantics.
         DeclKind::Budiv | DeclKind::BudivI => (BvBin::Udiv, false),
         DeclKind::Bsdiv | DeclKind::BsdivI => (BvBin::Sdiv, false),
         DeclKind::Burem | DeclKind::BuremI => (BvBin::Urem, false),

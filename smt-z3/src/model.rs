@@ -84,7 +84,8 @@ impl Z3Model<'_> {
     fn function(&self, ast: &Dynamic, entries: &mut Vec<(u128, u128)>) -> Result<u128, Error> {
         let context = &self.translator.context;
         let c = context.raw();
-        // SAFETY: the model and the term are alive; all other objects are owned while they are read.
+        // SAFETY: the model and the term are alive; all other objects are owned while they are
+        // read.
         unsafe {
             let bits = |ast| numeral(&context.wrap(ast)?);
             let decl = context.checked(Z3_get_as_array_func_decl(c, ast.get_z3_ast()))?;

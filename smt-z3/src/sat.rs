@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! CaDiCaL, which decides whether clauses are satisfiable; nothing outside this file names it.
+//! The SAT solver CaDiCaL (Biere et al., 2020).
 
 use smt::Error;
 use smt::solver::Limits;
 
 use crate::watchdog::StopCondition;
 
-/// A variable or, if negative, its negation; not zero.
+/// A literal in DIMACS convention.
 pub(crate) type Literal = i32;
 
-/// Clauses, and the search for values that satisfy them.
+/// A SAT solver with a variable allocator.
 pub(crate) struct Sat {
     solver: cadical::Solver<StopCondition>,
     variables: Literal,
@@ -26,7 +26,7 @@ impl Sat {
         Sat { solver: cadical::Solver::new(), variables: 0 }
     }
 
-    /// A variable that no clause has so far.
+    /// A fresh variable.
     pub(crate) fn variable(&mut self) -> Literal {
         self.variables += 1;
         self.variables
@@ -37,10 +37,7 @@ impl Sat {
         self.solver.add_clause(literals);
     }
 
-    /// Whether all clauses are satisfiable together.
-    ///
-    /// # Errors
-    /// The time of the limits is over, counted from now, or the interrupt flag is set.
+    /// Whether the clauses are satisfiable. Fails on a timeout, counted from now, or an interrupt.
     pub(crate) fn solve(&mut self, limits: &Limits) -> Result<bool, Error> {
         let stop = StopCondition::new(limits, limits.time_for_call());
         self.solver.set_callbacks(Some(stop.clone()));
@@ -49,7 +46,7 @@ impl Sat {
             .ok_or_else(|| stop.cause().unwrap_or(Error::GaveUp("timeout".to_owned())))
     }
 
-    /// The value of a variable after the clauses were found to be satisfiable; any value where it does not matter.
+    /// The value of a variable in the model; `false` if it is unassigned.
     pub(crate) fn value(&self, variable: Literal) -> bool {
         self.solver.value(variable).unwrap_or(false)
     }

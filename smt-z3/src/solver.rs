@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The incremental solver.
+//! The incremental solver and its recovery from failures.
 //!
-//! The assertions are remembered, so that the solver can be rebuilt where its state cannot be trusted: in a new context
-//! after Z3 ran out of memory, in the same one after any other failure or interrupt. (Z3's solver for QF_BV, when
-//! interrupted while it translates to SAT, later answers "unknown: interpreted functions sent to SAT solver".)
+//! Assertions are logged and replayed whenever Z3's state cannot be trusted: in a new context after
+//! running out of memory, in the same context after any other failure or interrupt. For example,
+//! the QF_BV solver keeps answering unknown once it has been interrupted during bit-blasting.
 
 use smt::solver::{CheckResult, Limits, Model, Solver, SolverStats};
 use smt::{Error, Sort, TermId, Terms};
@@ -14,15 +14,15 @@ use crate::stack::{Answer, AssertionStack, NOT_TRANSLATED};
 /// An incremental Z3 solver in a context of its own.
 pub struct Z3Solver {
     config: Z3Config,
-    /// None before the first check and after a failed attempt to make a context; the next use tries again.
+    /// `None` before the first check, and after context creation has failed.
     state: Option<AssertionStack>,
     /// Whether nothing was checked yet.
     is_new: bool,
     /// Formulas asserted, by scope.
     assertions: Vec<Vec<TermId>>,
-    /// What to report instead of an answer, by scope.
+    /// The first error in each scope, reported by every check until the scope is popped.
     errors: Vec<Option<Error>>,
-    /// What has to be replaced before the next use.
+    /// The component to rebuild before the next check.
     stale: Stale,
     stats: SolverStats,
 }
@@ -48,7 +48,7 @@ impl Stale {
 }
 
 impl Z3Solver {
-    /// A solver without assertions. Its context, which costs as much as many small queries, is made by the first check.
+    /// A solver without assertions. Its context is expensive and is created by the first check.
     pub fn new(config: &Z3Config) -> Self {
         Z3Solver {
             config: config.clone(),
@@ -61,7 +61,7 @@ impl Z3Solver {
         }
     }
 
-    /// Does something in the context, unless that is to be replaced; notes an error for the next check.
+    /// Applies an action unless the stack is stale, and records its error for the next check.
     fn act(&mut self, action: impl FnOnce(&mut AssertionStack) -> Result<(), Error>) {
         if self.stale == Stale::No
             && let Some(state) = &mut self.state
@@ -77,14 +77,14 @@ impl Z3Solver {
         self.errors.last_mut().expect("the outermost scope is never closed").get_or_insert(error);
     }
 
-    /// Replaces what is stale and asserts everything anew.
+    /// Replaces the stale component and replays the assertions.
     fn rebuild(&mut self, terms: &Terms) -> Result<(), Error> {
         self.stats.rebuilt += u64::from(!std::mem::take(&mut self.is_new));
         match (self.stale, &mut self.state) {
             (Stale::No, _) => return Ok(()),
             (Stale::Solver, Some(state)) => state.clear(&self.config)?,
             (Stale::Context, _) | (Stale::Solver, None) => {
-                // The old context must give its memory back first.
+                // Free the old context first.
                 self.state = None;
                 self.state = Some(AssertionStack::new(&self.config)?);
             }
@@ -150,14 +150,15 @@ impl Solver for Z3Solver {
         self.stats.checks += 1;
         let mut answer = self.check_inner(terms, assumptions, limits);
         if matches!(&answer, Err(Error::GaveUp(reason)) if reason.contains("cancel")) {
-            // Nobody asked this call to stop: the interrupt was meant for an earlier one, and came when that was at its end.
+            // A late interrupt meant for an earlier call has cancelled this one.
             self.stale = Stale::Context;
             answer = self.check_inner(terms, assumptions, limits);
         }
         if matches!(&answer, Err(Error::Solver(reason)) if reason.contains(NOT_TRANSLATED))
             && self.config.logic.is_some()
         {
-            // Z3's solver for bit vectors leaves some of what it simplified untranslated; its general one knows all of it.
+            // The QF_BV solver cannot bit-blast some of its own simplifications; the general one
+            // can.
             self.config.logic = None;
             self.stale = self.stale.max(Stale::Solver);
             answer = self.check_inner(terms, assumptions, limits);

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Z3's Horn clause engine Spacer on a chain of relations (Komuravelli, Gurfinkel, Chaki, "SMT-based model checking for
-//! recursive programs", FMSD 2016).
+//! Linear chains of constrained Horn clauses, solved by Spacer (Komuravelli, Gurfinkel and Chaki,
+//! 2016).
 //!
-//! The chain is given as one predicate per cut and one rule per step. Inlining and slicing of rules is switched off, as
-//! Spacer would otherwise see one big step and could not generalise at the cuts. A solution is read from the covers of
-//! the predicates, in which the arguments are bound variables; replacing those (and not evaluating the predicate in
-//! the model, which completes it) gives the interpolants.
-//!
-//! The answers are Z3's; callers check them.
+//! There is one predicate per cut and one rule per step. Inlining and slicing are disabled, since
+//! they would collapse the chain and prevent generalisation at the cuts. Solutions are read from
+//! the predicates' covers by substituting their bound variables. Callers must check them.
 
 use smt::solver::Limits;
 use smt::{Error, Sort, SymId, TermId, Terms};
@@ -21,29 +18,30 @@ use crate::translate::{Translator, cast};
 /// A step of a chain.
 #[derive(Clone, Debug)]
 pub struct ChainStep {
-    /// The symbols that the cut before this step talks about, in the order of `post` of the step before. The relation
-    /// has them as instances of index 0. In the first step they are not constrained.
+    /// The state variables before the step, as instances of index 0, ordered like `post` of the
+    /// previous step. Unconstrained in the first step.
     pub pre: Vec<SymId>,
-    /// What holds between the two cuts. Instances that are not in `pre` are local.
+    /// The guard. Instances that are not in `pre` are local to the step.
     pub relation: TermId,
-    /// The symbols of the cut after this step with their values. Empty in the last step, after which the chain ends.
+    /// The state variables after the step, with their values. Empty in the last step.
     pub post: Vec<(SymId, TermId)>,
 }
 
-/// Whether a chain can be walked from its start to its end.
+/// Whether the end of a chain is reachable.
 #[derive(Clone, Eq, PartialEq, Debug)]
 pub enum ChainResult {
-    /// It cannot: one formula for each cut between two steps, over the instances of index 0 of the symbols there.
+    /// Unreachable, with one interpolant over instances of index 0 per inner cut.
     Unreachable(Vec<TermId>),
-    /// It can.
+    /// Reachable.
     Reachable,
     /// No answer, with the reason.
     Unknown(String),
 }
 
-/// Asks Spacer whether a chain can be walked.
+/// Decides whether the end of a chain is reachable.
 ///
-/// Instances of bounded symbols in a step, `pre` included, are within their bounds; the values in `post` need not be.
+/// Instances of bounded symbols, including `pre`, are assumed to be within their bounds; the values
+/// in `post` are not.
 pub fn solve_chain(terms: &mut Terms, steps: &[ChainStep], limits: &Limits) -> ChainResult {
     let solved = Translator::new(&Z3Config::default()).and_then(|mut translator| {
         let context = translator.context.z3.clone();

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Time limits and interrupts for the calls into one Z3 context.
+//! Timeouts and interrupts for the calls into one Z3 context.
 //!
-//! A thread sleeps until a call with limits starts and then looks at the deadline and the interrupt flag every
-//! [`PERIOD`]. `Z3_interrupt` has no effect on a call that has not reached its search, so it is repeated until the
-//! call ends. The thread keeps polling for a while after a call, so that a series of short calls does not wake it up
-//! each time. Used instead of Z3's own `timeout`, which needs a parameter update per call and cannot see the flag.
+//! While a limited call runs, a thread polls its deadline and interrupt flag. `Z3_interrupt` is
+//! lost if the search has not started, so it is repeated until the call returns. Polling continues
+//! briefly after a call, which saves wake-ups in a series of short calls. Z3's own `timeout` would
+//! need a parameter update per call and cannot observe the flag.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -17,7 +17,7 @@ use smt::Error;
 use smt::solver::Deadline;
 use smt::solver::Limits;
 
-/// Time between two looks at the limits.
+/// The polling interval.
 const PERIOD: Duration = Duration::from_millis(4);
 /// Idle periods before the thread goes to sleep.
 const IDLE: u32 = 25;
@@ -49,7 +49,7 @@ struct State {
     /// The stop condition of the running call, if there is one.
     active: Option<StopCondition>,
     cause: Option<Error>,
-    /// The thread looks at the state by itself soon.
+    /// The thread is polling and needs no notification.
     polling: bool,
     quit: bool,
 }
@@ -65,10 +65,11 @@ impl Shared {
     }
 }
 
-/// The context as the thread sees it.
+/// The watchdog thread's handle on the context.
 struct Handle(Z3_context);
 
-// SAFETY: the thread only calls `Z3_interrupt`, which Z3 allows from any thread, and ends before the context does.
+// SAFETY: the thread only calls `Z3_interrupt`, which Z3 allows from any thread, and ends before
+// the context does.
 unsafe impl Send for Handle {}
 
 /// The watchdog of one context.
@@ -84,8 +85,8 @@ impl Watchdog {
         Watchdog { context, shared, thread: std::cell::OnceCell::new() }
     }
 
-    /// Runs a call under limits. Returns its result and whether it was interrupted; without a result if there was no
-    /// time to begin with.
+    /// Runs a call and returns its result with the cause of any interrupt. Fails without calling if
+    /// the limits are already exhausted.
     pub(crate) fn guard<T>(
         &self,
         limits: &Limits,
@@ -136,7 +137,8 @@ fn watch(context: &Handle, shared: &Shared) {
             idle = 0;
             if let Some(cause) = stop.cause() {
                 state.cause.get_or_insert(cause);
-                // SAFETY: see `Handle`. The state is locked, so the call has not been declared finished.
+                // SAFETY: see `Handle`. The state is locked, so the call has not been declared
+                // finished.
                 unsafe { Z3_interrupt(context.0) };
             }
         } else {

@@ -1,21 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Terms, solvers and interpolation.
+//! Hash-consed terms, path formulas and the SMT solver interface.
 //!
-//! * [`term`]: hash-consed terms over Booleans, bit-vectors, integers and arrays, built through simplifying constructors.
-//! * [`domains`]: models of formulas over few values, found as constraint solvers do.
-//! * [`algebra`]: formulas about products, simplified by what their equations imply.
-//! * [`solver`]: the solver interface, decorators, and Z3.
+//! ```
+//! use smt::{BvBin, PathFormula, Sort, Stmt, Terms};
+//!
+//! let mut terms = Terms::new();
+//! let symbol = terms.symbol("x", Sort::Bv(32));
+//! let (x, one) = (terms.var(symbol, 0), terms.bv(32, 1));
+//! let increment = Stmt::Assign(symbol, terms.bv_bin(BvBin::Add, x, one));
+//! let path = PathFormula::empty().post(&mut terms, &increment).post(&mut terms, &increment);
+//! let value = path.value(&mut terms, symbol);
+//! assert_eq!(terms.display(value).to_string(), "x + 2");
+//! ```
+//!
+//! * [`term`]: the term store, simplifying constructors, evaluation and printing.
 //! * [`path`]: path formulas of large blocks.
-//! * [`itp`]: feasibility and interpolation of paths.
+//! * [`solver`]: the solver trait, models, resource limits and decorators.
 //!
-//! Nothing outside this crate names a solver. Terms are plain data that cross threads; solvers stay on theirs.
-//!
-//! # Z3
-//!
-//! By default a given libz3 is linked: `Z3_LIBRARY_PATH_OVERRIDE` names its folder (set in `.cargo/config.toml` to the
-//! prebuilt one that `scripts/setup` fetches). The feature `vendored` builds Z3 5.3.2 from source instead and links it
-//! statically; that needs CMake 3.26, a C++ compiler with `<format>` (GCC 13, Clang 17), Python 3 and about 40 minutes
-//! of CPU time.
+//! This crate links no solver. `smt-z3` implements the trait, `smt-itp` computes interpolants, and
+//! `smt-algebra` reasons at the word level.
 
 pub mod error;
 pub mod path;

@@ -1,46 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Path formulas of large blocks: a path condition together with a symbolic store.
+//! Path formulas of large blocks: a path condition and a symbolic store.
 //!
-//! Follows the block encoding of Beyer, Keremoglu, Wendler, *Predicate Abstraction with Adjustable-Block Encoding*
-//! (FMCAD 2010), section 3, but keeps the last value of every variable as a term over the block's start values and inputs
-//! instead of introducing SSA indices and equations: assignments substitute, so that constants propagate and the
-//! simplifying builders fold. The price is that the caller must ask for values through the store.
+//! Follows adjustable-block encoding (Beyer, Keremoglu and Wendler, 2010), but substitutes
+//! assignments instead of introducing SSA equations, so that constants propagate.
 //!
-//! # What a path formula means
-//! Write `s` for a valuation of `var(x,0)` (the start state of the block) and `i` for one of the instances with positive
-//! index (inputs and choices). A path formula *represents* a set P of paths when
-//! 1. for every path in P and every execution of it from `s` that ends in `t` there is an `i` with `pc(s,i)`, and
-//!    `store(x)(s,i) = t(x)` for every `x`;
-//! 2. for all `s`, `i` with `pc(s,i)` there is a path in P with an execution from `s` to the state `store(.)(s,i)`.
+//! # Semantics
+//!
+//! Let `s` be a valuation of the instances of index 0 (the initial state) and `i` one of the others
+//! (inputs and choices). A formula *represents* a set of paths if some path leads from `s` to `t`
+//! exactly when there is an `i` with `pc(s, i)` and `store(s, i) = t`. The store is meaningless
+//! outside the path condition.
 //!
 //! # Exactness
-//! The empty formula represents the empty path. [`PathFormula::post`] keeps both properties: `Assume` and `Assign`
-//! evaluate the statement's term in the state that the store describes, and `Havoc` takes an instance that does not occur
-//! in the formula (the counter of the symbol is above every instance in use), so its value is free.
 //!
-//! [`PathFormula::merge`] of formulas for P and Q represents P and Q together. Sharing of instances between the operands
-//! is harmless, because every valuation is used for a path of one operand only. With a choice symbol `b` that is new to
-//! both, `pc = (b & pc1) | (!b & pc2)` holds exactly when the operand that `b` names holds, and the values are those of
-//! that operand. Without it (`exclusive`) the operands must have no common model; then at most one of `pc1`, `pc2` holds
-//! where the merged condition does, and the selector agrees with `pc1` there. The selector is a part of `pc1`: conjuncts
-//! common to both conditions hold wherever `pc1 | pc2` does, and if a conjunct of `pc1` is the negation of a conjunct of
-//! `pc2` it alone tells the operands apart. Outside of the path condition the stored values mean nothing.
+//! [`PathFormula::post`] preserves representation: `Assume` and `Assign` evaluate their term in the
+//! store, and `Havoc` takes a fresh instance.
 //!
-//! # When operands are exclusive
-//! When branching is deterministic: of the edges that leave a node at most one can be taken in any state. Then a valuation
-//! (s, i) drives at most one path to any node. Counters are merged by maximum, so the inputs along one path are distinct.
+//! [`PathFormula::merge`] represents the union. The operands may share instances, because each
+//! valuation is used for only one of them. In general, a fresh choice variable `b` gives
+//! `pc = ite(b, pc1, pc2)` and selects the values. If the conditions are mutually exclusive, any
+//! selector that agrees with `pc1` within `pc1 | pc2` suffices: common conjuncts can be dropped,
+//! and a complementary pair of conjuncts decides alone.
+//!
+//! Deterministic branching makes operands exclusive, since `(s, i)` then determines at most one
+//! path to each node. Instance counters are merged by maximum, so inputs along a path are distinct.
 
 mod map;
 
 use crate::term::{SymId, Term, TermId, Terms};
 use map::PMap;
 
-/// What an edge does. Terms are Boolean or of the variable's sort, over `var(x,0)` only.
+/// A statement. Its terms must be well-sorted and mention only instances of index 0.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Stmt {
-    /// Nothing.
+    /// No effect.
     Skip,
-    /// Only executions with a true condition go on.
+    /// Blocks unless the condition holds.
     Assume(TermId),
     /// The variable takes the value of the term.
     Assign(SymId, TermId),
@@ -69,8 +64,7 @@ impl Stmt {
 /// The name of the Boolean symbol that selects between operands of a merge that are not exclusive.
 pub const CHOICE: &str = "choice!";
 
-/// The formula of a set of paths through a block; see the module's documentation for what that means. It is a function of
-/// the statements alone: equal blocks have equal formulas, whatever was built before.
+/// The formula of a set of paths through a block; see the [module documentation](self).
 #[derive(Clone, Debug)]
 pub struct PathFormula {
     /// The path condition, over start values and instances with positive index.
@@ -136,8 +130,9 @@ impl PathFormula {
         self.store.set(key(sym), entry);
     }
 
-    /// The formula of the paths of both operands. `exclusive` promises that the path conditions have no common model,
-    /// which holds when branching is deterministic; it saves the choice symbol.
+    /// The formula of the paths of both operands. `exclusive` promises that the path conditions
+    /// have no common model, which holds when branching is deterministic; it saves the choice
+    /// symbol.
     pub fn merge(&self, terms: &mut Terms, other: &Self, exclusive: bool) -> Self {
         let length = self.length.max(other.length);
         // An operand without executions contributes nothing but its length.
@@ -182,8 +177,7 @@ impl PathFormula {
         merged
     }
 
-    /// The formula of the paths followed by those of another formula. The instances of the second one get numbers above
-    /// those in use, so its inputs stay free.
+    /// Sequential composition. The inputs of `next` are renamed to fresh instances.
     pub fn then(&self, terms: &mut Terms, next: &Self) -> Self {
         let choice = terms.symbol(CHOICE, crate::term::Sort::Bool);
         let offset = |sym: SymId| match sym {
@@ -221,7 +215,8 @@ impl PathFormula {
         }
     }
 
-    /// The value of `term` (over `var(x,0)`) at the end of the paths, over start values and instances.
+    /// The value of `term` (over `var(x,0)`) at the end of the paths, over start values and
+    /// instances.
     pub fn instantiate(&self, terms: &mut Terms, term: TermId) -> TermId {
         match terms.get(term) {
             Term::True | Term::False | Term::Bv { .. } | Term::Int(_) => return term,
@@ -253,8 +248,8 @@ impl PathFormula {
         self.store.iter()
     }
 
-    /// A formula that goes on where this one ends, with a path condition of its own: values and instances in use stay, the
-    /// path condition becomes true. Conjoining the path conditions of such pieces gives that of the whole.
+    /// A continuation with the same store and instance counters but a trivial path condition. The
+    /// condition of the whole path is the conjunction over its pieces.
     pub fn next_piece(&self) -> Self {
         PathFormula { pc: TermId::TRUE, length: 0, ..self.clone() }
     }
@@ -277,7 +272,7 @@ fn key(sym: SymId) -> u32 {
     u32::try_from(sym.index()).expect("symbols are numbered by u32")
 }
 
-/// A condition that equals `pc1` wherever exactly one of `pc1` and `pc2` holds, as small as is easy to find.
+/// A small condition that equals `pc1` wherever exactly one of `pc1` and `pc2` holds.
 fn selector(terms: &mut Terms, pc1: TermId, pc2: TermId) -> TermId {
     let mine = conjuncts(terms, pc1);
     let theirs = conjuncts(terms, pc2);

@@ -265,7 +265,7 @@ pub(super) fn portfolio(manager: &Manager, config: &Config) -> Result<Rc<RefCell
         logic: manager.encoder.interpolation_logic(),
         engines: engines(&config.engines)?,
         core_attempts: config.core_attempts as usize,
-        polish_attempts: config.simplify_attempts as usize,
+        simplify_attempts: config.simplify_attempts as usize,
         ..PortfolioConfig::default()
     };
     Ok(Rc::new(RefCell::new(queries::portfolio(settings, config))))

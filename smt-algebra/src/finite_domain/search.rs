@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Decisions, what follows from them, and what to do when they fail.
+//! Backtracking search with constraint propagation and restarts.
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;
@@ -9,72 +9,72 @@ use rand_pcg::Pcg32;
 use rustc_hash::FxHashMap;
 use smt::term::{SymId, TermId, Terms, Value};
 
-use super::tables::{Domain, Kind, Problem, Table, ones};
+use super::tables::{Domain, Problem, Propagator, Table, ones};
 
-/// How far a search came.
+/// The result of a bounded search.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Progress {
-    /// To a model.
+    /// A model was found.
     Found(Found),
-    /// To the end: there is no model.
+    /// There is no model.
     Exhausted,
-    /// To the limit.
+    /// The budget ran out; the search can be resumed.
     Stopped,
 }
 
 /// Values for all instances of symbols in a formula.
 pub type Found = FxHashMap<(SymId, u32), Value>;
 
-/// How many failures the first restart allows.
+/// The failure limit of the first restart.
 const FAILURES: u64 = 50;
-/// By what that grows each time all manners had their turn.
+/// Growth factor of that limit per cycle of strategies.
 const GROWTH: f64 = 1.5;
-/// How many steps there are between questions whether it is time to stop.
-const LOOK: u64 = 4096;
+/// Steps between polls for cancellation.
+const POLL_INTERVAL: u64 = 4096;
 
-/// Which variable is decided.
+/// Variable ordering heuristics.
 #[derive(Clone, Copy)]
-enum Order {
-    /// The one with the smallest domain in relation to the failures of its constraints.
+enum VariableOrder {
+    /// dom/wdeg: the smallest ratio of domain size to weighted degree.
     Weighted,
     First,
     Last,
 }
 
-/// Which value is tried.
+/// Value ordering heuristics.
 #[derive(Clone, Copy)]
-enum Pick {
+enum ValueOrder {
     Least,
     Greatest,
     Random,
 }
 
-/// What is tried in turn, with the factors of how many failures are allowed. Puzzles often have a regular solution, which is found
-/// by going along the variables or not at all; others need decisions where failures are.
-const MANNERS: [(Order, Pick, u64); 7] = [
-    (Order::Last, Pick::Greatest, 1),
-    (Order::First, Pick::Random, 4),
-    (Order::First, Pick::Greatest, 1),
-    (Order::Weighted, Pick::Random, 4),
-    (Order::First, Pick::Least, 1),
-    (Order::First, Pick::Random, 4),
-    (Order::Last, Pick::Least, 1),
+/// The restart schedule, with multipliers for the failure limit. Static orders find regular
+/// solutions quickly; other problems need conflict-directed search.
+const STRATEGIES: [(VariableOrder, ValueOrder, u64); 7] = [
+    (VariableOrder::Last, ValueOrder::Greatest, 1),
+    (VariableOrder::First, ValueOrder::Random, 4),
+    (VariableOrder::First, ValueOrder::Greatest, 1),
+    (VariableOrder::Weighted, ValueOrder::Random, 4),
+    (VariableOrder::First, ValueOrder::Least, 1),
+    (VariableOrder::First, ValueOrder::Random, 4),
+    (VariableOrder::Last, ValueOrder::Least, 1),
 ];
 
-/// A decision: the variable, the value, and what the trail was before.
+/// A decision with the trail length before it.
 struct Decision {
     var: usize,
     value: Domain,
     trail: usize,
 }
 
-/// A constraint excludes all values of a variable.
+/// A domain wipe-out.
 struct Failure;
 
-/// The state of a search.
+/// A resumable search for a model.
 pub struct FiniteDomainSolver {
     problem: Problem,
-    /// The constraints of each variable, and how many values it has at most when they are looked at.
+    /// Per variable, its constraints and the domain size at or below which each is woken.
     watched: Vec<Vec<(usize, u32)>>,
     /// How often each constraint failed.
     weights: Vec<u64>,
@@ -82,33 +82,32 @@ pub struct FiniteDomainSolver {
     trail: Vec<(usize, Domain)>,
     queue: VecDeque<usize>,
     queued: Vec<bool>,
-    /// How many restarts there were.
     restarts: usize,
     random: Pcg32,
-    /// How often a constraint was looked at, when the search stops, and when it next asks whether it is time to.
+    /// Constraint revisions so far, at the end of the budget, and at the next cancellation poll.
     steps: u64,
     end: u64,
-    asked: u64,
+    next_poll: u64,
     begun: bool,
 }
 
 impl FiniteDomainSolver {
-    /// The search for a model of `formula`; none if some instance may have more than 128 values or the constraints are not mostly
-    /// between two or three of them, or if `over` says that it is time to stop.
-    pub fn new(terms: &mut Terms, formula: TermId, over: &dyn Fn() -> bool) -> Option<Self> {
-        let problem = Problem::new(terms, formula, over)?;
+    /// A solver for `formula`. `None` if a domain exceeds 128 values, most constraints have more
+    /// than three variables, or `cancelled` requests cancellation.
+    pub fn new(terms: &mut Terms, formula: TermId, cancelled: &dyn Fn() -> bool) -> Option<Self> {
+        let problem = Problem::new(terms, formula, cancelled)?;
 
         let mut watched = vec![Vec::new(); problem.vars.len()];
         for (at, constraint) in problem.constraints.iter().enumerate() {
-            for (place, &var) in constraint.vars.iter().enumerate() {
+            for (position, &var) in constraint.vars.iter().enumerate() {
                 let threshold = match &constraint.kind {
-                    Kind::Table(table) => table.threshold(place),
-                    Kind::Wide(_) => 1,
+                    Propagator::Table(table) => table.threshold(position),
+                    Propagator::Wide(_) => 1,
                 };
                 watched[var].push((at, threshold));
             }
         }
-        // So that those for fewer values than a variable has are not gone through.
+        // Sorted so that waking can stop at the first threshold that is not reached.
         watched
             .iter_mut()
             .for_each(|constraints| constraints.sort_by_key(|&(_, threshold)| Reverse(threshold)));
@@ -124,13 +123,14 @@ impl FiniteDomainSolver {
             random: Pcg32::seed_from_u64(0),
             steps: 0,
             end: 0,
-            asked: 0,
+            next_poll: 0,
             begun: false,
         })
     }
 
-    /// Searches until the steps are used up or it is time to stop.
-    pub fn run(&mut self, terms: &Terms, steps: u64, over: &dyn Fn() -> bool) -> Progress {
+    /// Continues the search for about `steps` constraint revisions, or until `cancelled` returns
+    /// true.
+    pub fn run(&mut self, terms: &Terms, steps: u64, cancelled: &dyn Fn() -> bool) -> Progress {
         self.end = self.steps.saturating_add(steps);
         if !self.begun {
             if self.problem.domains.contains(&0) || self.propagate(terms).is_err() {
@@ -139,12 +139,12 @@ impl FiniteDomainSolver {
             self.trail.clear();
             self.begun = true;
         }
-        while !self.stops(over) {
-            let (order, pick, factor) = MANNERS[self.restarts % MANNERS.len()];
-            let cycle = i32::try_from(self.restarts / MANNERS.len()).unwrap_or(i32::MAX).min(60);
+        while !self.stops(cancelled) {
+            let (order, pick, factor) = STRATEGIES[self.restarts % STRATEGIES.len()];
+            let cycle = i32::try_from(self.restarts / STRATEGIES.len()).unwrap_or(i32::MAX).min(60);
             let failures = factor * (FAILURES as f64 * GROWTH.powi(cycle)) as u64;
             self.restarts += 1;
-            if let Some(progress) = self.attempt(terms, over, (order, pick), failures) {
+            if let Some(progress) = self.attempt(terms, cancelled, (order, pick), failures) {
                 return progress;
             }
             self.undo(0);
@@ -152,18 +152,18 @@ impl FiniteDomainSolver {
         Progress::Stopped
     }
 
-    /// Searches until there are too many failures; none if nothing came out.
+    /// One restart; `None` if a limit is reached.
     fn attempt(
         &mut self,
         terms: &Terms,
-        over: &dyn Fn() -> bool,
-        (order, pick): (Order, Pick),
+        cancelled: &dyn Fn() -> bool,
+        (order, pick): (VariableOrder, ValueOrder),
         failures: u64,
     ) -> Option<Progress> {
         let mut decisions: Vec<Decision> = Vec::new();
         let mut failed = 0;
         loop {
-            if self.stops(over) {
+            if self.stops(cancelled) {
                 return None;
             }
             let Some(var) = self.open(order) else { return Some(Progress::Found(self.found())) };
@@ -183,25 +183,25 @@ impl FiniteDomainSolver {
         }
     }
 
-    /// Whether it is time to stop.
-    fn stops(&mut self, over: &dyn Fn() -> bool) -> bool {
-        if self.steps >= self.asked {
-            self.asked = self.steps + LOOK;
-            if over() {
+    /// Whether the budget is exhausted or the search is cancelled.
+    fn stops(&mut self, cancelled: &dyn Fn() -> bool) -> bool {
+        if self.steps >= self.next_poll {
+            self.next_poll = self.steps + POLL_INTERVAL;
+            if cancelled() {
                 self.end = self.steps;
             }
         }
         self.steps >= self.end
     }
 
-    /// The variable that is decided next; none if all have a value.
-    fn open(&self, order: Order) -> Option<usize> {
+    /// The next decision variable; `None` if all are assigned.
+    fn open(&self, order: VariableOrder) -> Option<usize> {
         let domains = &self.problem.domains;
         let mut open = (0..domains.len()).filter(|&var| domains[var].count_ones() > 1);
         match order {
-            Order::First => open.next(),
-            Order::Last => open.next_back(),
-            Order::Weighted => {
+            VariableOrder::First => open.next(),
+            VariableOrder::Last => open.next_back(),
+            VariableOrder::Weighted => {
                 let undecided = |constraint: usize| {
                     let vars = &self.problem.constraints[constraint].vars;
                     vars.iter().filter(|&&var| domains[var].count_ones() > 1).count() > 1
@@ -222,20 +222,20 @@ impl FiniteDomainSolver {
         }
     }
 
-    /// The value that is tried.
-    fn value(&mut self, var: usize, pick: Pick) -> Domain {
+    /// The next value to try.
+    fn value(&mut self, var: usize, pick: ValueOrder) -> Domain {
         let domain = self.problem.domains[var];
         match pick {
-            Pick::Least => 1 << domain.trailing_zeros(),
-            Pick::Greatest => 1 << (Domain::BITS - 1 - domain.leading_zeros()),
-            Pick::Random => {
+            ValueOrder::Least => 1 << domain.trailing_zeros(),
+            ValueOrder::Greatest => 1 << (Domain::BITS - 1 - domain.leading_zeros()),
+            ValueOrder::Random => {
                 let number = self.random.random_range(0..domain.count_ones()) as usize;
                 1 << ones(domain).nth(number).expect("the number is less than their count")
             }
         }
     }
 
-    /// Leaves a variable the given values, and what follows.
+    /// Restricts a domain and propagates.
     fn restrict(&mut self, terms: &Terms, var: usize, values: Domain) -> Result<(), Failure> {
         if values == 0 {
             return Err(Failure);
@@ -267,7 +267,7 @@ impl FiniteDomainSolver {
         }
     }
 
-    /// Removes values without support until there are none.
+    /// Enforces arc consistency (AC-3).
     fn propagate(&mut self, terms: &Terms) -> Result<(), Failure> {
         while let Some(at) = self.queue.pop_front() {
             self.queued[at] = false;
@@ -276,14 +276,14 @@ impl FiniteDomainSolver {
             let count = constraint.vars.len();
             let mut kept: [(usize, Domain); 3] = [(0, Domain::MAX); 3];
             match &constraint.kind {
-                Kind::Table(table) => {
+                Propagator::Table(table) => {
                     let supported = self.supported(table, &constraint.vars);
-                    for place in 0..count {
-                        kept[place] = (constraint.vars[place], supported[place]);
+                    for position in 0..count {
+                        kept[position] = (constraint.vars[position], supported[position]);
                     }
                 }
-                Kind::Wide(_) => match self.last_open(at) {
-                    Some(var) => kept[0] = (var, self.fitting(terms, at, var)),
+                Propagator::Wide(_) => match self.last_open(at) {
+                    Some(var) => kept[0] = (var, self.forward_check(terms, at, var)),
                     None => continue,
                 },
             }
@@ -305,13 +305,13 @@ impl FiniteDomainSolver {
 
     fn supported(&self, table: &Table, vars: &[usize]) -> [Domain; 3] {
         let mut domains = [0; 3];
-        for (place, &var) in vars.iter().enumerate() {
-            domains[place] = self.problem.domains[var];
+        for (position, &var) in vars.iter().enumerate() {
+            domains[position] = self.problem.domains[var];
         }
         table.supported(&domains[..vars.len()])
     }
 
-    /// The variable of a constraint that is not decided, or the last one if all are; none if there are several.
+    /// The only unassigned variable of a constraint, or its last one if all are assigned.
     fn last_open(&self, constraint: usize) -> Option<usize> {
         let vars = &self.problem.constraints[constraint].vars;
         let mut open =
@@ -323,11 +323,11 @@ impl FiniteDomainSolver {
         }
     }
 
-    /// The values of a variable for which a constraint holds, when all others have one.
-    fn fitting(&self, terms: &Terms, constraint: usize, var: usize) -> Domain {
+    /// Forward checking: the values of `var` that satisfy an otherwise assigned constraint.
+    fn forward_check(&self, terms: &Terms, constraint: usize, var: usize) -> Domain {
         let Problem { vars, domains, constraints } = &self.problem;
         let constraint = &constraints[constraint];
-        let Kind::Wide(evaluator) = &constraint.kind else { return domains[var] };
+        let Propagator::Wide(evaluator) = &constraint.kind else { return domains[var] };
         let mut kept = 0;
         for at in ones(domains[var]) {
             let mut value = |sym, index| {

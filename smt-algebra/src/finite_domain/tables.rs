@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Constraints between finite domains, and what they exclude.
+//! Compilation of conjuncts to table constraints.
 
 use itertools::iproduct;
 use numeric::Interval;
@@ -13,21 +13,21 @@ use crate::bounds::Bounds;
 use smt::term::semantics::{from_signed, to_signed};
 use smt::term::{Evaluator, Sort, SymId, Term, TermId, Terms, Value};
 
-/// The most values of an instance: a domain is the bits of a number.
+/// Maximum domain size.
 pub(super) const VALUES: usize = 128;
-/// The most evaluations for one table, and for all tables.
+/// Maximum number of tuples in one table and in all tables.
 const CELLS: usize = 1 << 20;
 const ALL_CELLS: usize = 1 << 22;
-/// The most constraints, and how many of them may have no table.
+/// Maximum number of constraints, in total and without a table.
 const CONSTRAINTS: usize = 20_000;
 const WIDE: usize = 64;
-/// The most terms of a constraint, and of all of them.
+/// Maximum number of nodes in one constraint and in all constraints.
 const TERMS: usize = 1000;
 const ALL_TERMS: usize = 1 << 20;
-/// How many evaluations there are between looks at the clock.
-const LOOK: usize = 1024;
+/// Evaluations between polls for cancellation.
+const POLL_INTERVAL: usize = 1024;
 
-/// The values that are left of an instance, as bits.
+/// A bit set of a variable's remaining values.
 pub(super) type Domain = u128;
 
 /// An instance of a symbol.
@@ -38,25 +38,26 @@ pub(super) struct Variable {
     pub(super) values: Rc<[Value]>,
 }
 
-/// What values of two or three variables go together.
+/// The allowed tuples of a binary or ternary constraint.
 pub(super) enum Table {
-    /// For each value of one the values of the other, both ways, and how many values of the other the worst value of one excludes.
-    Two { rows: [Vec<Domain>; 2], excluded: [u32; 2] },
-    /// For each two values of two variables those of the third; the place says which one it is.
-    Three { cells: [Vec<Domain>; 3], sizes: [usize; 3] },
+    /// The supports of each value in both directions, and the maximum number of conflicts per
+    /// value.
+    Binary { rows: [Vec<Domain>; 2], excluded: [u32; 2] },
+    /// Per position, the supports of each pair of values of the other two variables.
+    Ternary { cells: [Vec<Domain>; 3], sizes: [usize; 3] },
 }
 
 /// A constraint.
 pub(super) struct Constraint {
     pub(super) vars: Vec<usize>,
-    pub(super) kind: Kind,
+    pub(super) kind: Propagator,
 }
 
-/// How a constraint is looked at.
-pub(super) enum Kind {
-    /// By a table.
+/// The propagator of a constraint.
+pub(super) enum Propagator {
+    /// Arc consistency on a table.
     Table(Rc<Table>),
-    /// By evaluation, when all but one of its variables have a value.
+    /// Forward checking by evaluation.
     Wide(RefCell<Evaluator>),
 }
 
@@ -68,11 +69,11 @@ pub(super) struct Problem {
 }
 
 impl Problem {
-    /// The conjuncts of a formula as constraints; none if they are not of the kind that tables are good for.
+    /// Compiles a conjunction; `None` if it is unsuitable for table constraints.
     pub(super) fn new(
         terms: &mut Terms,
         formula: TermId,
-        over: &dyn Fn() -> bool,
+        cancelled: &dyn Fn() -> bool,
     ) -> Option<Problem> {
         let mut symbols: Vec<Vec<(SymId, u32)>> = Vec::new();
         let mut unary: BTreeMap<(SymId, u32), Vec<TermId>> = BTreeMap::new();
@@ -128,7 +129,7 @@ impl Problem {
             let vars: Vec<usize> = instances.iter().map(|instance| numbers[instance]).collect();
             let sizes: Vec<usize> =
                 vars.iter().map(|&var| problem.vars[var].values.len()).collect();
-            // Of three variables there are at most as many cells as 128 to the power of three.
+            // The product of three domain sizes cannot overflow.
             let cells = if vars.len() > 3 { usize::MAX } else { sizes.iter().product() };
             if cells > CELLS {
                 wide += 1;
@@ -136,12 +137,12 @@ impl Problem {
                     return None;
                 }
                 let evaluator = RefCell::new(Evaluator::new(terms, &[conjunct]));
-                problem.constraints.push(Constraint { vars, kind: Kind::Wide(evaluator) });
+                problem.constraints.push(Constraint { vars, kind: Propagator::Wide(evaluator) });
                 continue;
             }
-            let places = places(terms, &instances);
+            let params = params(terms, &instances);
             let shape = terms.substitute(conjunct, &mut |_, sym, index| {
-                instances.iter().position(|instance| *instance == (sym, index)).map(|at| places[at])
+                instances.iter().position(|instance| *instance == (sym, index)).map(|at| params[at])
             });
             let domains: Vec<Rc<[Value]>> =
                 vars.iter().map(|&var| Rc::clone(&problem.vars[var].values)).collect();
@@ -150,14 +151,14 @@ impl Problem {
                 Some(table) => Rc::clone(table),
                 None => {
                     budget = budget.checked_sub(cells)?;
-                    let table = Rc::new(Table::new(terms, shape, &places, &domains, over)?);
+                    let table = Rc::new(Table::new(terms, shape, &params, &domains, cancelled)?);
                     tables.insert(key, Rc::clone(&table));
                     table
                 }
             };
-            problem.constraints.push(Constraint { vars, kind: Kind::Table(table) });
+            problem.constraints.push(Constraint { vars, kind: Propagator::Table(table) });
         }
-        // Without tables values are tried blindly, for which there are others.
+        // With few tables, propagation is too weak to be useful.
         (problem.constraints.len() > 2 * wide).then_some(problem)
     }
 }
@@ -167,18 +168,18 @@ fn all(size: usize) -> Domain {
     if size == VALUES { Domain::MAX } else { (1 << size) - 1 }
 }
 
-/// Variables that stand for the instances of a constraint, so that constraints of one shape have one table.
-fn places(terms: &mut Terms, instances: &[(SymId, u32)]) -> Vec<TermId> {
+/// Canonical variables for a constraint's scope, so that isomorphic constraints share a table.
+fn params(terms: &mut Terms, instances: &[(SymId, u32)]) -> Vec<TermId> {
     let sorts: Vec<Sort> = instances.iter().map(|(sym, _)| terms.symbol_sort(*sym)).collect();
-    let mut places = Vec::new();
+    let mut params = Vec::new();
     for (at, sort) in sorts.into_iter().enumerate() {
         let symbol = terms.symbol(&format!("place {at} {sort:?}"), sort);
-        places.push(terms.var(symbol, 0));
+        params.push(terms.var(symbol, 0));
     }
-    places
+    params
 }
 
-/// The values of an instance for which the conditions hold; none if there are too many.
+/// The values of an instance for which the conditions hold; `None` if there are too many.
 fn values(terms: &Terms, sym: SymId, index: u32, conditions: &[TermId]) -> Option<Vec<Value>> {
     let candidates: Vec<Value> = match terms.symbol_sort(sym) {
         Sort::Bool => vec![Value::Bool(false), Value::Bool(true)],
@@ -223,27 +224,28 @@ fn range(terms: &Terms, instance: TermId, conditions: &[TermId]) -> Interval {
 }
 
 impl Table {
-    /// The table of a term over `places`; none if it is time to stop.
+    /// Tabulates a formula over `params`; `None` on cancellation.
     fn new(
         terms: &Terms,
         term: TermId,
-        places: &[TermId],
+        params: &[TermId],
         domains: &[Rc<[Value]>],
-        over: &dyn Fn() -> bool,
+        cancelled: &dyn Fn() -> bool,
     ) -> Option<Table> {
         let symbols: Vec<SymId> =
-            places.iter().filter_map(|place| Some(terms.as_var(*place)?.0)).collect();
+            params.iter().filter_map(|position| Some(terms.as_var(*position)?.0)).collect();
         let mut evaluator = Evaluator::new(terms, &[term]);
         let mut done = 0;
         let mut holds = |at: &[usize]| {
             done += 1;
-            if done % LOOK == 0 && over() {
+            if done % POLL_INTERVAL == 0 && cancelled() {
                 return None;
             }
-            let mut value = |sym: SymId, _| match symbols.iter().position(|place| *place == sym) {
-                Some(place) => domains[place][at[place]].clone(),
-                None => terms.default_value(sym),
-            };
+            let mut value =
+                |sym: SymId, _| match symbols.iter().position(|position| *position == sym) {
+                    Some(position) => domains[position][at[position]].clone(),
+                    None => terms.default_value(sym),
+                };
             Some(evaluator.run(terms, &mut value)? == [Value::Bool(true)])
         };
         match *domains {
@@ -259,7 +261,7 @@ impl Table {
                     rows.iter().map(|row| size as u32 - row.count_ones()).max().unwrap_or(0)
                 };
                 let excluded = [worst(&rows[0], second.len()), worst(&rows[1], first.len())];
-                Some(Table::Two { rows, excluded })
+                Some(Table::Binary { rows, excluded })
             }
             [ref first, ref second, ref third] => {
                 let sizes = [first.len(), second.len(), third.len()];
@@ -274,24 +276,24 @@ impl Table {
                         cells[0][b * sizes[2] + c] |= 1 << a;
                     }
                 }
-                Some(Table::Three { cells, sizes })
+                Some(Table::Ternary { cells, sizes })
             }
             _ => None,
         }
     }
 
-    /// How many values the variable at a place may have for others to lose support.
-    pub(super) fn threshold(&self, place: usize) -> u32 {
+    /// The largest domain size at a position for which other variables can lose support.
+    pub(super) fn threshold(&self, position: usize) -> u32 {
         match self {
-            Table::Two { excluded, .. } => excluded[1 - place],
-            Table::Three { .. } => u32::MAX,
+            Table::Binary { excluded, .. } => excluded[1 - position],
+            Table::Ternary { .. } => u32::MAX,
         }
     }
 
-    /// The values of the variables that have support by values of the others.
+    /// The supported values of each variable.
     pub(super) fn supported(&self, domains: &[Domain]) -> [Domain; 3] {
         match (self, domains) {
-            (Table::Two { rows, excluded }, &[first, second]) => {
+            (Table::Binary { rows, excluded }, &[first, second]) => {
                 let one = |rows: &[Domain], excluded: u32, own: Domain, other: Domain| {
                     if other.count_ones() > excluded {
                         return own;
@@ -303,9 +305,10 @@ impl Table {
                 let first = one(&rows[0], excluded[0], first, second);
                 [first, one(&rows[1], excluded[1], second, first), 0]
             }
-            (Table::Three { cells, sizes }, &[_, _, _]) => {
-                // The variable with the most values is not gone through.
-                let third = (0..3).max_by_key(|&place| domains[place].count_ones()).unwrap_or(2);
+            (Table::Ternary { cells, sizes }, &[_, _, _]) => {
+                // The largest domain is handled bit-parallel.
+                let third =
+                    (0..3).max_by_key(|&position| domains[position].count_ones()).unwrap_or(2);
                 let (one, other) = others(third);
                 let mut kept = [0; 3];
                 for a in ones(domains[one]) {
@@ -321,21 +324,21 @@ impl Table {
                 }
                 kept
             }
-            _ => unreachable!("a table is looked at with the domains of its variables"),
+            _ => unreachable!("there is one domain per table position"),
         }
     }
 }
 
-/// The places beside one of three.
-fn others(place: usize) -> (usize, usize) {
-    match place {
+/// The other two positions of a ternary constraint.
+fn others(position: usize) -> (usize, usize) {
+    match position {
         0 => (1, 2),
         1 => (0, 2),
         _ => (0, 1),
     }
 }
 
-/// The positions of the bits.
+/// The positions of the set bits.
 pub(super) fn ones(mut domain: Domain) -> impl Iterator<Item = usize> {
     std::iter::from_fn(move || {
         let at = domain.trailing_zeros() as usize;

@@ -44,7 +44,7 @@ fn different(terms: &mut Terms, vars: &[TermId], conditions: &mut Vec<TermId>) {
     }
 }
 
-/// The result of a search, which has a model if it says so.
+/// Runs the search and validates any model.
 fn searched(terms: &mut Terms, conditions: &[TermId]) -> Option<Progress> {
     let formula = terms.and_all(conditions);
     let progress =
@@ -93,7 +93,7 @@ fn a_search_ends_where_there_is_no_model() {
 
 /// Sums of four have no table.
 #[test]
-fn constraints_between_many_are_evaluated() {
+fn wide_constraints_use_forward_checking() {
     let terms = &mut Terms::new();
     let (vars, mut conditions) = variables(terms, "x", 16, 1, 16);
     different(terms, &vars, &mut conditions);
@@ -120,7 +120,7 @@ fn constraints_between_many_are_evaluated() {
 }
 
 #[test]
-fn variables_with_many_values_are_for_others() {
+fn large_domains_are_rejected() {
     let terms = &mut Terms::new();
     let (vars, mut conditions) = variables(terms, "x", 3, 0, 1000);
     different(terms, &vars, &mut conditions);
@@ -159,9 +159,9 @@ proptest! {
         }
         let values = (high + 2) as usize;
         let holds = |number: usize| {
-            let value = |place: usize| (number / values.pow(place as u32) % values) as i128 - 1;
+            let value = |position: usize| (number / values.pow(position as u32) % values) as i128 - 1;
             constraints.iter().all(|(kind, factors, bound)| {
-                let sum: i128 = factors.iter().enumerate().map(|(place, factor)| factor * value(place)).sum();
+                let sum: i128 = factors.iter().enumerate().map(|(position, factor)| factor * value(position)).sum();
                 match kind { 0 => sum <= *bound, 1 => sum == *bound, _ => sum != *bound }
             })
         };

@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Why a formula holds in a state: literals over the start values that make it true.
+//! Predecessor generalisation: lifts a state to a cube by justification.
 //!
-//! Where the formula chooses, the state says which way; inputs have the values that the state gives them. For the formula of
-//! a block this is the precondition of one way through it with these inputs, so the literals are those of the program. (The
-//! idea is that of the justification of circuits in property-directed reachability, Eén, Mishchenko, Brayton, *Efficient
-//! Implementation of Property Directed Reachability*, FMCAD 2011, section 3, on terms.)
+//! The state selects one branch of every disjunction and if-then-else and fixes the inputs. The
+//! cube is the precondition of that one path through the block, so its literals come from the
+//! program. This is a word-level analogue of the lifting of Eén, Mishchenko and Brayton (2011).
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::cover::atom;
+use crate::generalise::atom;
 use smt::term::{Evaluator, Sort, SymId, Term, TermId, Terms, Value};
 
 /// Values of instances.
 pub(crate) type State = FxHashMap<(SymId, u32), Value>;
 
-/// The value of an instance in a state; one that no constraint speaks of has any.
+/// The value of an instance in a state, with model completion.
 pub(crate) fn value_in(terms: &Terms, state: &State, sym: SymId, index: u32) -> Value {
     state.get(&(sym, index)).cloned().unwrap_or_else(|| terms.default_value(sym))
 }
@@ -23,15 +22,16 @@ struct Justification<'a> {
     terms: &'a mut Terms,
     state: &'a State,
     values: FxHashMap<TermId, Value>,
-    /// Boolean terms whose value is still to be explained.
+    /// Worklist of formulas whose value must be justified.
     open: Vec<TermId>,
     seen: FxHashSet<TermId>,
-    /// Terms without choices and inputs that have the same value.
+    /// Equivalents, in this state, without if-then-elses and inputs.
     resolved: FxHashMap<TermId, TermId>,
     literals: Vec<TermId>,
 }
 
-/// Literals that hold in the state and make the goals, which hold there, true for some inputs. `None` if a number is too large.
+/// A cube that contains `state` and implies `goals` for the state's inputs; `None` on integer
+/// overflow. The state must satisfy the goals.
 pub(crate) fn cube(terms: &mut Terms, goals: &[TermId], state: &State) -> Option<Vec<TermId>> {
     let order = terms.post_order(goals, |_| false);
     let mut evaluator = Evaluator::new(terms, &order);
@@ -92,7 +92,7 @@ impl Justification<'_> {
         }
     }
 
-    /// One of several reasons: one that is needed anyway, or else the simplest one.
+    /// Selects a controlling operand: one that is already justified, or else the simplest.
     fn cheapest(&self, reasons: impl Iterator<Item = TermId>) -> Option<TermId> {
         reasons.min_by_key(|&t| {
             let shape = match self.terms.get(atom(self.terms, t)) {
@@ -103,7 +103,8 @@ impl Justification<'_> {
         })
     }
 
-    /// The term without choices and inputs; what the choices depend on is to be explained, too.
+    /// Eliminates if-then-elses and inputs from a term, and queues the conditions for
+    /// justification.
     fn resolve(&mut self, root: TermId) -> TermId {
         let mut stack = vec![root];
         while let Some(&t) = stack.last() {
@@ -178,9 +179,9 @@ mod tests {
     use smt::solver::{CheckResult, Limits, Solver};
     use smt_z3::{Z3Config, Z3Solver};
 
-    /// Two ways to x = 5: by a constant where y = 1, or by an input that is added to x. The cube names one of them.
+    /// Two paths establish `x = 5`, by a constant or by adding an input. The cube describes one.
     #[test]
-    fn a_cube_describes_one_way_through_a_block() {
+    fn a_cube_describes_one_path() {
         let mut terms = Terms::new();
         let (x, y, i) = (
             terms.symbol("x", Sort::Bv(8)),
@@ -207,7 +208,7 @@ mod tests {
             let CheckResult::Sat(model) =
                 solver.check(&terms, &[goals[0], goals[1], constraint], &Limits::none())
             else {
-                panic!("both ways can be gone")
+                panic!("both paths are feasible")
             };
             let state: State = terms
                 .symbols_of_all(&goals)

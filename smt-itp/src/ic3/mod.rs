@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Clauses block by block, as property-directed reachability finds them, along a path.
+//! IC3/PDR along a path (Bradley, 2011; Eén, Mishchenko and Brayton, 2011).
 //!
-//! Every cut has a frame, a set of clauses that hold there. A state before the last block from which the end is reached is
-//! described by the literals of one way through the block (see [`justify`]); it is excluded by a clause that follows from the
-//! frame before over one block, or else a state before it is to be excluded first. A clause is made from as few of the
-//! literals as possible, and if it can be made such that it holds at all cuts of the same place so far, assuming itself at
-//! the cut before, it is. Clauses are carried on to later cuts of the place where they hold. So the interpolants of a loop head
-//! are made of the same clauses again and again, and a state with all clauses of an earlier one is covered by it. There is no
-//! query about more than one block.
+//! Each cut has a frame of clauses. Cubes that reach the end of the path are blocked recursively,
+//! with queries over single blocks only. A lemma is made relatively inductive at all earlier cuts
+//! of its location if possible, is generalised by dropping literals, and is propagated to later
+//! cuts. The interpolants at a loop head thus repeat the same clauses, which leads to coverage.
 //!
-//! Follows Bradley, *SAT-Based Model Checking without Unrolling* (VMCAI 2011), and Eén, Mishchenko, Brayton, *Efficient
-//! Implementation of Property Directed Reachability* (FMCAD 2011), along a path with many places instead of a transition
-//! system with one: frames need not grow from cut to cut, so a clause that does not hold at all cuts of its place is kept at
-//! the one where it is needed.
+//! Unlike in a transition system, frames are not monotone: a lemma that is not inductive is kept
+//! only at the cut that needs it.
 
 mod justify;
 mod relation;
@@ -22,63 +17,63 @@ use std::collections::{BTreeMap, BTreeSet};
 use indexmap::{IndexMap, IndexSet};
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
-use super::cover::worst_first;
-use super::engine::{Proposal, Task};
+use super::generalise::worst_first;
+use super::task::{Proposal, Task};
 use crate::backoff::Backoff;
-use relation::{Passage, Relation};
+use relation::{Relation, StepResult};
 use smt::term::TermId;
 
-/// Questions to solvers for one path: so many, and more for each cut.
-const MAX_QUESTIONS: usize = 200;
+/// Base budget of solver queries per path.
+const MAX_QUERIES: usize = 200;
 
-/// Further questions for each cut.
-const QUESTIONS_PER_CUT: usize = 40;
+/// Additional budget per cut.
+const QUERIES_PER_CUT: usize = 40;
 
-/// Blocks that are kept on solvers.
+/// Maximum number of cached per-block solvers.
 const MAX_RELATIONS: usize = 40;
 
-/// States with more literals than this are not described.
+/// Maximum size of a cube.
 const MAX_LITERALS: usize = 200;
 
 type Clauses = IndexSet<TermId, FxBuildHasher>;
 
-/// The engine. It keeps the clauses of all places for the paths to come.
+/// The engine. Lemmas are retained across paths.
 #[derive(Default)]
 pub(crate) struct Ic3 {
     backoff: Backoff<8>,
     relations: IndexMap<TermId, Relation, FxBuildHasher>,
     lemmas: BTreeMap<u32, Clauses>,
-    /// Clauses that do not hold behind a block (by its condition) from the states of a frame.
+    /// Failed propagations, as (block key, frame, clause).
     stuck: FxHashSet<(TermId, TermId, TermId)>,
 }
 
 impl Ic3 {
-    /// The name of the solver of a block, which is made if there is none.
+    /// The key of a block's solver, which is created on demand.
     fn relation(&mut self, task: &mut Task<'_>, block: usize) -> TermId {
         let formula =
-            task.path.formulas[block].as_ref().expect("asked for blocks that can be passed only");
-        // The condition alone is the name: where blocks with other values share it, the younger one stays.
-        let name = formula.pc;
-        if self.relations.get(&name).is_none_or(|known| known.formula != *formula) {
+            task.path.formulas[block].as_ref().expect("the block is not trivially infeasible");
+        // Keyed by path condition; on a collision, the newer block replaces the older.
+        let key = formula.pc;
+        if self.relations.get(&key).is_none_or(|known| known.formula != *formula) {
             let config = task.config.solver();
-            self.relations.insert(name, Relation::new(task.terms, formula.clone(), &config));
+            self.relations.insert(key, Relation::new(task.terms, formula.clone(), &config));
         }
-        name
+        key
     }
 
     /// Unlike the other engines, this one may be given a feasible path.
     pub(crate) fn interpolate(&mut self, task: &mut Task<'_>) -> Proposal {
         let cuts = task.path.len() - 1;
         if cuts == 0 {
-            return Err("there is nothing to explain in one block".to_owned());
+            return Err("the path has no cut".to_owned());
         }
         if let Some(block) = task.path.formulas.iter().position(Option::is_none) {
             let cut = |i| if i < block { TermId::TRUE } else { TermId::FALSE };
             return Ok((0..cuts).map(cut).collect());
         }
-        // Where the engine does not get on, the other ones are not to wait for it each time.
+        // Do not delay the other engines after repeated failures.
         if !self.backoff.is_due() {
-            return Err("it was in vain before".to_owned());
+            return Err("backing off after failures".to_owned());
         }
         let blocks: BTreeSet<TermId> =
             task.path.formulas.iter().flatten().map(|formula| formula.pc).collect();
@@ -93,13 +88,13 @@ impl Ic3 {
             task.terms.conjuncts(holds).into_iter().filter(|&t| t != TermId::TRUE).collect()
         });
         let frames: Vec<Clauses> = frames.collect();
-        let places = (0..cuts).map(|cut| task.place(cut)).collect();
-        let questions = MAX_QUESTIONS + QUESTIONS_PER_CUT * cuts;
-        let mut search = Search { engine: self, task, frames, places, questions };
+        let locations = (0..cuts).map(|cut| task.location(cut)).collect();
+        let queries = MAX_QUERIES + QUERIES_PER_CUT * cuts;
+        let mut search = PathFrames { engine: self, task, frames, locations, queries };
         let outcome = search.run();
-        let (frames, places) = (search.frames, search.places);
-        for (frame, place) in frames.iter().zip(places) {
-            self.lemmas.entry(place).or_default().extend(frame.iter().copied());
+        let (frames, locations) = (search.frames, search.locations);
+        for (frame, location) in frames.iter().zip(locations) {
+            self.lemmas.entry(location).or_default().extend(frame.iter().copied());
         }
         for relation in self.relations.values_mut() {
             task.found.outside += std::mem::take(&mut relation.time);
@@ -110,76 +105,76 @@ impl Ic3 {
     }
 }
 
-/// The work on one path.
-struct Search<'a, 'b> {
+/// The state of IC3 on one path.
+struct PathFrames<'a, 'b> {
     engine: &'a mut Ic3,
     task: &'a mut Task<'b>,
-    /// What holds at each cut.
+    /// The frame of each cut.
     frames: Vec<Clauses>,
-    places: Vec<u32>,
-    questions: usize,
+    locations: Vec<u32>,
+    queries: usize,
 }
 
-/// Cuts of one place that are reached from equal places over equal blocks.
-struct Group {
-    /// One of the blocks.
+/// The cuts of a location that have the same incoming block and source location.
+struct Transition {
+    /// A representative block.
     block: usize,
-    /// The name of its solver.
-    name: TermId,
-    /// The place where it begins; none for the start of the path.
+    /// The key of its solver.
+    key: TermId,
+    /// The source location; `None` at the start of the path.
     from: Option<u32>,
-    /// The clauses that hold at all the cuts before.
+    /// The clauses common to all source frames.
     before: Vec<TermId>,
-    /// Whether the cuts before belong to the same place.
+    /// Whether the block is a self-loop.
     is_loop: bool,
 }
 
-impl Group {
+impl Transition {
     /// The premises for relative induction of `clause`.
     fn premises(&self, clause: TermId) -> Vec<TermId> {
         self.before.iter().copied().chain(self.is_loop.then_some(clause)).collect()
     }
 }
 
-/// What became of a set of states.
+/// The result of trying to block a cube.
 enum Blocked {
-    /// A clause excludes it.
+    /// A lemma blocks it.
     Yes,
-    /// It is reached from these.
+    /// This predecessor cube must be blocked first.
     From(Vec<TermId>),
 }
 
-/// What a clause has to be.
+/// Where a lemma must hold.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Scope {
-    /// Inductive at all cuts of the place so far.
-    Place,
-    /// Right at one cut.
+    /// Inductively, at all cuts of the location so far.
+    Location,
+    /// At one cut.
     Cut,
 }
 
-impl Search<'_, '_> {
+impl PathFrames<'_, '_> {
     fn run(&mut self) -> Result<(), String> {
-        self.carry();
+        self.propagate();
         let last = self.frames.len();
         loop {
             let before: Vec<TermId> = self.frame(last - 1);
             let Some(bad) = self.predecessor(last, &before, &[])? else { break };
-            let mut open = vec![(bad, last - 1)];
-            while let Some((states, cut)) = open.last() {
-                let (states, cut) = (states.clone(), *cut);
-                match self.block(&states, cut)? {
+            let mut obligations = vec![(bad, last - 1)];
+            while let Some((cube, cut)) = obligations.last() {
+                let (cube, cut) = (cube.clone(), *cut);
+                match self.block(&cube, cut)? {
                     Blocked::Yes => {
-                        open.pop();
+                        obligations.pop();
                     }
                     Blocked::From(_) if cut == 0 => {
-                        return Err("the path has an execution".to_owned());
+                        return Err("the path is feasible".to_owned());
                     }
-                    Blocked::From(states) => open.push((states, cut - 1)),
+                    Blocked::From(cube) => obligations.push((cube, cut - 1)),
                 }
             }
         }
-        self.carry();
+        self.propagate();
         Ok(())
     }
 
@@ -187,224 +182,233 @@ impl Search<'_, '_> {
         self.frames[cut].iter().copied().collect()
     }
 
-    /// What holds before a block.
+    /// The frame before a block.
     fn before(&self, block: usize) -> Vec<TermId> {
         block.checked_sub(1).map(|cut| self.frame(cut)).unwrap_or_default()
     }
 
-    fn pass(
+    fn step(
         &mut self,
         block: usize,
         before: &[TermId],
         after: &[TermId],
-    ) -> Result<Passage, String> {
-        if self.questions == 0 || self.task.limits.interrupted() {
-            return Err("it takes too many questions".to_owned());
+    ) -> Result<StepResult, String> {
+        if self.queries == 0 || self.task.limits.interrupted() {
+            return Err("the query budget is exhausted".to_owned());
         }
-        self.questions -= 1;
-        let name = self.engine.relation(self.task, block);
-        let relation = &mut self.engine.relations[&name];
-        Ok(relation.pass(self.task.terms, before, after, &self.task.attempt))
+        self.queries -= 1;
+        let key = self.engine.relation(self.task, block);
+        let relation = &mut self.engine.relations[&key];
+        Ok(relation.step(self.task.terms, before, after, &self.task.attempt))
     }
 
-    /// States with all of `before` from which the block leads to states with all of `after`; none if there are no such states.
+    /// A cube around a state in `before` that has a successor in `after`, if there is such a state.
     fn predecessor(
         &mut self,
         block: usize,
         before: &[TermId],
         after: &[TermId],
     ) -> Result<Option<Vec<TermId>>, String> {
-        match self.pass(block, before, after)? {
-            Passage::Blocked(_) => Ok(None),
-            Passage::Open(state) => self.describe(block, after, &state).map(Some),
-            Passage::Unknown(why) => Err(why),
+        match self.step(block, before, after)? {
+            StepResult::Blocked(_) => Ok(None),
+            StepResult::Reachable(state) => self.lift(block, after, &state).map(Some),
+            StepResult::Unknown(why) => Err(why),
         }
     }
 
-    /// The states from which the block leads to `after` in the way in which it does from one state.
-    fn describe(
+    /// Lifts a predecessor state of `after` to a cube.
+    fn lift(
         &mut self,
         block: usize,
         after: &[TermId],
         state: &justify::State,
     ) -> Result<Vec<TermId>, String> {
-        let formula = self.task.path.formulas[block].as_ref().expect("it was passed");
+        let formula = self.task.path.formulas[block].as_ref().expect("the block is feasible");
         let mut goals = vec![formula.pc];
         goals.extend(after.iter().map(|&t| formula.instantiate(self.task.terms, t)));
         match justify::cube(self.task.terms, &goals, state) {
             Some(literals) if literals.len() <= MAX_LITERALS => Ok(literals),
-            Some(_) => Err("a state has too many literals".to_owned()),
+            Some(_) => Err("a cube has too many literals".to_owned()),
             None => Err("a number is too large".to_owned()),
         }
     }
 
-    /// Excludes states at a cut.
-    fn block(&mut self, states: &[TermId], cut: usize) -> Result<Blocked, String> {
-        let groups = self.groups(cut);
-        if let Some(needed) = self.excluded(states, cut, Scope::Place, &groups)? {
-            let clause = self.generalise(needed, cut, Scope::Place, &groups)?;
-            let place = self.places[cut];
+    /// Tries to block a cube at a cut.
+    fn block(&mut self, cube: &[TermId], cut: usize) -> Result<Blocked, String> {
+        let transitions = self.transitions(cut);
+        if let Some(needed) = self.blocked_subcube(cube, cut, Scope::Location, &transitions)? {
+            let clause = self.generalise(needed, cut, Scope::Location, &transitions)?;
+            let location = self.locations[cut];
             for earlier in 0..=cut {
-                if self.places[earlier] == place {
+                if self.locations[earlier] == location {
                     self.frames[earlier].insert(clause);
                 }
             }
             return Ok(Blocked::Yes);
         }
         let before = self.before(cut);
-        if let Some(states) = self.predecessor(cut, &before, states)? {
-            return Ok(Blocked::From(states));
+        if let Some(cube) = self.predecessor(cut, &before, cube)? {
+            return Ok(Blocked::From(cube));
         }
-        let Some(needed) = self.excluded(states, cut, Scope::Cut, &groups)? else {
+        let Some(needed) = self.blocked_subcube(cube, cut, Scope::Cut, &transitions)? else {
             return Err("the solver contradicts itself".to_owned());
         };
-        let clause = self.generalise(needed, cut, Scope::Cut, &groups)?;
+        let clause = self.generalise(needed, cut, Scope::Cut, &transitions)?;
         self.frames[cut].insert(clause);
         Ok(Blocked::Yes)
     }
 
-    /// How the cuts of a place up to the given one are reached; the way to that one comes first.
-    fn groups(&mut self, cut: usize) -> Vec<Group> {
-        let place = self.places[cut];
-        let mut groups: Vec<Group> = Vec::new();
-        for earlier in (0..=cut).rev().filter(|&c| self.places[c] == place) {
-            let name = self.engine.relation(self.task, earlier);
-            let from = earlier.checked_sub(1).map(|c| self.places[c]);
-            match groups.iter_mut().find(|group| (group.from, group.name) == (from, name)) {
-                Some(group) => {
+    /// The transitions into the location of `cut` so far, latest first.
+    fn transitions(&mut self, cut: usize) -> Vec<Transition> {
+        let location = self.locations[cut];
+        let mut transitions: Vec<Transition> = Vec::new();
+        for earlier in (0..=cut).rev().filter(|&c| self.locations[c] == location) {
+            let key = self.engine.relation(self.task, earlier);
+            let from = earlier.checked_sub(1).map(|c| self.locations[c]);
+            match transitions
+                .iter_mut()
+                .find(|transition| (transition.from, transition.key) == (from, key))
+            {
+                Some(transition) => {
                     let frame = earlier.checked_sub(1).map(|c| &self.frames[c]);
-                    group.before.retain(|clause| frame.is_some_and(|frame| frame.contains(clause)));
+                    transition
+                        .before
+                        .retain(|clause| frame.is_some_and(|frame| frame.contains(clause)));
                 }
                 None => {
                     let before = self.before(earlier);
-                    groups.push(Group {
+                    transitions.push(Transition {
                         block: earlier,
-                        name,
+                        key,
                         from,
                         before,
-                        is_loop: from == Some(place),
+                        is_loop: from == Some(location),
                     });
                 }
             }
         }
-        groups
+        transitions
     }
 
-    /// Whether a clause excludes the states in the given scope; if so, literals that suffice for that.
-    fn excluded(
+    /// A subcube that is unreachable in the given scope, if the cube is.
+    fn blocked_subcube(
         &mut self,
-        states: &[TermId],
+        cube: &[TermId],
         cut: usize,
         scope: Scope,
-        groups: &[Group],
+        transitions: &[Transition],
     ) -> Result<Option<Vec<TermId>>, String> {
-        let mut needed = vec![false; states.len()];
-        let mut note = |passage| match passage {
-            Passage::Blocked(core) => {
+        let mut needed = vec![false; cube.len()];
+        let mut note = |result| match result {
+            StepResult::Blocked(core) => {
                 core.into_iter().for_each(|i| needed[i] = true);
                 Ok(true)
             }
-            Passage::Open(_) => Ok(false),
-            Passage::Unknown(why) => Err(why),
+            StepResult::Reachable(_) => Ok(false),
+            StepResult::Unknown(why) => Err(why),
         };
         match scope {
             Scope::Cut => {
                 let before = self.before(cut);
-                if !note(self.pass(cut, &before, states)?)? {
+                if !note(self.step(cut, &before, cube)?)? {
                     return Ok(None);
                 }
             }
-            Scope::Place => {
-                let clause = self.clause(states);
-                for group in groups {
-                    let before = group.premises(clause);
-                    if !note(self.pass(group.block, &before, states)?)? {
+            Scope::Location => {
+                let clause = self.clause(cube);
+                for transition in transitions {
+                    let before = transition.premises(clause);
+                    if !note(self.step(transition.block, &before, cube)?)? {
                         return Ok(None);
                     }
                 }
             }
         }
         let needed: Vec<TermId> =
-            states.iter().zip(needed).filter(|&(_, n)| n).map(|(&l, _)| l).collect();
-        if needed.len() < states.len()
-            && scope == Scope::Place
-            && groups.iter().any(|group| group.is_loop)
+            cube.iter().zip(needed).filter(|&(_, n)| n).map(|(&l, _)| l).collect();
+        if needed.len() < cube.len()
+            && scope == Scope::Location
+            && transitions.iter().any(|transition| transition.is_loop)
         {
-            // The clause that was assumed was weaker than the one that is left.
-            return match self.excluded_again(&needed, groups)? {
+            // Recheck, since the induction hypothesis has changed.
+            return match self.is_inductive(&needed, transitions)? {
                 true => Ok(Some(needed)),
-                false => Ok(Some(states.to_vec())),
+                false => Ok(Some(cube.to_vec())),
             };
         }
         Ok(Some(needed))
     }
 
-    /// Whether the clause of these literals is inductive.
-    fn excluded_again(&mut self, states: &[TermId], groups: &[Group]) -> Result<bool, String> {
-        let clause = self.clause(states);
-        for group in groups {
-            let before = group.premises(clause);
-            if !matches!(self.pass(group.block, &before, states)?, Passage::Blocked(_)) {
+    /// Whether the negation of a cube is relatively inductive.
+    fn is_inductive(
+        &mut self,
+        cube: &[TermId],
+        transitions: &[Transition],
+    ) -> Result<bool, String> {
+        let clause = self.clause(cube);
+        for transition in transitions {
+            let before = transition.premises(clause);
+            if !matches!(self.step(transition.block, &before, cube)?, StepResult::Blocked(_)) {
                 return Ok(false);
             }
         }
         Ok(true)
     }
 
-    /// The clause that excludes states.
-    fn clause(&mut self, states: &[TermId]) -> TermId {
-        let negated: Vec<TermId> = states.iter().map(|&l| self.task.terms.not(l)).collect();
+    /// The negation of a cube.
+    fn clause(&mut self, cube: &[TermId]) -> TermId {
+        let negated: Vec<TermId> = cube.iter().map(|&l| self.task.terms.not(l)).collect();
         self.task.terms.or_all(&negated)
     }
 
-    /// A clause of few literals that is right in the given scope.
+    /// Inductive generalisation: drops literals while the cube stays blocked.
     fn generalise(
         &mut self,
-        mut states: Vec<TermId>,
+        mut cube: Vec<TermId>,
         cut: usize,
         scope: Scope,
-        groups: &[Group],
+        transitions: &[Transition],
     ) -> Result<TermId, String> {
         let known = self.task.known(cut);
-        worst_first(self.task.terms, &mut states, &known);
+        worst_first(self.task.terms, &mut cube, &known);
         let mut at = 0;
-        while at < states.len() && states.len() > 1 {
-            let mut fewer = states.clone();
+        while at < cube.len() && cube.len() > 1 {
+            let mut fewer = cube.clone();
             fewer.remove(at);
-            match self.excluded(&fewer, cut, scope, groups)? {
-                Some(needed) => states = needed,
+            match self.blocked_subcube(&fewer, cut, scope, transitions)? {
+                Some(needed) => cube = needed,
                 None => at += 1,
             }
         }
-        Ok(self.clause(&states))
+        Ok(self.clause(&cube))
     }
 
-    /// Takes clauses over to later cuts of their place, and from other paths to the first one, where they hold.
-    fn carry(&mut self) {
+    /// Propagates lemmas to later cuts of their location, and from earlier paths to its first cut.
+    fn propagate(&mut self) {
         for cut in 0..self.frames.len() {
-            let place = self.places[cut];
-            let source = match (0..cut).rev().find(|&c| self.places[c] == place) {
+            let location = self.locations[cut];
+            let source = match (0..cut).rev().find(|&c| self.locations[c] == location) {
                 Some(earlier) => Some(&self.frames[earlier]),
-                None => self.engine.lemmas.get(&place),
+                None => self.engine.lemmas.get(&location),
             };
             let Some(source) = source else { continue };
             let before = self.before(cut);
             let from = self.task.terms.and_all(&before);
             let mut candidates: Vec<TermId> =
                 source.iter().copied().filter(|c| !self.frames[cut].contains(c)).collect();
-            let name = self.engine.relation(self.task, cut);
-            candidates.retain(|&clause| !self.engine.stuck.contains(&(name, from, clause)));
+            let key = self.engine.relation(self.task, cut);
+            candidates.retain(|&clause| !self.engine.stuck.contains(&(key, from, clause)));
             if candidates.is_empty() {
                 continue;
             }
-            let relation = &mut self.engine.relations[&name];
+            let relation = &mut self.engine.relations[&key];
             let holding =
                 relation.implied(self.task.terms, &before, &candidates, &self.task.attempt);
             for (i, clause) in candidates.into_iter().enumerate() {
                 if holding.binary_search(&i).is_ok() {
                     self.frames[cut].insert(clause);
                 } else {
-                    self.engine.stuck.insert((name, from, clause));
+                    self.engine.stuck.insert((key, from, clause));
                 }
             }
         }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A block on a solver of its own that lives as long as the engine: the same block is asked again and again, on one path and
-//! on the next ones, and keeps what the solver has learned about it.
+//! The transition relation of a block on a dedicated solver, which retains its learned clauses
+//! across queries and paths.
 
 use std::time::Duration;
 
@@ -13,16 +13,16 @@ use smt::solver::{CheckResult, Limits, Solver, measured};
 use smt::term::{SymId, TermId, Terms, Value};
 use smt_z3::{Z3Config, Z3Solver};
 
-/// More guards than this make the solver slow; it starts again then.
+/// The solver is reset after this many activation literals.
 const MAX_GUARDS: usize = 4000;
 
-/// The answer to the question whether a block can be passed.
+/// The result of a one-step reachability query.
 #[derive(Debug)]
-pub(crate) enum Passage {
-    /// It cannot, and these of the facts behind it (by position) suffice for that.
+pub(crate) enum StepResult {
+    /// Unreachable, with the positions of the target literals in the core.
     Blocked(Vec<usize>),
-    /// It can, like this: the values of what the block reads and of its inputs.
-    Open(State),
+    /// Reachable from this state, which includes the inputs.
+    Reachable(State),
     /// The solver gave up.
     Unknown(String),
 }
@@ -48,59 +48,57 @@ impl Relation {
         Relation { solver, config: config.clone(), reads, guards, time, formula }
     }
 
-    fn ask(
+    fn check(
         &mut self,
         terms: &mut Terms,
         before: &[TermId],
         after: &[TermId],
         limits: &Limits,
-    ) -> Passage {
+    ) -> StepResult {
         if self.guards.known.len() >= MAX_GUARDS {
             self.solver = Z3Solver::new(&self.config);
             self.solver.assert(terms, self.formula.pc);
             self.guards.known.clear();
         }
-        // What is asked for comes first, because cores tend to consist of the first assumptions.
+        // The target comes first, because cores favour early assumptions.
         let assumptions = self.guards.literals(terms, &mut self.solver, &[after, before].concat());
         let mut reads = self.reads.clone();
         reads.extend(terms.symbols_of_all(after));
         match self.solver.check(terms, &assumptions, limits) {
-            CheckResult::Unsat(core) => Passage::Blocked(
+            CheckResult::Unsat(core) => StepResult::Blocked(
                 core.indices().iter().copied().filter(|&i| i < after.len()).collect(),
             ),
             CheckResult::Sat(model) => match model.assignment(terms, &reads) {
-                Some(state) => Passage::Open(state),
-                None => Passage::Unknown(Error::Inexpressible.to_string()),
+                Some(state) => StepResult::Reachable(state),
+                None => StepResult::Unknown(Error::Inexpressible.to_string()),
             },
-            CheckResult::Unknown(why) => Passage::Unknown(why),
+            CheckResult::Unknown(why) => StepResult::Unknown(why),
         }
     }
 
-    /// Looks for an execution of the block from a state with all of `before` to one with all of `after`, which speak about the
-    /// variables there.
-    pub(crate) fn pass(
+    /// Searches for a transition from the conjunction `before` to the conjunction `after`.
+    pub(crate) fn step(
         &mut self,
         terms: &mut Terms,
         before: &[TermId],
         after: &[TermId],
         limits: &Limits,
-    ) -> Passage {
+    ) -> StepResult {
         let after: Vec<TermId> =
             after.iter().map(|&t| self.formula.instantiate(terms, t)).collect();
         if let Some(i) = after.iter().position(|&t| t == TermId::FALSE) {
-            return Passage::Blocked(vec![i]);
+            return StepResult::Blocked(vec![i]);
         }
         if before.contains(&TermId::FALSE) {
-            return Passage::Blocked(Vec::new());
+            return StepResult::Blocked(Vec::new());
         }
         let mut time = Duration::ZERO;
-        let answer = measured(&mut time, || self.ask(terms, before, &after, limits));
+        let answer = measured(&mut time, || self.check(terms, before, &after, limits));
         self.time += time;
         answer
     }
 
-    /// Those of `facts` that hold after every execution of the block from a state with all of `before`, by position; none
-    /// when the solver gives up.
+    /// The `facts` that hold after the block, given `before`. Empty if the solver gives up.
     pub(crate) fn implied(
         &mut self,
         terms: &mut Terms,
@@ -116,10 +114,10 @@ impl Relation {
             let all: Vec<TermId> = open.iter().map(|&i| facts[i]).collect();
             let conjunction = terms.and_all(&all);
             let violated = terms.not(conjunction);
-            match self.pass(terms, before, &[violated], limits) {
-                Passage::Blocked(_) => return open,
-                Passage::Unknown(_) => return Vec::new(),
-                Passage::Open(state) => {
+            match self.step(terms, before, &[violated], limits) {
+                StepResult::Blocked(_) => return open,
+                StepResult::Unknown(_) => return Vec::new(),
+                StepResult::Reachable(state) => {
                     let count = open.len();
                     open.retain(|&i| {
                         let mut value = |sym, index| value_in(terms, &state, sym, index);

@@ -6,9 +6,9 @@ use expect_test::{Expect, expect};
 use super::problems::{Problem, all, one};
 use super::*;
 
-/// Solves with the given engines, all cuts being one place, and shows the interpolants.
+/// Solves with the given engines, all cuts being one location, and shows the interpolants.
 fn solve(problem: &mut Problem, engines: Vec<EngineKind>) -> (PathResult, Portfolio) {
-    let hints = one_place(&problem.query);
+    let hints = one_location(&problem.query);
     let mut portfolio = Portfolio::new(PortfolioConfig { engines, ..untimed() });
     let limits = Limits::none();
     let result = portfolio.solve(&mut problem.ctx.terms, &problem.query, &hints, &limits);
@@ -31,7 +31,7 @@ fn check(mode: Mode, name: &str, n: usize, expected: Expect) {
 }
 
 #[test]
-fn itp_golden_equal_counters() {
+fn golden_equal_counters() {
     check(
         Mode::Signed(32),
         "counters",
@@ -74,7 +74,7 @@ fn itp_golden_equal_counters() {
 }
 
 #[test]
-fn itp_golden_problems_are_explained_or_left_open() {
+fn most_known_problems_are_interpolated() {
     let mut explained = 0;
     let problems = all(Mode::Signed(32));
     let count = problems.len();
@@ -93,20 +93,19 @@ fn itp_golden_problems_are_explained_or_left_open() {
     assert!(2 * explained > count, "only {explained} of {count} paths are explained");
 }
 
-/// A loop is unrolled until the clauses at some visit of its head are among those of a later one, which is covered then: a
-/// protocol's states need about as many rounds as the protocol has.
+/// The frames at a loop head converge after about as many iterations as the protocol has states.
 #[test]
-fn itp_frames_repeat_their_clauses() {
+fn ic3_frames_converge() {
     for mode in [Mode::Signed(32), Mode::Int] {
         let mut problem = one(mode, "states", 30);
         let blocks = problem.query.blocks.clone();
         let config = PortfolioConfig { engines: vec![EngineKind::Ic3], ..untimed() };
         let mut portfolio = Portfolio::new(config);
         let mut known: Vec<TermId> = Vec::new();
-        let covered_after = (2..30).find(|&rounds| {
-            let mut query = PathQuery { blocks: blocks[..rounds].to_vec() };
+        let covered_after = (2..30).find(|&iterations| {
+            let mut query = PathQuery { blocks: blocks[..iterations].to_vec() };
             query.blocks.push(blocks[blocks.len() - 1].clone());
-            let mut hints = one_place(&query);
+            let mut hints = one_location(&query);
             for (hint, &holds) in hints.cuts.iter_mut().zip(&known) {
                 hint.holds = holds;
             }
@@ -122,7 +121,7 @@ fn itp_frames_repeat_their_clauses() {
             (1..clauses.len()).any(covered)
         });
         assert!(
-            covered_after.is_some_and(|rounds| rounds < 20),
+            covered_after.is_some_and(|iterations| iterations < 20),
             "{covered_after:?}: {}",
             problem.ctx.show(&known)
         );
@@ -130,13 +129,13 @@ fn itp_frames_repeat_their_clauses() {
     }
 }
 
-/// What an engine has found on a path is there for the next one, and what the caller knows is not found again.
+/// Lemmas carry over to the next path, and known invariants are reused.
 #[test]
-fn itp_frames_start_from_what_is_known() {
+fn ic3_reuses_known_invariants() {
     let mut problem = one(Mode::Signed(32), "counters", 4);
     let mut portfolio =
         Portfolio::new(PortfolioConfig { engines: vec![EngineKind::Ic3], ..untimed() });
-    let mut hints = one_place(&problem.query);
+    let mut hints = one_location(&problem.query);
     let mut answers = Vec::new();
     for _ in 0..2 {
         let terms = &mut problem.ctx.terms;
@@ -154,9 +153,9 @@ fn itp_frames_start_from_what_is_known() {
     assert_eq!(answers[0], answers[1]);
 }
 
-/// An engine that has no answer for a kind of paths is asked ever more rarely.
+/// On feasible paths IC3 gives up, and the portfolio still finds the witness.
 #[test]
-fn itp_frames_that_give_up_are_asked_less() {
+fn ic3_gives_up_on_feasible_paths() {
     let mut problem = one(Mode::Signed(32), "counters", 0);
     problem.query.blocks.truncate(1);
     let query = PathQuery {
@@ -166,7 +165,7 @@ fn itp_frames_that_give_up_are_asked_less() {
     let mut portfolio = Portfolio::new(config);
     for _ in 0..20 {
         let result =
-            portfolio.solve(&mut problem.ctx.terms, &query, &one_place(&query), &Limits::none());
+            portfolio.solve(&mut problem.ctx.terms, &query, &one_location(&query), &Limits::none());
         assert!(matches!(result, PathResult::Feasible(_)));
     }
     assert_eq!(portfolio.stats()[0].given_up, 20);

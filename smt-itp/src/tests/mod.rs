@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A small builder of paths for the tests, and independent checks of answers.
 
+mod components;
 mod golden;
-mod pieces;
 mod problems;
 mod random;
 
-use crate::engine::Task;
 use crate::graph::Path;
+use crate::task::Task;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -194,12 +194,12 @@ impl Ctx {
     }
 }
 
-/// Hints that say that all cuts stand for one place, where nothing is known.
-pub(super) fn one_place(query: &PathQuery) -> Hints {
+/// Hints that map all cuts to one location without predicates.
+pub(super) fn one_location(query: &PathQuery) -> Hints {
     Hints { cuts: vec![CutHint::default(); query.blocks.len() - 1] }
 }
 
-/// Executes a witness; panics when it is no execution.
+/// Replays a witness and panics if it is invalid.
 pub(super) fn replay(terms: &Terms, query: &PathQuery, witness: &Witness) {
     let mut state: BTreeMap<SymId, Value> = witness.initial.iter().cloned().collect();
     let (mut block, mut node) = (0, 0);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Loops of well-known small programs, unrolled: each problem is an infeasible path whose inner cuts are one loop head.
+//! Loops of well-known small programs, unrolled: each problem is an infeasible path whose inner
+//! cuts are one loop head.
 
 use super::*;
 
@@ -10,7 +11,7 @@ pub(super) struct Problem {
     pub(super) query: PathQuery,
 }
 
-/// Builds the blocks of a path that unrolls a loop so many times.
+/// Builds the blocks of a path that unrolls a loop `n` times.
 type Build = fn(&mut Ctx, usize) -> Vec<Vec<Code>>;
 
 /// The programs with the numbers of unrollings to try.
@@ -138,7 +139,7 @@ fn locks5(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     blocks
 }
 
-/// A protocol with states, as `s3_srvr`: the flag follows the states, and the last state needs a flag that nobody sets.
+/// A protocol like `s3_srvr`, whose last state needs a flag that is never set.
 fn states(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     let numbers = [8464, 8496, 8512, 8528, 8544, 8560, 8576, 8592, 8608, 8640, 8656, 8672];
     let mut body = vec![Code::Do(Stmt::Skip)];
@@ -205,7 +206,8 @@ fn xy50(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     unrolled(init, body, n, vec![ctx.assume(stop), ctx.assume(wrong)])
 }
 
-/// Jhala, McMillan (TACAS 2006): `x = i; y = j; while (x != 0) { x--; y--; } if (i == j) assert(y == 0);`
+/// Jhala, McMillan (TACAS 2006):
+/// `x = i; y = j; while (x != 0) { x--; y--; } if (i == j) assert(y == 0);`
 fn jm2006(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     let (i, j) = (ctx.var("i"), ctx.var("j"));
     let (same, more, wrong) = (ctx.eq(i, j), ne(ctx, "x", 0), ne(ctx, "y", 0));
@@ -269,7 +271,7 @@ fn noise(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     blocks
 }
 
-/// The first block cannot be passed.
+/// The first block is infeasible.
 fn front(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     let mut blocks = noise(ctx, n);
     let one = ctx.is("x", 1);
@@ -277,7 +279,7 @@ fn front(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     blocks
 }
 
-/// The last block cannot be passed.
+/// The last block is infeasible.
 fn back(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     let mut blocks = noise(ctx, n);
     let (one, two) = (ctx.is("x", 1), ctx.is("x", 2));
@@ -286,12 +288,12 @@ fn back(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     blocks
 }
 
-/// `y` follows `x` one step behind; `x` never exceeds its limit.
+/// `y` lags `x` by one step; `x` never exceeds its limit.
 fn lag(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     let (x, y) = (ctx.var("x"), ctx.var("y"));
     let more = at_most(ctx, "x", 9);
-    let behind = ctx.le(y, x);
-    let wrong = ctx.not(behind);
+    let lags = ctx.le(y, x);
+    let wrong = ctx.not(lags);
     let init = vec![ctx.set_num("x", 0), ctx.set_num("y", 0)];
     let body = vec![ctx.set("y", x), ctx.assume(more), ctx.inc("x", 1)];
     unrolled(init, body, n, vec![ctx.assume(wrong)])

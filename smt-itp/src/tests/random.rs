@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random paths: every answer is compared with execution of all runs, or with an independent encoding.
+//! Random paths: every answer is compared with execution of all runs, or with an independent
+//! encoding.
 
 use std::collections::BTreeSet;
 
@@ -7,13 +8,13 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::slice::Slice;
-use crate::ssa::Labelled;
+use crate::ssa::LabelledSsa;
 use smt::solver::Solver;
 use smt_z3::{Z3Config, Z3Solver};
 
 const NAMES: [&str; 3] = ["x", "y", "z"];
 
-/// Choices that a random path is made of; when they run out, the smallest is taken.
+/// The decisions that generate a random path; zero once exhausted.
 struct Choices<'a>(std::slice::Iter<'a, u8>);
 
 impl Choices<'_> {
@@ -149,7 +150,7 @@ fn compare_with_runs(ctx: &mut Ctx, query: &PathQuery, result: &PathResult) {
 /// Whether the labelled encoding has a model.
 fn labelled_is_sat(ctx: &mut Ctx, query: &PathQuery) -> bool {
     let path = Path::new(&mut ctx.terms, query);
-    let labelled = Labelled::new(&mut ctx.terms, &path, &Slice::uniform(&path, true));
+    let labelled = LabelledSsa::new(&mut ctx.terms, &path, &Slice::uniform(&path, true));
     let mut solver = Z3Solver::new(&Z3Config::default());
     for &t in &labelled.asserts {
         solver.assert(&ctx.terms, t);
@@ -173,14 +174,14 @@ proptest! {
     #![proptest_config(smt::testing::config(20))]
 
     #[test]
-    fn itp_random_paths_over_two_bits(choices in proptest::collection::vec(any::<u8>(), 10..120)) {
+    fn random_paths_over_two_bits(choices in proptest::collection::vec(any::<u8>(), 10..120)) {
         for mode in [Mode::Signed(2), Mode::Unsigned(2), Mode::Bounded(3)] {
             let mut ctx = Ctx::new(mode);
             let query = query(&mut ctx, &choices);
             let mut answers = Vec::new();
             for engines in engines() {
                 let config = PortfolioConfig { engines, ..untimed() };
-                let hints = one_place(&query);
+                let hints = one_location(&query);
                 let result = Portfolio::new(config).solve(&mut ctx.terms, &query, &hints, &Limits::none());
                 compare_with_runs(&mut ctx, &query, &result);
                 answers.push(matches!(result, PathResult::Feasible(_)));
@@ -191,11 +192,11 @@ proptest! {
     }
 
     #[test]
-    fn itp_random_paths_are_explained(choices in proptest::collection::vec(any::<u8>(), 10..160)) {
+    fn random_paths_are_decided(choices in proptest::collection::vec(any::<u8>(), 10..160)) {
         for mode in [Mode::Signed(32), Mode::Int, Mode::Bounded(255)] {
             let mut ctx = Ctx::new(mode);
             let query = query(&mut ctx, &choices);
-            let hints = one_place(&query);
+            let hints = one_location(&query);
             let mut portfolio = Portfolio::new(untimed());
             match portfolio.solve(&mut ctx.terms, &query, &hints, &Limits::none()) {
                 PathResult::Feasible(witness) => replay(&ctx.terms, &query, &witness),

@@ -91,7 +91,7 @@ proptest! {
         let t = expr.build(&mut terms);
         let eliminate_arrays = bytes.len() % 2 == 0;
         let keep_sums = bytes.len() % 3 != 0;
-        // What is more than bits is decided by Z3 alone.
+        // Formulas that cannot be bit-blasted fall back to Z3.
         let eager = bytes.len() % 5 < 3;
         // A deterministic budget, since nonlinear integer formulas may not be decided.
         let params = vec![("rlimit".into(), "300000".into())];
@@ -100,7 +100,7 @@ proptest! {
         for env in &envs {
             let mut assumptions = fixed(&mut terms, t, env);
             if eliminate_arrays {
-                // Equations between arrays cannot be expressed; what they fix, is substituted.
+                // Array equations are unsupported, so substitute the values instead.
                 assumptions.retain(|&a| !terms.has_array(a));
             }
             let formula = if eliminate_arrays {
@@ -136,7 +136,7 @@ proptest! {
         let mut terms = Terms::new();
         let t = expr.build(&mut terms);
         let limits = Limits::none();
-        // With numbers, and with circuits.
+        // Both the floating-point theory and circuits.
         let logic = (bytes.len() % 2 == 0).then_some(crate::Z3Logic::QfBv);
         let eager = bytes.len() % 4 == 0;
         for env in &envs {
@@ -156,7 +156,7 @@ proptest! {
     }
 
     #[test]
-    fn the_way_back_from_z3_keeps_the_value(
+    fn import_preserves_semantics(
         bytes in prop::collection::vec(any::<u8>(), 1..120),
         envs in prop::collection::vec(env(), 6),
     ) {

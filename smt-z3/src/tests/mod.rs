@@ -67,7 +67,7 @@ fn scopes_and_assumptions() {
 }
 
 #[test]
-fn sums_stay_as_they_were_written() {
+fn original_sums_are_kept() {
     for (keep_sums, logic) in [(false, None), (true, None), (true, Some(Z3Logic::QfBv))] {
         let mut terms = Terms::new();
         let [x, y, z, u, v] = ["x", "y", "z", "u", "v"].map(|name| bv_var(&mut terms, name, 8));
@@ -97,7 +97,7 @@ fn sums_stay_as_they_were_written() {
 }
 
 #[test]
-fn equations_are_not_written_by_means_of_themselves() {
+fn original_sides_are_acyclic() {
     let mut terms = Terms::new();
     let [x, y, z, u, v] = ["x", "y", "z", "u", "v"].map(|name| bv_var(&mut terms, name, 8));
     let rest = terms.bv_bin(BvBin::Add, u, v);
@@ -128,7 +128,8 @@ fn cores_name_compound_assumptions() {
             let either = terms.or(zeros[i], ones[i + 1]);
             assumptions.push(either);
         }
-        // Together with "a is not 0 and b is not 1", the first assumption fails; the others do not matter.
+        // Together with "a is not 0 and b is not 1", the first assumption fails; the others do not
+        // matter.
         let (na, nb) = (terms.not(zeros[0]), terms.not(ones[1]));
         let neither = terms.and(na, nb);
         assumptions.push(neither);
@@ -164,7 +165,7 @@ fn bounds_hold_where_they_are_needed() {
         solver.assert(&terms, high);
         assert!(solver.check(&terms, &[], &limits).is_unsat());
         solver.pop();
-        // The bounds asserted in the closed scope are gone and must come again.
+        // The bounds asserted in the popped scope must be asserted again.
         assert!(solver.check(&terms, &[high], &limits).is_unsat());
         solver.push();
         solver.push();
@@ -204,7 +205,7 @@ fn large_numbers() {
     assert_eq!(model.eval(&terms, i), None);
 }
 
-/// The factors of a product of two primes near 2^60: out of reach in the time given here.
+/// An intractable formula: factoring a 121-bit semiprime.
 fn hard(terms: &mut Terms) -> TermId {
     let x = bv_var(terms, "p", 128);
     let y = bv_var(terms, "q", 128);
@@ -301,7 +302,7 @@ fn limits_end_a_call_and_the_solver_stays_usable() {
     }
 }
 
-/// x := 0, y := 0; then steps that count both; then x != y.
+/// `x = y = 0`, then `steps` increments of both, then `x != y`.
 fn counters(terms: &mut Terms, sort: Sort, steps: usize) -> (Vec<ChainStep>, [TermId; 2]) {
     let (sx, sy) = (terms.symbol("x", sort), terms.symbol("y", sort));
     let (x, y) = (terms.var(sx, 0), terms.var(sy, 0));
@@ -369,7 +370,7 @@ fn spacer_knows_bounds_and_choices() {
 }
 
 #[test]
-fn deep_formulas_are_no_problem() {
+fn deep_formulas_do_not_overflow_the_stack() {
     let mut terms = Terms::new();
     let sym = terms.symbol("c", Sort::Bool);
     let value = terms.symbol("v", Sort::Bv(4));
@@ -389,7 +390,7 @@ fn deep_formulas_are_no_problem() {
     assert_eq!(model.holds(&terms, equal), Some(true));
 }
 
-/// What Z3 answers to a script.
+/// Z3's output for a script.
 fn run_script(script: &str) -> String {
     let context = Context::new().unwrap();
     let script = c_string(script);
@@ -401,7 +402,7 @@ proptest! {
     #![proptest_config(smt::testing::config(100))]
 
     #[test]
-    fn scripts_mean_what_the_terms_mean(
+    fn smtlib_output_preserves_semantics(
         bytes in prop::collection::vec(any::<u8>(), 1..120),
         bools in any::<[bool; 3]>(),
         bits in any::<[u8; 3]>(),
@@ -426,7 +427,7 @@ proptest! {
     }
 }
 
-/// An array that is written or not, on and on: as many ways from a read to the array variable as there are subsets of writes.
+/// Conditional writes give exponentially many paths from a read to the array variable.
 #[test]
 fn a_read_over_many_choices_depends_on_one_cell() {
     let mut terms = Terms::new();

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Translation of arrays, natively or by Ackermann's reduction (Ackermann, 1954).
 //!
-//! The reduction replaces each read of an array variable by a fresh variable (a cell) and each
-//! read over a write by an if-then-else. The solver asserts functional consistency for indices
-//! that may be equal; most differ by a constant and need no constraint. Equations between arrays
-//! cannot be expressed.
+//! The reduction replaces each read of an array variable by a fresh variable (a cell) and each read
+//! over a write by an if-then-else. The solver asserts functional consistency for indices that may
+//! be equal; most differ by a constant and need no constraint. Equations between arrays cannot be
+//! expressed.
 
 use rustc_hash::FxHashMap;
 use smt::term::Writes;

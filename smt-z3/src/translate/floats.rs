@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Floating-point operations to Z3.
+//! Translation of floating-point operations.
 //!
-//! Terms hold numbers as bits, Z3 has a sort for them. Each operation is translated to a number, and to the bits of that
-//! number for those who look at them; operations on results of operations, negations, absolute values and choices between
-//! numbers use the numbers, so nothing goes through bits and back. Z3 leaves the bits of what is no number open; here they
-//! are the canonical ones.
+//! Terms represent floats as bit-vectors, whereas Z3 has a sort for them. Each result is available
+//! in both forms, so that chains of operations, negations and if-then-elses avoid conversions. Z3
+//! leaves the bits of NaN unspecified; here they are canonical.
 //!
-//! Z3's solver for QF_BV knows no such sort; for it, operations are circuits over bits, made from Z3's own definition of
-//! each operation. Measured with Z3 5.3.2: a sum of ten constants of 64 bits under a label for each step is refuted, with
-//! its core, in 0.6 s by that solver with circuits, and in 16 s by the general one with numbers; few operations on variables
-//! take about the same time with both.
+//! The QF_BV solver has no floating-point sort, so it gets circuits derived from Z3's own encoding.
+//! With Z3 5.3.2, it refutes a labelled sum of ten doubles in 0.6 s, against 16 s for the general
+//! solver.
 
 use smt::solver::Limits;
-use smt::term::{canonical_nan, int_limits, unfit};
+use smt::term::{canonical_nan, int_limits, integer_indefinite};
 use smt::{BvBin, Error, FpBin, FpCmp, FpUn, Rounding, Sort, Term, TermId, Terms};
 use z3::ast::{Ast, Bool, Dynamic, Float, RoundingMode};
 use z3_sys::*;
@@ -137,7 +135,7 @@ impl Translator {
         let (least, limit) = (self.bv(width, least)?, self.bv(width, limit)?);
         let (least, limit) = (self.decode(width, &least)?, self.decode(width, &limit)?);
         let (indefinite, mode) =
-            (self.bv(bits, unfit(bits))?, self.rounding(Rounding::TowardZero)?);
+            (self.bv(bits, integer_indefinite(bits))?, self.rounding(Rounding::TowardZero)?);
         let whole = x.round_to_integral_with_rounding_mode(&mode);
         let fits = self.context.nary(Z3_mk_and, &[least.le(&whole), whole.lt(limit)])?;
         let value = if signed {
@@ -219,7 +217,7 @@ impl Operation {
     }
 }
 
-/// Whether a node is the number that an operand is, up to choice and sign.
+/// Whether a node is an if-then-else, a negation or an absolute value when read as a float.
 fn is_transparent(terms: &Terms, t: TermId) -> bool {
     let sign = || 1 << (terms.width(t) - 1);
     match *terms.get(t) {

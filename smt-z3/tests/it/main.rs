@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Z3's memory limit, which holds for the process and therefore has a test program of its own.
+//! Z3's memory limit is process-wide, so this test has its own binary.
 
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::{BvBin, BvCmp, Sort, TermId, Terms};
@@ -20,7 +20,7 @@ fn large(terms: &mut Terms) -> TermId {
 }
 
 #[test]
-fn running_out_of_memory_is_an_answer() {
+fn running_out_of_memory_yields_unknown() {
     set_memory_limit(150 << 20);
     // The solver for QF_BV leaks its memory and therefore comes last.
     for logic in [None, Some(Z3Logic::QfBv)] {
@@ -41,7 +41,7 @@ fn running_out_of_memory_is_an_answer() {
             }
             solver.pop();
             if logic.is_none() {
-                // What was asserted before still holds.
+                // Earlier assertions still hold.
                 assert!(solver.check(&terms, &[], &limits).is_sat());
                 assert!(solver.check(&terms, &[not_b], &limits).is_unsat());
                 assert!(solver.stats().rebuilt >= 1);

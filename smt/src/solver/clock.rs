@@ -1,54 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The clock of a thread, which other threads can read: limits of time are about what a call computes, not about how busy the
-//! machine is.
+//! Per-thread CPU clocks. Solver timeouts count CPU time, so that they do not depend on machine
+//! load.
 
 use std::time::{Duration, Instant};
 
-/// The CPU time of one thread.
+/// The CPU clock of one thread, readable from any thread.
 #[derive(Copy, Clone, Debug)]
 pub struct ThreadClock {
     #[cfg(target_os = "linux")]
     id: libc::clockid_t,
 }
 
-/// When a call has to end.
+/// A point in the CPU time of a thread.
 #[derive(Copy, Clone, Debug)]
 pub struct Deadline {
-    /// Where the system measures the time of a thread: its clock, and what that shows in the end.
+    /// The thread's clock and its reading at the deadline, if the system has such clocks.
     computed: Option<(ThreadClock, Duration)>,
-    /// The same in wall time, for other systems.
+    /// The fallback in wall time.
     wall: Instant,
 }
 
 impl ThreadClock {
-    /// The clock of the thread that asks; none where the system has no such clocks.
+    /// The clock of the calling thread; `None` if the system has no per-thread clocks.
     #[cfg(target_os = "linux")]
     #[allow(unsafe_code)]
     pub fn of_this_thread() -> Option<Self> {
         let mut id: libc::clockid_t = 0;
-        // SAFETY: the thread that asks exists, and the pointer is to a variable of its own.
+        // SAFETY: the calling thread exists, and the out-parameter is valid.
         let known = unsafe { libc::pthread_getcpuclockid(libc::pthread_self(), &raw mut id) } == 0;
         known.then_some(ThreadClock { id })
     }
 
-    /// The clock of the thread that asks; none where the system has no such clocks.
+    /// The clock of the calling thread; `None` if the system has no per-thread clocks.
     #[cfg(not(target_os = "linux"))]
     pub fn of_this_thread() -> Option<Self> {
         None
     }
 
-    /// The CPU time that the thread has used; none after its end.
+    /// The CPU time used so far; `None` once the thread has exited.
     #[cfg(target_os = "linux")]
     #[allow(unsafe_code)]
     pub fn now(&self) -> Option<Duration> {
         let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
-        // SAFETY: the pointer is to a variable of its own. For a thread that has ended an error is returned.
+        // SAFETY: the out-parameter is valid. The clock of an exited thread yields an error.
         let known = unsafe { libc::clock_gettime(self.id, &raw mut time) } == 0;
         let seconds = u64::try_from(time.tv_sec).ok()?;
         known.then(|| Duration::new(seconds, u32::try_from(time.tv_nsec).unwrap_or(0)))
     }
 
-    /// The CPU time that the thread has used; none after its end.
+    /// The CPU time used so far; `None` once the thread has exited.
     #[cfg(not(target_os = "linux"))]
     pub fn now(&self) -> Option<Duration> {
         None
@@ -56,14 +56,14 @@ impl ThreadClock {
 }
 
 impl Deadline {
-    /// When this thread has computed for so long; none if that never comes.
+    /// The deadline after `time` more CPU time of this thread; `None` on overflow.
     pub fn after(time: Duration) -> Option<Self> {
         let clock = ThreadClock::of_this_thread();
         let computed = clock.and_then(|clock| Some((clock, clock.now()?.checked_add(time)?)));
         Some(Deadline { computed, wall: Instant::now().checked_add(time)? })
     }
 
-    /// Whether it is over.
+    /// Whether the deadline has passed.
     pub fn is_over(&self) -> bool {
         match self.computed.and_then(|(clock, end)| Some(clock.now()? >= end)) {
             Some(over) => over,

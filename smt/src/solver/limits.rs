@@ -7,12 +7,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// What is left of the time for several calls together.
+/// The remainder of a time budget shared by several calls.
 #[derive(Clone)]
 pub struct TimeLeft(Rc<dyn Fn() -> Duration>);
 
 impl TimeLeft {
-    /// As `ask` says, whenever it is asked.
+    /// A budget whose remainder is obtained by calling `ask`.
     pub fn new(ask: impl Fn() -> Duration + 'static) -> Self {
         Self(Rc::new(ask))
     }
@@ -24,14 +24,14 @@ impl fmt::Debug for TimeLeft {
     }
 }
 
-/// When a solver has to give up. The default is no limit.
+/// Resource limits of a solver call; unlimited by default.
 #[derive(Clone, Debug, Default)]
 pub struct Limits {
     /// CPU time of the thread for the call.
     pub timeout: Option<Duration>,
-    /// Time for this call and others, asked for anew before each one.
+    /// A shared budget, queried before each call.
     pub left: Option<TimeLeft>,
-    /// Becomes true when another thread wants the call to end. The solver stays usable afterwards.
+    /// Set by another thread to cancel the call. The solver remains usable.
     pub interrupt: Option<Arc<AtomicBool>>,
 }
 
@@ -52,13 +52,13 @@ impl Limits {
         Limits { timeout: Some(timeout), ..self.clone() }
     }
 
-    /// CPU time for a call that begins now.
+    /// The CPU time available to a call that starts now.
     pub fn time_for_call(&self) -> Option<Duration> {
         let left = self.left.as_ref().map(|left| (left.0)());
         self.timeout.into_iter().chain(left).min()
     }
 
-    /// Whether the interrupt flag is set, or the time for all calls is over.
+    /// Whether the interrupt flag is set or the shared budget is exhausted.
     pub fn interrupted(&self) -> bool {
         self.interrupt.as_ref().is_some_and(|flag| flag.load(Ordering::Relaxed))
             || self.left.as_ref().is_some_and(|left| (left.0)().is_zero())

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Solvers: the interface, what they answer, and decorators.
+//! The interface of incremental SMT solvers.
 //!
-//! A [`Solver`] holds a stack of assertions and answers whether they are satisfiable together with assumptions.
-//! "Unknown" is an answer, also for errors inside a solver. Every solver enforces the bounds of the bounded integer
-//! symbols that occur in what it is given.
+//! A [`Solver`] holds a stack of assertions and decides their satisfiability under assumptions.
+//! Solver failures are reported as unknown. Every solver enforces the bounds of the bounded integer
+//! symbols in its input.
 //!
-//! [`Timed`], [`Recorded`] and [`Audited`] wrap any solver and can be stacked.
+//! [`Timed`] and [`Recorded`] decorate any solver.
 
 mod clock;
 mod limits;
@@ -28,9 +28,9 @@ use crate::term::{TermId, Terms};
 pub enum CheckResult<'s> {
     /// Satisfiable, with a model.
     Sat(Model<'s>),
-    /// Unsatisfiable, with assumptions that suffice for that.
+    /// Unsatisfiable, with an unsatisfiable core.
     Unsat(Core),
-    /// Neither shown, with the reason: a limit, an interrupt, incompleteness or an error of the solver.
+    /// Undecided, with the reason: a limit, an interrupt, incompleteness or a solver error.
     Unknown(String),
 }
 
@@ -45,7 +45,7 @@ impl CheckResult<'_> {
         matches!(self, CheckResult::Unsat(_))
     }
 
-    /// The answer without its details; None for "unknown".
+    /// Whether the formulas are satisfiable; `None` if unknown.
     pub fn truth(&self) -> Option<bool> {
         match self {
             CheckResult::Sat(_) => Some(true),
@@ -55,8 +55,7 @@ impl CheckResult<'_> {
     }
 }
 
-/// The assumptions that an "unsatisfiable" needs, as positions in the list that was given to the check. Empty if the
-/// assertions alone are unsatisfiable. Not necessarily minimal.
+/// An unsatisfiable core, as positions in the list of assumptions. Not necessarily minimal.
 #[derive(Clone, Eq, PartialEq, Debug, Default)]
 pub struct Core {
     indices: Vec<usize>,
@@ -80,13 +79,14 @@ impl Core {
         self.indices.binary_search(&index).is_ok()
     }
 
-    /// Whether the assertions alone are unsatisfiable.
+    /// Whether the core is empty, in which case the assertions alone are unsatisfiable.
     pub fn is_empty(&self) -> bool {
         self.indices.is_empty()
     }
 }
 
-/// An incremental solver. A solver is bound to one [`Terms`] store, which the caller passes each time.
+/// An incremental solver. A solver is bound to one [`Terms`] store, which the caller passes each
+/// time.
 pub trait Solver {
     /// Opens a scope; the assertions that follow are undone by [`Solver::pop`].
     fn push(&mut self);
@@ -94,7 +94,8 @@ pub trait Solver {
     /// Closes the innermost scope.
     ///
     /// # Panics
-    /// The caller guarantees that a scope is open.
+    ///
+    /// If no scope is open.
     fn pop(&mut self);
 
     /// Adds a formula to the innermost scope. Errors appear in the answer of the next check.
@@ -108,7 +109,7 @@ pub trait Solver {
         limits: &Limits,
     ) -> CheckResult<'s>;
 
-    /// What was done so far.
+    /// Cumulative statistics.
     fn stats(&self) -> SolverStats;
 }
 

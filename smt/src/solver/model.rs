@@ -8,16 +8,17 @@ use rustc_hash::FxHashMap;
 use crate::error::Error;
 use crate::term::{ArrayValue, Evaluator, Sort, SymId, TermId, Terms, Value};
 
-/// Where a model takes its values from. Solvers implement it.
+/// A partial assignment that backs a [`Model`].
 pub trait Assignment {
-    /// The value of an instance; `Ok(None)` if the solver left it open.
+    /// The value of an instance; `Ok(None)` if it is unassigned.
     ///
     /// # Errors
-    /// The value cannot be expressed, for example an integer beyond 128 bits.
+    ///
+    /// The value cannot be represented, for example an integer beyond 128 bits.
     fn value(&self, terms: &Terms, sym: SymId, index: u32) -> Result<Option<Value>, Error>;
 }
 
-/// The values that are noted; all others are open.
+/// Instances without an entry are unassigned.
 impl Assignment for FxHashMap<(SymId, u32), Value> {
     fn value(&self, _: &Terms, sym: SymId, index: u32) -> Result<Option<Value>, Error> {
         Ok(self.get(&(sym, index)).cloned())
@@ -26,8 +27,8 @@ impl Assignment for FxHashMap<(SymId, u32), Value> {
 
 /// A model, valid until the solver is used again.
 ///
-/// Instances that the solver left open get false, zero, or the number of the bounds closest to zero, and keep that
-/// value. Terms are evaluated by [`Terms::try_eval`], not by the solver.
+/// Unassigned instances take their [`Terms::default_value`]. Terms are evaluated by
+/// [`Terms::try_eval`], not by the solver.
 pub struct Model<'s> {
     source: Box<dyn Assignment + 's>,
     cache: RefCell<FxHashMap<(SymId, u32), Option<Value>>>,
@@ -39,7 +40,7 @@ impl<'s> Model<'s> {
         Model { source: Box::new(source), cache: RefCell::default() }
     }
 
-    /// The value of a term. None if it cannot be expressed in 128 bits.
+    /// The value of a term. `None` if it cannot be expressed in 128 bits.
     pub fn eval(&self, terms: &Terms, t: TermId) -> Option<Value> {
         let mut expressible = true;
         let value = terms.try_eval(t, &mut |sym, index| {
@@ -51,7 +52,8 @@ impl<'s> Model<'s> {
         if expressible { value } else { None }
     }
 
-    /// The values of several terms, each of their common parts evaluated once. None if some cannot be expressed in 128 bits.
+    /// The values of several terms, evaluating shared subterms once; `None` if one exceeds 128
+    /// bits.
     pub fn values(&self, terms: &Terms, roots: &[TermId]) -> Option<Vec<Value>> {
         let mut expressible = true;
         let values = Evaluator::new(terms, roots).run(terms, &mut |sym, index| {
@@ -72,12 +74,12 @@ impl<'s> Model<'s> {
         instances.iter().map(|&(sym, i)| Some(((sym, i), self.value(terms, sym, i)?))).collect()
     }
 
-    /// Whether a formula holds. None if that cannot be told in 128 bits.
+    /// Whether a formula holds; `None` if an intermediate value exceeds 128 bits.
     pub fn holds(&self, terms: &Terms, formula: TermId) -> Option<bool> {
         self.eval(terms, formula)?.as_bool()
     }
 
-    /// The value of an instance. None if it cannot be expressed.
+    /// The value of an instance. `None` if it cannot be expressed.
     pub fn value(&self, terms: &Terms, sym: SymId, index: u32) -> Option<Value> {
         let mut cache = self.cache.borrow_mut();
         let value = cache.entry((sym, index)).or_insert_with(|| {
@@ -89,7 +91,7 @@ impl<'s> Model<'s> {
 }
 
 impl Terms {
-    /// The value of an instance that a model leaves open: false, zero, or the number of the bounds closest to zero.
+    /// The value used for model completion: false, zero, or the in-bounds value closest to zero.
     pub fn default_value(&self, sym: SymId) -> Value {
         match self.symbol_sort(sym) {
             Sort::Bool => Value::Bool(false),

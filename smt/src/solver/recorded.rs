@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A solver that writes down what it is asked.
+//! A decorator that logs solver calls as SMT-LIB.
 
 use std::fmt::Write;
 
 use super::{CheckResult, Limits, Solver, SolverStats};
 use crate::term::{SmtLib, TermId, Terms};
 
-/// Hands an SMT-LIB 2 script of all calls to a callback, piece by piece, each answer as a comment.
+/// Streams an SMT-LIB 2 script of all calls to a callback, with the results as comments.
 pub struct Recorded<S, F> {
     inner: S,
     out: F,
@@ -30,7 +30,7 @@ impl<S: Solver, F: FnMut(&str)> Recorded<S, F> {
         (self.out)(text);
     }
 
-    /// Definitions and bounds that a formula needs, and its name.
+    /// Appends the definitions and bounds that a formula needs, and returns its name.
     fn prepare(&mut self, terms: &Terms, t: TermId, text: &mut String) -> String {
         for x in terms.bounded_instances(t) {
             if self.bounded.iter().flatten().any(|&y| x == y) {
@@ -79,7 +79,7 @@ impl<S: Solver, F: FnMut(&str)> Solver for Recorded<S, F> {
         if names.is_empty() {
             text.push_str("(check-sat)\n");
         } else {
-            // Assumptions of check-sat-assuming must be literals of symbols, which the definitions are not.
+            // `check-sat-assuming` only accepts propositional literals.
             text.push_str("(push 1)\n");
             for name in names {
                 let _ = writeln!(text, "(assert {name})");

@@ -3,12 +3,12 @@
 
 use std::time::Duration;
 
-/// What a solver has done since it was made.
+/// Cumulative statistics of a solver.
 #[derive(Clone, Debug, Default)]
 pub struct SolverStats {
     /// Formulas asserted.
     pub assertions: u64,
-    /// Checks, whatever their answer.
+    /// All checks.
     pub checks: u64,
     /// Checks answered "satisfiable".
     pub sat: u64,
@@ -18,6 +18,7 @@ pub struct SolverStats {
     pub unknown: u64,
     /// Times the solver had to be rebuilt after it failed or was interrupted.
     pub rebuilt: u64,
-    /// Wall time spent in checks and assertions; zero unless the solver is wrapped in [`Timed`](super::Timed).
+    /// Wall time spent in checks and assertions; zero unless the solver is wrapped in
+    /// [`Timed`](super::Timed).
     pub time: Duration,
 }

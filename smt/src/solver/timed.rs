@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A solver that measures its time.
+//! A decorator that measures solver time.
 
 use std::time::{Duration, Instant};
 
 use super::{CheckResult, Limits, Solver, SolverStats};
 use crate::term::{TermId, Terms};
 
-/// Does something with Z3 that is no call of a [`Solver`], and adds the wall time that it takes to a total.
+/// Runs `work` and adds its wall time to `total`.
 pub fn measured<R>(total: &mut Duration, work: impl FnOnce() -> R) -> R {
     let start = Instant::now();
     let result = work();

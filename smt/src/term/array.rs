@@ -1,35 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Constructors of array terms.
 //!
-//! An array is a base under layers of stores. A layer collects the writes at one base index plus constants: the cells of
-//! the objects with fixed addresses, or of what one pointer points to. Within a layer the order of the writes does not
-//! matter, so equal memories are equal terms, and a read at a constant distance from the base is a look-up. Reads pass
-//! layers that cannot overlap them; a few writes that may overlap become a choice. Where control flow meets, layers are
-//! merged cell by cell, so memory at fixed addresses is treated like variables.
+//! Stores are grouped into layers: all writes at one base index plus constant offsets. A layer is a
+//! map, so the order of its writes is irrelevant and a read at a constant offset is a lookup. Reads
+//! skip layers that cannot alias them, and a few possibly aliasing writes become an if-then-else
+//! (read over write). At control-flow joins, layers are merged cell by cell.
 
 use super::array_value::ArrayValue;
 use super::ids::{Sort, TermId};
 use super::node::{BvBin, Term};
 use super::semantics::mask;
 use super::store::Terms;
-use super::writes::{Traits, Writes};
+use super::writes::{Attributes, Writes};
 
-/// Writes that may overlap a read, up to which the read becomes a choice between them.
-const OVERLAPS: usize = 8;
+/// Maximum number of possibly aliasing writes that a read is expanded over.
+const MAX_ALIASES: usize = 8;
 
-/// Layers of both sides together, and writes of a layer that one side lacks, up to which arrays are merged.
-const LAYERS: usize = 16;
-const ONE_SIDED: usize = 64;
+/// Limits for merging arrays: layers of both sides together, and writes that only one side has.
+const MAX_LAYERS: usize = 16;
+const MAX_ONE_SIDED: usize = 64;
 
-/// What a layer says about a read.
-enum Reading {
-    /// It reads this.
+/// The result of looking up a read in a layer.
+enum Lookup {
+    /// The read must alias this write.
     Hit(TermId),
-    /// It does not touch the layer.
+    /// The read aliases no write.
     Miss,
-    /// It may read one of these writes (offset, element).
-    Perhaps(Vec<(u128, TermId)>),
-    /// There are too many of them.
+    /// The read may alias these writes (offset, element).
+    MayAlias(Vec<(u128, TermId)>),
+    /// The read may alias too many writes.
     Unknown,
 }
 
@@ -63,14 +62,14 @@ impl Terms {
                 Term::ConstArray { element, .. } => break element,
                 Term::Store { array: below, base, ref writes } => {
                     let writes = writes.clone();
-                    match self.reading(index, base, &writes, OVERLAPS - overlapping.len()) {
-                        Reading::Hit(element) => break element,
-                        Reading::Miss => {}
-                        Reading::Unknown => break self.intern(Term::Select(array, index)),
-                        Reading::Perhaps(writes) => {
+                    match self.lookup(index, base, &writes, MAX_ALIASES - overlapping.len()) {
+                        Lookup::Hit(element) => break element,
+                        Lookup::Miss => {}
+                        Lookup::Unknown => break self.intern(Term::Select(array, index)),
+                        Lookup::MayAlias(writes) => {
                             for (offset, element) in writes {
-                                let place = self.plus_constant(base, offset);
-                                overlapping.push((self.eq(index, place), element));
+                                let address = self.plus_constant(base, offset);
+                                overlapping.push((self.eq(index, address), element));
                             }
                         }
                     }
@@ -102,11 +101,11 @@ impl Terms {
         result
     }
 
-    fn traits(&self, t: TermId) -> Traits {
-        Traits {
+    fn attributes(&self, t: TermId) -> Attributes {
+        Attributes {
             has_bounded: self.has_bounded(t),
             has_float: self.has_float(t),
-            has_choice: !self.is_flat(t),
+            has_ite: !self.is_flat(t),
         }
     }
 
@@ -115,15 +114,15 @@ impl Terms {
         self.bv_bin(BvBin::Add, base, offset)
     }
 
-    fn reading(&self, index: TermId, base: TermId, writes: &Writes, room: usize) -> Reading {
+    fn lookup(&self, index: TermId, base: TermId, writes: &Writes, room: usize) -> Lookup {
         let width = self.width(index);
         let (monomials, distance) = self.distance(index, base);
         let Some(twos) = monomials else {
-            return writes.get(distance).map_or(Reading::Miss, Reading::Hit);
+            return writes.get(distance).map_or(Lookup::Miss, Lookup::Hit);
         };
-        // The distance is a constant modulo the factors two that all its other parts have.
+        // The distance is constant modulo `2^twos`.
         if twos == 0 && writes.len() > room {
-            return Reading::Unknown;
+            return Lookup::Unknown;
         }
         let low = mask(twos.min(width));
         let mut candidates = Vec::new();
@@ -132,14 +131,15 @@ impl Terms {
                 continue;
             }
             if candidates.len() == room {
-                return Reading::Unknown;
+                return Lookup::Unknown;
             }
             candidates.push((offset, element));
         }
-        if candidates.is_empty() { Reading::Miss } else { Reading::Perhaps(candidates) }
+        if candidates.is_empty() { Lookup::Miss } else { Lookup::MayAlias(candidates) }
     }
 
-    /// `a - b` as a constant and, unless it is only that, the number of factors two that all other parts have.
+    /// Splits `a - b` into the largest `k` such that `2^k` divides all coefficients (`None` if
+    /// there are no variables) and the constant term.
     fn distance(&self, a: TermId, b: TermId) -> (Option<u32>, u128) {
         let width = self.width(a);
         if let (Some(x), Some(y)) = (self.as_bv(a), self.as_bv(b)) {
@@ -150,7 +150,7 @@ impl Terms {
         (twos, difference.constant)
     }
 
-    /// Whether two indices are different in all cases, as far as their normal forms show.
+    /// Whether the linear normal forms show that two indices always differ.
     pub fn never_equal(&self, a: TermId, b: TermId) -> bool {
         match self.distance(a, b) {
             (None, k) => k != 0,
@@ -158,7 +158,7 @@ impl Terms {
         }
     }
 
-    /// The index as a base and what is added to it as a constant.
+    /// Splits an index into a base and a constant offset.
     fn split_index(&mut self, index: TermId) -> (TermId, u128) {
         let width = self.width(index);
         if let Some(k) = self.as_bv(index) {
@@ -168,7 +168,7 @@ impl Terms {
         (self.plus_constant(index, constant.wrapping_neg() & mask(width)), constant)
     }
 
-    /// The array with another element at one index.
+    /// The array updated at one index.
     pub fn store(&mut self, array: TermId, index: TermId, element: TermId) -> TermId {
         debug_assert!(
             self.sort(array)
@@ -182,7 +182,7 @@ impl Terms {
         self.write(array, base, &[(offset, element)])
     }
 
-    /// The array with other elements at `base` plus each of the offsets, which are different.
+    /// The array updated at `base` plus each of the offsets, which must be distinct.
     pub(super) fn store_all(
         &mut self,
         array: TermId,
@@ -196,17 +196,17 @@ impl Terms {
         self.write(array, base, &moved)
     }
 
-    /// Writes at a base without a constant.
+    /// Like `store_all`, for a base without a constant term.
     fn write(&mut self, array: TermId, base: TermId, writes: &[(u128, TermId)]) -> TermId {
         let Some((&(first, element), rest)) = writes.split_first() else { return array };
         let (below, mut layer) = match *self.get(array) {
             Term::Store { array: below, base: other, ref writes } if other == base => {
-                (below, writes.with(first, element, self.traits(element)))
+                (below, writes.with(first, element, self.attributes(element)))
             }
-            _ => (array, Writes::one(first, element, self.traits(element))),
+            _ => (array, Writes::one(first, element, self.attributes(element))),
         };
         for &(offset, element) in rest {
-            layer = layer.with(offset, element, self.traits(element));
+            layer = layer.with(offset, element, self.attributes(element));
         }
         self.intern(Term::Store { array: below, base, writes: layer })
     }
@@ -220,22 +220,23 @@ impl Terms {
         }
     }
 
-    /// `ite(c, t, e)` as layers over what both arrays have in common; None if that is nothing, or they differ in too much.
+    /// `ite(c, t, e)` as layers over a common ancestor; `None` if there is none or the arrays
+    /// differ too much.
     pub(super) fn merge_arrays(&mut self, c: TermId, t: TermId, e: TermId) -> Option<TermId> {
         let mine = self.spine(t);
         let theirs = self.spine(e);
         let common = *mine.iter().find(|a| theirs.contains(a))?;
         let depth = |spine: &[TermId]| spine.iter().position(|&a| a == common).unwrap_or(0);
-        if depth(&mine) + depth(&theirs) > LAYERS {
+        if depth(&mine) + depth(&theirs) > MAX_LAYERS {
             return None;
         }
         self.nested_merge(c, t, e, common)
     }
 
-    /// An array and those below its layers, from the top.
+    /// An array and its nearest ancestors, outermost first.
     fn spine(&self, array: TermId) -> Vec<TermId> {
         let below = |&array: &TermId| self.layer(array).map(|(below, ..)| below);
-        std::iter::successors(Some(array), below).take(LAYERS + 1).collect()
+        std::iter::successors(Some(array), below).take(MAX_LAYERS + 1).collect()
     }
 
     fn layer(&self, array: TermId) -> Option<(TermId, TermId, Writes)> {
@@ -254,31 +255,31 @@ impl Terms {
         match (mine, theirs) {
             (Some((below, base, writes)), Some((other, b, theirs))) if base == b => {
                 let differences = writes.differences(&theirs);
-                if below != other && differences.len() > ONE_SIDED {
+                if below != other && differences.len() > MAX_ONE_SIDED {
                     return None;
                 }
                 let merged = self.nested_merge(c, below, other, common)?;
                 let mut layer = writes;
                 for (offset, x, y) in differences {
-                    let place = self.plus_constant(base, offset);
-                    let x = x.unwrap_or_else(|| self.select(below, place));
-                    let y = y.unwrap_or_else(|| self.select(other, place));
+                    let address = self.plus_constant(base, offset);
+                    let x = x.unwrap_or_else(|| self.select(below, address));
+                    let y = y.unwrap_or_else(|| self.select(other, address));
                     let cell = self.ite(c, x, y);
-                    layer = layer.with(offset, cell, self.traits(cell));
+                    layer = layer.with(offset, cell, self.attributes(cell));
                 }
                 Some(self.intern(Term::Store { array: merged, base, writes: layer }))
             }
-            // In the other case, what is written is what is there.
+            // A layer of one branch only: the other branch writes back its current contents.
             (mine, theirs) => {
                 let in_then = mine.is_some();
                 let (below, base, writes) =
-                    mine.or(theirs).filter(|layer| layer.2.len() <= ONE_SIDED)?;
+                    mine.or(theirs).filter(|layer| layer.2.len() <= MAX_ONE_SIDED)?;
                 let (t, e, other) = if in_then { (below, e, e) } else { (t, below, t) };
                 let merged = self.nested_merge(c, t, e, common)?;
                 let mut cells = writes.to_vec();
                 for (offset, cell) in &mut cells {
-                    let place = self.plus_constant(base, *offset);
-                    let old = self.select(other, place);
+                    let address = self.plus_constant(base, *offset);
+                    let old = self.select(other, address);
                     *cell = if in_then { self.ite(c, *cell, old) } else { self.ite(c, old, *cell) };
                 }
                 Some(self.write(merged, base, &cells))

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The value of an array: a default and the indices where it differs from that.
+//! Array values: a default element and a finite set of exceptions.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::semantics::mask;
 
-/// Index widths up to which two different defaults may describe one array; the default is normalised then. With wider
-/// indices that would take more entries than models have.
+/// Up to this index width the default is normalised, since one array could have several. Wider
+/// indices would need more entries than any model has.
 const SMALL: u32 = 8;
 
-/// A total map from bit-vectors to bit-vectors. Equal maps are equal values (see [`SMALL`]).
+/// A total map from bit-vectors to bit-vectors, compared extensionally.
 #[derive(Clone, Eq, PartialEq, Ord, PartialOrd, Hash, Debug)]
 pub struct ArrayValue {
     index: u32,
@@ -21,7 +21,7 @@ pub struct ArrayValue {
 }
 
 impl ArrayValue {
-    /// An array that has the same element everywhere; bits above the width are cut off.
+    /// A constant array; `value` is truncated to the element width.
     pub fn constant(index: u32, element: u32, value: u128) -> Self {
         ArrayValue { index, element, default: value & mask(element), entries: Arc::default() }
     }
@@ -46,7 +46,7 @@ impl ArrayValue {
         self.entries.get(&(index & mask(self.index))).copied().unwrap_or(self.default)
     }
 
-    /// The array with another element at one index.
+    /// The array updated at one index.
     #[must_use]
     pub fn with(mut self, index: u128, value: u128) -> Self {
         let (index, value) = (index & mask(self.index), value & mask(self.element));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The propositional skeleton: which atoms a formula is made of.
+//! The Boolean skeleton of a formula and its atoms.
 
 use rustc_hash::FxHashSet;
 
@@ -18,8 +18,8 @@ impl Terms {
         }
     }
 
-    /// The atoms of a formula in the order of their first occurrence, left to right, also those in the conditions of
-    /// if-then-else terms inside other atoms. See [`Terms::lift_ites`] for taking such atoms apart first.
+    /// The atoms of a formula in order of first occurrence, including those in if-then-else
+    /// conditions inside other atoms. See also [`Terms::lift_ites`].
     pub fn atoms(&self, t: TermId) -> Vec<TermId> {
         let mut atoms = Vec::new();
         let mut seen: FxHashSet<TermId> = FxHashSet::default();
@@ -38,7 +38,7 @@ impl Terms {
         atoms
     }
 
-    /// The operands of a conjunction, also of nested ones; the term itself if it is none.
+    /// The flattened conjuncts; just `t` if it is not a conjunction.
     pub fn conjuncts(&self, t: TermId) -> Vec<TermId> {
         self.flat_operands(t, |node| match node {
             Term::And(xs) => Some(xs),
@@ -46,7 +46,7 @@ impl Terms {
         })
     }
 
-    /// The operands of a disjunction, also of nested ones; the term itself if it is none.
+    /// The flattened disjuncts; just `t` if it is not a disjunction.
     pub fn disjuncts(&self, t: TermId) -> Vec<TermId> {
         self.flat_operands(t, |node| match node {
             Term::Or(xs) => Some(xs),
@@ -74,8 +74,8 @@ impl Terms {
         found
     }
 
-    /// Moves if-then-else terms out of the atoms: `ite(c, x, y) <= z` becomes `ite(c, x <= z, y <= z)`. An atom is
-    /// taken apart as long as it holds at most `limit` different if-then-else conditions (each may double it).
+    /// Lifts if-then-elses out of atoms: `ite(c, x, y) <= z` becomes `ite(c, x <= z, y <= z)`.
+    /// Atoms with more than `limit` distinct conditions are kept, since each may double the size.
     pub fn lift_ites(&mut self, t: TermId, limit: usize) -> TermId {
         let mut memo = rustc_hash::FxHashMap::default();
         for s in self.post_order(&[t], |_| false) {
@@ -100,7 +100,7 @@ impl Terms {
                 _ => None,
             })
             .collect();
-        // The outermost condition, so that the cases do not hold it any more.
+        // Split on the outermost condition, so that it disappears from both cofactors.
         let Some(&c) = conditions.iter().max() else { return atom };
         if conditions.len() > limit {
             return atom;
@@ -112,7 +112,7 @@ impl Terms {
         self.ite(c, when, unless)
     }
 
-    /// The term where if-then-else nodes on `c` are replaced by one branch; `order` is its post-order.
+    /// The cofactor of `t` for the if-then-else condition `c`; `order` is the post-order of `t`.
     fn assume_condition(&mut self, t: TermId, order: &[TermId], c: TermId, holds: bool) -> TermId {
         let mut memo = rustc_hash::FxHashMap::default();
         for &s in order {

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Constructors of bit-vector terms.
 //!
-//! Constants move to the right and to the outside of sums, shifts by constants become multiplications or stay logical
-//! shifts, and operations on extended operands are carried out at the operand's width where that is exact.
+//! Constants move to the right, left shifts by constants become multiplications, and operations on
+//! extended operands are narrowed where that is exact.
 
 use super::ids::TermId;
-use super::leaves::LeafOp;
+use super::ite_lifting::LeafOp;
 use super::node::{BvBin, BvUn, Term};
 use super::semantics::{bv_bin, bv_un, extract, mask, sext, signed_max};
 use super::store::Terms;
 
-/// Nesting of operators up to which extensions are looked for below a cut.
+/// Depth limit for narrowing and known-bits analysis.
 const NARROWING: u32 = 6;
 
 impl Terms {
@@ -48,7 +48,7 @@ impl Terms {
         let simplified = match (self.as_bv(a), self.as_bv(b)) {
             (_, Some(k)) => self.bin_const_right(op, width, a, b, k),
             (Some(k), None) => self.bin_const_left(op, width, k),
-            (None, None) => self.bin_open(op, width, a, b),
+            (None, None) => self.bin_symbolic(op, width, a, b),
         };
         if let Some(t) = simplified {
             return t;
@@ -103,7 +103,7 @@ impl Terms {
         k: u128,
     ) -> Option<TermId> {
         let ones = mask(width);
-        // The operand and constant of an inner operation of the same kind.
+        // The inner operation, if it has a constant operand.
         let inner = match *self.get(a) {
             Term::BvBin(inner, x, c) => self.as_bv(c).map(|c| (inner, x, c)),
             _ => None,
@@ -138,7 +138,7 @@ impl Terms {
                 _ if k.is_power_of_two() => self.with_const(BvBin::And, a, k - 1),
                 _ => return None,
             },
-            // In width 1 the constant 1 is -1, and both rules say the same.
+            // At width 1, the constants 1 and -1 coincide and both rules agree.
             BvBin::Sdiv if k == ones => self.bv_un(BvUn::Neg, a),
             BvBin::Sdiv if k == 1 => a,
             BvBin::Srem if k == 0 => a,
@@ -164,7 +164,7 @@ impl Terms {
             BvBin::And if k == ones => a,
             BvBin::And => match (inner, self.get(a)) {
                 (Some((BvBin::And, x, c)), _) => self.with_const(BvBin::And, x, c & k),
-                // The bits that are set stand outside.
+                // Keep the disjunction outermost.
                 (Some((BvBin::Or, x, c)), _) => {
                     let others = self.with_const(BvBin::And, x, k & !c);
                     self.with_const(BvBin::Or, others, c & k)
@@ -190,7 +190,7 @@ impl Terms {
         Some(t)
     }
 
-    /// An operation with a constant on the right, cut to the width of `a`.
+    /// An operation with a constant right operand, truncated to the width of `a`.
     fn with_const(&mut self, op: BvBin, a: TermId, k: u128) -> TermId {
         let k = self.bv(self.width(a), k);
         self.bv_bin(op, a, k)
@@ -200,7 +200,7 @@ impl Terms {
     fn with_shift(&mut self, op: BvBin, width: u32, a: TermId, by: u128) -> TermId {
         match op {
             BvBin::Lshr if by >= u128::from(width) => self.bv(width, 0),
-            // The largest shift by less than the width already yields copies of the sign only.
+            // Shifting by `width - 1` already leaves only sign bits.
             _ => self.with_const(op, a, by.min(u128::from(width - 1))),
         }
     }
@@ -216,7 +216,7 @@ impl Terms {
         }
     }
 
-    fn bin_open(&mut self, op: BvBin, width: u32, a: TermId, b: TermId) -> Option<TermId> {
+    fn bin_symbolic(&mut self, op: BvBin, width: u32, a: TermId, b: TermId) -> Option<TermId> {
         match op {
             BvBin::Add if self.bitwise_complements(a, b) => Some(self.bv(width, mask(width))),
             BvBin::And | BvBin::Or if a == b => Some(a),
@@ -299,8 +299,8 @@ impl Terms {
                 let (x, y) = (self.extract(hi, lo, x), self.extract(hi, lo, y));
                 self.bv_bin(op, x, y)
             }
-            // The low bits of these operations depend on the low bits of the operands only. The operands are cut
-            // where that removes an extension, as in the C statement `c = c + 1` for a character.
+            // The low bits of these operations depend only on the operands' low bits. Truncate the
+            // operands if that cancels an extension, as in `c = c + 1` for a `char`.
             Term::BvBin(op, x, y) if lo == 0 && self.narrows(hi, a, NARROWING) => {
                 let (x, y) = (self.extract(hi, 0, x), self.extract(hi, 0, y));
                 self.bv_bin(op, x, y)
@@ -317,8 +317,7 @@ impl Terms {
         }
     }
 
-    /// Whether the bits up to `hi` are those of an equally large term over operands that are not extended, as far as
-    /// some nesting of operators shows.
+    /// Whether truncation to bits `hi..=0` can be pushed to the leaves without growing the term.
     fn narrows(&self, hi: u32, t: TermId, nesting: u32) -> bool {
         let Some(nesting) = nesting.checked_sub(1) else { return false };
         match *self.get(t) {
@@ -336,7 +335,7 @@ impl Terms {
         }
     }
 
-    /// Bits that are set in all values, as far as some nesting of operators shows.
+    /// Known-bits analysis: a mask of bits that are always set.
     pub(super) fn ones(&self, t: TermId) -> u128 {
         self.ones_within(t, NARROWING)
     }
@@ -369,7 +368,7 @@ impl Terms {
         if signed { self.sext(width, a) } else { self.zext(width, a) }
     }
 
-    /// Extension by zeros to `width`, which is at least the operand's.
+    /// Zero extension to `width`, which must be at least the operand's.
     pub fn zext(&mut self, width: u32, a: TermId) -> TermId {
         let small = self.width(a);
         debug_assert!(small <= width && width <= 128, "extension of {small} bits to {width}");
@@ -388,7 +387,7 @@ impl Terms {
         }
     }
 
-    /// Extension by copies of the sign to `width`, which is at least the operand's.
+    /// Sign extension to `width`, which must be at least the operand's.
     pub fn sext(&mut self, width: u32, a: TermId) -> TermId {
         let small = self.width(a);
         debug_assert!(small <= width && width <= 128, "extension of {small} bits to {width}");

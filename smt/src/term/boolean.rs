@@ -1,45 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Constructors of Boolean structure.
+//! Constructors of Boolean connectives.
 //!
-//! Conjunctions and disjunctions are n-ary and flattened up to [`FLAT`] operands; beyond that they nest, so that
-//! building a chain of n operands stays linear in n. The rewrites are those of Brummayer and Biere, "Local two-level
-//! and-inverter graph minimization without blowup" (MEMICS 2006), generalised to n-ary nodes, and common operands
-//! are factored out. What the merge of two branches makes, `(pc & c) | (pc & !c)`, thus becomes `pc` again.
+//! Conjunctions and disjunctions are flattened up to [`MAX_FLATTENED`] operands and nest beyond
+//! that, so long chains take linear time. The rewrites are the two-level minimisation rules of
+//! Brummayer and Biere (2006), generalised to n-ary nodes, plus factoring of common operands. The
+//! join `(pc & c) | (pc & !c)` thus simplifies to `pc`.
 //!
-//! Negation is a node of its own over large structure (solvers then see that a formula and its negation share their
-//! parts) but is pushed into small conjunctions and disjunctions of literals.
+//! Negation is pushed into small cubes and clauses only, so that a large formula shares its
+//! structure with its negation.
 
 use super::ids::{Sort, TermId};
 use super::node::Term;
 use super::store::Terms;
 
 /// Operand count up to which nested conjunctions (disjunctions) are merged into one.
-const FLAT: usize = 32;
+const MAX_FLATTENED: usize = 32;
 /// Operand count up to which a negation is pushed into a conjunction or disjunction of literals.
-const CUBE: usize = 8;
+const MAX_CUBE: usize = 8;
 /// Operand count up to which all pairs of operands are compared.
-const PAIRS: usize = 8;
+const MAX_PAIRS: usize = 8;
 
 /// Conjunction or disjunction.
 #[derive(Copy, Clone, Eq, PartialEq)]
-enum Kind {
+enum Connective {
     And,
     Or,
 }
 
-impl Kind {
-    fn dual(self) -> Kind {
+impl Connective {
+    fn dual(self) -> Connective {
         match self {
-            Kind::And => Kind::Or,
-            Kind::Or => Kind::And,
+            Connective::And => Connective::Or,
+            Connective::Or => Connective::And,
         }
     }
 
-    /// The value of the empty operation.
+    /// The neutral element.
     fn unit(self) -> TermId {
         match self {
-            Kind::And => TermId::TRUE,
-            Kind::Or => TermId::FALSE,
+            Connective::And => TermId::TRUE,
+            Connective::Or => TermId::FALSE,
         }
     }
 
@@ -50,14 +50,14 @@ impl Kind {
 
     fn node(self, operands: Vec<TermId>) -> Term {
         match self {
-            Kind::And => Term::And(operands.into_boxed_slice()),
-            Kind::Or => Term::Or(operands.into_boxed_slice()),
+            Connective::And => Term::And(operands.into_boxed_slice()),
+            Connective::Or => Term::Or(operands.into_boxed_slice()),
         }
     }
 }
 
-/// `lhs = constant` known to hold (conjunctions) or allowed to be assumed (disjunctions) for the other operands.
-struct Known {
+/// An equation `lhs = constant` that may be assumed while simplifying the sibling operands.
+struct KnownValue {
     lhs: TermId,
     constant: TermId,
 }
@@ -69,15 +69,15 @@ impl Terms {
             Term::True => TermId::FALSE,
             Term::False => TermId::TRUE,
             Term::Not(a) => a,
-            Term::And(ref xs) if self.is_cube(xs) => self.negated_cube(Kind::Or, t),
-            Term::Or(ref xs) if self.is_cube(xs) => self.negated_cube(Kind::And, t),
+            Term::And(ref xs) if self.is_cube(xs) => self.negated_cube(Connective::Or, t),
+            Term::Or(ref xs) if self.is_cube(xs) => self.negated_cube(Connective::And, t),
             _ => self.intern(Term::Not(t)),
         }
     }
 
-    /// The negated literals of `t`, joined by `kind`. What simplifications make of them does not always show that it is the
-    /// complement, so it is noted.
-    fn negated_cube(&mut self, kind: Kind, t: TermId) -> TermId {
+    /// De Morgan's law. The result is cached, because simplification may hide that it is the
+    /// complement of `t`.
+    fn negated_cube(&mut self, kind: Connective, t: TermId) -> TermId {
         if let Some(&known) = self.complements.get(&t) {
             return known;
         }
@@ -90,27 +90,28 @@ impl Terms {
     }
 
     fn is_cube(&self, xs: &[TermId]) -> bool {
-        xs.len() <= CUBE && xs.iter().all(|&x| !matches!(self.get(x), Term::And(_) | Term::Or(_)))
+        xs.len() <= MAX_CUBE
+            && xs.iter().all(|&x| !matches!(self.get(x), Term::And(_) | Term::Or(_)))
     }
 
     /// Conjunction.
     pub fn and(&mut self, a: TermId, b: TermId) -> TermId {
-        self.nary(Kind::And, &[a, b])
+        self.nary(Connective::And, &[a, b])
     }
 
     /// Disjunction.
     pub fn or(&mut self, a: TermId, b: TermId) -> TermId {
-        self.nary(Kind::Or, &[a, b])
+        self.nary(Connective::Or, &[a, b])
     }
 
     /// Conjunction; true if there are no operands.
     pub fn and_all(&mut self, operands: &[TermId]) -> TermId {
-        self.nary(Kind::And, operands)
+        self.nary(Connective::And, operands)
     }
 
     /// Disjunction; false if there are no operands.
     pub fn or_all(&mut self, operands: &[TermId]) -> TermId {
-        self.nary(Kind::Or, operands)
+        self.nary(Connective::Or, operands)
     }
 
     /// Implication.
@@ -139,19 +140,19 @@ impl Terms {
         self.not(equal)
     }
 
-    /// A condition without its negation, and whether it has one.
+    /// Strips an outer negation and reports whether there was one.
     pub fn strip_not(&self, t: TermId) -> (TermId, bool) {
         self.negated(t).map_or((t, false), |a| (a, true))
     }
 
-    /// Whether one is the negation of the other, as far as the outermost node or a cube shows.
+    /// Whether the terms are syntactic complements, as literals or as a cube and a clause.
     fn complementary(&self, a: TermId, b: TermId) -> bool {
         match (self.get(a), self.get(b)) {
             (Term::Not(x), _) if *x == b => true,
             (_, Term::Not(y)) if *y == a => true,
             (Term::And(xs), Term::Or(ys)) | (Term::Or(ys), Term::And(xs)) => {
                 xs.len() == ys.len()
-                    && xs.len() <= CUBE
+                    && xs.len() <= MAX_CUBE
                     && xs.iter().all(|&x| ys.iter().any(|&y| self.literal_complement(x, y)))
             }
             _ => false,
@@ -184,7 +185,7 @@ impl Terms {
             }
             Sort::Bv(_) | Sort::Int => {}
         }
-        // The condition decides the same condition below.
+        // Resolve a nested test of the same condition.
         let t = match *self.get(t) {
             Term::Ite(d, x, _) if d == c => x,
             _ => t,
@@ -196,13 +197,13 @@ impl Terms {
         if t == e {
             return t;
         }
-        if self.same_if(c, t, e) {
+        if self.implies_equal(c, t, e) {
             return e;
         }
         if let Some(chain) = self.extremum(c, t, e) {
             return chain;
         }
-        // One leaf that stands on both sides is reached by one condition.
+        // Merge conditions that lead to the same leaf.
         if let Term::Ite(d, x, y) = *self.get(e) {
             if x == t {
                 let either = self.or(c, d);
@@ -228,8 +229,8 @@ impl Terms {
         self.intern(Term::Ite(c, t, e))
     }
 
-    /// Whether a condition is that two values are equal, of which, or of whose extensions, one is `t` and the other one `e`.
-    fn same_if(&mut self, c: TermId, t: TermId, e: TermId) -> bool {
+    /// Whether `c` is an equation that implies `t = e`, possibly under an extension.
+    fn implies_equal(&mut self, c: TermId, t: TermId, e: TermId) -> bool {
         let Term::Eq(a, b) = *self.get(c) else { return false };
         let width = match self.sort(t) {
             Sort::Bv(width) => width,
@@ -244,8 +245,8 @@ impl Terms {
     }
 
     fn ite_bool(&mut self, c: TermId, t: TermId, e: TermId) -> TermId {
-        let t = self.under(t, c, true);
-        let e = self.under(e, c, false);
+        let t = self.cofactor(t, c, true);
+        let e = self.cofactor(e, c, false);
         match (t, e) {
             _ if t == e => t,
             (TermId::TRUE, _) => self.or(c, e),
@@ -257,7 +258,7 @@ impl Terms {
             (_, TermId::FALSE) => self.and(c, t),
             _ if self.complementary(t, e) => self.iff(c, t),
             _ => match (self.strip_not(t), self.strip_not(e)) {
-                // Negated on both sides: one negation outside.
+                // Hoist a negation common to both branches.
                 ((x, true), (y, true)) => {
                     let inner = self.intern(Term::Ite(c, x, y));
                     self.not(inner)
@@ -267,8 +268,8 @@ impl Terms {
         }
     }
 
-    /// A Boolean term where the truth of `c` is known, looking at the outermost node only.
-    fn under(&self, t: TermId, c: TermId, holds: bool) -> TermId {
+    /// Simplifies the root of `t`, given the truth value of `c`.
+    fn cofactor(&self, t: TermId, c: TermId, holds: bool) -> TermId {
         if t == c {
             return self.bool(holds);
         }
@@ -282,14 +283,14 @@ impl Terms {
         }
     }
 
-    fn operands(&self, kind: Kind, t: TermId) -> Option<&[TermId]> {
+    fn operands(&self, kind: Connective, t: TermId) -> Option<&[TermId]> {
         match (kind, self.get(t)) {
-            (Kind::And, Term::And(xs)) | (Kind::Or, Term::Or(xs)) => Some(xs),
+            (Connective::And, Term::And(xs)) | (Connective::Or, Term::Or(xs)) => Some(xs),
             _ => None,
         }
     }
 
-    fn nary(&mut self, kind: Kind, operands: &[TermId]) -> TermId {
+    fn nary(&mut self, kind: Connective, operands: &[TermId]) -> TermId {
         let mut xs: Vec<TermId> = operands.iter().copied().filter(|&x| x != kind.unit()).collect();
         xs.sort_unstable();
         xs.dedup();
@@ -305,7 +306,9 @@ impl Terms {
         let mut flat: Vec<TermId> = Vec::with_capacity(xs.len() + 4);
         for &x in &xs {
             match self.operands(kind, x) {
-                Some(inner) if inner.len() + flat.len() <= FLAT => flat.extend_from_slice(inner),
+                Some(inner) if inner.len() + flat.len() <= MAX_FLATTENED => {
+                    flat.extend_from_slice(inner)
+                }
                 _ => self.flatten_negation(kind, x, &mut flat),
             }
         }
@@ -338,10 +341,10 @@ impl Terms {
         self.intern(kind.node(flat))
     }
 
-    /// Adds `x` to the operands, as several ones if it is the negation of a disjunction in a conjunction (dually).
-    fn flatten_negation(&mut self, kind: Kind, x: TermId, flat: &mut Vec<TermId>) {
+    /// Adds `x` to the operands, applying De Morgan's law if that allows flattening.
+    fn flatten_negation(&mut self, kind: Connective, x: TermId, flat: &mut Vec<TermId>) {
         let inner = match self.negated(x).and_then(|a| self.operands(kind.dual(), a)) {
-            Some(inner) if inner.len() + flat.len() <= FLAT => inner.to_vec(),
+            Some(inner) if inner.len() + flat.len() <= MAX_FLATTENED => inner.to_vec(),
             _ => {
                 flat.push(x);
                 return;
@@ -350,17 +353,20 @@ impl Terms {
         for o in inner {
             let n = self.not(o);
             match self.operands(kind, n) {
-                Some(parts) if parts.len() + flat.len() <= FLAT => flat.extend_from_slice(parts),
+                Some(parts) if parts.len() + flat.len() <= MAX_FLATTENED => {
+                    flat.extend_from_slice(parts)
+                }
                 _ => flat.push(n),
             }
         }
     }
 
-    /// Uses each operand of a conjunction to simplify the others one level deep (dually for disjunctions): an operand
-    /// that the others imply is dropped, one that they contradict makes the whole false, and the same is done for the
-    /// disjuncts inside an operand.
-    fn propagate(&mut self, kind: Kind, flat: &[TermId]) -> Propagated {
-        let known: Vec<Known> = flat.iter().filter_map(|&x| self.known_value(kind, x)).collect();
+    /// Contextual simplification, one level deep. In a conjunction, an operand implied by its
+    /// siblings is dropped and a contradicted one yields false; likewise for the disjuncts of an
+    /// operand. Disjunctions are dual.
+    fn propagate(&mut self, kind: Connective, flat: &[TermId]) -> Propagated {
+        let known: Vec<KnownValue> =
+            flat.iter().filter_map(|&x| self.known_value(kind, x)).collect();
         let mut negated: Vec<TermId> = flat.iter().filter_map(|&x| self.negated(x)).collect();
         negated.sort_unstable();
         let mut changed = false;
@@ -422,30 +428,30 @@ impl Terms {
         }
     }
 
-    /// Whether `o` equals the unit (true) or the zero (false) of `kind` next to the operands `flat`, of which
-    /// `negated` are the negated ones without their negation.
+    /// Whether `o` reduces to the neutral (`true`) or absorbing (`false`) element next to the
+    /// operands `flat`. `negated` holds the arguments of the negations among them.
     fn decide(
         &self,
-        kind: Kind,
+        kind: Connective,
         o: TermId,
         flat: &[TermId],
         negated: &[TermId],
-        known: &[Known],
+        known: &[KnownValue],
     ) -> Option<bool> {
         if flat.binary_search(&o).is_ok() {
             return Some(true);
         }
-        let complement_stands = match self.negated(o) {
+        let has_complement = match self.negated(o) {
             Some(a) => flat.binary_search(&a).is_ok(),
             None => negated.binary_search(&o).is_ok(),
         };
-        if complement_stands {
+        if has_complement {
             return Some(false);
         }
-        // Operands of operands are of the same kind; operands of negated operands are of the other one. This goes no deeper.
+        // Descend one more level, into cubes and clauses only.
         for (of, decisive) in [(kind, false), (kind.dual(), true)] {
             let Some(inner) = self.operands(of, o) else { continue };
-            if inner.len() > CUBE {
+            if inner.len() > MAX_CUBE {
                 return None;
             }
             let mut all = true;
@@ -467,23 +473,23 @@ impl Terms {
         self.decide_by_values(kind, o, known)
     }
 
-    /// The equation with a constant that an operand states: `lhs = k` in a conjunction, `lhs != k` in a disjunction
-    /// (where the other operands only matter if it fails, that is if `lhs = k`).
-    fn known_value(&self, kind: Kind, x: TermId) -> Option<Known> {
+    /// The equation with a constant that an operand states: `lhs = k` in a conjunction, `lhs != k`
+    /// in a disjunction (where the other operands only matter if it fails, that is if `lhs = k`).
+    fn known_value(&self, kind: Connective, x: TermId) -> Option<KnownValue> {
         let atom = match (kind, self.get(x)) {
-            (Kind::And, _) => x,
-            (Kind::Or, Term::Not(a)) => *a,
-            (Kind::Or, _) => return None,
+            (Connective::And, _) => x,
+            (Connective::Or, Term::Not(a)) => *a,
+            (Connective::Or, _) => return None,
         };
         match *self.get(atom) {
             Term::Eq(lhs, constant) if self.as_value(constant).is_some() => {
-                Some(Known { lhs, constant })
+                Some(KnownValue { lhs, constant })
             }
             _ => None,
         }
     }
 
-    fn decide_by_values(&self, kind: Kind, x: TermId, known: &[Known]) -> Option<bool> {
+    fn decide_by_values(&self, kind: Connective, x: TermId, known: &[KnownValue]) -> Option<bool> {
         if known.is_empty() {
             return None;
         }
@@ -494,8 +500,10 @@ impl Terms {
         };
         let fact = known.iter().find(|f| f.lhs == lhs)?;
         let holds = match *self.get(atom) {
-            // The fact itself is not to be dropped.
-            Term::Eq(..) if k == fact.constant && negated == (kind == Kind::Or) => return None,
+            // A fact must not justify its own removal.
+            Term::Eq(..) if k == fact.constant && negated == (kind == Connective::Or) => {
+                return None;
+            }
             Term::Eq(..) => self.as_value(k)? == self.as_value(fact.constant)?,
             Term::BvCmp(op, ..) => super::semantics::bv_cmp(
                 op,
@@ -507,11 +515,11 @@ impl Terms {
             _ => return None,
         };
         let value = holds != negated;
-        Some(value == (kind == Kind::And))
+        Some(value == (kind == Connective::And))
     }
 
-    /// `(a & x) | (a & y)` to `a & (x | y)`, if all operands are conjunctions and have something in common.
-    fn factor(&mut self, kind: Kind, flat: &[TermId]) -> Option<TermId> {
+    /// Factoring: `(a & x) | (a & y)` becomes `a & (x | y)`, and dually.
+    fn factor(&mut self, kind: Connective, flat: &[TermId]) -> Option<TermId> {
         let mut common: Vec<TermId> = Vec::new();
         for (i, &x) in flat.iter().enumerate() {
             let inner = self.operands(kind.dual(), x)?;
@@ -535,10 +543,11 @@ impl Terms {
         Some(self.nary(kind.dual(), &common))
     }
 
-    /// Among few operands: `(a & b) | (a & b & c)` to `a & b`, and `(a & c) | (a & !c)` to `a`.
-    fn merge_pair(&mut self, kind: Kind, flat: &[TermId]) -> Option<Vec<TermId>> {
+    /// Subsumption and resolution among a few operands: `(a & b) | (a & b & c)` becomes `a & b`,
+    /// and `(a & c) | (a & !c)` becomes `a`.
+    fn merge_pair(&mut self, kind: Connective, flat: &[TermId]) -> Option<Vec<TermId>> {
         // Two operands have been dealt with by factoring.
-        if flat.len() < 3 || flat.len() > PAIRS {
+        if flat.len() < 3 || flat.len() > MAX_PAIRS {
             return None;
         }
         for (i, &x) in flat.iter().enumerate() {

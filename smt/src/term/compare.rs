@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Equality and bit-vector comparison.
 //!
-//! Canonical atoms: `=`, `<=u` and `<=s` with a constant on the right, so that a condition and its negation share one
-//! atom. Comparisons are carried out at the smallest width that extensions leave, and with a constant they move
-//! through invertible operations.
+//! The canonical atoms are `=`, `<=u` and `<=s` with any constant on the right, so a condition and
+//! its negation share an atom. Extensions are cancelled, and invertible operations move to the
+//! constant side.
 
 use super::ids::{Sort, TermId};
-use super::leaves::{Comparison, LeafOp};
+use super::ite_lifting::{Comparison, LeafOp};
 use super::node::{BvBin, BvCmp, Term};
 use super::semantics::{bv_cmp, from_signed, mask, sext, signed_max, signed_min, to_signed};
 use super::store::Terms;
 
-/// An extension: the operand, its width, whether by sign.
+/// The operand of a sign or zero extension, with its width.
 #[derive(Copy, Clone)]
 struct Extension {
     arg: TermId,
@@ -194,8 +194,8 @@ impl Terms {
         }
         match (self.as_extension(a), self.as_extension(b)) {
             (Some(x), Some(y)) if x.signed == y.signed => {
-                // Extension by zeros keeps the unsigned order and makes the signed one equal to it; extension by the
-                // sign keeps both orders.
+                // After zero extension, both orders agree with the unsigned order of the operands.
+                // Sign extension preserves both orders.
                 let op = if x.signed { op } else { BvCmp::Ule };
                 let (x, y) = self.common_width(x, y);
                 return self.at_most(op, x, y);
@@ -233,12 +233,12 @@ impl Terms {
             };
         }
         let (least, greatest) = (self.ones(a), self.upper_bound(a));
-        // Those that are not negative are above.
+        // Every non-negative value of `a` exceeds `k`, so this is a sign test.
         if signed && k < least && least <= signed_max(width) && greatest > signed_max(width) {
             let negative = self.bv(width, mask(width));
             return self.at_most(op, a, negative);
         }
-        // Values without the sign bit are ordered alike.
+        // Both orders agree on non-negative values.
         if !signed || greatest <= signed_max(width) {
             let negative = signed && to_signed(width, k) < 0;
             if negative || least > k {

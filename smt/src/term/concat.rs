@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Concatenation of bit-vectors.
 //!
-//! What is stored byte by byte and loaded again must be what it was: parts of one term that stand side by side in their
-//! order become that part of it, copies of the sign become an extension, and choices by one condition are made once.
+//! A value stored and reloaded bytewise must simplify to itself: adjacent extracts of one term are
+//! fused, sign bits become an extension, and if-then-elses on one condition are merged.
 
 use super::ids::TermId;
 use super::node::Term;
 use super::store::Terms;
 
 impl Terms {
-    /// The bits of `high` above those of `low`; 128 at most.
+    /// Concatenation; the total width must not exceed 128.
     pub fn concat(&mut self, high: TermId, low: TermId) -> TermId {
         let (above, below) = (self.width(high), self.width(low));
         let width = above + below;
@@ -19,17 +19,17 @@ impl Terms {
             (Some(0), None) => return self.zext(width, low),
             _ => {}
         }
-        if let Some(t) = self.side_by_side(high, low, below) {
+        if let Some(t) = self.fuse_adjacent(high, low, below) {
             return t;
         }
         match (self.get(high), self.get(low)) {
-            // To the right, so that neighbours meet.
+            // Associate to the right, so that adjacent slices meet.
             (&Term::Concat(first, second), _) => {
                 let rest = self.concat(second, low);
                 return self.concat(first, rest);
             }
             (_, &Term::Concat(second, rest)) => {
-                if let Some(merged) = self.side_by_side(high, second, self.width(second)) {
+                if let Some(merged) = self.fuse_adjacent(high, second, self.width(second)) {
                     return self.concat(merged, rest);
                 }
             }
@@ -47,8 +47,8 @@ impl Terms {
         self.intern(Term::Concat(high, low))
     }
 
-    /// Neighbouring parts of one term, or copies of the sign above a term.
-    fn side_by_side(&mut self, high: TermId, low: TermId, below: u32) -> Option<TermId> {
+    /// Fuses adjacent extracts of one term, or sign bits with the term below.
+    fn fuse_adjacent(&mut self, high: TermId, low: TermId, below: u32) -> Option<TermId> {
         match *self.get(high) {
             Term::Extract { hi, lo, arg } if lo >= below => {
                 if self.extract(lo - 1, lo - below, arg) == low {
@@ -58,7 +58,7 @@ impl Terms {
             }
             Term::Extract { hi, lo, .. } if hi == lo => self.sign_above(high, 1, low),
             Term::Sext { width, arg } if self.width(arg) == 1 => self.sign_above(arg, width, low),
-            // The high part of an extension by zeros: the rest of the operand, then zeros.
+            // The high slice of a zero extension.
             Term::Zext { width, arg } => {
                 let Term::Extract { hi, lo, arg: whole } = *self.get(arg) else { return None };
                 if lo < below || self.extract(lo - 1, lo - below, whole) != low {
@@ -71,7 +71,7 @@ impl Terms {
         }
     }
 
-    /// `copies` times the bit `sign` above `low`, if it is the sign of that.
+    /// Sign-extends `low` by `copies` bits, if `sign` is its sign bit.
     fn sign_above(&mut self, sign: TermId, copies: u32, low: TermId) -> Option<TermId> {
         let below = self.width(low);
         (self.extract(below - 1, below - 1, low) == sign).then(|| self.sext(below + copies, low))

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Infix notation for people.
+//! Human-readable infix notation.
 //!
-//! `x@3 + 1 <= y`, with `<=s` and `<=u` for signed and unsigned bit-vector comparison and the strict ones for negated
-//! comparisons. Bit-vector constants are printed in two's complement next to signed operators and above. Shared parts
-//! are printed each time, so the output stops with `...` after [`BUDGET`] nodes; `smtlib` prints large terms.
+//! Suffixes `s` and `u` mark signed and unsigned operators, and bit-vector constants are printed as
+//! signed. Shared subterms are repeated, so output is elided after [`BUDGET`] nodes; use `smtlib`
+//! for large terms.
 
 use std::fmt;
 
@@ -12,9 +12,9 @@ use super::node::{BvBin, BvCmp, BvUn, FpBin, FpCmp, FpUn, Rounding, Term};
 use super::semantics::to_signed;
 use super::store::Terms;
 
-/// Nodes printed at most.
+/// Maximum number of nodes printed.
 const BUDGET: usize = 4000;
-/// Nesting printed at most.
+/// Maximum depth printed.
 const NESTING: usize = 200;
 
 /// A term in infix notation, see [`Terms::display`].
@@ -36,7 +36,7 @@ impl fmt::Display for Infix<'_> {
     }
 }
 
-/// How tightly the context binds; a term that binds less is put in parentheses.
+/// Operator precedence, lowest first.
 #[derive(Copy, Clone, Eq, PartialEq, Ord, PartialOrd)]
 enum Level {
     Top,
@@ -105,7 +105,7 @@ impl Printer<'_, '_> {
     }
 
     fn infix(&mut self, l: Level, a: TermId, op: &str, b: TermId) -> fmt::Result {
-        // Sums and products lean to the left.
+        // Sums are left-associative.
         let left = if l == Level::Sum && self.level(a) == l { Level::Comparison } else { l };
         self.term(a, left)?;
         write!(self.f, " {op} ")?;

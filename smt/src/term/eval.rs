@@ -13,7 +13,7 @@ use super::store::Terms;
 /// Evaluates the same terms under many assignments: the order of evaluation is computed once.
 pub struct Evaluator {
     order: Vec<TermId>,
-    /// The place of each term in `order`, by its index; a hash table would take most of the time of an evaluation.
+    /// The position of each term in `order`, indexed by id. Hashing would dominate evaluation.
     positions: Vec<u32>,
     roots: Vec<TermId>,
     values: Vec<Value>,
@@ -30,8 +30,8 @@ impl Evaluator {
         Evaluator { order, positions, roots: roots.to_vec(), values: Vec::new() }
     }
 
-    /// The values of the terms where `f` gives the values of the instances, as in [`Terms::try_eval`]; None if some integer
-    /// result does not fit into 128 bits.
+    /// The values of the terms where `f` gives the values of the instances, as in
+    /// [`Terms::try_eval`]; `None` if some integer result does not fit into 128 bits.
     pub fn run(
         &mut self,
         terms: &Terms,
@@ -51,14 +51,14 @@ impl Evaluator {
 }
 
 impl Terms {
-    /// The value of a term where `f` gives the values of the instances. `f` must give values of the right sort.
+    /// Evaluates a term under the assignment `f`, which must be well-sorted.
     ///
-    /// Integer results that 128 bits do not hold are replaced by the nearest number; [`Terms::try_eval`] tells.
+    /// Integer arithmetic saturates at 128 bits; [`Terms::try_eval`] detects that.
     pub fn eval(&self, t: TermId, f: &mut dyn FnMut(SymId, u32) -> Value) -> Value {
         self.evaluate(t, f).0
     }
 
-    /// Like [`Terms::eval`]; None if some integer result does not fit into 128 bits.
+    /// Like [`Terms::eval`]; `None` if some integer result does not fit into 128 bits.
     pub fn try_eval(&self, t: TermId, f: &mut dyn FnMut(SymId, u32) -> Value) -> Option<Value> {
         let (value, exact) = self.evaluate(t, f);
         exact.then_some(value)

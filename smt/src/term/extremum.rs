@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Greatest and least of several numbers, in a normal form: a chain of comparisons over constants, and then over the other
-//! numbers in ascending order of their ids. So the greatest element of an array and that of a permutation of it are one term, for which no solver has
-//! to sort.
+//! Normal form of minima and maxima: a chain of comparisons over the constants and then the other
+//! operands in id order. The maximum of an array is thus the same term for every permutation.
 //!
-//! Left out: chains of more than [`NUMBERS`] numbers; comparisons with a constant behind others, which are Boolean structure;
-//! and two numbers, whose comparison stays as it is written.
+//! Not normalised: two operands, more than [`MAX_OPERANDS`] operands, and later comparisons with a
+//! constant, which become Boolean structure.
 
 use std::rc::Rc;
 
@@ -12,20 +11,21 @@ use super::ids::TermId;
 use super::node::{BvCmp, Term};
 use super::store::Terms;
 
-/// The most numbers.
-const NUMBERS: usize = 128;
+/// Maximum number of operands.
+const MAX_OPERANDS: usize = 128;
 
-/// What a term is the greatest or least of.
+/// The operands of a minimum or maximum.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Extremum {
     compared: BvCmp,
     greatest: bool,
     /// In the order of the chain.
-    numbers: Rc<[TermId]>,
+    operands: Rc<[TermId]>,
 }
 
 impl Terms {
-    /// `ite(c, t, e)` in normal form, if it is the greatest or least of at least three numbers; of two it is remembered.
+    /// The normal form of `ite(c, t, e)`, if it is a minimum or maximum. Binary ones are only
+    /// recorded.
     pub(super) fn extremum(&mut self, c: TermId, t: TermId, e: TermId) -> Option<TermId> {
         let Term::BvCmp(compared, a, b) = *self.get(c) else { return None };
         let under = |t: TermId| match *self.get(t) {
@@ -35,7 +35,7 @@ impl Terms {
         if ![a, b].iter().any(|side| [t, e, under(t), under(e)].contains(side)) {
             return None;
         }
-        // Equal numbers may be on either side.
+        // Strict and non-strict comparisons are interchangeable here.
         let strictly = if compared == BvCmp::Sle { BvCmp::Slt } else { BvCmp::Ult };
         let greatest = if [compared, strictly].iter().any(|&op| self.bv_cmp(op, e, t) == c) {
             true
@@ -44,42 +44,43 @@ impl Terms {
         } else {
             return None;
         };
-        // Numbers without a sign have the same order with and without it.
-        let signless = compared == BvCmp::Sle && [t, e].iter().all(|&side| self.has_no_sign(side));
+        // Both orders agree on non-negative values.
+        let signless =
+            compared == BvCmp::Sle && [t, e].iter().all(|&side| self.is_non_negative(side));
         let compared = if signless { BvCmp::Ule } else { compared };
-        let mut numbers = Vec::new();
+        let mut operands = Vec::new();
         for side in [t, e] {
             match self.extrema.get(&side) {
                 Some(inner) if inner.compared == compared && inner.greatest == greatest => {
-                    numbers.extend(inner.numbers.iter().copied());
+                    operands.extend(inner.operands.iter().copied());
                 }
-                _ => numbers.push(side),
+                _ => operands.push(side),
             }
         }
-        numbers.sort_unstable_by_key(|&number| (self.as_bv(number).is_none(), number));
-        numbers.dedup();
-        if numbers.len() > NUMBERS {
+        operands.sort_unstable_by_key(|&operand| (self.as_bv(operand).is_none(), operand));
+        operands.dedup();
+        if operands.len() > MAX_OPERANDS {
             return None;
         }
-        if numbers.len() == 2 {
+        if operands.len() == 2 {
             let plain = self.intern(Term::Ite(c, t, e));
-            self.extrema.insert(plain, Extremum { compared, greatest, numbers: numbers.into() });
+            self.extrema.insert(plain, Extremum { compared, greatest, operands: operands.into() });
             return Some(plain);
         }
-        // A side that is the chain of all numbers but the last one need not be built again.
-        let last = numbers.len() - 1;
+        // Reuse a branch that is already the chain of all operands but the last.
+        let last = operands.len() - 1;
         let longer = [t, e].into_iter().find(|side| {
             self.extrema.get(side).is_some_and(|inner| {
                 inner.compared == compared
                     && inner.greatest == greatest
-                    && inner.numbers[..] == numbers[..last]
+                    && inner.operands[..] == operands[..last]
             })
         });
         let (mut chain, first) =
-            longer.filter(|_| last > 2).map_or((numbers[0], 2), |chain| (chain, last + 1));
-        for known in first..=numbers.len() {
-            let next = numbers[known - 1];
-            // The next number, where it is not exceeded.
+            longer.filter(|_| last > 2).map_or((operands[0], 2), |chain| (chain, last + 1));
+        for known in first..=operands.len() {
+            let next = operands[known - 1];
+            // The next operand wins ties.
             let (low, high) = if greatest { (chain, next) } else { (next, chain) };
             let wins = self.bv_cmp(compared, low, high);
             chain = match *self.get(wins) {
@@ -89,20 +90,20 @@ impl Terms {
                 _ => self.intern(Term::Ite(wins, next, chain)),
             };
             self.extrema
-                .insert(chain, Extremum { compared, greatest, numbers: numbers[..known].into() });
+                .insert(chain, Extremum { compared, greatest, operands: operands[..known].into() });
         }
         Some(chain)
     }
 
-    /// Whether the first bit of a number, or of each of several numbers, is certainly 0.
-    fn has_no_sign(&self, side: TermId) -> bool {
-        let plain = |&number: &TermId| match *self.get(number) {
+    /// Whether a term, or each operand of an extremum, is syntactically non-negative.
+    fn is_non_negative(&self, side: TermId) -> bool {
+        let plain = |&operand: &TermId| match *self.get(operand) {
             Term::Zext { .. } => true,
             Term::Bv { width, bits } => bits >> (width - 1) == 0,
             _ => false,
         };
         self.extrema
             .get(&side)
-            .map_or_else(|| plain(&side), |inner| inner.numbers.iter().all(plain))
+            .map_or_else(|| plain(&side), |inner| inner.operands.iter().all(plain))
     }
 }

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Floating-point operations on the bits of IEEE 754 numbers with 32 or 64 bits.
+//! IEEE 754 binary32 and binary64 operations on bit-vectors.
 //!
-//! A floating-point number is a bit-vector here, so memory, unions and bitwise operations need nothing else; negation
-//! and absolute value are bit operations. Results that are no number have one canonical pattern, as IEEE 754 leaves their
-//! sign and payload open. Arithmetic rounds to the nearest number, ties to even. The evaluation uses the machine's
-//! numbers, which are those of IEEE 754.
+//! Floats are represented by their bits, so memory and unions need no special treatment, and
+//! negation and absolute value are bitwise. NaN results are canonical. Arithmetic rounds to
+//! nearest, ties to even, and is evaluated with the host's floats.
 
 use super::ids::TermId;
-use super::leaves::LeafOp;
+use super::ite_lifting::LeafOp;
 use super::node::{FpBin, FpCmp, FpUn, Rounding, Term};
 use super::semantics::{from_signed, to_signed};
 use super::store::Terms;
 
-/// The canonical pattern of "not a number".
+/// The canonical quiet NaN for a width of 32 or 64.
 pub fn canonical_nan(width: u32) -> u128 {
     if width == 32 { 0x7fc0_0000 } else { 0x7ff8_0000_0000_0000 }
 }
@@ -82,8 +81,8 @@ fn rounded(rounding: Rounding, v: f64) -> f64 {
     }
 }
 
-/// The bits of the least number that fits into an integer type, and of the first one above it that does not; both are powers
-/// of two or 0, so they have both formats. A number fits if its integral part does.
+/// The inclusive lower and exclusive upper bound of an integer type of `bits` bits, as floats of
+/// `width` bits. A float converts if its integral part lies between them.
 pub fn int_limits(width: u32, signed: bool, bits: u32) -> (u128, u128) {
     let (least, limit) = if signed {
         let half = 2f64.powi(bits as i32 - 1);
@@ -94,8 +93,8 @@ pub fn int_limits(width: u32, signed: bool, bits: u32) -> (u128, u128) {
     (encode(width, least), encode(width, limit))
 }
 
-/// The pattern that a conversion to an integer has where the number does not fit: that of the x86 instructions.
-pub fn unfit(bits: u32) -> u128 {
+/// The result of an out-of-range conversion to an integer: x86's "integer indefinite".
+pub fn integer_indefinite(bits: u32) -> u128 {
     1 << (bits - 1)
 }
 
@@ -103,7 +102,7 @@ pub(crate) fn fp_un(op: FpUn, width: u32, a: u128) -> u128 {
     match op {
         FpUn::Sqrt if width == 32 => of_single(single(a).sqrt()),
         FpUn::Sqrt => of_double(double(a).sqrt()),
-        // Rounding a number with 32 bits gives one, so the larger format changes nothing.
+        // Exact for binary32 too, since the result is representable.
         FpUn::Round(rounding) => encode(width, rounded(rounding, decode(width, a))),
         FpUn::ToFloat { bits } => encode(bits, decode(width, a)),
         FpUn::FromInt { signed, bits } => match (signed, bits) {
@@ -119,7 +118,7 @@ pub(crate) fn fp_un(op: FpUn, width: u32, a: u128) -> u128 {
             if v >= number(least) && v < number(limit) {
                 if signed { from_signed(bits, v as i128) } else { v as u128 }
             } else {
-                unfit(bits)
+                integer_indefinite(bits)
             }
         }
     }
@@ -152,20 +151,20 @@ impl Terms {
         if let Some(t) = self.on_leaves(LeafOp::FpUn(op), a, false) {
             return t;
         }
-        if !matches!(op, FpUn::FromInt { .. }) && self.is_never_number(a) {
+        if !matches!(op, FpUn::FromInt { .. }) && self.is_known_nan(a) {
             let result = fp_un(op, width, canonical_nan(width));
             return self.bv(op.result_width(width), result);
         }
         match (op, self.get(a)) {
             (FpUn::ToFloat { bits }, &Term::FpBin(..)) if bits == width => a,
-            // The signed conversion of a number that is never negative is the unsigned one at its own width.
+            // A zero-extended operand converts like the unsigned original.
             (FpUn::FromInt { bits, .. }, &Term::Zext { arg, .. }) => {
                 self.fp_un(FpUn::FromInt { signed: false, bits }, arg)
             }
             (FpUn::FromInt { signed: true, bits }, &Term::Sext { arg, .. }) => {
                 self.fp_un(FpUn::FromInt { signed: true, bits }, arg)
             }
-            // There and back without loss.
+            // A lossless round trip.
             (FpUn::ToInt { signed, bits }, &Term::FpUn(FpUn::FromInt { signed: from, .. }, x))
                 if self.width(x) <= bits
                     && (signed == from || !from && self.width(x) < bits)
@@ -185,9 +184,9 @@ impl Terms {
         debug_assert_eq!(self.sort(a), self.sort(b), "operands of one sort");
         let width = self.width(a);
         debug_assert!(matches!(width, 32 | 64), "numbers of 32 or 64 bits");
-        // Results that are no number are canonical, so the order does not matter.
+        // Commutative, because NaN results are canonical.
         let (a, b) = if matches!(op, FpBin::Add | FpBin::Mul) && b < a { (b, a) } else { (a, b) };
-        if self.is_never_number(a) || self.is_never_number(b) {
+        if self.is_known_nan(a) || self.is_known_nan(b) {
             return self.bv(width, canonical_nan(width));
         }
         let pushed = match (self.as_bv(a), self.as_bv(b)) {
@@ -199,7 +198,7 @@ impl Terms {
         pushed.unwrap_or_else(|| self.intern(Term::FpBin(op, a, b)))
     }
 
-    /// A comparison of floating-point numbers of one format; none holds if an operand is not a number.
+    /// Compares floats of one format; false if an operand is NaN.
     pub fn fp_cmp(&mut self, op: FpCmp, a: TermId, b: TermId) -> TermId {
         debug_assert_eq!(self.sort(a), self.sort(b), "operands of one sort");
         let width = self.width(a);
@@ -207,7 +206,7 @@ impl Terms {
         let (a, b) = if op == FpCmp::Eq && b < a { (b, a) } else { (a, b) };
         let pushed = match (self.as_bv(a), self.as_bv(b)) {
             (Some(x), Some(y)) => return self.bool(fp_cmp(op, width, x, y)),
-            _ if self.is_never_number(a) || self.is_never_number(b) => return TermId::FALSE,
+            _ if self.is_known_nan(a) || self.is_known_nan(b) => return TermId::FALSE,
             (None, Some(_)) => self.on_leaves(LeafOp::FpCmpLeft(op, b), a, true),
             (Some(_), None) => self.on_leaves(LeafOp::FpCmpRight(op, a), b, true),
             (None, None) => None,
@@ -217,9 +216,9 @@ impl Terms {
         }
         match op {
             FpCmp::Lt if a == b => TermId::FALSE,
-            // Whether it is a number.
+            // Holds unless `a` is NaN.
             FpCmp::Le if a == b => self.fp_cmp(FpCmp::Eq, a, a),
-            // Numbers that come from integers are numbers.
+            // A converted integer is never NaN.
             FpCmp::Eq if a == b && matches!(self.get(a), Term::FpUn(FpUn::FromInt { .. }, _)) => {
                 TermId::TRUE
             }
@@ -227,8 +226,8 @@ impl Terms {
         }
     }
 
-    /// Whether the bits that are known say that it is not a number.
-    fn is_never_number(&self, a: TermId) -> bool {
+    /// Whether the known bits imply NaN.
+    fn is_known_nan(&self, a: TermId) -> bool {
         let quiet = canonical_nan(self.width(a));
         match self.as_bv(a) {
             Some(bits) if self.width(a) == 32 => single(bits).is_nan(),

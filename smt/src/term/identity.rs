@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Which store a term belongs to.
+//! Identity of term stores.
 
 use std::sync::Arc;
 
-/// Tells stores apart. A copy of a store is another store, as ids made after the copying differ.
+/// Identifies a store. Cloning yields a new identity, since the ids of cloned stores diverge.
 #[derive(Debug, Default)]
 pub struct StoreId(Arc<()>);
 

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Constructors of integer terms.
 //!
-//! Sums are kept in linear normal form, and comparisons as `sum <= constant` or `sum = constant` with coprime
-//! coefficients of which the first is positive (constants are rounded as in a Gomory cut), so that equivalent linear
-//! constraints and their negations share one atom. Products of sums are multiplied out, so the same holds for
-//! polynomial constraints, whose products count as variables. Where 128 bits do not hold a coefficient, or a sum has more than
-//! [`MONOMIALS`] summands, the term is left as it was written.
+//! Sums are kept in linear normal form. Atoms are `sum <= constant` or `sum = constant`, with
+//! coprime coefficients, the first positive, and a tightened constant, so equivalent constraints
+//! and their negations share an atom. Products are expanded, and nonlinear monomials act as
+//! variables. On 128-bit overflow, or beyond [`MAX_MONOMIALS`] summands, terms are not normalised.
 
 use super::ids::TermId;
-use super::leaves::{Comparison, LeafOp};
+use super::ite_lifting::{Comparison, LeafOp};
 use super::node::Term;
 use super::semantics::{int_div, int_mod};
 use super::store::Terms;
@@ -17,18 +16,18 @@ use numeric::affine::Affine;
 use numeric::ring::Integers;
 
 /// Number of monomials up to which sums are merged.
-const MONOMIALS: usize = 64;
+const MAX_MONOMIALS: usize = 64;
 /// Number of products up to which a product of sums is multiplied out.
-const PRODUCTS: usize = 36;
+const MAX_PRODUCTS: usize = 36;
 /// Degree up to which products are sorted.
-const DEGREE: usize = 8;
+const MAX_DEGREE: usize = 8;
 
-/// `sum of coefficient * base + constant`, sorted by base, no coefficient zero.
+/// A linear form over non-sum terms.
 type Linear = Affine<TermId, i128>;
 
 /// `a + factor * b`; `None` on overflow or if there are too many summands.
 fn plus(a: &Linear, factor: i128, b: &Linear) -> Option<Linear> {
-    (a.terms.len() + b.terms.len() <= MONOMIALS).then(|| a.add_scaled(Integers, factor, b))?
+    (a.terms.len() + b.terms.len() <= MAX_MONOMIALS).then(|| a.add_scaled(Integers, factor, b))?
 }
 
 impl Terms {
@@ -53,13 +52,13 @@ impl Terms {
         linear
     }
 
-    /// Sums that grew too large are not in normal form: they hold other sums.
+    /// Whether a sum is in normal form; oversized and overflowing ones are not.
     fn is_normal_sum(&self, xs: &[TermId]) -> bool {
         let base = |x: TermId| match *self.get(x) {
             Term::IntMulConst(_, b) => b,
             _ => x,
         };
-        xs.len() <= MONOMIALS + 1
+        xs.len() <= MAX_MONOMIALS + 1
             && xs.iter().all(|&x| !matches!(self.get(base(x)), Term::IntAdd(_)))
             && xs.windows(2).all(|w| {
                 self.as_int(w[0]).is_none()
@@ -161,10 +160,10 @@ impl Terms {
         }
     }
 
-    /// The product of two sums as a sum of products; None if that would be large.
+    /// The product of two sums as a sum of products; `None` if that would be large.
     fn product(&mut self, a: TermId, b: TermId) -> Option<TermId> {
         let (left, right) = (self.linear(a), self.linear(b));
-        if left.terms.len() * right.terms.len() > PRODUCTS {
+        if left.terms.len() * right.terms.len() > MAX_PRODUCTS {
             return None;
         }
         let zero = Linear::constant(0);
@@ -180,11 +179,12 @@ impl Terms {
         Some(self.linear_term(&sum))
     }
 
-    /// The product of two products without coefficients, its factors sorted; None if the degree is large.
+    /// The product of two products without coefficients, its factors sorted; `None` if the degree
+    /// is large.
     fn base_product(&mut self, x: TermId, y: TermId) -> Option<TermId> {
         let mut factors = self.factors(x);
         factors.extend(self.factors(y));
-        if factors.len() > DEGREE {
+        if factors.len() > MAX_DEGREE {
             return None;
         }
         factors.sort_unstable();
@@ -198,7 +198,7 @@ impl Terms {
         while let Term::IntMul(x, y) = *self.get(rest) {
             factors.push(y);
             rest = x;
-            if factors.len() > DEGREE {
+            if factors.len() > MAX_DEGREE {
                 return vec![t];
             }
         }
@@ -206,10 +206,11 @@ impl Terms {
         factors
     }
 
-    /// SMT-LIB `div` by a constant: the remainder is never negative, so it rounds down for a positive constant.
+    /// SMT-LIB `div` (Euclidean division) by a constant.
     ///
     /// # Panics
-    /// The caller guarantees that the constant is not 0.
+    ///
+    /// If `k` is zero.
     pub fn int_div(&mut self, a: TermId, k: i128) -> TermId {
         assert_ne!(k, 0, "division by the constant 0 has no meaning");
         if let Some(q) = self.as_int(a).and_then(|a| int_div(a, k)) {
@@ -225,10 +226,11 @@ impl Terms {
         }
     }
 
-    /// SMT-LIB `mod` by a constant: never negative.
+    /// SMT-LIB `mod` by a constant; never negative.
     ///
     /// # Panics
-    /// The caller guarantees that the constant is not 0.
+    ///
+    /// If `k` is zero.
     pub fn int_mod(&mut self, a: TermId, k: i128) -> TermId {
         assert_ne!(k, 0, "division by the constant 0 has no meaning");
         if let Some(r) = self.as_int(a).and_then(|a| int_mod(a, k)) {
@@ -246,7 +248,7 @@ impl Terms {
         }
     }
 
-    /// At most.
+    /// Less than or equal.
     pub fn int_le(&mut self, a: TermId, b: TermId) -> TermId {
         if a == b {
             return TermId::TRUE;
@@ -264,7 +266,7 @@ impl Terms {
         self.not(t)
     }
 
-    /// At least.
+    /// Greater than or equal.
     pub fn int_ge(&mut self, a: TermId, b: TermId) -> TermId {
         self.int_le(b, a)
     }
@@ -293,8 +295,8 @@ impl Terms {
             return linear.as_constant().map(|k| self.bool(k <= 0));
         };
         let sum = Self::divided(linear, g)?;
-        // g * sum + constant <= 0. For g > 0: sum <= floor(-constant / g). For g < 0: sum >= constant / -g, rounded
-        // up, which is the negation of sum <= ceil(constant / -g) - 1.
+        // g * sum + constant <= 0. For g > 0: sum <= floor(-constant / g). For g < 0: sum >=
+        // constant / -g, rounded up, which is the negation of sum <= ceil(constant / -g) - 1.
         let (bound, negated) = if g > 0 {
             (linear.constant.checked_neg()?.div_euclid(g), false)
         } else {

@@ -30,11 +30,11 @@ pub enum BvBin {
     Urem,
     /// Signed remainder with the sign of the dividend; the dividend for a zero divisor.
     Srem,
-    /// Left shift; zero from the width on.
+    /// Left shift; zero if the amount is at least the width.
     Shl,
-    /// Logical right shift; zero from the width on.
+    /// Logical right shift; zero if the amount is at least the width.
     Lshr,
-    /// Arithmetic right shift; copies of the sign from the width on.
+    /// Arithmetic right shift; all sign bits if the amount is at least the width.
     Ashr,
     /// Bitwise and.
     And,
@@ -51,16 +51,17 @@ impl BvBin {
     }
 }
 
-/// Bit-vector comparisons. Nodes carry only `Ule` and `Sle`; the constructor expresses the strict ones by them.
+/// Bit-vector comparisons. Nodes carry only `Ule` and `Sle`; the constructor expresses the strict
+/// ones by them.
 #[derive(Copy, Clone, Eq, PartialEq, Ord, PartialOrd, Hash, Debug)]
 pub enum BvCmp {
     /// Unsigned less than.
     Ult,
-    /// Unsigned at most.
+    /// Unsigned less than or equal.
     Ule,
     /// Signed less than.
     Slt,
-    /// Signed at most.
+    /// Signed less than or equal.
     Sle,
 }
 
@@ -77,23 +78,23 @@ pub enum FpBin {
     Div,
 }
 
-/// Floating-point comparisons; none holds for what is not a number.
+/// Floating-point comparisons; all are false for NaN.
 #[derive(Copy, Clone, Eq, PartialEq, Ord, PartialOrd, Hash, Debug)]
 pub enum FpCmp {
-    /// Equal; the zeros are.
+    /// Equal; `-0.0` equals `0.0`.
     Eq,
     /// Less than.
     Lt,
-    /// At most.
+    /// Less than or equal.
     Le,
 }
 
-/// How a number is made integral.
+/// IEEE 754 rounding modes.
 #[derive(Copy, Clone, Eq, PartialEq, Ord, PartialOrd, Hash, Debug)]
 pub enum Rounding {
-    /// The nearest one, halves to even.
+    /// To nearest, ties to even.
     NearestEven,
-    /// The nearest one, halves away from zero.
+    /// To nearest, ties away from zero.
     NearestAway,
     /// Towards zero.
     TowardZero,
@@ -108,30 +109,31 @@ pub enum Rounding {
 pub enum FpUn {
     /// Square root, rounded to nearest.
     Sqrt,
-    /// Integral value.
+    /// Rounding to an integral value.
     Round(Rounding),
-    /// The number nearest to an integer of any width.
+    /// Conversion from an integer of any width, rounded to nearest.
     FromInt {
         /// Whether the operand is read in two's complement.
         signed: bool,
         /// Width of the result, 32 or 64.
         bits: u32,
     },
-    /// The integral part as an integer; the bits of the least signed number if it does not fit.
+    /// Truncating conversion to an integer; the signed minimum if out of range.
     ToInt {
         /// Whether the result is in two's complement.
         signed: bool,
         /// Width of the result.
         bits: u32,
     },
-    /// The nearest number of another format.
+    /// Conversion to another format, rounded to nearest.
     ToFloat {
         /// Width of the result, 32 or 64.
         bits: u32,
     },
 }
 
-/// A node. Read it with [`Terms::get`](super::Terms::get); only the constructors of [`Terms`](super::Terms) make nodes.
+/// A node. Read it with [`Terms::get`](super::Terms::get); only the constructors of
+/// [`Terms`](super::Terms) make nodes.
 #[derive(Clone, Eq, PartialEq, Hash, Debug)]
 pub enum Term {
     /// True.
@@ -147,14 +149,16 @@ pub enum Term {
     },
     /// An integer constant.
     Int(i128),
-    /// An instance of a symbol. Index 0 is the program variable, other indices are SSA or input instances.
+    /// An instance of a symbol. Index 0 is the program variable, other indices are SSA or input
+    /// instances.
     Var {
         /// The symbol.
         sym: SymId,
         /// The instance.
         index: u32,
     },
-    /// Negation; never of a constant or a negation, nor of a small conjunction or disjunction of literals.
+    /// Negation; never of a constant or a negation, nor of a small conjunction or disjunction of
+    /// literals.
     Not(TermId),
     /// Conjunction of at least two operands, sorted and without duplicates.
     And(Box<[TermId]>),
@@ -162,13 +166,13 @@ pub enum Term {
     Or(Box<[TermId]>),
     /// If-then-else of any sort; the condition is never a negation.
     Ite(TermId, TermId, TermId),
-    /// Equality of two terms of one sort; a constant stands on the right.
+    /// Equality of two terms of one sort; a constant is on the right.
     Eq(TermId, TermId),
     /// Unary bit-vector operation.
     BvUn(BvUn, TermId),
-    /// Binary bit-vector operation; the constant of a commutative one stands on the right.
+    /// Binary bit-vector operation; the constant of a commutative one is on the right.
     BvBin(BvBin, TermId, TermId),
-    /// Bit-vector comparison, `Ule` or `Sle`; a constant stands on the right.
+    /// Bit-vector comparison, `Ule` or `Sle`; a constant is on the right.
     BvCmp(BvCmp, TermId, TermId),
     /// Bits `hi` down to `lo`.
     Extract {
@@ -179,21 +183,21 @@ pub enum Term {
         /// The operand.
         arg: TermId,
     },
-    /// Extension by zeros to a width larger than the operand's.
+    /// Zero extension to a strictly larger width.
     Zext {
         /// Width of the result.
         width: u32,
         /// The operand.
         arg: TermId,
     },
-    /// Extension by copies of the sign to a width larger than the operand's.
+    /// Sign extension to a strictly larger width.
     Sext {
         /// Width of the result.
         width: u32,
         /// The operand.
         arg: TermId,
     },
-    /// Bit-vectors side by side, the first one highest. Never of neighbouring parts of one term.
+    /// Concatenation, most significant part first. Never of adjacent extracts of one term.
     Concat(TermId, TermId),
     /// An array with the same element everywhere.
     ConstArray {
@@ -204,11 +208,11 @@ pub enum Term {
     },
     /// The element of an array at an index.
     Select(TermId, TermId),
-    /// An array with other elements at some indices: at `base` plus each offset of `writes`.
+    /// An array updated at `base` plus each offset of `writes`.
     Store {
         /// The array.
         array: TermId,
-        /// The index without what is added to it as a constant; 0 for constant indices.
+        /// The index without its constant term; 0 for constant indices.
         base: TermId,
         /// Offsets and elements.
         writes: Writes,
@@ -223,13 +227,14 @@ pub enum Term {
     IntAdd(Box<[TermId]>),
     /// Monomial; the coefficient is neither 0 nor 1.
     IntMulConst(i128, TermId),
-    /// Product of two terms, neither constant. Several factors lean to the left in ascending order.
+    /// Product of two non-constant terms, left-associated with ascending factors.
     IntMul(TermId, TermId),
     /// SMT-LIB `div` by a constant other than zero (the remainder is never negative).
     IntDiv(TermId, i128),
     /// SMT-LIB `mod` by a constant other than zero (never negative).
     IntMod(TermId, i128),
-    /// At most. Normally `sum <= constant` with coprime coefficients of which the first is positive.
+    /// Less than or equal. Normally `sum <= constant` with coprime coefficients, the first
+    /// positive.
     IntLe(TermId, TermId),
 }
 

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Polynomial normal form of bit-vector equations.
 //!
-//! Both sides are read as polynomials modulo 2^width over the parts that are no sums, products, negations or constants
-//! (extensions, bitwise operations, divisions and if-then-else terms are such parts). Their difference decides the
-//! equation if it is constant; otherwise there is one atom for all ways to write an equation with this difference or
-//! an odd multiple of it. So an identity, and its precondition through an assignment, is recognised without a solver,
-//! for which products of 64 bits are hopeless.
+//! Both sides are read as polynomials modulo `2^width` whose indeterminates are the non-arithmetic
+//! subterms. A constant difference decides the equation; otherwise equations whose differences
+//! agree up to an odd factor share one atom. Polynomial identities thus need no solver, for which
+//! 64-bit multipliers are intractable.
 //!
-//! Left out: equations whose difference has more than [`MONOMIALS`] monomials or a degree above [`DEGREE`] (they stay as
-//! they are written), ideal membership, and division by even contents.
+//! Equations beyond a size or degree limit are not normalised, and even contents are not divided
+//! out.
 
 use numeric::ring::Modular;
 use std::collections::BTreeMap;
@@ -19,28 +18,29 @@ use super::node::{BvBin, BvUn, Term};
 use super::semantics::{inverse_odd, mask, signed_max};
 use super::store::Terms;
 
-/// Number of monomials of a polynomial.
-const MONOMIALS: usize = 60;
-/// Degree of a polynomial.
-const DEGREE: usize = 8;
+/// Maximum number of monomials.
+const MAX_MONOMIALS: usize = 60;
+/// Maximum degree.
+const MAX_DEGREE: usize = 8;
 
-/// A product of parts: sorted, with repetitions for powers. The empty one belongs to the constant.
+/// A sorted product of indeterminates, repeated for powers.
 pub type Monomial = Vec<TermId>;
 
-/// Coefficients by monomial, none zero.
+/// A polynomial over terms, modulo a power of two.
 pub type Polynomial = numeric::polynomial::Polynomial<TermId, u128>;
 
-/// `a + factor * b`; None if it is too large.
+/// `a + factor * b`; `None` if it is too large.
 pub fn plus(width: u32, a: &Polynomial, factor: u128, b: &Polynomial) -> Option<Polynomial> {
-    a.add_scaled(Modular(width), factor, b).filter(|sum| sum.len() <= MONOMIALS)
+    a.add_scaled(Modular(width), factor, b).filter(|sum| sum.len() <= MAX_MONOMIALS)
 }
 
-/// The product of two polynomials; none if it is too large.
+/// The product of two polynomials; `None` if it is too large.
 pub fn times(width: u32, a: &Polynomial, b: &Polynomial) -> Option<Polynomial> {
-    if a.len() * b.len() > MONOMIALS * MONOMIALS / 4 || a.degree() + b.degree() > DEGREE {
+    if a.len() * b.len() > MAX_MONOMIALS * MAX_MONOMIALS / 4 || a.degree() + b.degree() > MAX_DEGREE
+    {
         return None;
     }
-    a.mul(Modular(width), b).filter(|product| product.len() <= MONOMIALS)
+    a.mul(Modular(width), b).filter(|product| product.len() <= MAX_MONOMIALS)
 }
 
 /// `a - b`; `None` if the result is too large.
@@ -49,7 +49,7 @@ pub fn minus(width: u32, a: &Polynomial, b: &Polynomial) -> Option<Polynomial> {
 }
 
 impl Terms {
-    /// Whether a term is a sum, product or negation, which a polynomial takes apart.
+    /// Whether a term is a sum, difference, product, negation or complement.
     pub fn is_arithmetic(&self, t: TermId) -> bool {
         matches!(
             *self.get(t),
@@ -58,14 +58,14 @@ impl Terms {
         )
     }
 
-    /// A bit vector as a polynomial over its parts.
+    /// A bit-vector term as a polynomial over its non-arithmetic subterms.
     pub fn polynomial(&mut self, root: TermId) -> Arc<Polynomial> {
         let order = self.post_order(&[root], |t| {
             self.polynomials.contains_key(&t) || !(self.is_arithmetic(t) || self.as_bv(t).is_some())
         });
 
         for t in order {
-            // A part that is too large as a polynomial is one variable.
+            // An oversized subterm becomes an indeterminate.
             let polynomial = self.expand(self.width(t), t).unwrap_or_else(|| Polynomial::var(t));
             self.polynomials.insert(t, Arc::new(polynomial));
         }
@@ -89,19 +89,19 @@ impl Terms {
         }
     }
 
-    /// `a - b`; None if that is too large.
+    /// `a - b`; `None` if that is too large.
     pub fn polynomial_difference(&mut self, a: TermId, b: TermId) -> Option<Polynomial> {
         minus(self.width(a), &self.polynomial(a), &self.polynomial(b))
     }
 
-    /// Whether a polynomial is zero.
+    /// The formula `polynomial = 0`.
     pub fn is_zero(&mut self, width: u32, polynomial: &Polynomial) -> TermId {
         let sum = self.polynomial_term(width, polynomial);
         let zero = self.bv(width, 0);
         self.eq(sum, zero)
     }
 
-    /// `a = b` in normal form. None if the equation is to be treated by its structure.
+    /// `a = b` in normal form; `None` if structural rewriting should handle it.
     pub(super) fn polynomial_eq(&mut self, a: TermId, b: TermId) -> Option<TermId> {
         if !self.is_arithmetic(a) && !self.is_arithmetic(b) {
             return None;
@@ -117,8 +117,8 @@ impl Terms {
             return Some(TermId::FALSE);
         }
         let leading = self.leading(width, &difference, twos);
-        // The odd part of the leading coefficient is divided out. Where the content is even, this is ambiguous only by
-        // multiples that change no coefficient.
+        // The odd part of the leading coefficient is divided out. Where the content is even, this
+        // is ambiguous only by multiples that change no coefficient.
         let odd = difference[&leading.monomial] >> twos;
         let inverse = inverse_odd(width, odd);
         let (mut left, mut right) = (BTreeMap::new(), BTreeMap::new());
@@ -142,7 +142,7 @@ impl Terms {
         if self.is_arithmetic(left) || self.is_arithmetic(right) {
             let equation = if left == right { TermId::TRUE } else { self.ordered_eq(left, right) };
             let linear = |p: &Polynomial| p.keys().all(|monomial| monomial.len() <= 1);
-            // A side that contains the equation would be no way to write it.
+            // Older terms cannot contain the equation, which keeps the translation acyclic.
             if a.max(b) < equation && [a, b].into_iter().all(|side| linear(&self.polynomial(side)))
             {
                 self.written.entry(equation).or_insert((a, b));
@@ -152,15 +152,15 @@ impl Terms {
         self.nested(|terms| terms.eq(left, right))
     }
 
-    /// The sides of an equation of bit vectors with the sums that were there before its normal form was made: `a + k = a + m`
-    /// instead of `k = m`, whose parts the rest of a formula has, too. They contain smaller terms only.
+    /// The sides of an equation of sums before normalisation, such as `a + k = a + m` for `k = m`.
+    /// They tend to share more with the rest of a formula, and never contain the equation itself.
     pub fn sides_as_written(&self, equation: TermId) -> Option<(TermId, TermId)> {
         let Term::Eq(a, b) = *self.get(equation) else { return None };
         let (a, b) = self.written.get(&equation).copied().unwrap_or((a, b));
         (self.is_arithmetic(a) || self.is_arithmetic(b)).then_some((a, b))
     }
 
-    /// An equation as it stands, the constant on the right.
+    /// An unsimplified equation with ordered operands.
     pub(super) fn ordered_eq(&mut self, a: TermId, b: TermId) -> TermId {
         match (self.as_bv(a), self.as_bv(b)) {
             (Some(x), Some(y)) => self.bool(x == y),
@@ -170,8 +170,7 @@ impl Terms {
         }
     }
 
-    /// The monomial of an equation of so many bits that gets a positive coefficient: if possible a variable that occurs nowhere
-    /// else and that the equation defines.
+    /// Selects the leading monomial, preferably a variable for which the equation can be solved.
     fn leading(&self, width: u32, difference: &Polynomial, twos: u32) -> Leading {
         let candidates =
             || difference.iter().filter(|(m, c)| !m.is_empty() && c.trailing_zeros() == twos);
@@ -180,8 +179,9 @@ impl Terms {
                 && m.len() == 1
                 && difference.keys().filter(|other| other.contains(&m[0])).count() == 1
         });
-        // What keeps the other coefficients small: x = 3k + 1 instead of k = (x - 1) / 3. That is the same for all multiples.
-        let few = isolated.clone().count() <= COMPARED;
+        // Prefer small coefficients: `x = 3k + 1` over `k = (x - 1) / 3`. The weight is invariant
+        // under scaling.
+        let few = isolated.clone().count() <= MAX_COMPARED;
         let weight = |c: u128| {
             let inverse = inverse_odd(width, c);
             let sizes = difference.values().map(|other| {
@@ -200,7 +200,7 @@ impl Terms {
         Leading { monomial: monomial.clone(), alone: false }
     }
 
-    /// The sum of products that a polynomial stands for.
+    /// The term of a polynomial.
     pub fn polynomial_term(&mut self, width: u32, polynomial: &BTreeMap<Monomial, u128>) -> TermId {
         let mut sum = self.bv(width, 0);
         for (monomial, &c) in polynomial {
@@ -216,11 +216,11 @@ impl Terms {
     }
 }
 
-/// Among how many monomials the one is looked for that keeps coefficients small.
-const COMPARED: usize = 8;
+/// Maximum number of candidates compared by coefficient size.
+const MAX_COMPARED: usize = 8;
 
 struct Leading {
     monomial: Monomial,
-    /// The monomial stands on the left side alone.
+    /// The equation is solved for this monomial.
     alone: bool,
 }

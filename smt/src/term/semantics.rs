@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Operators on concrete bit-vectors, as SMT-LIB's theory FixedSizeBitVectors defines them, and on integers.
+//! Operators on concrete bit-vectors, as SMT-LIB's theory FixedSizeBitVectors defines them, and on
+//! integers.
 
 use super::node::{BvBin, BvCmp, BvUn};
 
@@ -14,7 +15,7 @@ pub fn to_signed(width: u32, bits: u128) -> i128 {
     ((bits << unused) as i128) >> unused
 }
 
-/// The bits of a signed number, cut to the width.
+/// The two's complement bits of a number, truncated to the width.
 pub fn from_signed(width: u32, v: i128) -> u128 {
     v as u128 & mask(width)
 }
@@ -82,17 +83,17 @@ pub(crate) fn sext(from: u32, to: u32, a: u128) -> u128 {
     from_signed(to, to_signed(from, a))
 }
 
-/// SMT-LIB `div`. None for a zero divisor or where 128 bits do not hold the result.
+/// SMT-LIB `div`. `None` for a zero divisor or where 128 bits do not hold the result.
 pub(crate) fn int_div(a: i128, k: i128) -> Option<i128> {
     a.checked_div_euclid(k)
 }
 
-/// SMT-LIB `mod`. None for a zero divisor.
+/// SMT-LIB `mod`. `None` for a zero divisor.
 pub(crate) fn int_mod(a: i128, k: i128) -> Option<i128> {
     if k == -1 { Some(0) } else { a.checked_rem_euclid(k) }
 }
 
-/// The inverse of an odd number modulo 2^width (Newton's iteration doubles the number of right bits).
+/// The inverse of an odd number modulo `2^width`, by Newton's iteration.
 pub fn inverse_odd(width: u32, a: u128) -> u128 {
     let mut x = a;
     for _ in 0..7 {

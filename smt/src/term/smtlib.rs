@@ -1,30 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-//! SMT-LIB 2 text without `let`: every shared part gets a definition of its own, so the text is linear in the DAG.
+//! SMT-LIB 2 output. Each compound subterm gets a definition, so the text is linear in the DAG.
 
 use std::fmt::Write;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::float::{canonical_nan, int_limits, unfit};
+use super::float::{canonical_nan, int_limits, integer_indefinite};
 use super::ids::{Sort, TermId};
 use super::node::{FpCmp, FpUn, Rounding, Term};
 use super::store::Terms;
 
-/// A printer that remembers what it has declared and defined. The script must keep definitions over `(pop)`, as
-/// `(set-option :global-declarations true)` makes solvers do.
+/// A printer that remembers what it has declared and defined. The script must keep definitions over
+/// `(pop)`, as `(set-option :global-declarations true)` makes solvers do.
 #[derive(Clone, Debug, Default)]
 pub struct SmtLib {
-    /// The text of terms that were printed before: a constant, a variable or the name of a definition.
+    /// The text of terms that were printed before: a constant, a variable or the name of a
+    /// definition.
     names: FxHashMap<TermId, String>,
 }
 
 impl SmtLib {
-    /// A printer that has printed nothing.
+    /// A printer without declarations.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// The name of a term, and declarations and definitions that have to come first are appended to `script`.
+    /// Returns the name of a term, appending the declarations and definitions it needs to `script`.
     pub fn term(&mut self, terms: &Terms, t: TermId, script: &mut String) -> String {
         for s in terms.post_order(&[t], |s| self.names.contains_key(&s)) {
             let sort = sort_name(terms.sort(s));
@@ -51,7 +52,7 @@ impl SmtLib {
         self.names[&t].clone()
     }
 
-    /// The bounds of an instance of a bounded symbol as a formula; None if it has none.
+    /// The bounds of an instance of a bounded symbol as a formula; `None` if it has none.
     pub fn bound(&mut self, terms: &Terms, x: TermId, script: &mut String) -> Option<String> {
         let (lo, hi) = terms.as_var(x).and_then(|(sym, _)| terms.symbol_bounds(sym))?;
         let name = self.term(terms, x, script);
@@ -154,7 +155,7 @@ fn sort_name(sort: Sort) -> String {
     }
 }
 
-/// A number with the given bits.
+/// The float with the given bits.
 fn number(width: u32, bits: &str) -> String {
     format!("({} {bits})", to_fp(width))
 }
@@ -163,7 +164,7 @@ fn to_fp(width: u32) -> &'static str {
     if width == 32 { "(_ to_fp 8 24)" } else { "(_ to_fp 11 53)" }
 }
 
-/// The bits of a number; `fp.to_ieee_bv` is an extension of the standard that solvers have.
+/// The bits of a float; `fp.to_ieee_bv` is a Z3 extension.
 fn number_bits(width: u32, number: &str) -> String {
     let nan = canonical_nan(width);
     format!("(let ((f {number})) (ite (fp.isNaN f) (_ bv{nan} {width}) (fp.to_ieee_bv f)))")
@@ -197,9 +198,9 @@ fn float_unary(op: FpUn, width: u32, bits: &str) -> String {
             let (least, limit) =
                 (number(width, &bits_text(width, least)), number(width, &bits_text(width, limit)));
             let name = if signed { "fp.to_sbv" } else { "fp.to_ubv" };
-            let unfit = bits_text(to, unfit(to));
+            let integer_indefinite = bits_text(to, integer_indefinite(to));
             format!(
-                "(let ((w {whole})) (ite (and (fp.leq {least} w) (fp.lt w {limit})) ((_ {name} {to}) RTZ w) {unfit}))"
+                "(let ((w {whole})) (ite (and (fp.leq {least} w) (fp.lt w {limit})) ((_ {name} {to}) RTZ w) {integer_indefinite}))"
             )
         }
     }
@@ -213,7 +214,7 @@ fn int_text(v: i128) -> String {
     if v < 0 { format!("(- {})", v.unsigned_abs()) } else { v.to_string() }
 }
 
-/// A quoted symbol; `|` and `\` cannot stand in one.
+/// A quoted symbol, which cannot contain `|` or `\`.
 fn quote(name: &str) -> String {
     format!("|{}|", name.replace(['|', '\\'], "_"))
 }

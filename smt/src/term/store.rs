@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The store: interning of symbols and nodes, and what is known of a node without looking at it.
+//! The term store: interned symbols and nodes with cached attributes.
 
 use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::extremum::Extremum;
 use super::identity::StoreId;
 use super::ids::{Sort, SymId, TermId, Value};
-use super::leaves::{Comparison, LeafOp, Leaves};
+use super::ite_lifting::{Comparison, LeafOp, Leaves};
 use super::node::Term;
 use super::polynomial::Polynomial;
 use super::semantics::mask;
@@ -21,9 +21,9 @@ struct Symbol {
     bounds: Option<(i128, i128)>,
 }
 
-/// Facts about a node, computed from those of its operands when it is made.
+/// Synthesised attributes of a node.
 #[derive(Copy, Clone, Debug)]
-struct Info {
+struct NodeInfo {
     sort: Sort,
     leaves: Leaves,
     has_bounded: bool,
@@ -37,21 +37,21 @@ pub struct Terms {
     id: StoreId,
     symbols: IndexSet<Symbol, FxBuildHasher>,
     name_uses: FxHashMap<String, u32>,
-    /// Whether an earlier symbol has the same name, so that printers have to tell them apart.
+    /// Per symbol, whether an earlier symbol has the same name.
     ambiguous: Vec<bool>,
     nodes: IndexSet<Term, FxBuildHasher>,
-    infos: Vec<Info>,
-    /// Conjunctions and disjunctions of literals, and what negation made of them.
+    infos: Vec<NodeInfo>,
+    /// The negations of cubes and clauses.
     pub(super) complements: FxHashMap<TermId, TermId>,
     pub(super) leaf_memo: FxHashMap<(LeafOp, TermId), TermId>,
     /// Comparisons of trees over the same condition.
     pub(super) compared: FxHashMap<(Comparison, TermId, TermId), TermId>,
     pub(super) selections: FxHashMap<(TermId, TermId), TermId>,
     pub(super) polynomials: FxHashMap<TermId, Arc<Polynomial>>,
-    /// The sides of equations of sums as they were before they got their normal form.
+    /// The sides of equations before normalisation.
     pub(super) written: FxHashMap<TermId, (TermId, TermId)>,
     pub(super) extrema: FxHashMap<TermId, Extremum>,
-    /// Nesting of constructors that call each other through if-then-else trees, see `leaves`.
+    /// The current recursion depth of constructors; see `ite_lifting`.
     pub(super) depth: u32,
 }
 
@@ -90,13 +90,14 @@ impl Terms {
         &self.id
     }
 
-    /// The symbol of this name and sort. Symbols of one name but different sorts or bounds are different.
+    /// The symbol of this name and sort. Symbols of one name but different sorts or bounds are
+    /// different.
     pub fn symbol(&mut self, name: &str, sort: Sort) -> SymId {
         self.intern_symbol(Symbol { name: name.to_owned(), sort, bounds: None })
     }
 
-    /// An integer symbol of which every instance lies in `lo..=hi`: every solver enforces that for the instances in
-    /// what it is given. The constructors and [`Terms::eval`] make no use of the bounds.
+    /// An integer symbol whose instances lie in `lo..=hi`. Solvers enforce the bounds; the
+    /// constructors and [`Terms::eval`] ignore them.
     pub fn bounded_symbol(&mut self, name: &str, lo: i128, hi: i128) -> SymId {
         self.intern_symbol(Symbol {
             name: name.to_owned(),
@@ -119,7 +120,7 @@ impl Terms {
         self.symbols.get_index(sym.index()).expect("symbol ids come from this store")
     }
 
-    /// The name a symbol was made with.
+    /// The name of a symbol.
     pub fn symbol_name(&self, sym: SymId) -> &str {
         &self.symbol_ref(sym).name
     }
@@ -134,8 +135,8 @@ impl Terms {
         self.symbol_ref(sym).bounds
     }
 
-    /// A name for an instance that no other instance has: `x` for index 0, `x@3` otherwise, and `x!7` with the
-    /// symbol's number where two symbols share a name.
+    /// A unique name for an instance: `x` for index 0, otherwise `x@3`. Symbols that share a name
+    /// get their id appended, as in `x!7`.
     pub fn instance_name(&self, sym: SymId, index: u32) -> String {
         let mut name = self.symbol_name(sym).to_owned();
         if self.ambiguous[sym.index()] {
@@ -147,12 +148,12 @@ impl Terms {
         name
     }
 
-    /// Number of terms made so far.
+    /// The number of interned terms.
     pub fn len(&self) -> usize {
         self.nodes.len()
     }
 
-    /// Never: the Boolean constants are always there.
+    /// Always false, since the Boolean constants are interned.
     pub fn is_empty(&self) -> bool {
         false
     }
@@ -170,7 +171,8 @@ impl Terms {
     /// The width of a bit-vector term.
     ///
     /// # Panics
-    /// The caller guarantees the sort.
+    ///
+    /// If the term has another sort.
     pub fn width(&self, t: TermId) -> u32 {
         match self.sort(t) {
             Sort::Bv(width) => width,
@@ -185,7 +187,7 @@ impl Terms {
         self.infos[t.index()].has_bounded
     }
 
-    /// Whether there is no if-then-else with another sort than Boolean in the term, as far as its leaves tell.
+    /// Whether the term is free of if-then-elses, according to its leaf summary.
     pub(super) fn is_flat(&self, t: TermId) -> bool {
         self.infos[t.index()].leaves != Leaves::Many && !matches!(self.get(t), Term::Ite(..))
     }
@@ -204,7 +206,7 @@ impl Terms {
         self.infos[t.index()].leaves
     }
 
-    /// No operation is applied to the leaves of a term any more.
+    /// Disables if-then-else lifting for a term.
     pub(super) fn forget_leaves(&mut self, t: TermId) {
         self.infos[t.index()].leaves = Leaves::Many;
     }
@@ -251,7 +253,7 @@ impl Terms {
         if b { TermId::TRUE } else { TermId::FALSE }
     }
 
-    /// A bit-vector constant; bits above the width are cut off.
+    /// A bit-vector constant, truncated to the width.
     pub fn bv(&mut self, width: u32, bits: u128) -> TermId {
         debug_assert!((1..=128).contains(&width), "bit-vectors have 1 to 128 bits");
         self.intern(Term::Bv { width, bits: bits & mask(width) })
@@ -277,7 +279,7 @@ impl Terms {
         self.intern(Term::Var { sym, index })
     }
 
-    /// An instance of a symbol, if it was made before.
+    /// An instance of a symbol, if it has been interned.
     pub fn find_var(&self, sym: SymId, index: u32) -> Option<TermId> {
         self.nodes.get_index_of(&Term::Var { sym, index }).map(|i| TermId(i as u32))
     }
@@ -293,7 +295,7 @@ impl Terms {
         id
     }
 
-    fn compute_info(&self, t: TermId) -> Info {
+    fn compute_info(&self, t: TermId) -> NodeInfo {
         let node = self.get(t);
         let mut has_bounded =
             matches!(*node, Term::Var { sym, .. } if self.symbol_bounds(sym).is_some());
@@ -310,9 +312,9 @@ impl Terms {
             Term::Store { array, base, ref writes } => {
                 consider(array);
                 consider(base);
-                has_bounded |= writes.traits().has_bounded;
-                has_float |= writes.traits().has_float;
-                operands_flat &= !writes.traits().has_choice;
+                has_bounded |= writes.attributes().has_bounded;
+                has_float |= writes.attributes().has_float;
+                operands_flat &= !writes.attributes().has_ite;
             }
             _ => node.for_each_child(consider),
         }
@@ -362,6 +364,6 @@ impl Terms {
             _ => Leaves::Many,
         };
         has_array |= matches!(sort, Sort::Array { .. });
-        Info { sort, leaves, has_bounded, has_float, has_array }
+        NodeInfo { sort, leaves, has_bounded, has_float, has_array }
     }
 }

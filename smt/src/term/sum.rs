@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Linear normal form of bit-vector sums.
 //!
-//! A sum is written as its monomials in the order of their bases, those with positive coefficients before those with
-//! negative ones, and the constant last: `((x + 3 * y) - z) + 5`. Additions, subtractions and negations that are equal
-//! by associativity, commutativity and collection of equal bases therefore are equal terms. Products are not
-//! expanded here, as that would multiply the circuits; see `polynomial` for equations.
+//! Summands are ordered by id, positive before negative, with the constant last:
+//! `((x + 3 * y) - z) + 5`. Sums that are equal modulo associativity, commutativity and collection
+//! of like terms are thus identical. Products are not expanded, which would duplicate multipliers;
+//! `polynomial` does that for equations.
 
 use super::ids::TermId;
-use super::leaves::LeafOp;
+use super::ite_lifting::LeafOp;
 use super::node::{BvBin, BvUn, Term};
 use super::semantics::{mask, signed_max};
 use super::store::Terms;
@@ -15,9 +15,9 @@ use numeric::affine::Affine;
 use numeric::ring::Modular;
 
 /// Number of monomials up to which sums are merged.
-const MONOMIALS: usize = 60;
+const MAX_MONOMIALS: usize = 60;
 
-/// `sum of coefficient * base + constant` modulo 2^width, sorted by base, no coefficient zero.
+/// A linear form modulo a power of two.
 pub(super) type Sum = Affine<TermId, u128>;
 
 /// `a + factor * b`.
@@ -36,7 +36,7 @@ impl Terms {
     pub(super) fn bv_plus(&mut self, a: TermId, factor: u128, b: TermId) -> TermId {
         let (width, left, right) = (self.width(a), self.sum_of(a), self.sum_of(b));
         let sum = plus(width, &left, factor, &right);
-        if sum.terms.len() <= MONOMIALS {
+        if sum.terms.len() <= MAX_MONOMIALS {
             return self.sum_term(width, sum);
         }
         if factor != 1 && factor == mask(width) {
@@ -51,7 +51,7 @@ impl Terms {
         plus(self.width(a), &self.sum_of(a), u128::MAX, &self.sum_of(b))
     }
 
-    /// `factor * a`, where `factor` is a constant. Sums are multiplied as a whole.
+    /// `factor * a`. The factor is not distributed over a sum, unless it is -1.
     pub(super) fn bv_scaled(&mut self, a: TermId, factor: u128) -> TermId {
         let width = self.width(a);
         let ones = mask(width);
@@ -66,7 +66,7 @@ impl Terms {
         self.sum_term(width, plus(width, &Sum::constant(0), factor, &sum))
     }
 
-    /// The monomials of a term; those of a term that has too many are the term itself.
+    /// The linear form of a term. An oversized sum is treated as a single variable.
     pub(super) fn sum_of(&self, t: TermId) -> Sum {
         let width = self.width(t);
         let mut sum = Sum::constant(0);
@@ -95,13 +95,13 @@ impl Terms {
                 Some(next) => rest = next,
                 None => break,
             }
-            if sum.terms.len() > MONOMIALS {
+            if sum.terms.len() > MAX_MONOMIALS {
                 return Sum::var(t);
             }
         }
         sum.constant &= mask(width);
         sum.terms.sort_unstable();
-        // Terms made beyond the limit may hold a base twice.
+        // Oversized sums may repeat a variable.
         sum.terms.dedup_by(|later, earlier| {
             let same = later.0 == earlier.0;
             if same {
@@ -113,8 +113,8 @@ impl Terms {
         sum
     }
 
-    /// Bits `hi` down to `lo` of a sum, where `lo` is not 0. What is divisible by 2^lo does not change the bits below, so it is
-    /// added to the result instead: the cell index of the address `p + 4 * i + 8` is that of `p` plus `i + 2`.
+    /// Bits `hi..=lo` of a sum, for `lo > 0`. Summands divisible by `2^lo` move out of the extract:
+    /// the cell index of `p + 4 * i + 8` is that of `p` plus `i + 2`.
     pub(super) fn extract_of_sum(&mut self, hi: u32, lo: u32, t: TermId) -> TermId {
         let mut rest = self.sum_of(t);
         let width = hi - lo + 1;
@@ -149,7 +149,7 @@ impl Terms {
     /// The term in normal form.
     fn sum_term(&mut self, width: u32, sum: Sum) -> TermId {
         let constant = sum.constant;
-        // A sum that was multiplied as a whole comes apart when its coefficient becomes 1.
+        // Flatten a nested sum once its coefficient is 1 or -1.
         if sum.terms.len() > 1
             && let Some(i) = sum.terms.iter().position(|&(base, c)| {
                 self.is_sum(base)
@@ -160,16 +160,16 @@ impl Terms {
             let mut others = sum;
             let (base, c) = others.terms.remove(i);
             let merged = plus(width, &others, c, &self.sum_of(base));
-            if merged.terms.len() <= MONOMIALS {
+            if merged.terms.len() <= MAX_MONOMIALS {
                 return self.sum_term(width, merged);
             }
-            return self.written(width, &plus(width, &others, c, &Sum::var(base)));
+            return self.intern_sum(width, &plus(width, &others, c, &Sum::var(base)));
         }
         match sum.terms[..] {
             [] => self.bv(width, constant),
             [(base, 1)] if constant == 0 => base,
             [(base, c)] => self.monomial_plus(width, base, c, constant),
-            _ => self.written(width, &sum),
+            _ => self.intern_sum(width, &sum),
         }
     }
 
@@ -184,7 +184,7 @@ impl Terms {
                 let mut whole = self.sum_of(base);
                 if whole.terms[..] != [(base, 1)] {
                     whole.constant = whole.constant.wrapping_add(constant) & mask(width);
-                    return self.written(width, &whole);
+                    return self.intern_sum(width, &whole);
                 }
             }
         } else if c == mask(width) {
@@ -204,10 +204,10 @@ impl Terms {
                 return if constant == 0 { t } else { self.monomial_plus(width, t, 1, constant) };
             }
         }
-        self.written(width, &Sum { terms: vec![(base, c)], constant })
+        self.intern_sum(width, &Sum { terms: vec![(base, c)], constant })
     }
 
-    fn written(&mut self, width: u32, sum: &Sum) -> TermId {
+    fn intern_sum(&mut self, width: u32, sum: &Sum) -> TermId {
         let parts = || sum.terms.iter().map(|&(base, c)| (base, magnitude(width, c)));
         let mut result = None;
         let mut constant = sum.constant;
@@ -222,7 +222,7 @@ impl Terms {
             let part = self.multiple(width, base, magnitude);
             result = Some(match result {
                 Some(t) => self.intern(Term::BvBin(BvBin::Sub, t, part)),
-                // Nothing positive: the constant starts.
+                // Without a positive summand, the constant comes first.
                 None if constant != 0 => {
                     let k = self.bv(width, constant);
                     constant = 0;

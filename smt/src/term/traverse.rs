@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Walks over term DAGs: post-order, size, symbols, substitution. All use explicit stacks, as terms get deep.
+//! Traversal and substitution of term DAGs. Terms can be deep, so nothing here recurses.
 
 use std::collections::BTreeSet;
 
@@ -10,13 +10,13 @@ use super::node::Term;
 use super::store::Terms;
 
 impl Terms {
-    /// Every subterm once, operands before the terms that use them. Subterms for which `skip` holds are left out
-    /// together with what only they reach.
+    /// The distinct subterms in post-order. The traversal neither returns nor enters terms for
+    /// which `skip` holds.
     pub fn post_order(&self, roots: &[TermId], skip: impl FnMut(TermId) -> bool) -> Vec<TermId> {
         self.post_order_by(roots, skip, |t, push| self.get(t).for_each_child(push))
     }
 
-    /// As [`Terms::post_order`], with other children than the operands; there must be no cycle.
+    /// Like [`Terms::post_order`], for a custom acyclic child relation.
     pub fn post_order_by(
         &self,
         roots: &[TermId],
@@ -52,7 +52,8 @@ impl Terms {
         self.post_order(&[t], |_| false)
     }
 
-    /// Rewrites bottom-up: applies `f` to each node after rebuilding it over the rewritten operands.
+    /// Rewrites bottom-up: applies `f` to each node after rebuilding it over the rewritten
+    /// operands.
     pub fn rewrite(
         &mut self,
         t: TermId,
@@ -76,12 +77,12 @@ impl Terms {
         order.into_iter().filter_map(read).collect()
     }
 
-    /// Number of different subterms.
+    /// The number of distinct subterms.
     pub fn size(&self, t: TermId) -> usize {
         self.size_of_all(&[t])
     }
 
-    /// Number of different subterms of several terms together.
+    /// The number of distinct subterms of all roots.
     pub fn size_of_all(&self, roots: &[TermId]) -> usize {
         self.post_order(roots, |_| false).len()
     }
@@ -112,8 +113,7 @@ impl Terms {
         }
     }
 
-    /// Replaces instances of symbols; `f` gives the replacement, None to keep the instance. Replacements are not
-    /// looked into again.
+    /// Simultaneous substitution: replaces each instance for which `f` returns a term.
     pub fn substitute(
         &mut self,
         t: TermId,
@@ -122,7 +122,7 @@ impl Terms {
         Substitution::new().apply(self, t, f)
     }
 
-    /// `t` with another term for each occurrence of a subterm.
+    /// Replaces each occurrence of the subterm `from` by `to`.
     pub fn replace(&mut self, t: TermId, from: TermId, to: TermId) -> TermId {
         let mut memo: FxHashMap<TermId, TermId> = FxHashMap::from_iter([(from, to)]);
         for s in self.post_order(&[t], |s| s == from) {
@@ -132,7 +132,7 @@ impl Terms {
         memo[&t]
     }
 
-    /// The node `t` with its operands replaced, simplified anew.
+    /// Rebuilds the node `t` over mapped operands, with simplification.
     pub fn rebuild(&mut self, t: TermId, mut map: impl FnMut(TermId) -> TermId) -> TermId {
         let mut same = true;
         self.get(t).for_each_child(|c| same &= map(c) == c);
@@ -182,8 +182,7 @@ impl Terms {
     }
 }
 
-/// A substitution with its memo, for replacing in many terms. The function given to [`Substitution::apply`] must be
-/// the same each time.
+/// A memoised substitution. All calls of [`Substitution::apply`] must pass the same function.
 #[derive(Clone, Debug, Default)]
 pub struct Substitution {
     memo: FxHashMap<TermId, TermId>,

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a layer of stores writes: a persistent map from offsets to terms.
+//! The writes of a store layer: a persistent map from offsets to terms.
 //!
-//! A big-endian Patricia tree (Okasaki, Gill, *Fast Mergeable Integer Maps*, ML 1998): its shape is a function of the
-//! entries, each node keeps the hash of its part, and versions share what they have in common. So one more write costs
-//! the depth of the tree, equal memories are equal nodes however they came about, and comparing two versions visits
-//! only what differs.
+//! A big-endian Patricia tree (Okasaki and Gill, 1998) with cached hashes. Its shape depends only
+//! on the entries, so layers can be hash-consed. Insertion copies one path, and comparison skips
+//! shared subtrees.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -17,12 +16,12 @@ use super::ids::TermId;
 struct Node {
     hash: u64,
     len: usize,
-    /// What some of the values are.
-    traits: Traits,
-    kind: Kind,
+    /// The union of the attributes of all values.
+    attributes: Attributes,
+    kind: NodeKind,
 }
 
-/// `Arc` compares addresses first, so shared subtrees are not visited. `traits` is a cache.
+/// `Arc` compares addresses first, so shared subtrees are not visited. `attributes` is a cache.
 impl PartialEq for Node {
     fn eq(&self, other: &Self) -> bool {
         self.hash == other.hash && self.kind == other.kind
@@ -32,38 +31,37 @@ impl PartialEq for Node {
 impl Eq for Node {}
 
 #[derive(PartialEq, Eq)]
-enum Kind {
+enum NodeKind {
     Leaf {
         key: u128,
         value: TermId,
     },
-    /// The keys agree above `bit`, which is 0 in those of the first part and 1 in those of the second.
+    /// The keys agree above `bit`, which selects the subtree.
     Branch {
         bit: u32,
         parts: [Arc<Node>; 2],
-        /// The bits of the keys above `bit`, moved down.
+        /// The common key bits above `bit`, shifted down.
         prefix: u128,
     },
 }
 
-/// Facts about terms that hold for a layer if they hold for one of the values; kept here so that a new layer need not look at
-/// all of them.
+/// Term attributes, cached per subtree so that a new layer need not scan its values.
 #[derive(Copy, Clone, Default)]
-pub(super) struct Traits {
+pub(super) struct Attributes {
     /// An instance of a bounded symbol occurs.
     pub(super) has_bounded: bool,
     /// A floating-point operation occurs.
     pub(super) has_float: bool,
-    /// There is an if-then-else below.
-    pub(super) has_choice: bool,
+    /// An if-then-else occurs.
+    pub(super) has_ite: bool,
 }
 
-impl Traits {
-    fn or(self, other: Traits) -> Traits {
-        Traits {
+impl Attributes {
+    fn or(self, other: Attributes) -> Attributes {
+        Attributes {
             has_bounded: self.has_bounded || other.has_bounded,
             has_float: self.has_float || other.has_float,
-            has_choice: self.has_choice || other.has_choice,
+            has_ite: self.has_ite || other.has_ite,
         }
     }
 }
@@ -78,38 +76,43 @@ fn side(key: u128, bit: u32) -> usize {
 }
 
 impl Node {
-    fn leaf(key: u128, value: TermId, traits: Traits) -> Arc<Node> {
+    fn leaf(key: u128, value: TermId, attributes: Attributes) -> Arc<Node> {
         let mut hasher = FxHasher::default();
         (key, value).hash(&mut hasher);
-        Arc::new(Node { hash: hasher.finish(), len: 1, traits, kind: Kind::Leaf { key, value } })
+        Arc::new(Node {
+            hash: hasher.finish(),
+            len: 1,
+            attributes,
+            kind: NodeKind::Leaf { key, value },
+        })
     }
 
     fn branch(bit: u32, prefix: u128, parts: [Arc<Node>; 2]) -> Arc<Node> {
         let mut hasher = FxHasher::default();
         (bit, parts[0].hash, parts[1].hash).hash(&mut hasher);
         let len = parts[0].len + parts[1].len;
-        let traits = parts[0].traits.or(parts[1].traits);
+        let attributes = parts[0].attributes.or(parts[1].attributes);
         Arc::new(Node {
             hash: hasher.finish(),
             len,
-            traits,
-            kind: Kind::Branch { bit, parts, prefix },
+            attributes,
+            kind: NodeKind::Branch { bit, parts, prefix },
         })
     }
 
-    /// Some key in the part.
+    /// A key with the prefix of this subtree.
     fn some_key(&self) -> u128 {
         match self.kind {
-            Kind::Leaf { key, .. } => key,
-            Kind::Branch { bit, prefix, .. } => prefix.checked_shl(bit + 1).unwrap_or(0),
+            NodeKind::Leaf { key, .. } => key,
+            NodeKind::Branch { bit, prefix, .. } => prefix.checked_shl(bit + 1).unwrap_or(0),
         }
     }
 
-    /// The bit below which the keys of the part differ, as the position above it; 0 for a leaf.
+    /// The branching bit plus one; 0 for a leaf.
     fn height(&self) -> u32 {
         match self.kind {
-            Kind::Leaf { .. } => 0,
-            Kind::Branch { bit, .. } => bit + 1,
+            NodeKind::Leaf { .. } => 0,
+            NodeKind::Branch { bit, .. } => bit + 1,
         }
     }
 
@@ -117,8 +120,8 @@ impl Node {
         let mut node = self;
         loop {
             match node.kind {
-                Kind::Leaf { key, value } => return (key == wanted).then_some(value),
-                Kind::Branch { bit, ref parts, prefix } => {
+                NodeKind::Leaf { key, value } => return (key == wanted).then_some(value),
+                NodeKind::Branch { bit, ref parts, prefix } => {
                     if above(wanted, bit) != prefix {
                         return None;
                     }
@@ -129,7 +132,7 @@ impl Node {
     }
 }
 
-/// Two parts whose keys differ above both.
+/// Joins two subtrees with different prefixes.
 fn join(a: Arc<Node>, b: Arc<Node>) -> Arc<Node> {
     let (x, y) = (a.some_key(), b.some_key());
     let bit = 127 - (x ^ y).leading_zeros();
@@ -137,31 +140,31 @@ fn join(a: Arc<Node>, b: Arc<Node>) -> Arc<Node> {
     Node::branch(bit, above(x, bit), parts)
 }
 
-fn insert(node: &Arc<Node>, key: u128, value: TermId, traits: Traits) -> Arc<Node> {
+fn insert(node: &Arc<Node>, key: u128, value: TermId, attributes: Attributes) -> Arc<Node> {
     match node.kind {
-        Kind::Leaf { key: own, value: old } if own == key => {
+        NodeKind::Leaf { key: own, value: old } if own == key => {
             if old == value {
                 Arc::clone(node)
             } else {
-                Node::leaf(key, value, traits)
+                Node::leaf(key, value, attributes)
             }
         }
-        Kind::Branch { bit, ref parts, prefix } if above(key, bit) == prefix => {
+        NodeKind::Branch { bit, ref parts, prefix } if above(key, bit) == prefix => {
             let i = side(key, bit);
-            let part = insert(&parts[i], key, value, traits);
+            let part = insert(&parts[i], key, value, attributes);
             if Arc::ptr_eq(&part, &parts[i]) {
                 return Arc::clone(node);
             }
             let other = Arc::clone(&parts[1 - i]);
             Node::branch(bit, prefix, if i == 0 { [part, other] } else { [other, part] })
         }
-        Kind::Leaf { .. } | Kind::Branch { .. } => {
-            join(Arc::clone(node), Node::leaf(key, value, traits))
+        NodeKind::Leaf { .. } | NodeKind::Branch { .. } => {
+            join(Arc::clone(node), Node::leaf(key, value, attributes))
         }
     }
 }
 
-/// An offset at which two maps differ, with what each has there.
+/// An offset at which two maps differ, with both values.
 pub(super) type Difference = (u128, Option<TermId>, Option<TermId>);
 
 fn only(node: &Arc<Node>, mine: bool, out: &mut Vec<Difference>) {
@@ -175,24 +178,26 @@ fn diff(a: &Arc<Node>, b: &Arc<Node>, out: &mut Vec<Difference>) {
         return;
     }
     match (&a.kind, &b.kind) {
-        (&Kind::Leaf { key, value }, &Kind::Leaf { key: other, value: theirs }) if key == other => {
+        (&NodeKind::Leaf { key, value }, &NodeKind::Leaf { key: other, value: theirs })
+            if key == other =>
+        {
             out.push((key, Some(value), Some(theirs)));
         }
         (
-            Kind::Branch { bit, parts, prefix },
-            Kind::Branch { bit: b, parts: theirs, prefix: p },
+            NodeKind::Branch { bit, parts, prefix },
+            NodeKind::Branch { bit: b, parts: theirs, prefix: p },
         ) if bit == b && prefix == p => {
             diff(&parts[0], &theirs[0], out);
             diff(&parts[1], &theirs[1], out);
         }
-        (&Kind::Branch { bit, ref parts, prefix }, _)
+        (&NodeKind::Branch { bit, ref parts, prefix }, _)
             if b.height() < a.height() && above(b.some_key(), bit) == prefix =>
         {
             let i = side(b.some_key(), bit);
             diff(&parts[i], b, out);
             only(&parts[1 - i], true, out);
         }
-        (_, &Kind::Branch { bit, ref parts, prefix })
+        (_, &NodeKind::Branch { bit, ref parts, prefix })
             if a.height() < b.height() && above(a.some_key(), bit) == prefix =>
         {
             let i = side(a.some_key(), bit);
@@ -213,18 +218,18 @@ pub struct Writes(Arc<Node>);
 
 impl Writes {
     /// One write.
-    pub(super) fn one(offset: u128, value: TermId, traits: Traits) -> Self {
-        Writes(Node::leaf(offset, value, traits))
+    pub(super) fn one(offset: u128, value: TermId, attributes: Attributes) -> Self {
+        Writes(Node::leaf(offset, value, attributes))
     }
 
-    /// The writes with one more, which replaces an earlier one at its offset.
-    pub(super) fn with(&self, offset: u128, value: TermId, traits: Traits) -> Self {
-        Writes(insert(&self.0, offset, value, traits))
+    /// Inserts a write, replacing any earlier one at its offset.
+    pub(super) fn with(&self, offset: u128, value: TermId, attributes: Attributes) -> Self {
+        Writes(insert(&self.0, offset, value, attributes))
     }
 
-    /// What some of the values are.
-    pub(super) fn traits(&self) -> Traits {
-        self.0.traits
+    /// The union of the attributes of all values.
+    pub(super) fn attributes(&self) -> Attributes {
+        self.0.attributes
     }
 
     /// The number of offsets.
@@ -232,7 +237,7 @@ impl Writes {
         self.0.len
     }
 
-    /// What is written at an offset.
+    /// The term written at an offset.
     pub fn get(&self, offset: u128) -> Option<TermId> {
         self.0.get(offset)
     }
@@ -242,8 +247,8 @@ impl Writes {
         let mut stack = vec![&self.0];
         while let Some(node) = stack.pop() {
             match node.kind {
-                Kind::Leaf { key, value } => f(key, value),
-                Kind::Branch { ref parts, .. } => stack.extend([&parts[1], &parts[0]]),
+                NodeKind::Leaf { key, value } => f(key, value),
+                NodeKind::Branch { ref parts, .. } => stack.extend([&parts[1], &parts[0]]),
             }
         }
     }
@@ -255,7 +260,7 @@ impl Writes {
         all
     }
 
-    /// Where two maps differ, in ascending order of the offsets.
+    /// The differences between two maps, by ascending offset.
     pub(super) fn differences(&self, other: &Writes) -> Vec<Difference> {
         let mut out = Vec::new();
         diff(&self.0, &other.0, &mut out);
@@ -288,7 +293,7 @@ mod tests {
         let mut rng = rand_pcg::Pcg32::seed_from_u64(7);
         let mut next = move |bound: u64| rng.random_range(0..bound);
         let mut versions = vec![(
-            Writes::one(5, TermId(1), Traits::default()),
+            Writes::one(5, TermId(1), Attributes::default()),
             BTreeMap::from([(5u128, TermId(1))]),
         )];
         for _ in 0..3000 {
@@ -296,7 +301,7 @@ mod tests {
             let small = u128::from(next(40));
             let key = [small, small << 60, u128::MAX - small, small << 120][next(4) as usize];
             let value = TermId(next(3) as u32);
-            let writes = writes.with(key, value, Traits::default());
+            let writes = writes.with(key, value, Attributes::default());
             let mut model = model;
             model.insert(key, value);
             assert_eq!(writes.to_vec(), model.iter().map(|(&k, &v)| (k, v)).collect::<Vec<_>>());
@@ -317,8 +322,8 @@ mod tests {
             let mut rebuilt: Option<Writes> = None;
             for (&k, &v) in model.iter().rev() {
                 rebuilt = Some(match rebuilt {
-                    None => Writes::one(k, v, Traits::default()),
-                    Some(w) => w.with(k, v, Traits::default()),
+                    None => Writes::one(k, v, Attributes::default()),
+                    Some(w) => w.with(k, v, Attributes::default()),
                 });
             }
             assert!(rebuilt == Some(writes.clone()));

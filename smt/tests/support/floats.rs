@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The reference evaluation of floating-point operations: everything in the larger format, then rounded.
+//! Reference semantics of floating-point operations: compute in binary64, then round.
 
 use crate::term::semantics::mask;
 use crate::term::{BvBin, FpCmp, TermId, Terms};
@@ -13,14 +13,13 @@ fn number_bits(width: u32, v: f64) -> u128 {
     match (v.is_nan(), width) {
         (true, 32) => 0x7fc0_0000,
         (true, _) => 0x7ff8 << 48,
-        // A number of the larger format is rounded.
         (false, 32) => u128::from((v as f32).to_bits()),
         (false, _) => u128::from(v.to_bits()),
     }
 }
 
-/// Sums, products, quotients and roots of numbers of the smaller format may be rounded twice: the larger one has more than
-/// twice the digits (Figueroa, *When Is Double Rounding Innocuous?*, 1995).
+/// Double rounding is harmless, since binary64 has more than twice the precision of binary32
+/// (Figueroa, 1995).
 pub fn float_binary(op: FpBin, width: u32, x: u128, y: u128) -> u128 {
     let (x, y) = (number(width, x), number(width, y));
     number_bits(
@@ -69,7 +68,7 @@ pub fn float_unary(op: FpUn, width: u32, a: u128) -> Value {
         FpUn::FromInt { signed, bits } => {
             let v =
                 if signed && a >> (width - 1) == 1 { a as i128 - (1 << width) } else { a as i128 };
-            // Once rounded only.
+            // Avoid double rounding.
             bv(
                 bits,
                 if bits == 32 {
@@ -92,21 +91,21 @@ pub fn float_unary(op: FpUn, width: u32, a: u128) -> Value {
 
 /// Derived operations that only tests use.
 impl Terms {
-    /// The number with the other sign; of what is no number, too.
+    /// Flips the sign bit, even of NaN.
     pub fn fp_neg(&mut self, a: TermId) -> TermId {
         let width = self.width(a);
         let sign = self.bv(width, 1 << (width - 1));
         self.bv_bin(BvBin::Xor, a, sign)
     }
 
-    /// The number without its sign.
+    /// Clears the sign bit.
     pub fn fp_abs(&mut self, a: TermId) -> TermId {
         let width = self.width(a);
         let rest = self.bv(width, mask(width - 1));
         self.bv_bin(BvBin::And, a, rest)
     }
 
-    /// Whether the operand is not a number.
+    /// Whether the operand is NaN.
     pub fn fp_is_nan(&mut self, a: TermId) -> TermId {
         let number = self.fp_cmp(FpCmp::Eq, a, a);
         self.not(number)

@@ -7,7 +7,7 @@ pub mod reference;
 
 use crate::term::{BvBin, Sort, TermId, Terms};
 
-/// Settings of a law: this many cases, or as many as the environment variable `PROPTEST_CASES` says.
+/// Runs `cases` cases from a fixed seed, or `PROPTEST_CASES` random ones if that variable is set.
 pub fn config(cases: u32) -> proptest::test_runner::Config {
     let default = proptest::test_runner::Config { failure_persistence: None, ..Default::default() };
     if std::env::var_os("PROPTEST_CASES").is_some() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random expressions as plain trees, their value by a second implementation of SMT-LIB's definitions, and their
-//! construction as terms. Expressions are decoded from bytes, so that proptest can shrink them.
+//! Random expressions as plain trees, their value by a second implementation of SMT-LIB's
+//! definitions, and their construction as terms. Expressions are decoded from bytes, so that
+//! proptest can shrink them.
 
 use std::rc::Rc;
 
@@ -67,14 +68,15 @@ const BINARY: [BvBin; 13] = [
     BvBin::Xor,
 ];
 
-/// Decodes expressions; earlier subexpressions are used again now and then, as rewrites look for equal parts.
+/// Decodes expressions, sometimes reusing subexpressions to trigger rewrites on equal operands.
 pub struct Decoder<'a> {
     bytes: std::slice::Iter<'a, u8>,
     pool: Vec<(Sort, Rc<Expr>)>,
     with_int: bool,
     /// All widths are multiples of this, up to eight times.
     unit: u32,
-    /// Boolean leaves compare few variables with small constants, as the conditions of a state machine do.
+    /// Boolean leaves compare few variables with small constants, as the conditions of a state
+    /// machine do.
     control: bool,
     /// Numbers of 32 and 64 bits are also combined as floating-point numbers.
     floats: bool,
@@ -180,7 +182,7 @@ impl<'a> Decoder<'a> {
         Sort::Bv(self.unit * (1 + self.below(8) as u32))
     }
 
-    /// An array with few cells, so that indices meet often.
+    /// A small array, so that indices often alias.
     fn any_array(&mut self) -> (u32, u32) {
         let element = [Sort::Bv(1), Sort::Bv(3), Sort::Bv(8)][self.below(3)];
         match element {

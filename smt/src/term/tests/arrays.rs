@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Memory as the analysis uses it: reads see the right writes, equal memories are equal terms, bytes become values again.
+//! Read over write, canonical memories and bytewise round trips.
 
 use crate::term::{BvBin, FpBin, FpCmp, FpUn, Sort, Term, TermId, Terms};
 
@@ -55,7 +55,7 @@ fn reads_see_the_last_write() {
     let other = m.terms.store(other, p, x);
     let other = m.terms.store(other, p1, y);
     assert_eq!(other, two);
-    // What is there already.
+    // A redundant store.
     let old = m.terms.select(start, q);
     assert_eq!(m.terms.store(start, q, old), start);
     // Even and odd cells.
@@ -179,7 +179,7 @@ fn floats_are_bits() {
     let minus_zero = m.terms.fp_neg(zero);
     assert_eq!(m.terms.fp_cmp(FpCmp::Eq, minus_zero, zero), TermId::TRUE);
     assert_eq!(m.terms.fp_neg(minus_zero), zero);
-    // An integer and back.
+    // A round trip from an integer.
     let i = m.var("i", 32);
     let number = m.terms.fp_un(FpUn::FromInt { signed: true, bits: 64 }, i);
     assert_eq!(m.terms.fp_un(FpUn::ToInt { signed: true, bits: 32 }, number), i);

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use crate::term::{BvBin, BvCmp, FpBin, FpCmp, FpUn, Sort, TermId, Terms, Value};
 
 #[test]
-fn known_bits_tell_what_is_no_number() {
+fn known_bits_detect_nan() {
     let mut terms = Terms::new();
     let symbol = terms.symbol("x", Sort::Bv(64));
     let x = terms.var(symbol, 0);
@@ -16,7 +16,7 @@ fn known_bits_tell_what_is_no_number() {
     assert_eq!(terms.fp_bin(FpBin::Mul, nan, one), quiet);
     assert_eq!(terms.fp_un(FpUn::Sqrt, nan), quiet);
     assert_eq!(terms.fp_cmp(FpCmp::Le, nan, one), TermId::FALSE);
-    // The same for what is put together of its parts, as programs do with the words of a number.
+    // Likewise for a float reassembled from its words.
     let thirty_two = terms.bv(64, 32);
     let shifted = terms.bv_bin(BvBin::Lshr, nan, thirty_two);
     let (high, low) = (terms.extract(31, 0, shifted), terms.extract(31, 0, nan));
@@ -26,7 +26,7 @@ fn known_bits_tell_what_is_no_number() {
     assert_eq!(terms.fp_is_nan(whole), TermId::TRUE);
     let largest = terms.bv(32, 0x7fef_ffff);
     assert_eq!(terms.bv_cmp(BvCmp::Sle, magnitude, largest), TermId::FALSE);
-    // With the sign, only negative ones are at most that large.
+    // In the signed order, only negative values are this small.
     let (zero, minus_one) = (terms.bv(32, 0), terms.bv(32, 0xffff_ffff));
     let negative = terms.bv_cmp(BvCmp::Sle, high, minus_one);
     assert_eq!(terms.bv_cmp(BvCmp::Sle, high, largest), negative);
@@ -40,9 +40,10 @@ fn known_bits_tell_what_is_no_number() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(2000))]
 
-    /// Masks, shifts and parts of a value of eight bits, compared with constants, against the machine's operations.
+    /// Masks, shifts and parts of a value of eight bits, compared with constants, against the
+    /// machine's operations.
     #[test]
-    fn known_bits_are_right(steps in prop::collection::vec((0u8..7, any::<u8>()), 1..6), k in any::<u8>()) {
+    fn known_bits_are_sound(steps in prop::collection::vec((0u8..7, any::<u8>()), 1..6), k in any::<u8>()) {
         let mut terms = Terms::new();
         let symbol = terms.symbol("x", Sort::Bv(8));
         let mut term = terms.var(symbol, 0);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The safety net: what the constructors build has the value of what was written.
+//! Property tests: simplification preserves the value of every expression.
 
 use proptest::prelude::*;
 

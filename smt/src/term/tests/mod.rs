@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Tests of the constructors against a naive evaluator, of the walks, and dumps.
+//! Tests of constructors, traversals and printing.
 
 mod arrays;
 mod floats;

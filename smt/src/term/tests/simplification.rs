@@ -123,7 +123,7 @@ fn comparisons_happen_at_the_smallest_width() {
     let sum = t.bv_bin(BvBin::Add, sx, one);
     let small_one = t.bv(8, 1);
     assert_eq!(t.extract(7, 0, sum), t.bv_bin(BvBin::Add, x, small_one));
-    // Cuts go through nested arithmetic.
+    // Truncation distributes over nested arithmetic.
     let product = t.bv_bin(BvBin::Mul, sx, zy);
     let nested = t.bv_bin(BvBin::Sub, product, sum);
     let small_product = t.bv_bin(BvBin::Mul, x, y);
@@ -149,7 +149,7 @@ fn sums_are_canonical() {
     assert_eq!(b.add(x, yz), b.add(zx, y));
     let neg = b.terms.bv_un(BvUn::Neg, sum);
     assert_eq!(b.add(neg, sum), b.k(0));
-    // A sum that was multiplied as a whole comes apart again.
+    // A scaled sum is flattened again.
     let (tripled, doubled) = (b.mul(sum, three), b.mul(sum, two));
     assert_eq!(b.sub(tripled, doubled), sum);
 }
@@ -172,7 +172,8 @@ fn polynomial_identities_need_no_solver() {
     let one = b.k(1);
     let more = b.add(expanded, one);
     assert_eq!(b.terms.eq(square, more), TermId::FALSE);
-    // The invariant of a loop that computes cubes survives its body: z' = z + 6, y' = y + z, x' = x + y, n' = n + 1.
+    // The invariant of a loop that computes cubes survives its body: z' = z + 6, y' = y + z, x' = x
+    // + y, n' = n + 1.
     let [n, vx, vy, vz] = ["n", "a", "b", "c"].map(|name| b.var(name));
     let invariant = |b: &mut Builder, n: TermId, x: TermId, y: TermId, z: TermId| {
         let [one, three, six] = [1, 3, 6].map(|v| b.k(v));
@@ -213,7 +214,7 @@ fn polynomial_identities_need_no_solver() {
 }
 
 #[test]
-fn what_is_equal_in_both_cases_is_one_term() {
+fn ite_with_equal_branches_collapses() {
     let mut b = Builder::new(64);
     let [x, y] = ["x", "y"].map(|name| b.narrow(name, 32));
     let (zero, wide_zero) = (b.terms.bv(32, 0), b.k(0));
@@ -225,7 +226,7 @@ fn what_is_equal_in_both_cases_is_one_term() {
     assert_eq!(b.terms.ite(is_zero, zero, x), x);
     assert_eq!(b.terms.ite(is_zero, wide_zero, zx), zx);
     assert_eq!(b.terms.ite(is_zero, wide_zero, sx), sx);
-    // Elsewhere it is something else.
+    // It is not valid in general.
     for (t, e) in [(zero, y), (y, x)] {
         let other = b.terms.ite(is_zero, t, e);
         assert!(other != t && other != e);
@@ -234,7 +235,7 @@ fn what_is_equal_in_both_cases_is_one_term() {
     assert!(mixed != zx && mixed != sx);
 }
 
-/// The greatest or least of numbers, found one after the other: a new one replaces the one so far if the comparison says so.
+/// A running minimum or maximum.
 fn extremum(b: &mut Builder, op: BvCmp, greatest: bool, numbers: &[TermId]) -> TermId {
     numbers[1..].iter().fold(numbers[0], |so_far, &number| {
         let (low, high) = if greatest { (so_far, number) } else { (number, so_far) };
@@ -271,7 +272,7 @@ fn the_greatest_element_of_a_permutation_is_the_same_term() {
         assert_eq!(extremum(&mut b, op, greatest, &other), first);
         other[1..].reverse();
         assert_eq!(extremum(&mut b, op, greatest, &other), first);
-        // Without its first number it is another one, except that 0 is nothing to the greatest of numbers without sign.
+        // Dropping an operand changes the term, unless it is the neutral 0 of an unsigned maximum.
         let signless = numbers[1] != signed[0] && greatest;
         assert_eq!(extremum(&mut b, op, greatest, &other[1..]) == first, signless);
         assert_ne!(extremum(&mut b, op, !greatest, &other), first);
@@ -360,7 +361,7 @@ fn trees_with_common_branches_are_compared_once() {
 }
 
 #[test]
-fn equations_are_solved_for_what_keeps_their_numbers_small() {
+fn normal_forms_prefer_small_coefficients() {
     let mut b = Builder::new(32);
     let [q, d, v] = ["q", "d", "v"].map(|name| b.var(name));
     let (three, five) = (b.k(3), b.k(5));
@@ -443,7 +444,8 @@ proptest! {
         let zero = b.k(0);
         let (tp, tq) = (build(&mut b, &p, 1), build(&mut b, &q, 1));
         let atom = b.terms.eq(tp, tq);
-        // Swapped; as a difference; reordered; times an odd number; with something added to both sides.
+        // Swapped; as a difference; reordered; times an odd number; with something added to both
+        // sides.
         prop_assert_eq!(b.terms.eq(tq, tp), atom);
         let difference = b.sub(tp, tq);
         prop_assert_eq!(b.terms.eq(difference, zero), atom);

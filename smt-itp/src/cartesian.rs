@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Interpolants that are conjunctions of given facts.
+//! Conjunctive interpolants by Cartesian abstraction (Ball, Podelski and Rajamani, 2001).
 //!
-//! Forwards, each cut keeps the facts that hold there whenever those of the cut before hold: Cartesian abstraction over the
-//! blocks (Ball, Podelski, Rajamani, *Boolean and Cartesian Abstraction for Model Checking C Programs*, TACAS 2001). If the
-//! end is unreachable then, facts that are not needed go, backwards. The uniform variant keeps at each place of the program
-//! only facts that hold at all its cuts, which is what Houdini does for a loop (Flanagan, Leino, FME 2001): what it finds
-//! is inductive beyond the unrolling at hand, as far as the path shows.
+//! A forward pass keeps the candidates implied at each cut. If that refutes the path, a backward
+//! pass drops unnecessary ones. The uniform variant keeps only candidates that hold at all cuts of
+//! a location, as Houdini does (Flanagan and Leino, 2001), and so tends to find loop invariants.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::cover::{atom, needed, worst_first};
-use crate::engine::Task;
+use crate::generalise::{atom, needed, worst_first};
+use crate::task::Task;
 use smt::term::{Term, TermId, Terms};
 
-/// A sequence of conjunctions of the candidates given for each cut. `attempts` limits the calls that minimise one cut.
+/// An inductive sequence of conjunctions of each cut's candidates, if one is found.
 pub(crate) fn conjunctive(
     task: &mut Task<'_>,
     mut candidates: Vec<Vec<TermId>>,
@@ -47,7 +45,7 @@ pub(crate) fn conjunctive(
     Some(cuts)
 }
 
-/// Drops inequalities between two terms that are equal: one equation is simpler than two inequalities.
+/// Drops constant bounds on terms that also have an equation.
 fn drop_weaker(terms: &Terms, facts: &mut Vec<TermId>) {
     // Comparisons have their constant on the right.
     let left_side = |&fact: &TermId| match *terms.get(fact) {
@@ -74,19 +72,19 @@ fn forward(task: &mut Task<'_>, candidates: &[Vec<TermId>]) -> Vec<Vec<TermId>> 
     kept
 }
 
-/// Restricts the candidates of each place to facts kept at all its cuts; whether that dropped something that was kept.
+/// Restricts each location to the facts kept at all its cuts. Returns whether any was dropped.
 fn intersect(task: &Task<'_>, kept: &[Vec<TermId>], candidates: &mut [Vec<TermId>]) -> bool {
     let mut common: BTreeMap<u32, BTreeSet<TermId>> = BTreeMap::new();
     for (cut, facts) in kept.iter().enumerate() {
         let facts: BTreeSet<TermId> = facts.iter().copied().collect();
         common
-            .entry(task.place(cut))
+            .entry(task.location(cut))
             .and_modify(|all| all.retain(|f| facts.contains(f)))
             .or_insert(facts);
     }
     let mut changed = false;
     for (cut, facts) in kept.iter().enumerate() {
-        let common = &common[&task.place(cut)];
+        let common = &common[&task.location(cut)];
         changed |= facts.len() != common.len();
         candidates[cut] = common.iter().copied().collect();
     }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Linear equations between variables, guessed from sampled executions.
+//! Candidate affine equalities from sampled executions.
 //!
-//! The states in which samples visit a place of the program span an affine space; a basis of the equations that hold on it
-//! gives candidates (the data-driven variant of Karr, *Affine Relationships Among Variables of a Program*, 1976, as in
-//! Sharma et al., *A Data Driven Approach for Algebraic Loop Invariants*, ESOP 2013). Gaussian elimination over fractions
-//! in 128 bits; what overflows is left out.
+//! The states sampled at a location span an affine space, whose equations are the null space of the
+//! sample matrix. This is the data-driven variant (Sharma et al., 2013) of the analysis of Karr
+//! (1976).
 
 use numeric::gauss::{Echelon, IBig};
 use std::collections::BTreeMap;
@@ -12,10 +11,10 @@ use std::collections::BTreeMap;
 use crate::samples::State;
 use smt::term::{BvBin, Sort, SymId, TermId, Terms};
 
-/// More variables than this are not related to each other.
+/// Maximum number of variables per sort.
 const MAX_VARIABLES: usize = 10;
 
-/// Larger coefficients look like chance.
+/// Equations with larger coefficients are probably coincidental.
 const MAX_COEFFICIENT: i128 = 64;
 
 /// Equations over the variables that hold in all of the states.

@@ -1,23 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Making an inductive sequence simpler while it stays inductive.
+//! Heuristic simplification of an inductive sequence.
 //!
-//! Two passes over the cuts. Forwards, an interpolant may be strengthened to anything that holds after its block: to a
-//! conjunction of its own literals where those suffice, else by dropping disjuncts. Backwards, it may be weakened to
-//! anything that implies the next one over the block between: conjuncts that are not needed go. Literals over predicates
-//! that the caller tracks already are the last to go. Every step is checked by the solver, and the number of checks is
-//! limited; the order of attempts is a heuristic of this project.
+//! A forward pass strengthens each interpolant to a conjunction of its literals, or else drops
+//! disjuncts. A backward pass drops unnecessary conjuncts, tracked predicates last. Each step
+//! preserves inductiveness, and the number of solver calls is bounded.
 
-use crate::cover::{Gap, needed, worst_first};
-use crate::engine::Task;
-use crate::hoare::OpenBlock;
+use crate::generalise::{CutProblem, needed, worst_first};
+use crate::hoare::HoareChecker;
+use crate::task::Task;
 use smt::path::PathFormula;
 use smt::term::{Term, TermId, Terms};
 
-/// Interpolants with more atoms than this are not built anew from them.
+/// Larger interpolants are not rebuilt from their atoms.
 const MAX_ATOMS: usize = 150;
 
-/// Simplifies a sequence that is inductive, with at most about `attempts` solver calls for each cut.
-pub(crate) fn polish(task: &mut Task<'_>, sequence: &[TermId]) -> Vec<TermId> {
+/// Simplifies an inductive sequence.
+pub(crate) fn simplify(task: &mut Task<'_>, sequence: &[TermId]) -> Vec<TermId> {
     let mut cuts = sequence.to_vec();
     for i in 0..cuts.len() {
         if is_simple(task.terms, cuts[i]) {
@@ -25,19 +23,19 @@ pub(crate) fn polish(task: &mut Task<'_>, sequence: &[TermId]) -> Vec<TermId> {
         }
         let before = if i == 0 { TermId::TRUE } else { cuts[i - 1] };
         let nothing = PathFormula::empty();
-        let gap = Gap {
-            arrival: task.path.formulas[i].as_ref(),
+        let problem = CutProblem {
+            prefix: task.path.formulas[i].as_ref(),
             before,
-            departure: Some(&nothing),
+            suffix: Some(&nothing),
             goal: cuts[i],
             known: task.known(i),
         };
         let atoms = task.terms.atoms(cuts[i]);
-        let filled = if atoms.len() > MAX_ATOMS { None } else { gap.fill(task, &atoms) };
-        match filled.filter(|&filled| task.terms.atoms(filled).len() <= atoms.len()) {
-            Some(filled) => cuts[i] = filled,
+        let solution = if atoms.len() > MAX_ATOMS { None } else { problem.solve(task, &atoms) };
+        match solution.filter(|&solution| task.terms.atoms(solution).len() <= atoms.len()) {
+            Some(solution) => cuts[i] = solution,
             None => {
-                let mut open = task.open(gap.arrival);
+                let mut open = task.open(problem.prefix);
                 cuts[i] = fewer_disjuncts(&mut open, &[before], cuts[i]);
             }
         }
@@ -58,7 +56,11 @@ fn is_simple(terms: &Terms, t: TermId) -> bool {
 }
 
 /// Drops disjuncts of the conjuncts of `goal` while it holds after the block.
-pub(crate) fn fewer_disjuncts(open: &mut OpenBlock<'_>, before: &[TermId], goal: TermId) -> TermId {
+pub(crate) fn fewer_disjuncts(
+    open: &mut HoareChecker<'_>,
+    before: &[TermId],
+    goal: TermId,
+) -> TermId {
     let mut left = open.attempts;
     let mut result = Vec::new();
     for conjunct in open.terms.conjuncts(goal) {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Tests of the parts that engines are made of.
+//! Tests of the components shared by the engines.
 
 use super::*;
-use crate::elim::forall;
 use crate::graph::Graph;
+use crate::quantifier_elimination::forall;
 use smt::solver::{CheckResult, Solver};
 use smt_z3::{Z3Config, Z3Solver};
 
 #[test]
-fn itp_graph_drops_dead_ends_and_finds_bottlenecks() {
+fn graph_drops_dead_ends_and_finds_dominators() {
     let mut terms = Terms::new();
     let skip = |from, to| DagEdge { from, to, stmt: Stmt::Skip };
     // 0 -> {1, 2} -> 3 -> 5, with the dead end 4.
@@ -19,7 +19,7 @@ fn itp_graph_drops_dead_ends_and_finds_bottlenecks() {
     let graph = Graph::new(&mut terms, &dag);
     assert_eq!(graph.outs(3), [5]);
     assert_eq!(graph.ins(3), [2, 3]);
-    let bottlenecks: Vec<bool> = (0..6).map(|n| graph.is_bottleneck(n)).collect();
+    let bottlenecks: Vec<bool> = (0..6).map(|n| graph.dominates_exit(n)).collect();
     assert_eq!(bottlenecks, [true, false, false, true, false, true]);
 }
 
@@ -57,7 +57,7 @@ fn equivalent(
 }
 
 #[test]
-fn itp_elimination_is_an_equivalence() {
+fn elimination_is_an_equivalence() {
     for mode in [Mode::Signed(4), Mode::Unsigned(4), Mode::Bounded(15)] {
         let mut ctx = Ctx::new(mode);
         let mut solver = Z3Solver::new(&Z3Config::default());
@@ -93,7 +93,7 @@ fn itp_elimination_is_an_equivalence() {
 }
 
 #[test]
-fn itp_witness_takes_the_branch_and_the_inputs() {
+fn witness_takes_the_branch_and_the_inputs() {
     let mut ctx = Ctx::new(Mode::Signed(32));
     let x = ctx.var("x");
     let (two, seven) = (ctx.num(2), ctx.num(7));
@@ -115,7 +115,7 @@ fn itp_witness_takes_the_branch_and_the_inputs() {
 }
 
 #[test]
-fn itp_checker_rejects_what_is_not_inductive() {
+fn checker_rejects_what_is_not_inductive() {
     let mut ctx = Ctx::new(Mode::Int);
     let (zero, low) = (ctx.is("x", 0), ctx.is("x", -1));
     let blocks = vec![vec![ctx.set_num("x", 0)], vec![ctx.inc("x", 1)], vec![ctx.assume(low)]];
@@ -151,7 +151,7 @@ fn itp_checker_rejects_what_is_not_inductive() {
 }
 
 #[test]
-fn itp_solver_is_left_as_it_was() {
+fn engines_restore_the_assertion_stack() {
     let mut ctx = Ctx::new(Mode::Signed(8));
     let mut solver = Z3Solver::new(&Z3Config::default());
     let zero = ctx.is("x", 0);
@@ -163,7 +163,7 @@ fn itp_solver_is_left_as_it_was() {
     let mut task = Task::new(&mut ctx.terms, &mut solver, &path, &hints, &config, &limits);
     newton::interpolate(&mut task).unwrap();
     candidates::interpolate(&mut task, false).unwrap();
-    sp::interpolate(&mut task).unwrap();
+    strongest_post::interpolate(&mut task).unwrap();
     assert!(matches!(solver.check(&ctx.terms, &[zero], &Limits::none()), CheckResult::Sat(_)));
     assert!(matches!(solver.check(&ctx.terms, &[one], &Limits::none()), CheckResult::Sat(_)));
 }

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Numbers that count how many of some conditions hold, in whatever order these are asked.
+//! Equations between cardinality terms.
 //!
-//! A loop that counts leaves a tree of choices over constants behind: `if c then (if d then 2 else 1) else (if d then 1 else 0)`. With
-//! the conditions in another order it is another tree, and to a solver that both are equal is a problem of symmetric functions
-//! ordered in two ways. As the sum `c + d` of truth values both are the same.
+//! A counting loop yields a tree such as `ite(c, ite(d, 2, 1), ite(d, 1, 0))`. Proving it equal to
+//! the tree for another order of the conditions is hard for SAT solvers, but both normalise to the
+//! pseudo-Boolean sum `c + d`.
 
 use rustc_hash::FxHashMap;
 
-use crate::{equation, is_number};
+use crate::{equation, is_bitvector};
 use smt::term::polynomial::{Polynomial, minus, plus};
 
 use smt::term::{Term, TermId, Terms};
 
-/// A formula with the same models, in which equations between counts are decided where these differ by a constant; none if
-/// there are no such equations. `nodes` are those of the formula in post-order.
+/// Decides the equations between counts that differ by a constant; `None` if there is none. `nodes`
+/// is the post-order of `formula`.
 pub(crate) fn without_counts(
     terms: &mut Terms,
     formula: TermId,
@@ -37,7 +37,7 @@ pub(crate) fn without_counts(
     Some(memo[&formula])
 }
 
-/// Numbers as sums of choices between a constant and zero.
+/// A cache of pseudo-Boolean sums.
 #[derive(Default)]
 struct Counts {
     memo: FxHashMap<TermId, Option<Polynomial>>,
@@ -54,9 +54,10 @@ impl Counts {
         Some(difference.as_constant()? == 0)
     }
 
-    /// A number as a sum of choices between one and zero; none if it is no count, or of too many conditions.
+    /// A term as a pseudo-Boolean sum; `None` if it is not a count or is too large.
     fn sum(&mut self, terms: &mut Terms, number: TermId) -> Option<Polynomial> {
-        for t in terms.post_order(&[number], |t| self.memo.contains_key(&t) || !is_number(terms, t))
+        for t in
+            terms.post_order(&[number], |t| self.memo.contains_key(&t) || !is_bitvector(terms, t))
         {
             let sum = match *terms.get(t) {
                 Term::Bv { bits, .. } => Some(Polynomial::constant(bits)),

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Whether a whole path has an execution, and one if so.
+//! Feasibility of a path, with a witness.
 //!
-//! The blocks are composed by substitution: each goes on with the symbolic store of the one before, so constants propagate
-//! along the path, and inputs and choices get new instances. The conjunction of the path conditions goes to the solver in
-//! one check. A model gives initial values and inputs; the witness is what the statements do with them, step by step, so
-//! an error in the formula or in the solver cannot make a wrong witness.
+//! The blocks are composed by symbolic execution and checked in one query. The model only supplies
+//! initial values and inputs. The witness is obtained by executing the statements, so an error in
+//! the encoding or the solver cannot produce a wrong one.
 
 use std::collections::BTreeMap;
 
@@ -14,18 +13,15 @@ use smt::path::{PathFormula, Stmt};
 use smt::solver::{CheckResult, Limits, Model, Solver};
 use smt::term::{SymId, TermId, Terms, Value};
 
-/// A search for an execution tries at most this many edges; only paths whose branching is not deterministic need more
-/// than their length.
+/// Step budget of the replay. Only nondeterministic branching needs backtracking.
 const MAX_STEPS: usize = 2_000_000;
 
-/// The answer about the feasibility of a path.
+/// The result of a feasibility check.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Feasibility {
-    /// Here is an execution.
     Feasible(Witness),
-    /// There is none.
     Infeasible,
-    /// The solver gave up, or its model does not lead through the path.
+    /// The solver gave up, or its model could not be replayed.
     Unknown(String),
 }
 
@@ -36,7 +32,7 @@ pub(crate) fn feasibility(
     path: &Path<'_>,
     limits: &Limits,
 ) -> Feasibility {
-    let composed = Composed::new(terms, path);
+    let composed = ComposedPath::new(terms, path);
     if composed.conditions.len() < path.len() {
         return Feasibility::Infeasible;
     }
@@ -55,16 +51,16 @@ pub(crate) fn feasibility(
     match run.map(|run| run.walk(terms, path, path.len())) {
         Err(answer) => answer,
         Ok(Some(witness)) => Feasibility::Feasible(witness),
-        Ok(None) => Feasibility::Unknown(
-            "the model of the path formula does not lead through the path".to_owned(),
-        ),
+        Ok(None) => {
+            Feasibility::Unknown("the model of the path formula cannot be replayed".to_owned())
+        }
     }
 }
 
 /// The path as path conditions over start values and inputs.
 #[derive(Default)]
-pub(crate) struct Composed {
-    /// One condition for each block, up to the first that cannot be passed as far as the builders see.
+pub(crate) struct ComposedPath {
+    /// One condition per block, up to the first syntactically infeasible one.
     pub(crate) conditions: Vec<TermId>,
     /// The instance that each `Havoc` edge reads, by block and edge.
     pub(crate) reads: BTreeMap<(usize, usize), TermId>,
@@ -73,10 +69,10 @@ pub(crate) struct Composed {
     symbols: Vec<SymId>,
 }
 
-impl Composed {
+impl ComposedPath {
     pub(crate) fn new(terms: &mut Terms, path: &Path<'_>) -> Self {
         let symbols = path.symbols(terms);
-        let mut composed = Composed { symbols, ..Composed::default() };
+        let mut composed = ComposedPath { symbols, ..ComposedPath::default() };
         let mut formula = PathFormula::empty();
         for b in 0..path.len() {
             let mut inputs = Vec::new();
@@ -98,7 +94,7 @@ impl Composed {
         formula
     }
 
-    /// The instances that a run may choose: start values and inputs.
+    /// The free choices of an execution: initial values and inputs.
     pub(crate) fn choices(&self, terms: &mut Terms) -> Vec<TermId> {
         self.symbols
             .iter()
@@ -108,10 +104,10 @@ impl Composed {
     }
 
     /// The choices of a model.
-    pub(crate) fn run(&self, terms: &Terms, model: &Model<'_>) -> Option<Run> {
+    pub(crate) fn run(&self, terms: &Terms, model: &Model<'_>) -> Option<TestVector> {
         let initial = self.symbols.iter().map(|&sym| Some((sym, model.value(terms, sym, 0)?)));
         let inputs = self.reads.iter().map(|(&at, &input)| Some((at, model.eval(terms, input)?)));
-        Some(Run {
+        Some(TestVector {
             initial: initial.collect::<Option<_>>()?,
             inputs: inputs.collect::<Option<_>>()?,
         })
@@ -119,13 +115,13 @@ impl Composed {
 }
 
 /// The choices that determine an execution.
-pub(crate) struct Run {
+pub(crate) struct TestVector {
     initial: Vec<(SymId, Value)>,
     inputs: BTreeMap<(usize, usize), Value>,
 }
 
-/// The state of a walk through a path, with enough to take steps back.
-struct Walk<'a> {
+/// The state of a backtracking replay.
+struct Replay<'a> {
     terms: &'a Terms,
     state: BTreeMap<SymId, Value>,
     steps: Vec<WitnessStep>,
@@ -133,19 +129,19 @@ struct Walk<'a> {
     undo: Vec<Option<(SymId, Value)>>,
 }
 
-impl Walk<'_> {
+impl Replay<'_> {
     fn value(&self, t: TermId) -> Value {
         self.terms.eval(t, &mut |sym, _| self.state[&sym].clone())
     }
 
-    /// Takes an edge if its statement lets the present state pass.
+    /// Executes an edge if it is enabled.
     fn take(&mut self, block: usize, edge: usize, stmt: Stmt, input: Option<Value>) -> bool {
         let (written, input) = match stmt {
             Stmt::Skip => (None, None),
             Stmt::Assume(cond) if self.value(cond) == Value::Bool(true) => (None, None),
             Stmt::Assume(_) => return false,
             Stmt::Assign(sym, value) => (Some((sym, self.value(value))), None),
-            // An edge without input was not passed by any path that the formula knows.
+            // The encoding found this edge unreachable, so it has no input.
             Stmt::Havoc(sym) => match input {
                 Some(value) => (Some((sym, value.clone())), Some(value)),
                 None => return false,
@@ -167,12 +163,13 @@ impl Walk<'_> {
     }
 }
 
-impl Run {
-    /// Executes the first `blocks` blocks of the path; where several edges can be taken, tries them in order.
+impl TestVector {
+    /// Executes the first `blocks` blocks of the path; where several edges can be taken, tries them
+    /// in order.
     pub(crate) fn walk(&self, terms: &Terms, path: &Path<'_>, blocks: usize) -> Option<Witness> {
         let state = self.initial.iter().cloned().collect();
-        let mut walk = Walk { terms, state, steps: Vec::new(), undo: Vec::new() };
-        // For each step taken: block, node where it left, and the position among the node's out-edges to try next.
+        let mut walk = Replay { terms, state, steps: Vec::new(), undo: Vec::new() };
+        // Per step: the block, the source node and the next outgoing edge to try.
         let mut trail: Vec<(usize, u32, usize)> = Vec::new();
         let (mut block, mut node, mut next) = (0, 0, 0);
         for _ in 0..MAX_STEPS {

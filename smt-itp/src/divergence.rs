@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a sequence adds to the predicates of the caller, and whether that looks like divergence.
+//! Detection of diverging refinement.
 //!
-//! Refinement diverges when it unrolls a loop and learns one more constant each time: `i <= 1`, `i <= 2`, ... The rule:
-//! a place of the program diverges where, with the new predicates, several atoms differ only in their constants, and some
-//! of the new ones are not of the program's making. (States of a protocol have constants too, but the program names them.
-//! Compare Albarghouthi, McMillan, *Beautiful Interpolants*, CAV 2013, section 1.) An answer without any new predicate is
-//! suspect too, because the caller might find the same path again.
+//! Refinement diverges when each unrolling adds another constant: `i <= 1`, `i <= 2`, and so on
+//! (see Albarghouthi and McMillan, 2013). A location is flagged if several of its atoms differ only
+//! in constants and some new ones do not come from the program text. A sequence without new
+//! predicates is flagged too, since the same path may recur.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{Discriminant, discriminant};
@@ -13,35 +12,35 @@ use std::mem::{Discriminant, discriminant};
 use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use crate::cover::is_pretty;
-use crate::engine::Task;
+use crate::generalise::is_word_level;
+use crate::task::Task;
 use smt::path::Stmt;
 use smt::term::{BvBin, Term, TermId, Terms};
 
-/// How much a sequence adds; smaller is better, the first field that differs decides.
+/// The cost of a sequence, ordered lexicographically; smaller is better.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
 pub(crate) struct Growth {
-    /// Nothing is new although the caller said what it knows.
+    /// All atoms are already tracked.
     pub(crate) stuck: bool,
-    /// New atoms in families that are too large, as far as the program does not name them; and atoms about choices or
-    /// pieces of numbers, which hardly ever generalise.
+    /// New atoms that are unlikely to generalise: members of oversized families that do not occur
+    /// in the program, and atoms with if-then-elses or extracts.
     pub(crate) diverging: usize,
-    /// New atoms, summed over the places.
+    /// New atoms, summed over the locations.
     pub(crate) atoms: usize,
-    /// Terms of the interpolants.
+    /// The DAG size of the interpolants.
     pub(crate) size: usize,
 }
 
-/// Measures a sequence. A family is too large from `family` members on.
+/// Rates a sequence. Families with at least `family` members are oversized.
 pub(crate) fn growth(task: &mut Task<'_>, cuts: &[TermId], family: usize) -> Growth {
     let mut new: BTreeMap<u32, BTreeSet<TermId>> = BTreeMap::new();
     let mut known: BTreeMap<u32, BTreeSet<TermId>> = BTreeMap::new();
     for (cut, &term) in cuts.iter().enumerate() {
-        let place = task.place(cut);
-        new.entry(place).or_default().extend(task.terms.atoms(term));
+        let location = task.location(cut);
+        new.entry(location).or_default().extend(task.terms.atoms(term));
         if let Some(hint) = task.hints.cuts.get(cut) {
             let atoms = hint.known.iter().flat_map(|&t| task.terms.atoms(t));
-            known.entry(place).or_default().extend(atoms);
+            known.entry(location).or_default().extend(atoms);
         }
     }
     let vocabulary = Vocabulary::new(task);
@@ -52,12 +51,12 @@ pub(crate) fn growth(task: &mut Task<'_>, cuts: &[TermId], family: usize) -> Gro
         atoms: 0,
         size: task.terms.size_of_all(cuts),
     };
-    for (place, atoms) in &mut new {
-        let old = known.remove(place).unwrap_or_default();
+    for (location, atoms) in &mut new {
+        let old = known.remove(location).unwrap_or_default();
         atoms.retain(|atom| !old.contains(atom));
         growth.stuck &= atoms.is_empty();
         growth.atoms += atoms.len();
-        growth.diverging += atoms.iter().filter(|&&atom| !is_pretty(task.terms, atom)).count();
+        growth.diverging += atoms.iter().filter(|&&atom| !is_word_level(task.terms, atom)).count();
         let mut families: BTreeMap<usize, (usize, usize)> = BTreeMap::new();
         for (&atom, is_new) in old.iter().map(|a| (a, false)).chain(atoms.iter().map(|a| (a, true)))
         {
@@ -75,7 +74,7 @@ pub(crate) fn growth(task: &mut Task<'_>, cuts: &[TermId], family: usize) -> Gro
     growth
 }
 
-/// What the conditions of a path are made of.
+/// The subterms of a path's conditions and the constants of its assignments.
 struct Vocabulary {
     terms: BTreeSet<TermId>,
 }
@@ -98,7 +97,7 @@ impl Vocabulary {
         Vocabulary { terms }
     }
 
-    /// Whether an atom compares what the program compares: its constants occur in the path, its sums in the conditions.
+    /// Whether all non-variable subterms of an atom's operands are in the vocabulary.
     fn covers(&self, terms: &Terms, atom: TermId) -> bool {
         let sides = terms.get(atom).children();
         terms
@@ -108,8 +107,7 @@ impl Vocabulary {
     }
 }
 
-/// Numbers for the shapes of terms: two terms have the same number when they differ only in constants, added constants
-/// included.
+/// Interns terms modulo their constants, including added offsets.
 #[derive(Default)]
 struct Skeletons {
     memo: FxHashMap<TermId, usize>,
@@ -148,7 +146,7 @@ impl Skeletons {
     }
 }
 
-/// What tells operators of one kind of node apart. Coefficients count: `x - 2*y` is another shape than `x - 3*y`.
+/// Distinguishes operators with the same discriminant. Integer coefficients are significant.
 fn detail(node: &Term) -> u64 {
     match *node {
         Term::BvUn(op, _) => op as u64,

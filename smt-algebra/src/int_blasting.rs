@@ -1,51 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Formulas over bit-vectors as formulas over mathematical integers, for contradictions that need linear arithmetic with
-//! sums and multiples, which are hard to find with circuits for adders.
+//! Int-blasting: over-approximation of bit-vector formulas in linear integer arithmetic (compare
+//! Zohar et al., 2022).
 //!
-//! A bit-vector of `w` bits becomes an integer that is congruent to it modulo 2^w, with an interval in which it lies. Sums and
-//! multiples stay as they are; only where the number itself matters (comparisons, extensions, quotients) and the interval says
-//! that it may be out of range, a multiple of 2^w is subtracted, how often is a new variable. Intervals of variables come from
-//! comparisons that the whole formula implies. What has no meaning there (bitwise operations, products of unknowns) is a new
-//! variable in the range of its width, and a condition about anything else a new truth value. A read of memory is such a
-//! variable, too, and equal indices mean equal elements (Ackermann's reduction). Every model of the formula is one of the
-//! result with suitable values of the new variables. A model of the result is often one of the formula, too: that is for the
-//! formula to say.
+//! A term of `w` bits becomes an integer congruent to it modulo `2^w`, with an interval. Reduction
+//! is lazy: a fresh multiple of `2^w` is subtracted only where the exact value matters and the
+//! interval may be out of range. Unsupported terms and atoms become fresh variables, and array
+//! reads are removed by Ackermann's reduction. Every model of the input extends to a model of the
+//! result; a model of the result is only a candidate.
 
 use indexmap::IndexMap;
 use numeric::Interval;
 use numeric::machine::IntTy;
 use rustc_hash::FxHashMap;
 
-use crate::SIZE;
+use crate::MAX_SIZE;
 use crate::bounds::Bounds;
 use smt::solver::Model;
 use smt::term::semantics::{mask, to_signed};
 use smt::term::{BvBin, BvCmp, BvUn, Sort, SymId, Term, TermId, Terms, Value};
 
-/// Integers grow up to so many bits before they are reduced, and no multiple has more than this, so that bounds can be added.
-const MOST_BITS: u32 = 100;
+/// Bit limits above which values are reduced and multiples abstracted, so that bounds stay finite.
+const MAX_BITS: u32 = 100;
 const MULTIPLE_BITS: u32 = 120;
-/// Wider bit-vectors have no integer.
-const WIDEST: u32 = 96;
-/// How many reads of an array are compared with each other.
-const READS: usize = 48;
+/// Wider bit-vectors are not translated.
+const MAX_WIDTH: u32 = 96;
+/// Maximum number of reads per array that get Ackermann constraints.
+const MAX_READS: usize = 48;
 
-/// A formula over integers for one over bit-vectors.
+/// The integer over-approximation of a bit-vector formula.
 #[derive(Clone, Debug)]
 pub struct InIntegers {
-    /// If this has no model, the given formula has none.
+    /// If this is unsatisfiable, so is the original formula.
     pub formula: TermId,
-    /// Bit-vectors by symbol and index, with their widths and integers.
+    /// Bit-vector variables with their widths and integer terms.
     numbers: Vec<((SymId, u32), u32, TermId)>,
-    /// Reads of arrays: the array, the integers of index and element.
+    /// Array reads, as (array, index, element).
     reads: Vec<((SymId, u32), TermId, TermId)>,
-    /// Truth values, which stay what they are.
+    /// Boolean variables, which are unchanged.
     conditions: Vec<(SymId, u32)>,
 }
 
 impl InIntegers {
-    /// What a model of the formula over integers says about the symbols of the formula over bit-vectors. This need not be a
-    /// model of that formula. None if a number has more than 128 bits.
+    /// Maps an integer model to a candidate model of the original formula, which the caller must
+    /// check. `None` if a value exceeds 128 bits.
     pub fn model_of_bits(&self, terms: &Terms, integers: &Model<'_>) -> Option<Model<'static>> {
         let of_numbers = self.numbers.iter().map(|&(_, _, integer)| integer);
         let of_reads = self.reads.iter().flat_map(|&(_, at, element)| [at, element]);
@@ -72,18 +69,18 @@ impl InIntegers {
     }
 }
 
-/// The formula over integers. None if that is large or has neither sums nor reads.
+/// Int-blasts a formula; `None` if it is too large or has neither arithmetic nor array reads.
 pub fn in_integers(terms: &mut Terms, formula: TermId) -> Option<InIntegers> {
     let order = terms.subterms(formula);
     let is_reason = |&t: &TermId| {
         matches!(terms.get(t), Term::BvBin(BvBin::Add | BvBin::Mul, ..) | Term::Select(..))
     };
-    if order.len() > SIZE || !order.iter().any(is_reason) {
+    if order.len() > MAX_SIZE || !order.iter().any(is_reason) {
         return None;
     }
     let parts = terms.conjuncts(formula);
     let bounds = Bounds::new(terms, &parts).propagated(terms);
-    let mut integers = Integers { bounds, ..Integers::default() };
+    let mut integers = IntBlaster { bounds, ..IntBlaster::default() };
 
     let (mut numbers, mut conditions) = (Vec::new(), Vec::new());
     for t in order {
@@ -93,7 +90,7 @@ pub fn in_integers(terms: &mut Terms, formula: TermId) -> Option<InIntegers> {
                 integers.conditions.insert(t, new);
                 conditions.extend(terms.as_var(t));
             }
-            Sort::Bv(width) if width <= WIDEST => {
+            Sort::Bv(width) if width <= MAX_WIDTH => {
                 let new = integers.number(terms, t, width);
                 integers.numbers.insert(t, new);
                 numbers.extend(terms.as_var(t).map(|var| (var, width, new.term)));
@@ -115,9 +112,9 @@ pub fn in_integers(terms: &mut Terms, formula: TermId) -> Option<InIntegers> {
     Some(InIntegers { formula, numbers, reads, conditions })
 }
 
-/// An integer that lies between two numbers.
+/// An integer term with its interval.
 #[derive(Clone, Copy, Debug)]
-struct Number {
+struct BoundedInt {
     term: TermId,
     range: Interval,
 }
@@ -126,20 +123,20 @@ struct Number {
 #[derive(Clone, Copy, Debug)]
 struct Read {
     index: TermId,
-    element: Number,
+    element: BoundedInt,
 }
 
 #[derive(Default)]
-struct Integers {
-    /// What the formula says about its terms.
+struct IntBlaster {
+    /// Intervals implied by the top-level conjuncts.
     bounds: Bounds,
-    /// What bit-vectors became: congruent modulo two to the power of their width.
-    numbers: FxHashMap<TermId, Number>,
+    /// The translation of each bit-vector term, congruent modulo `2^width`.
+    numbers: FxHashMap<TermId, BoundedInt>,
     conditions: FxHashMap<TermId, TermId>,
-    /// What the new variables meet.
+    /// Side constraints on fresh variables.
     ranges: Vec<TermId>,
-    /// Numbers in the range of their width, signed or not.
-    reduced: FxHashMap<(TermId, u32, bool), Number>,
+    /// Exact values, by term, width and signedness.
+    reduced: FxHashMap<(TermId, u32, bool), BoundedInt>,
     /// The reads of each array variable.
     reads: IndexMap<TermId, Vec<Read>>,
     fresh: u32,
@@ -149,35 +146,41 @@ fn power(width: u32) -> i128 {
     1 << width
 }
 
-impl Integers {
-    fn fresh(&mut self, terms: &mut Terms, range: Interval) -> Number {
+impl IntBlaster {
+    fn fresh(&mut self, terms: &mut Terms, range: Interval) -> BoundedInt {
         let symbol = terms.symbol("integer!", Sort::Int);
         let term = terms.var(symbol, self.fresh);
         self.fresh += 1;
-        self.between(terms, Number { term, range })
+        self.between(terms, BoundedInt { term, range })
     }
 
-    /// Notes that a number lies in its interval.
-    fn between(&mut self, terms: &mut Terms, number: Number) -> Number {
+    /// Constrains a term to its interval.
+    fn between(&mut self, terms: &mut Terms, number: BoundedInt) -> BoundedInt {
         let (low, high) = (terms.int(number.range.low), terms.int(number.range.high));
         let bounds = [terms.int_le(low, number.term), terms.int_le(number.term, high)];
         self.ranges.extend(bounds);
         number
     }
 
-    fn constant(terms: &mut Terms, value: i128) -> Number {
-        Number { term: terms.int(value), range: Interval::constant(value) }
+    fn constant(terms: &mut Terms, value: i128) -> BoundedInt {
+        BoundedInt { term: terms.int(value), range: Interval::constant(value) }
     }
 
-    /// Any number that a bit-vector may be.
-    fn any(&mut self, terms: &mut Terms, t: TermId) -> Number {
+    /// Abstracts a term by a fresh variable.
+    fn any(&mut self, terms: &mut Terms, t: TermId) -> BoundedInt {
         let Interval { low, high } = self.bounds.range(terms, t, true);
-        // No number is between contradicting bounds, which are in the formula.
+        // An empty interval means that the formula is unsatisfiable, so any value will do.
         self.fresh(terms, Interval::new(low, high.max(low)))
     }
 
-    /// The number that the bits mean, in two's complement or not.
-    fn exact(&mut self, terms: &mut Terms, number: Number, width: u32, signed: bool) -> Number {
+    /// Reduces a value to the signed or unsigned range of a width.
+    fn exact(
+        &mut self,
+        terms: &mut Terms,
+        number: BoundedInt,
+        width: u32,
+        signed: bool,
+    ) -> BoundedInt {
         let least = if signed { -power(width - 1) } else { 0 };
         let (from, to) =
             ((number.range.low - least) >> width, (number.range.high - least) >> width);
@@ -192,56 +195,56 @@ impl Integers {
         let multiple = terms.int_mul_const(power(width), times.term);
         let term = terms.int_sub(number.term, multiple);
         let result = if from == to {
-            Number { term, range: number.range - Interval::constant(from << width) }
+            BoundedInt { term, range: number.range - Interval::constant(from << width) }
         } else {
             self.between(
                 terms,
-                Number { term, range: Interval::of_type(IntTy { bits: width, signed }) },
+                BoundedInt { term, range: Interval::of_type(IntTy { bits: width, signed }) },
             )
         };
         self.reduced.insert((number.term, width, signed), result);
         result
     }
 
-    fn of(&self, t: TermId) -> Number {
+    fn of(&self, t: TermId) -> BoundedInt {
         self.numbers[&t]
     }
 
-    fn signed(&mut self, terms: &mut Terms, t: TermId) -> Number {
+    fn signed(&mut self, terms: &mut Terms, t: TermId) -> BoundedInt {
         self.exact(terms, self.of(t), terms.width(t), true)
     }
 
-    fn unsigned(&mut self, terms: &mut Terms, t: TermId) -> Number {
+    fn unsigned(&mut self, terms: &mut Terms, t: TermId) -> BoundedInt {
         self.exact(terms, self.of(t), terms.width(t), false)
     }
 
-    fn sum(terms: &mut Terms, a: Number, b: Number) -> Number {
-        Number { term: terms.int_add(a.term, b.term), range: a.range + b.range }
+    fn sum(terms: &mut Terms, a: BoundedInt, b: BoundedInt) -> BoundedInt {
+        BoundedInt { term: terms.int_add(a.term, b.term), range: a.range + b.range }
     }
 
-    fn multiple(terms: &mut Terms, factor: i128, a: Number) -> Option<Number> {
+    fn multiple(terms: &mut Terms, factor: i128, a: BoundedInt) -> Option<BoundedInt> {
         let range = a.range * Interval::constant(factor);
         (range.abs().high <= power(MULTIPLE_BITS))
-            .then(|| Number { term: terms.int_mul_const(factor, a.term), range })
+            .then(|| BoundedInt { term: terms.int_mul_const(factor, a.term), range })
     }
 
-    /// The greatest integer that is not greater than the quotient by a positive number.
-    fn quotient(terms: &mut Terms, a: Number, by: i128) -> Number {
+    /// Floor division by a positive constant.
+    fn quotient(terms: &mut Terms, a: BoundedInt, by: i128) -> BoundedInt {
         let range = Interval::new(a.range.low.div_euclid(by), a.range.high.div_euclid(by));
-        Number { term: terms.int_div(a.term, by), range }
+        BoundedInt { term: terms.int_div(a.term, by), range }
     }
 
-    fn number(&mut self, terms: &mut Terms, t: TermId, width: u32) -> Number {
+    fn number(&mut self, terms: &mut Terms, t: TermId, width: u32) -> BoundedInt {
         let result = self.arithmetic(terms, t, width).unwrap_or_else(|| self.any(terms, t));
-        // What grows is reduced, so that the bounds stay numbers.
-        if result.range.abs().high > power(MOST_BITS) {
+        // Reduce large values to keep the bounds finite.
+        if result.range.abs().high > power(MAX_BITS) {
             return self.exact(terms, result, width, true);
         }
         result
     }
 
-    /// What a bit-vector is; none for what is not arithmetic.
-    fn arithmetic(&mut self, terms: &mut Terms, t: TermId, width: u32) -> Option<Number> {
+    /// Translates a term; `None` if its operator is unsupported.
+    fn arithmetic(&mut self, terms: &mut Terms, t: TermId, width: u32) -> Option<BoundedInt> {
         let known = |this: &Self, t: TermId| this.numbers.get(&t).copied();
 
         Some(match *terms.get(t) {
@@ -250,7 +253,7 @@ impl Integers {
                 let (a, b) = (known(self, a)?, known(self, b)?);
                 let condition = self.conditions[&condition];
                 let term = terms.ite(condition, a.term, b.term);
-                Number { term, range: a.range.join(b.range) }
+                BoundedInt { term, range: a.range.join(b.range) }
             }
             Term::BvUn(op, a) => {
                 let negated = Self::multiple(terms, -1, known(self, a)?)?;
@@ -292,7 +295,7 @@ impl Integers {
                         let a = self.unsigned(terms, a);
                         self.rest(terms, a, by.cast_signed())
                     }
-                    // The lowest bits.
+                    // A low-bit mask.
                     (BvBin::And, Some(mask))
                         if mask < u128::MAX && (mask + 1).is_power_of_two() =>
                     {
@@ -326,19 +329,19 @@ impl Integers {
         })
     }
 
-    /// Notes that equal indices mean equal elements.
+    /// Adds the Ackermann constraints.
     fn compare_reads(&mut self, terms: &mut Terms) {
         for reads in std::mem::take(&mut self.reads).into_values() {
-            let reads = &reads[..reads.len().min(READS)];
+            let reads = &reads[..reads.len().min(MAX_READS)];
             for (at, one) in reads.iter().enumerate() {
                 for other in &reads[..at] {
                     let width = terms.width(one.index);
                     let distance =
                         terms.int_sub(self.of(one.index).term, self.of(other.index).term);
-                    let apart = terms
+                    let distinct = terms
                         .as_int(distance)
                         .map(|distance| distance.rem_euclid(power(width)) != 0);
-                    let same_index = match apart {
+                    let same_index = match distinct {
                         Some(true) => continue,
                         Some(false) => Terms::tru(),
                         None => self.equal(terms, one.index, other.index, width),
@@ -350,11 +353,11 @@ impl Integers {
         }
     }
 
-    fn rest(&mut self, terms: &mut Terms, a: Number, by: i128) -> Number {
+    fn rest(&mut self, terms: &mut Terms, a: BoundedInt, by: i128) -> BoundedInt {
         if a.range.low >= 0 && a.range.high < by {
             return a;
         }
-        Number { term: terms.int_mod(a.term, by), range: Interval::new(0, by - 1) }
+        BoundedInt { term: terms.int_mod(a.term, by), range: Interval::new(0, by - 1) }
     }
 
     fn condition(&mut self, terms: &mut Terms, t: TermId) -> TermId {
@@ -364,10 +367,10 @@ impl Integers {
                     let (a, b) = (self.conditions[&a], self.conditions[&b]);
                     terms.eq(a, b)
                 }
-                Sort::Bv(width) if width <= WIDEST => self.equal(terms, a, b, width),
+                Sort::Bv(width) if width <= MAX_WIDTH => self.equal(terms, a, b, width),
                 _ => self.unknown(terms),
             },
-            Term::BvCmp(op, a, b) if terms.width(a) <= WIDEST => {
+            Term::BvCmp(op, a, b) if terms.width(a) <= MAX_WIDTH => {
                 let signed = matches!(op, BvCmp::Sle | BvCmp::Slt);
                 let [a, b] = [a, b].map(|x| self.exact(terms, self.of(x), terms.width(x), signed));
                 if matches!(op, BvCmp::Slt | BvCmp::Ult) {
@@ -396,7 +399,7 @@ impl Integers {
         terms.eq(x.term, y.term)
     }
 
-    /// A new truth value.
+    /// A fresh Boolean variable.
     fn unknown(&mut self, terms: &mut Terms) -> TermId {
         let symbol = terms.symbol("condition!", Sort::Bool);
         self.fresh += 1;

@@ -1,22 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Strongest postconditions of the sliced path, as far as constants and equalities of live variables express them.
+//! Strongest postconditions of the sliced path, restricted to constants and equalities.
 //!
-//! Follows the idea of Beyer, Loewe, *Explicit-State Software Model Checking Based on CEGAR and Interpolation* (FASE 2013),
-//! section 4, that the constants which a path gives to its variables are interpolants; here also equal values, constant
-//! differences and few-valued variables. The symbolic store of the slice gives the candidates, and only those that are
-//! needed are kept. Says nothing general about loops: one of the last engines.
+//! Extends value interpolation (Beyer and Löwe, 2013) by equalities, constant differences and small
+//! value sets, read from the symbolic store. It does not generalise over loops, so it runs last.
 
 use rustc_hash::FxHashMap;
 
-use crate::cover::constant_leaves;
-use crate::engine::{Proposal, Task};
-use crate::facts::conjunctive;
+use crate::cartesian::conjunctive;
+use crate::generalise::constant_leaves;
 use crate::newton::slice;
 use crate::slice::Liveness;
+use crate::task::{Proposal, Task};
 use smt::path::PathFormula;
 use smt::term::{BvBin, Sort, SymId, TermId, Terms};
 
-/// Among more variables than this, constant differences are not looked for.
+/// Maximum number of variables searched for constant differences.
 const MAX_PAIRED: usize = 10;
 
 /// Interpolates with facts from the symbolic store.
@@ -28,7 +26,7 @@ pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
     for b in 0..task.path.len() - 1 {
         match slice.extend(task.terms, task.path, b, formula.next_piece()) {
             Some(next) => formula = next,
-            // Nothing gets here: false holds at this cut and the later ones.
+            // This cut and all later ones are unreachable.
             None => {
                 candidates.resize(task.path.len() - 1, vec![TermId::FALSE]);
                 break;
@@ -40,13 +38,13 @@ pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
     conjunctive(task, candidates, false).ok_or("constants and equalities are too weak".into())
 }
 
-/// What the symbolic store says about the live variables.
+/// Candidate facts about the live variables in a symbolic store.
 fn facts(terms: &mut Terms, formula: &PathFormula, live: &[SymId]) -> Vec<TermId> {
     let mut facts = Vec::new();
     let mut first_with: FxHashMap<TermId, TermId> = FxHashMap::default();
     let mut open: Vec<(TermId, TermId)> = Vec::new();
     for &sym in live {
-        // Whole memories are no facts that one wants.
+        // Array equalities make poor predicates.
         if let Sort::Array { .. } = terms.symbol_sort(sym) {
             continue;
         }

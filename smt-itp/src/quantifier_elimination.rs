@@ -1,25 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Elimination of a universally quantified variable from a quantifier-free formula.
+//! Universal quantifier elimination by counterexample-guided instantiation (Reynolds et al., 2015).
 //!
-//! Counterexample-guided instantiation (Reynolds et al., *Counterexample-Guided Quantifier Instantiation for Synthesis in
-//! SMT*, CAV 2015, section 4): `forall v. F` implies every instance `F[t]`; while the conjunction of the instances chosen so
-//! far has a model in which some value of `v` violates `F`, one more instance is added that this model violates. When
-//! there is no such model the conjunction is equivalent to the quantified formula. Instances come from the terms with
-//! which `v` is compared, and their neighbours, before plain values.
-//!
-//! The quantifier is pushed inwards first: conjuncts are treated one by one, and disjuncts without `v` stay outside.
-//! Complete for few shapes only; gives up after a number of instances.
+//! `forall v. F` implies every instance `F[t]`. While the instances so far have a model in which
+//! some `v` violates `F`, an instance refuting that model is added; at the end, their conjunction
+//! is equivalent to the quantified formula. Terms compared with `v`, and their neighbours, are
+//! preferred to model values. Miniscoping is applied first. The number of instances is bounded, so
+//! the procedure is incomplete.
 
 use itertools::Itertools;
 
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::term::{BvBin, Sort, SymId, Term, TermId, Terms, Value};
 
-/// More instances than this make formulas that nobody would want.
+/// Default limit on instances; larger results make poor predicates.
 pub(crate) const MAX_INSTANCES: usize = 10;
 
-/// A formula without `var` (an instance of a symbol) that is equivalent to `forall var. formula`; `None` when none is found
-/// with `max_instances` instances. Bounds of the symbol restrict the quantifier.
+/// A quantifier-free equivalent of `forall var. formula`, where `var` ranges within its bounds;
+/// `None` if `max_instances` do not suffice.
 pub(crate) fn forall(
     terms: &mut Terms,
     solver: &mut dyn Solver,
@@ -73,7 +70,7 @@ fn instances(
         return Some(terms.and(with, without));
     }
     if let Sort::Array { .. } = terms.symbol_sort(var.0) {
-        // No finite number of arrays stands for all.
+        // Arrays have no useful finite instantiation.
         return None;
     }
     let free: Vec<(SymId, u32)> = terms.symbols(body).into_iter().collect();
@@ -105,7 +102,7 @@ fn instances(
             let refuted = terms.eval(body, &mut |sym, index| {
                 if (sym, index) == var { value.clone() } else { model[&(sym, index)].clone() }
             }) == Value::Bool(false);
-            // The model's own value comes first: it is the boundary that the model found.
+            // Prefer a term that equals the model's witness.
             if refuted && (best.is_none() || value == witness) {
                 best = Some(t);
                 if value == witness {
@@ -133,7 +130,7 @@ fn in_bounds(terms: &Terms, sym: SymId, value: &Value) -> bool {
     }
 }
 
-/// The instance for one term; where the term may leave the symbol's bounds, only if it does not.
+/// The instance for `by`, guarded by the variable's bounds if `by` may exceed them.
 fn instance(terms: &mut Terms, var: (SymId, u32), by: TermId, body: TermId) -> TermId {
     let instance = replace(terms, var, by, body);
     let Some((lo, hi)) = terms.symbol_bounds(var.0) else { return instance };
@@ -151,7 +148,7 @@ fn instance(terms: &mut Terms, var: (SymId, u32), by: TermId, body: TermId) -> T
     terms.implies(inside, instance)
 }
 
-/// Terms that bound the variable in some atom, with their neighbours; sorted for determinism by order of appearance.
+/// The terms that bound the variable in some atom, with their neighbours, in order of occurrence.
 fn candidates(terms: &mut Terms, var: (SymId, u32), body: TermId) -> Vec<TermId> {
     let mut out = Vec::new();
     for atom in terms.atoms(body) {
@@ -177,7 +174,7 @@ fn candidates(terms: &mut Terms, var: (SymId, u32), body: TermId) -> Vec<TermId>
     out.into_iter().unique().collect()
 }
 
-/// The bound itself, then one more and one less.
+/// The bound, its successor and its predecessor.
 fn neighbours(terms: &mut Terms, bound: TermId) -> Vec<TermId> {
     match terms.sort(bound) {
         Sort::Bool | Sort::Array { .. } => vec![bound],
@@ -192,7 +189,7 @@ fn neighbours(terms: &mut Terms, bound: TermId) -> Vec<TermId> {
     }
 }
 
-/// A value of the variable at which `mine` equals `other`, for sums with one occurrence.
+/// Solves `mine = other` for a variable that occurs once in a sum.
 fn solve(terms: &mut Terms, var: (SymId, u32), mine: TermId, other: TermId) -> Option<TermId> {
     match terms.get(mine).clone() {
         Term::Var { sym, index } => ((sym, index) == var).then_some(other),

@@ -1,46 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Formulas that forget what products are: a contradiction that does not depend on them is found without their circuits.
+//! Abstraction of products, quotients and remainders by fresh variables, which avoids bit-blasting
+//! them.
 
 use rustc_hash::FxHashMap;
 
-use crate::SIZE;
+use crate::MAX_SIZE;
 
 use smt::term::polynomial::{Monomial, Polynomial};
 use smt::term::{BvBin, Sort, Term, TermId, Terms};
 
-/// The formula with a free variable for each product of unknowns and for each quotient and remainder; none if it is large or has no such part. If it has no model, the formula has none, since a model of the formula is one of it with
-/// the values of these parts.
+/// Over-approximates a formula by abstracting its nonlinear terms: if the result is unsatisfiable,
+/// so is the formula. `None` if it is too large or linear.
 pub fn without_products(terms: &mut Terms, formula: TermId) -> Option<TermId> {
-    let mut parts = Parts::default();
+    let mut parts = ProductAbstraction::default();
     let free = parts.without(terms, formula)?;
     (!parts.opaque.is_empty()).then_some(free)
 }
 
-/// The same for several formulas, with the same variables; none if they are large together.
+/// Like [`without_products`], with variables shared between the formulas; `None` if they are too
+/// large.
 pub fn all_without_products(terms: &mut Terms, formulas: &[TermId]) -> Option<Vec<TermId>> {
-    let mut parts = Parts::default();
+    let mut parts = ProductAbstraction::default();
     let order = terms.post_order(formulas, |_| false);
-    if order.len() > SIZE {
+    if order.len() > MAX_SIZE {
         return None;
     }
     parts.replace(terms, order);
     Some(formulas.iter().map(|formula| parts.memo[formula]).collect())
 }
 
-/// Two factors with so many bits together are multiplied by a circuit that is no obstacle.
+/// Multipliers with at most this many input bits are cheap.
 const SMALL_FACTORS: u32 = 20;
 
-/// Whether a product of unknowns that are not both of few bits occurs in a term.
+/// Whether a term contains a wide product of non-constants.
 pub fn has_product(terms: &Terms, t: TermId) -> bool {
     terms.subterms(t).into_iter().any(|t| is_product(terms, t) && !is_small(terms, t))
 }
 
-/// Whether a product, quotient or remainder occurs in a term whose circuit is an obstacle.
+/// Whether a term contains a product, quotient or remainder that is expensive to bit-blast.
 pub fn needs_circuits(terms: &Terms, t: TermId) -> bool {
     terms.subterms(t).into_iter().any(|t| is_opaque(terms, t) && !is_small(terms, t))
 }
 
-/// Whether a quotient or remainder that needs a circuit occurs in a term.
+/// Whether a term contains a division or remainder by anything but a power of two.
 pub fn has_quotient(terms: &Terms, t: TermId) -> bool {
     terms.subterms(t).into_iter().any(|t| is_opaque(terms, t) && !is_product(terms, t))
 }
@@ -54,7 +56,7 @@ fn is_product(terms: &Terms, t: TermId) -> bool {
     }
 }
 
-/// Whether a product is one of two numbers of few bits.
+/// Whether a product has narrow factors.
 fn is_small(terms: &Terms, t: TermId) -> bool {
     match *terms.get(t) {
         Term::BvBin(BvBin::Mul, a, b) => {
@@ -64,7 +66,7 @@ fn is_small(terms: &Terms, t: TermId) -> bool {
     }
 }
 
-/// The bits of a bit vector that are not copies of its sign or zeros by its form.
+/// The width of a term without its outer extension.
 fn significant_bits(terms: &Terms, t: TermId) -> u32 {
     match *terms.get(t) {
         Term::Zext { arg, .. } | Term::Sext { arg, .. } => terms.width(arg),
@@ -72,7 +74,7 @@ fn significant_bits(terms: &Terms, t: TermId) -> u32 {
     }
 }
 
-/// Whether a bit vector is a product of unknowns, or a quotient or remainder that is no shift.
+/// Whether a term is a nonlinear product, or a division by anything but a power of two.
 fn is_opaque(terms: &Terms, t: TermId) -> bool {
     match *terms.get(t) {
         Term::BvBin(BvBin::Mul, ..) => is_product(terms, t),
@@ -83,18 +85,18 @@ fn is_opaque(terms: &Terms, t: TermId) -> bool {
     }
 }
 
-/// What became of the parts of a formula.
+/// The state of an abstraction.
 #[derive(Default)]
-pub(crate) struct Parts {
+pub(crate) struct ProductAbstraction {
     memo: FxHashMap<TermId, TermId>,
-    /// The parts that became variables, over the parts that did, and their variables.
+    /// The variable of each abstracted term; the keys have abstracted operands.
     pub(crate) opaque: FxHashMap<TermId, TermId>,
 }
 
-impl Parts {
+impl ProductAbstraction {
     pub(crate) fn without(&mut self, terms: &mut Terms, formula: TermId) -> Option<TermId> {
         let order = terms.subterms(formula);
-        if order.len() > SIZE {
+        if order.len() > MAX_SIZE {
             return None;
         }
         if !order.iter().any(|&t| is_opaque(terms, t)) {
@@ -113,7 +115,7 @@ impl Parts {
 
     fn part(&mut self, terms: &mut Terms, t: TermId) -> TermId {
         if terms.is_arithmetic(t) {
-            // Products of the same numbers are one variable, whatever sums they are written in.
+            // Expand, so that equal monomials share a variable.
             let polynomial = terms.polynomial(t);
             if polynomial.degree() > 1 {
                 return self.sum(terms, terms.width(t), &polynomial);
@@ -123,7 +125,7 @@ impl Parts {
         if is_opaque(terms, new) { self.variable(terms, new) } else { new }
     }
 
-    /// A polynomial whose parts have been looked at.
+    /// Abstracts a polynomial whose indeterminates are in the memo.
     fn sum(&mut self, terms: &mut Terms, width: u32, polynomial: &Polynomial) -> TermId {
         let mut sum = terms.bv(width, 0);
         for (monomial, &factor) in polynomial.iter() {

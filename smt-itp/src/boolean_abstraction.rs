@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Interpolants that are any Boolean combination of few atoms.
+//! Interpolants by Boolean abstraction (Ball, Podelski and Rajamani, 2001).
 //!
-//! Boolean abstraction over the blocks (Ball, Podelski, Rajamani, TACAS 2001): the reachable truth assignments of at most
-//! six atoms are a 64-bit set. Backwards, each set is projected to fewer atoms as long as it still excludes the error.
+//! A forward pass computes the reachable minterms over at most six atoms as a 64-bit truth table. A
+//! backward pass projects out atoms while the path stays refuted.
 
-use crate::engine::Task;
 use crate::hoare::Violation;
+use crate::task::Task;
 use smt::term::{TermId, Terms};
 
-/// So many atoms' truth assignments fit into a word.
+/// The truth table must fit in a `u64`.
 const MAX_ATOMS: usize = 6;
 
 /// A sequence over the atoms given for each cut; `None` when they are too many or too weak.
@@ -64,7 +64,7 @@ pub(crate) fn boolean(task: &mut Task<'_>, atoms: &[Vec<TermId>]) -> Option<Vec<
     Some(cuts)
 }
 
-/// The assignments that agree with one of the set on all atoms but the i-th.
+/// Existentially quantifies atom `i`.
 fn project(set: u64, i: usize) -> u64 {
     let without = (0..64).filter(|m| m >> i & 1 == 0).fold(0u64, |mask, m| mask | 1 << m);
     let low = set & without | (set >> (1 << i)) & without;

@@ -1,26 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What helps with products where they are free variables: quotients, extensions and bounds.
+//! Lemmas for abstracted products, after incremental linearisation (Cimatti et al., 2018).
 //!
-//! Lemmas on demand, as for the incremental linearization of Cimatti, Griggio, Irfan, Roveri, Sebastiani (*Incremental
-//! Linearization for Satisfiability and Verification Modulo Nonlinear Arithmetic*, TOCL 2018), for bit vectors: what holds in any
-//! case ([`consequences`]) is added, what may hold ([`conjectures`]) is for the caller to prove.
+//! [`consequences`] are implied and may be added freely; [`conjectures`] must be proved first.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::bounds::{Bounds, extend_operands};
-use crate::definitions::Definitions;
-use crate::{SIZE, equation};
+use crate::elimination::Definitions;
+use crate::{MAX_SIZE, equation};
 use smt::term::polynomial::{Monomial, Polynomial};
 use smt::term::{BvBin, BvCmp, Term, TermId, Terms};
 
-/// The most conjectures about one formula.
-const CONJECTURES: usize = 12;
-/// Of how many products it is said what they are if a factor is 0 or 1.
-const PRODUCTS: usize = 30;
-/// Of how many of the lowest bits of a product it is said what they are.
+/// Maximum number of conjectures per formula.
+const MAX_CONJECTURES: usize = 12;
+/// Maximum number of products that get zero, unit and low-bit lemmas.
+const MAX_PRODUCTS: usize = 30;
+/// Maximum number of bits in a low-bit lemma.
 const LOW_BITS: u32 = 4;
 
-/// A division by a constant that is not zero: dividend, divisor, remainder, and whether they are read in two's complement.
+/// A division by a positive constant, with its remainder.
 struct Division {
     dividend: TermId,
     divisor: TermId,
@@ -34,7 +32,7 @@ fn division(terms: &mut Terms, t: TermId) -> Option<Division> {
     let width = terms.width(t);
     let (divisor, rest) = match op {
         BvBin::Udiv if constant > 0 => (constant, BvBin::Urem),
-        // Less than half of all numbers, so positive in two's complement.
+        // The divisor must be positive as a signed number.
         BvBin::Sdiv if constant > 0 && constant >> (width - 1) == 0 => (constant, BvBin::Srem),
         BvBin::Lshr if constant < u128::from(width) => (1 << constant, BvBin::Urem),
         _ => return None,
@@ -47,8 +45,8 @@ fn division(terms: &mut Terms, t: TermId) -> Option<Division> {
 /// Polynomials that are zero, by width.
 pub(crate) type Zeros = BTreeMap<u32, Vec<Polynomial>>;
 
-/// For each quotient by a positive constant, dividend minus divisor times quotient minus remainder, which is zero, also as
-/// mathematical numbers: so it is with any number of bits to which others among the nodes are extended.
+/// The identity `dividend = divisor * quotient + remainder` for each division by a positive
+/// constant. It holds over the integers, and so at every width to which `nodes` extend terms.
 fn divisions(terms: &mut Terms, nodes: &[TermId]) -> Zeros {
     let mut wide: BTreeSet<(u32, u32, bool)> = BTreeSet::new();
     for &t in nodes {
@@ -75,10 +73,11 @@ fn divisions(terms: &mut Terms, nodes: &[TermId]) -> Zeros {
     found
 }
 
-/// Consequences of a conjunction: its equations and those of its divisions, solved for unknowns, and bounds of their products.
+/// Lemmas implied by a conjunction: its equations in solved form, division identities, and facts
+/// about its products.
 pub fn consequences(terms: &mut Terms, formula: TermId) -> Vec<TermId> {
     let nodes = terms.subterms(formula);
-    if nodes.len() > SIZE {
+    if nodes.len() > MAX_SIZE {
         return Vec::new();
     }
     let parts = terms.conjuncts(formula);
@@ -95,7 +94,7 @@ pub fn consequences(terms: &mut Terms, formula: TermId) -> Vec<TermId> {
     }
     result.extend(low_bits_among(terms, &nodes));
     products.extend(products_among(terms, &nodes));
-    for (width, monomial) in products.iter().take(PRODUCTS) {
+    for (width, monomial) in products.iter().take(MAX_PRODUCTS) {
         result.extend(by_factors(terms, *width, monomial));
     }
     for (width, monomial) in products {
@@ -108,7 +107,7 @@ pub fn consequences(terms: &mut Terms, formula: TermId) -> Vec<TermId> {
     result
 }
 
-/// The products in sums among some terms, with their widths.
+/// The nonlinear monomials in `nodes`, with their widths.
 fn products_among(terms: &mut Terms, nodes: &[TermId]) -> BTreeSet<(u32, Monomial)> {
     let mut products = BTreeSet::new();
     for &t in nodes {
@@ -122,10 +121,10 @@ fn products_among(terms: &mut Terms, nodes: &[TermId]) -> BTreeSet<(u32, Monomia
     products
 }
 
-/// What the lowest bits of the products in some formulas are, if these are about such bits; this holds in any case.
+/// Valid lemmas on the low bits of products, if the formulas test low bits.
 pub fn low_bits_of_products(terms: &mut Terms, formulas: &[TermId]) -> Vec<TermId> {
     let nodes = terms.post_order(formulas, |_| false);
-    if nodes.len() <= SIZE { low_bits_among(terms, &nodes) } else { Vec::new() }
+    if nodes.len() <= MAX_SIZE { low_bits_among(terms, &nodes) } else { Vec::new() }
 }
 
 fn low_bits_among(terms: &mut Terms, nodes: &[TermId]) -> Vec<TermId> {
@@ -133,11 +132,11 @@ fn low_bits_among(terms: &mut Terms, nodes: &[TermId]) -> Vec<TermId> {
     if bits == 0 {
         return Vec::new();
     }
-    let products = products_among(terms, nodes).into_iter().take(PRODUCTS);
+    let products = products_among(terms, nodes).into_iter().take(MAX_PRODUCTS);
     products.map(|(width, monomial)| by_low_bits(terms, width, &monomial, bits)).collect()
 }
 
-/// What a product is if a factor is 0 or 1.
+/// The zero and unit lemmas of a product.
 fn by_factors(terms: &mut Terms, width: u32, monomial: &Monomial) -> Vec<TermId> {
     let product = terms.polynomial_term(width, &[(monomial.clone(), 1)].into());
     let (zero, one) = (terms.bv(width, 0), terms.bv(width, 1));
@@ -156,7 +155,7 @@ fn by_factors(terms: &mut Terms, width: u32, monomial: &Monomial) -> Vec<TermId>
     result
 }
 
-/// How many of the lowest bits of a number a term is about: it is a remainder of a power of two.
+/// The number of low bits that a mask or extract selects; 0 for other terms.
 fn low_bits(terms: &Terms, t: TermId) -> u32 {
     let bits = match *terms.get(t) {
         Term::BvBin(BvBin::And, a, b) => {
@@ -194,7 +193,7 @@ fn by_low_bits(terms: &mut Terms, width: u32, monomial: &Monomial, bits: u32) ->
     terms.eq(product, of_factors)
 }
 
-/// The differences of both sides of the equations among the parts of a conjunction.
+/// The equations among the conjuncts, as polynomials.
 pub(crate) fn equations(terms: &mut Terms, parts: &[TermId]) -> Zeros {
     let mut zeros = Zeros::new();
     for &part in parts {
@@ -205,7 +204,7 @@ pub(crate) fn equations(terms: &mut Terms, parts: &[TermId]) -> Zeros {
     zeros
 }
 
-/// What the equations of a conjunction define, by width. Extensions of equal numbers are equal.
+/// The solved form of the equations at each width, propagated through extensions by congruence.
 pub(crate) fn all_definitions(
     terms: &mut Terms,
     equations: &Zeros,
@@ -242,8 +241,7 @@ pub(crate) fn all_definitions(
     found
 }
 
-/// Facts that would help if they followed from the formula: that divisions are exact, and that sums that are extended have
-/// not wrapped around.
+/// Unproved but useful facts: that divisions are exact and that extended sums do not overflow.
 pub fn conjectures(terms: &mut Terms, formula: TermId) -> Vec<TermId> {
     let mut found = Vec::new();
     for t in terms.subterms(formula) {
@@ -263,6 +261,6 @@ pub fn conjectures(terms: &mut Terms, formula: TermId) -> Vec<TermId> {
             found.push(fact);
         }
     }
-    found.truncate(CONJECTURES);
+    found.truncate(MAX_CONJECTURES);
     found
 }

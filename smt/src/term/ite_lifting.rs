@@ -1,28 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Operations on the leaves of if-then-else trees.
+//! If-then-else lifting: operations are pushed to the leaves of trees over constants.
 //!
-//! After a few statements the value of a control variable is a tree of if-then-else nodes with constants at the
-//! leaves, and perhaps the variable's old value at one of them. Applying an operation to the leaves instead of the
-//! tree turns a comparison with a constant into Boolean structure over the conditions, in which no arithmetic is left.
-//! The work is memoised over the DAG of the tree, so it is linear in the tree for each operation and constant. But each
-//! operation may double the DAG, as where bits are set one by one on conditions of their own; trees with more than
-//! [`LEAVES`] different leaves are left as they are from then on.
-//!
-//! Constructors reach each other through this module (a leaf is simplified by its constructor, which may push an
-//! operation into the next tree). Terms for which that would nest deeper than [`DEPTH`] are left as they are. These
-//! are the exceptions to "the result depends only on the arguments": it then also depends on the nesting and on what
-//! was tried before.
+//! The value of a control variable is typically an if-then-else tree of constants and perhaps its
+//! old value. Pushing a comparison to the leaves yields a purely Boolean formula over the
+//! conditions. Memoisation makes each operation linear in the DAG, but each may double it, so trees
+//! with more than [`MAX_LEAVES`] leaves are excluded from then on. Mutual recursion of constructors
+//! is cut off at [`MAX_DEPTH`]. At these limits, a constructor's result depends on earlier calls.
 
 use super::ids::TermId;
 use super::node::{BvBin, BvCmp, BvUn, FpBin, FpCmp, FpUn, Term};
 use super::store::Terms;
 
-/// Nesting of constructors through trees.
-const DEPTH: u32 = 64;
-/// The most leaves that an operation is applied to at a time.
-const LEAVES: usize = 1 << 10;
+/// Maximum recursion depth of constructors.
+const MAX_DEPTH: u32 = 64;
+/// Maximum number of new leaves per operation.
+const MAX_LEAVES: usize = 1 << 10;
 
-/// What stands at the leaves of a term's top-level if-then-else nodes.
+/// A summary of the leaves of an if-then-else tree.
 #[derive(Copy, Clone, Eq, PartialEq, Debug)]
 pub(super) enum Leaves {
     /// Only constants.
@@ -43,16 +37,16 @@ impl Leaves {
     }
 }
 
-/// An operation with one operand left open.
+/// An operation with a hole for one operand.
 #[derive(Copy, Clone, Eq, PartialEq, Hash, Debug)]
 pub(super) enum LeafOp {
     Eq(TermId),
     Cmp(BvCmp, TermId),
     IntLe(TermId),
     Un(BvUn),
-    /// The open operand stands on the left.
+    /// The hole is on the left.
     BinLeft(BvBin, TermId),
-    /// The open operand stands on the right.
+    /// The hole is on the right.
     BinRight(BvBin, TermId),
     Extract(u32, u32),
     Zext(u32),
@@ -62,7 +56,6 @@ pub(super) enum LeafOp {
     IntDiv(i128),
     IntMod(i128),
     FpUn(FpUn),
-    /// The open operand stands on the left, here and in the comparison.
     FpLeft(FpBin, TermId),
     FpRight(FpBin, TermId),
     FpCmpLeft(FpCmp, TermId),
@@ -77,8 +70,8 @@ pub(super) enum Comparison {
 }
 
 impl Terms {
-    /// Applies an operation to the leaves of `t`, if `t` is an if-then-else tree whose leaves are as demanded: only
-    /// constants, or with `one_open` at most one other.
+    /// Pushes `op` to the leaves of the tree `t`, provided that all are constants, or with
+    /// `one_open` all but one.
     pub(super) fn on_leaves(&mut self, op: LeafOp, t: TermId, one_open: bool) -> Option<TermId> {
         if !matches!(self.get(t), Term::Ite(..)) {
             return None;
@@ -95,9 +88,9 @@ impl Terms {
         mapped
     }
 
-    /// Runs a constructor from within another one; None if they nest too deeply.
+    /// Runs a constructor from within another one; `None` if they nest too deeply.
     pub(super) fn nested<T>(&mut self, f: impl FnOnce(&mut Terms) -> T) -> Option<T> {
-        if self.depth >= DEPTH {
+        if self.depth >= MAX_DEPTH {
             return None;
         }
         self.depth += 1;
@@ -117,7 +110,7 @@ impl Terms {
             }
             let Term::Ite(c, a, b) = *self.get(t) else {
                 leaves += 1;
-                if leaves > LEAVES {
+                if leaves > MAX_LEAVES {
                     return None;
                 }
                 let result = self.apply_leaf_op(op, t);
@@ -173,8 +166,9 @@ impl Terms {
         }
     }
 
-    /// A comparison of two trees over the same condition, branch by branch: `ite(c, x, y) = ite(c, v, w)` is
-    /// `ite(c, x = v, y = w)`. Trees share branches, so each pair is compared once.
+    /// A comparison of two trees over the same condition, branch by branch:
+    /// `ite(c, x, y) = ite(c, v, w)` is `ite(c, x = v, y = w)`. Trees share branches, so each pair
+    /// is compared once.
     pub(super) fn on_same_condition(
         &mut self,
         op: Comparison,
@@ -200,7 +194,7 @@ impl Terms {
         Some(result)
     }
 
-    /// A binary operation on two choices between constants, as the four combinations.
+    /// Distributes a binary operation over two if-then-elses of constants.
     pub(super) fn on_const_choices(
         &mut self,
         a: TermId,

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The interface between the portfolio and its engines.
+//! The context that the portfolio passes to its engines.
+//!
+//! An engine is a function from a [`Task`] with an infeasible path to a [`Proposal`].
 
 use crate::config::PortfolioConfig;
-use crate::hoare::OpenBlock;
+use crate::hoare::HoareChecker;
 use smt::PathFormula;
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -15,23 +17,19 @@ use crate::slice::Slice;
 use smt::solver::{Limits, Solver};
 use smt::term::{TermId, Terms};
 
-/// What an engine works on and with.
+/// An interpolation problem with the resources for solving it.
 pub(crate) struct Task<'a> {
-    /// The term store.
     pub(crate) terms: &'a mut Terms,
-    /// A solver that lives longer than the task; engines leave it with the assertions that they found.
+    /// A shared solver; engines must restore its assertion stack.
     pub(crate) solver: &'a mut dyn Solver,
-    /// The path, prepared.
     pub(crate) path: &'a Path<'a>,
-    /// What the caller knows.
     pub(crate) hints: &'a Hints,
     pub(crate) config: &'a PortfolioConfig,
     /// Limits of the solver calls on which the answer depends.
     pub(crate) limits: Limits,
     /// Limits of the solver calls that only improve an answer.
     pub(crate) attempt: Limits,
-    /// What engines leave for those after them.
-    pub(crate) found: Found,
+    pub(crate) found: SharedResults,
 }
 
 impl<'a> Task<'a> {
@@ -46,23 +44,32 @@ impl<'a> Task<'a> {
     ) -> Self {
         let attempt = limits.at_most(config.attempt_timeout);
         let limits = limits.at_most(config.engine_timeout);
-        Task { terms, solver, path, hints, config, limits, attempt, found: Found::default() }
+        Task {
+            terms,
+            solver,
+            path,
+            hints,
+            config,
+            limits,
+            attempt,
+            found: SharedResults::default(),
+        }
     }
 
     /// Asserts a formula for optional queries, until the result is dropped.
-    pub(crate) fn open<'t>(&'t mut self, formula: Option<&'t PathFormula>) -> OpenBlock<'t> {
-        let attempts = self.config.polish_attempts;
-        OpenBlock::new(self.terms, self.solver, formula, &self.attempt, attempts)
+    pub(crate) fn open<'t>(&'t mut self, formula: Option<&'t PathFormula>) -> HoareChecker<'t> {
+        let attempts = self.config.simplify_attempts;
+        HoareChecker::new(self.terms, self.solver, formula, &self.attempt, attempts)
     }
 
     /// Like [`Task::open`], for a block of the path.
-    pub(crate) fn open_block(&mut self, block: usize) -> OpenBlock<'_> {
+    pub(crate) fn open_block(&mut self, block: usize) -> HoareChecker<'_> {
         self.open(self.path.formulas[block].as_ref())
     }
 
     /// The program location of a cut. Without hints, all cuts have distinct locations.
-    pub(crate) fn place(&self, cut: usize) -> u32 {
-        self.hints.cuts.get(cut).map_or(u32::MAX - cut as u32, |hint| hint.place)
+    pub(crate) fn location(&self, cut: usize) -> u32 {
+        self.hints.cuts.get(cut).map_or(u32::MAX - cut as u32, |hint| hint.location)
     }
 
     /// The predicates that the caller tracks at a cut.
@@ -71,18 +78,18 @@ impl<'a> Task<'a> {
     }
 }
 
-/// Intermediate results that several engines use.
+/// Intermediate results shared between engines.
 #[derive(Default)]
-pub(crate) struct Found {
+pub(crate) struct SharedResults {
     /// An infeasible slice.
     pub(crate) slice: Option<Slice>,
     /// A sequence that was checked.
     pub(crate) sequence: Option<Vec<TermId>>,
     /// The weakest preconditions of the slice at the cuts.
     pub(crate) preconditions: Option<Vec<TermId>>,
-    /// Executions of the beginning of the path.
+    /// Executions of a prefix of the path.
     pub(crate) samples: Option<Rc<Samples>>,
-    /// Wall time spent in Z3 beside the task's solver.
+    /// Wall time spent in Z3 outside the shared solver.
     pub(crate) outside: Duration,
 }
 

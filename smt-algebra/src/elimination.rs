@@ -1,36 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What polynomial equations modulo 2^width imply by elimination: an equation in which an unknown occurs once, alone, with an
-//! odd coefficient defines this unknown, which is replaced everywhere by what it is.
+//! Variable elimination in polynomial equations modulo `2^width`.
 //!
-//! That is Gaussian elimination as far as it goes for polynomials (Cox, Little, O'Shea, *Ideals, Varieties, and Algorithms*,
-//! chapter 3, with an order of monomials that depends on the equations). An odd number has an inverse modulo 2^width, so a
-//! definition has the same solutions as its equation, whatever wraps around. Equations that define nothing are left for
-//! [`Ideal`].
+//! An equation defines a variable that occurs only linearly, once, with an odd coefficient. Odd
+//! numbers are invertible, so substituting the definition is exact despite wraparound. The
+//! remaining equations generate an [`Ideal`]. See Cox, Little and O'Shea (1992), chapter 3.
 
-use crate::ideal::Ideal;
+use crate::groebner::Ideal;
 use numeric::ring::Modular;
 use smt::term::TermId;
 use smt::term::polynomial::{Monomial, Polynomial, minus, plus, times};
 use smt::term::semantics::inverse_odd;
 
-/// The most definitions.
-const DEFINITIONS: usize = 40;
-/// The most equations that are left.
-const LEFT: usize = 24;
+/// Maximum number of definitions.
+const MAX_DEFINITIONS: usize = 40;
+/// Maximum number of remaining equations.
+const MAX_REMAINING: usize = 24;
 
-/// The consequences of some equations.
+/// A rewrite system derived from polynomial equations.
 pub(crate) struct Definitions {
     width: u32,
-    /// Unknowns and what they are; no defined unknown occurs in what another one is.
+    /// Definitions in solved form: no defined variable occurs on a right-hand side.
     rules: Vec<(TermId, Polynomial)>,
-    /// What else is zero, without defined unknowns.
+    /// The remaining equations, free of defined variables.
     left: Vec<Polynomial>,
-    /// What the rest implies.
+    /// The ideal that they generate.
     ideal: Ideal,
 }
 
 impl Definitions {
-    /// The consequences of these polynomials being zero.
+    /// Builds the system for the equations `p = 0`, for each `p` in `zeros`.
     pub(crate) fn new(width: u32, zeros: &[Polynomial]) -> Self {
         let mut found = Definitions {
             width,
@@ -42,7 +40,7 @@ impl Definitions {
             let Some(zero) = found.replaced(zero) else { continue };
             found.add(zero);
         }
-        // What is left may define something when it is reduced by what came later.
+        // Later substitutions may turn a remaining equation into a definition.
         for _ in 0..found.left.len() {
             let before = found.rules.len();
             for zero in std::mem::take(&mut found.left) {
@@ -62,20 +60,21 @@ impl Definitions {
         if zero.is_empty() {
             return;
         }
-        let defined = (self.rules.len() < DEFINITIONS).then(|| self.definition(&zero)).flatten();
+        let defined =
+            (self.rules.len() < MAX_DEFINITIONS).then(|| self.definition(&zero)).flatten();
         let Some((unknown, value)) = defined else {
-            if self.left.len() < LEFT && !self.left.contains(&zero) {
+            if self.left.len() < MAX_REMAINING && !self.left.contains(&zero) {
                 self.left.push(zero);
             }
             return;
         };
-        // A rule that would get too large stays what it was as an equation; it is no rule any more.
+        // Rules that become too large are dropped.
         let substitute = |(x, old)| Some((x, replace(self.width, &old, unknown, &value)?));
         self.rules = self.rules.drain(..).filter_map(substitute).collect();
         self.rules.push((unknown, value));
     }
 
-    /// The unknown that an equation defines, and what it is.
+    /// Solves an equation for some variable.
     fn definition(&self, zero: &Polynomial) -> Option<(TermId, Polynomial)> {
         let (unknown, c) = zero.iter().find_map(|(monomial, &c)| {
             let [unknown] = monomial[..] else { return None };
@@ -96,12 +95,12 @@ impl Definitions {
         Some(result)
     }
 
-    /// The polynomial after all replacements; none if it gets too large.
+    /// Substitutes and reduces; `None` if the polynomial becomes too large.
     pub(crate) fn reduce(&self, polynomial: &Polynomial) -> Option<Polynomial> {
         self.ideal.reduce(&self.replaced(polynomial)?)
     }
 
-    /// What is zero, in a form without defined unknowns but one in each definition.
+    /// The equations of the system, as polynomials that equal zero.
     pub(crate) fn zeros(&self) -> Vec<Polynomial> {
         let rules = self
             .rules
@@ -111,7 +110,7 @@ impl Definitions {
     }
 }
 
-/// The polynomial with a polynomial in place of an unknown.
+/// Substitutes `value` for `unknown`.
 fn replace(
     width: u32,
     polynomial: &Polynomial,

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What polynomial equations modulo 2^width imply: the ideal that they generate, as far as rewriting decides it.
+//! Partial Gröbner bases modulo `2^width`, by Buchberger's algorithm (Buchberger, 1965).
 //!
-//! Each equation whose leading monomial has an odd coefficient is a rule that replaces this monomial by smaller ones;
-//! Buchberger's completion adds the rules that critical pairs ask for (Cox, Little, O'Shea, *Ideals, Varieties, and
-//! Algorithms*, chapter 2). The integers modulo 2^width are no field: equations with an even leading coefficient are left
-//! out, and the completion stops at its limits, so what reduces to zero is zero wherever the equations hold, and what does
-//! not may be zero as well.
+//! The coefficients do not form a field, so polynomials with an even leading coefficient are
+//! dropped, and completion is bounded. Ideal membership by reduction to zero is therefore sound but
+//! incomplete.
 
 use std::cmp::Reverse;
 
@@ -14,28 +12,28 @@ use numeric::ring::Modular;
 use smt::term::polynomial::{Monomial, Polynomial, minus, plus};
 use smt::term::semantics::inverse_odd;
 
-/// The most rules.
-const RULES: usize = 24;
-/// The most critical pairs.
-const PAIRS: usize = 120;
-/// The most steps of one reduction.
-const STEPS: usize = 400;
-/// The greatest degree of what a critical pair gives.
-const DEGREE: usize = 6;
+/// Maximum size of the basis.
+const MAX_RULES: usize = 24;
+/// Maximum number of critical pairs.
+const MAX_PAIRS: usize = 120;
+/// Maximum number of steps per reduction.
+const MAX_STEPS: usize = 400;
+/// Maximum degree of an S-polynomial.
+const MAX_DEGREE: usize = 6;
 
-/// A polynomial that is zero, with the coefficient 1 before its leading monomial.
+/// A monic element of the basis.
 struct Rule {
     leading: Monomial,
     polynomial: Polynomial,
 }
 
-/// The consequences of some equations.
+/// A rewrite system derived from polynomial equations.
 pub(crate) struct Ideal {
     width: u32,
     rules: Vec<Rule>,
 }
 
-/// The order of monomials: by degree, then by their parts.
+/// The graded lexicographic order.
 fn order(monomial: &Monomial) -> (usize, Reverse<&Monomial>) {
     (monomial.len(), Reverse(monomial))
 }
@@ -45,7 +43,7 @@ fn times(polynomial: &Polynomial, monomial: &Monomial) -> Polynomial {
 }
 
 impl Ideal {
-    /// The consequences of these polynomials being zero.
+    /// Builds the system for the equations `p = 0`, for each `p` in `zeros`.
     pub(crate) fn new(width: u32, zeros: Vec<Polynomial>) -> Self {
         let mut ideal = Ideal { width, rules: Vec::new() };
         let mut open = zeros;
@@ -57,16 +55,16 @@ impl Ideal {
                 continue;
             };
             for old in &ideal.rules {
-                if pairs < PAIRS {
+                if pairs < MAX_PAIRS {
                     pairs += 1;
-                    open.extend(ideal.critical(old, &new));
+                    open.extend(ideal.s_polynomial(old, &new));
                 }
             }
-            // What the new rule rewrites is no rule any more, but it stays an equation.
+            // Interreduction: requeue the rules whose leading monomial is now reducible.
             let reducible = |rule: &mut Rule| quotient(&rule.leading, &new.leading).is_some();
             open.extend(ideal.rules.extract_if(.., reducible).map(|rule| rule.polynomial));
             ideal.rules.push(new);
-            if ideal.rules.len() >= RULES {
+            if ideal.rules.len() >= MAX_RULES {
                 break;
             }
         }
@@ -87,15 +85,16 @@ impl Ideal {
         })
     }
 
-    /// The difference of the multiples of two rules that have the same leading monomial.
-    fn critical(&self, one: &Rule, other: &Rule) -> Option<Polynomial> {
+    /// The S-polynomial, unless the leading monomials are coprime or it is too large.
+    fn s_polynomial(&self, one: &Rule, other: &Rule) -> Option<Polynomial> {
         let mut common = Vec::new();
         let mut rest = one.leading.iter().peekable();
         for part in &other.leading {
             while rest.next_if(|own| *own < part).is_some() {}
             common.extend(rest.next_if_eq(&part));
         }
-        if common.is_empty() || one.leading.len() + other.leading.len() - common.len() > DEGREE {
+        if common.is_empty() || one.leading.len() + other.leading.len() - common.len() > MAX_DEGREE
+        {
             return None;
         }
         let missing = quotient(&other.leading, &common)?;
@@ -104,10 +103,10 @@ impl Ideal {
         minus(self.width, &times(&one.polynomial, &missing), &times(&other.polynomial, &own))
     }
 
-    /// The polynomial after all rules; none if it gets too large.
+    /// The normal form; `None` if a limit is exceeded.
     pub(crate) fn reduce(&self, polynomial: &Polynomial) -> Option<Polynomial> {
         let mut reduced = Polynomial::clone(polynomial);
-        for _ in 0..STEPS {
+        for _ in 0..MAX_STEPS {
             let step = reduced.iter().rev().find_map(|(monomial, c)| {
                 self.rules
                     .iter()
@@ -120,7 +119,7 @@ impl Ideal {
         None
     }
 
-    /// Whether there is nothing to reduce with.
+    /// Whether the basis is empty.
     pub(crate) fn is_empty(&self) -> bool {
         self.rules.is_empty()
     }

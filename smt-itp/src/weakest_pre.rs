@@ -1,55 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Weakest preconditions of a slice, backwards over the blocks.
+//! Weakest preconditions of a slice (Dietsch et al., 2017), over acyclic blocks.
 //!
-//! Follows Dietsch et al., *Craig vs. Newton in Software Model Checking* (FSE 2017), section 4.2, on acyclic blocks in
-//! place of single statements: the precondition of a node is the conjunction over its out-edges, computed once per node.
-//! Stretches without branching are one simultaneous substitution (a [`PathFormula`]), so that a long block costs one walk
-//! over the postcondition and not one per statement.
+//! The precondition of a node is the conjunction over its outgoing edges. Straight-line code is
+//! applied as one simultaneous substitution, so the postcondition is traversed once per chain.
 //!
-//! A havocked variable that the postcondition reads needs a universal quantifier, which [`forall`] removes. Where it
-//! cannot and the havoc stands for a dropped assignment, the assignment is put back into the slice; that is sound in
-//! place, because a slice with more statements is infeasible too.
-//!
-//! Statements may come with one case of their terms chosen (see [`unwrap`](super::unwrap)); what the case requires becomes a
-//! conjunct of the precondition.
+//! A havoc introduces a universal quantifier, which [`forall`] eliminates. If that fails for a
+//! dropped assignment, the assignment is restored; a larger slice is still infeasible. Side
+//! conditions of [`WrapCases`] become conjuncts of the precondition.
 
-use crate::elim::{MAX_INSTANCES, forall};
 use crate::graph::Path;
+use crate::quantifier_elimination::{MAX_INSTANCES, forall};
 use crate::slice::{Reads, Slice};
-use crate::unwrap::Cases;
+use crate::wraparound::WrapCases;
 use smt::path::{PathFormula, Stmt};
 use smt::solver::{Limits, Solver};
 use smt::term::{SymId, TermId, Terms};
 
-/// Formulas with more nodes than this are given up: nobody would want their atoms as predicates.
+/// Maximum number of nodes in a precondition.
 const MAX_SIZE: usize = 20_000;
 
-/// Choices in an atom up to which it is taken apart.
+/// Maximum number of if-then-else conditions lifted out of an atom.
 const MAX_CHOICES: usize = 4;
 
 /// Computes preconditions of a slice.
-pub(crate) struct Backward<'a, 'q> {
+pub(crate) struct WeakestPre<'a, 'q> {
     pub(crate) path: &'a Path<'q>,
-    /// The slice; grows by the assignments that are put back.
+    /// Grows as assignments are restored.
     pub(crate) slice: Slice,
     pub(crate) solver: &'a mut dyn Solver,
     pub(crate) limits: &'a Limits,
-    cases: &'a Cases,
+    cases: &'a WrapCases,
     reads: Reads,
 }
 
-impl<'a, 'q> Backward<'a, 'q> {
+impl<'a, 'q> WeakestPre<'a, 'q> {
     pub(crate) fn new(
         path: &'a Path<'q>,
         slice: Slice,
-        cases: &'a Cases,
+        cases: &'a WrapCases,
         solver: &'a mut dyn Solver,
         limits: &'a Limits,
     ) -> Self {
-        Backward { path, slice, solver, limits, cases, reads: Reads::default() }
+        WeakestPre { path, slice, solver, limits, cases, reads: Reads::default() }
     }
 
-    /// The preconditions of `false` at the end, at the entry of each block; the first one is that of the path.
+    /// The weakest precondition of `false` at the entry of each block.
     pub(crate) fn sequence(&mut self, terms: &mut Terms) -> Result<Vec<TermId>, String> {
         let mut cuts = vec![TermId::FALSE];
         for b in (0..self.path.len()).rev() {
@@ -73,7 +68,7 @@ impl<'a, 'q> Backward<'a, 'q> {
         }
         let (dag, graph) = (self.path.dag(block), &self.path.graphs[block]);
         let exit = dag.nodes - 1;
-        // Preconditions of the nodes where ways part or meet; the others lie inside of chains.
+        // Preconditions are only stored at branch and join nodes.
         let mut at: Vec<Option<TermId>> = vec![None; dag.nodes as usize];
         at[exit as usize] = Some(post);
         for node in (0..exit).rev() {
@@ -102,11 +97,11 @@ impl<'a, 'q> Backward<'a, 'q> {
             }
             at[node as usize] = Some(here);
         }
-        // A block that cannot be passed has any precondition.
+        // The exit is unreachable if the entry has no precondition.
         Ok(at[0].unwrap_or(TermId::TRUE))
     }
 
-    /// The precondition of `post` over edges that follow one another.
+    /// The precondition of `post` over a straight-line chain of edges.
     fn chain(
         &mut self,
         terms: &mut Terms,
@@ -135,12 +130,12 @@ impl<'a, 'q> Backward<'a, 'q> {
             let after = formula.instantiate(terms, post);
             required.push(terms.implies(formula.pc, after));
             let mut pre = terms.and_all(&required);
-            let mut put_back = false;
-            // Later inputs first, as they are the inner ones.
+            let mut restored = false;
+            // Eliminate the innermost quantifier first.
             for &(instance, sym, edge) in havocked.iter().rev() {
                 let dropped = self.path.dag(block).edges[edge as usize].stmt.term();
                 let instances = match dropped {
-                    // With a constant the formula only gets simpler.
+                    // Restoring a constant assignment only simplifies the formula.
                     Some(value) if terms.as_value(value).is_some() => 0,
                     Some(_) => MAX_INSTANCES / 4,
                     None => MAX_INSTANCES,
@@ -149,7 +144,7 @@ impl<'a, 'q> Backward<'a, 'q> {
                     Some(without) => pre = without,
                     None if dropped.is_some() => {
                         self.slice.keep(block, edge);
-                        put_back = true;
+                        restored = true;
                     }
                     None => {
                         return Err(format!(
@@ -159,8 +154,8 @@ impl<'a, 'q> Backward<'a, 'q> {
                     }
                 }
             }
-            if !put_back {
-                // Reads over writes are choices by equality of addresses; taken apart, they give atoms that say something.
+            if !restored {
+                // Lifting read-over-write conditions exposes aliasing atoms.
                 return Ok(if terms.has_array(pre) {
                     terms.lift_ites(pre, MAX_CHOICES)
                 } else {
@@ -170,8 +165,8 @@ impl<'a, 'q> Backward<'a, 'q> {
         }
     }
 
-    /// The statements of a chain that matter for `post` with what their case requires, last one first: assumptions of the
-    /// slice, and what writes variables that are read later.
+    /// The assumptions and live assignments of a chain with their side conditions, in reverse
+    /// order.
     fn needed(
         &mut self,
         terms: &Terms,

@@ -1,31 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Guessing that machine arithmetic does not wrap around on a path.
+//! Speculation that arithmetic does not wrap around.
 //!
-//! With integers in place of bit-vectors, a statement like `x = x + 1` becomes `x = ite(x + 1 <= max, x + 1, x + 1 - 2^32)`
-//! or a remainder by 2^32. Preconditions through such terms are large, although hardly any proof needs the wrapped case.
-//! Where all sampled executions take the same case of such a term, the precondition is computed for that case alone and
-//! requires the case to be taken. That strengthens the precondition, so it stays inductive, but the path need no longer
-//! imply it; the checker decides. What is not needed of the required cases, simplification drops later.
+//! The integer encoding turns `x + 1` into `ite(x + 1 <= max, x + 1, x + 1 - 2^32)` or a remainder,
+//! which bloats preconditions. If all samples take the same case, the precondition is computed for
+//! that case and requires its condition. The result is stronger and still inductive, but the prefix
+//! may no longer imply it; the checker decides.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::engine::Task;
 use crate::graph::Path;
 use crate::samples::{Samples, State};
 use crate::slice::{Reads, Slice};
+use crate::task::Task;
 use smt::path::Stmt;
 use smt::term::{Sort, SymId, Term, TermId, Terms, Value};
 
-/// Remainders by less than this are the program's own.
+/// Smaller moduli come from the program, not from the encoding.
 const MIN_MODULUS: i128 = 256;
 
-/// Statements with one case chosen, by block and edge, and what that case requires.
+/// Specialised statements and their side conditions, by block and edge.
 #[derive(Default)]
-pub(crate) struct Cases {
+pub(crate) struct WrapCases {
     chosen: BTreeMap<(usize, u32), (Stmt, TermId)>,
 }
 
-impl Cases {
+impl WrapCases {
     /// Chooses the cases that all samples take.
     pub(crate) fn new(task: &mut Task<'_>) -> Self {
         let mut states: BTreeMap<(usize, u32), Vec<State>> = BTreeMap::new();
@@ -33,7 +32,7 @@ impl Cases {
         let wrapping: BTreeMap<_, _> =
             evaluated.filter(|&(_, t)| may_wrap(task.terms, t)).collect();
         if wrapping.is_empty() {
-            return Cases::default();
+            return WrapCases::default();
         }
         let mut entries: BTreeMap<usize, Vec<State>> = BTreeMap::new();
         Samples::of(task).replay(
@@ -45,7 +44,7 @@ impl Cases {
             },
             |cut, state| entries.entry(cut + 1).or_default().push(state.clone()),
         );
-        // Where no sample comes, the states at the entry of the block are better than nothing.
+        // For edges that no sample reaches, use the states at block entry.
         for &(block, edge) in wrapping.keys() {
             if let (false, Some(at_entry)) =
                 (states.contains_key(&(block, edge)), entries.get(&block))
@@ -53,7 +52,7 @@ impl Cases {
                 states.insert((block, edge), at_entry.clone());
             }
         }
-        let mut cases = Cases::default();
+        let mut cases = WrapCases::default();
         for ((block, edge), states) in states {
             let (term, required) = choose(task.terms, wrapping[&(block, edge)], &states);
             let stmt = match task.path.dag(block).edges[edge as usize].stmt {
@@ -72,14 +71,13 @@ impl Cases {
         self.chosen.is_empty()
     }
 
-    /// The same cases, required by nothing but the check in the end.
+    /// The same cases without side conditions.
     pub(crate) fn without_requirements(&self) -> Self {
         let relaxed = self.chosen.iter().map(|(&at, &(stmt, _))| (at, (stmt, TermId::TRUE)));
-        Cases { chosen: relaxed.collect() }
+        WrapCases { chosen: relaxed.collect() }
     }
 
-    /// The slice together with the assumptions about variables that the cases speak about: the slice may have done without
-    /// them because both cases were fine with it.
+    /// Extends a slice by the assumptions on the variables of the side conditions.
     pub(crate) fn guarded(&self, terms: &Terms, path: &Path<'_>, slice: &Slice) -> Slice {
         let required: Vec<TermId> = self.chosen.values().map(|&(_, required)| required).collect();
         let relevant: BTreeSet<SymId> =
@@ -96,7 +94,7 @@ impl Cases {
         guarded
     }
 
-    /// The statement to use for an edge that does `stmt` otherwise, and what must hold before it.
+    /// The specialisation of an edge's statement, and its side condition.
     pub(crate) fn of(&self, block: usize, edge: u32, stmt: Stmt) -> (Stmt, TermId) {
         stmt.term().and(self.chosen.get(&(block, edge))).copied().unwrap_or((stmt, TermId::TRUE))
     }
@@ -115,7 +113,7 @@ fn may_wrap(terms: &Terms, t: TermId) -> bool {
     terms.subterms(t).into_iter().any(|s| wraps(terms, s))
 }
 
-/// The term with the cases that it takes in all of the states, and the condition for these cases.
+/// Specialises a term to the cases that all states take. Also returns the side condition.
 fn choose(terms: &mut Terms, t: TermId, states: &[State]) -> (TermId, TermId) {
     let mut required = Vec::new();
     let chosen = terms.rewrite(t, |terms, s| {
@@ -133,7 +131,7 @@ fn one_case(terms: &mut Terms, t: TermId, states: &[State], required: &mut Vec<T
     };
     match *terms.get(t) {
         Term::Ite(c, a, b) => {
-            // The cases of wrapped arithmetic differ by a constant; other choices are the program's own.
+            // Wraparound cases differ by a constant; other conditionals come from the program.
             let difference = terms.int_sub(a, b);
             if terms.as_value(difference).is_none() {
                 return t;

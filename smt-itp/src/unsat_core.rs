@@ -1,24 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Small unsatisfiable cores of a labelled path, found by deletion.
+//! Deletion-based minimisation of unsatisfiable cores (see Marques-Silva, 2010).
 //!
-//! Starts from the solver's core and tries to drop many labels at once: first everything about one variable, then the
-//! statements of one block, then single statements; every successful attempt takes over the core that the solver gives.
-//! Deleting by variables first makes interpolants speak about few variables; going from the front to the back leaves the
-//! reason of infeasibility near the end, so that early cuts stay `true`. The number of attempts is limited: the core is
-//! minimal only when the budget suffices. (The chunks follow the idea of Marques-Silva, *Minimal Unsatisfiability: Models,
-//! Algorithms and Applications*, ISMVL 2010, section 3; no clause sets or model rotation here.)
+//! Labels are deleted in chunks: by variable, by block, and then singly, with clause-set refinement
+//! after each success. Deleting variables first yields interpolants over few variables; deleting
+//! from the front keeps early interpolants `true`. The core is minimal only if the budget suffices.
 
-use crate::engine::Task;
+use crate::task::Task;
 use std::collections::BTreeMap;
 
 use crate::graph::Path;
 use crate::slice::{Reads, Slice};
-use crate::ssa::Labelled;
+use crate::ssa::LabelledSsa;
 
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::term::{SymId, TermId, Terms};
 
-/// A limit for the number of attempts times the number of assertions that each of them looks at.
+/// Bound on the number of attempts times the number of assertions.
 const MAX_EFFORT: usize = 10_000;
 
 /// Why there is no core.
@@ -30,41 +27,40 @@ enum NoCore {
     Unknown(String),
 }
 
-/// A search for a small core on a solver that holds the assertions of the encoding.
-struct Search<'a> {
+/// Minimises a core on a solver that holds the labelled encoding.
+struct CoreMinimiser<'a> {
     terms: &'a Terms,
     solver: &'a mut dyn Solver,
-    labelled: &'a Labelled,
+    labelled: &'a LabelledSsa,
     /// Limits of an attempt.
     limits: &'a Limits,
     attempts_left: usize,
-    /// The present core: positions of labels, ascending.
+    /// The current core, as ascending label positions.
     core: Vec<usize>,
 }
 
-/// A slice of the path that has no execution, made small with about `attempts` solver calls; fewer when the path is large.
+/// A small infeasible slice of the path.
 pub(crate) fn infeasible_slice(task: &mut Task<'_>) -> Result<Slice, String> {
     let (terms, solver, path) = (&mut *task.terms, &mut *task.solver, task.path);
     let (limits, attempt) = (&task.limits, &task.attempt);
-    let labelled = Labelled::new(terms, path, &Slice::uniform(path, true));
-    let first = with_search(terms, solver, &labelled, attempt, |search| search.start(limits))?;
+    let labelled = LabelledSsa::new(terms, path, &Slice::uniform(path, true));
+    let first =
+        with_minimiser(terms, solver, &labelled, attempt, |minimiser| minimiser.start(limits))?;
     let first = slice_of(path, &labelled, &first);
-    // The encoding of the slice is smaller, so that the many calls to come are cheap. Their number shrinks with the size of
-    // the problem all the same, because every call takes longer.
-    let labelled = Labelled::new(terms, path, &first);
+    // Re-encode the slice, which makes the following calls cheaper.
+    let labelled = LabelledSsa::new(terms, path, &first);
     let attempts = task.config.core_attempts.min(MAX_EFFORT / labelled.asserts.len().max(1));
-    let small = with_search(terms, solver, &labelled, attempt, |search| {
-        search.attempts_left = attempts;
-        search.by_variables(path);
-        search.by_blocks();
-        search.one_by_one();
+    let small = with_minimiser(terms, solver, &labelled, attempt, |minimiser| {
+        minimiser.attempts_left = attempts;
+        minimiser.by_variables(path);
+        minimiser.by_blocks();
+        minimiser.one_by_one();
         Ok(())
     })?;
     Ok(slice_of(path, &labelled, &small))
 }
 
-/// A slice for which a sequence of interpolants is inductive, so that it has no execution. Small as the solver's cores are.
-/// `None` when some block cannot be decided.
+/// A slice on which `cuts` is still inductive; `None` if some block is undecided.
 pub(crate) fn slice_for(task: &mut Task<'_>, cuts: &[TermId]) -> Option<Slice> {
     let (terms, solver, path, limits) =
         (&mut *task.terms, &mut *task.solver, task.path, &task.limits);
@@ -76,10 +72,11 @@ pub(crate) fn slice_for(task: &mut Task<'_>, cuts: &[TermId]) -> Option<Slice> {
         if before == TermId::FALSE || after == TermId::TRUE {
             continue;
         }
-        let mut labelled = Labelled::of_block(terms, path, &all, block);
+        let mut labelled = LabelledSsa::of_block(terms, path, &all, block);
         let after = labelled.at_end(terms, after);
         labelled.asserts.extend([before, terms.not(after)]);
-        let core = with_search(terms, solver, &labelled, limits, |search| search.start(limits));
+        let core =
+            with_minimiser(terms, solver, &labelled, limits, |minimiser| minimiser.start(limits));
         for label in core.ok()?.into_iter().map(|l| labelled.labels[l]) {
             slice.keep(label.block, label.edge);
         }
@@ -88,25 +85,25 @@ pub(crate) fn slice_for(task: &mut Task<'_>, cuts: &[TermId]) -> Option<Slice> {
 }
 
 /// Runs a search on a solver that holds the encoding; starts with all labels.
-fn with_search(
+fn with_minimiser(
     terms: &mut Terms,
     solver: &mut dyn Solver,
-    labelled: &Labelled,
+    labelled: &LabelledSsa,
     limits: &Limits,
-    run: impl FnOnce(&mut Search<'_>) -> Result<(), NoCore>,
+    run: impl FnOnce(&mut CoreMinimiser<'_>) -> Result<(), NoCore>,
 ) -> Result<Vec<usize>, String> {
     solver.push();
     for &assertion in &labelled.asserts {
         solver.assert(terms, assertion);
     }
     let core: Vec<usize> = (0..labelled.labels.len()).collect();
-    let mut search = Search { terms, solver, labelled, limits, attempts_left: 0, core };
-    let result = run(&mut search).map(|()| std::mem::take(&mut search.core));
+    let mut minimiser = CoreMinimiser { terms, solver, labelled, limits, attempts_left: 0, core };
+    let result = run(&mut minimiser).map(|()| std::mem::take(&mut minimiser.core));
     solver.pop();
     result.map_err(|error| error.to_string())
 }
 
-fn slice_of(path: &Path<'_>, labelled: &Labelled, labels: &[usize]) -> Slice {
+fn slice_of(path: &Path<'_>, labelled: &LabelledSsa, labels: &[usize]) -> Slice {
     let mut slice = Slice::uniform(path, false);
     for label in labels.iter().map(|&l| labelled.labels[l]) {
         slice.keep(label.block, label.edge);
@@ -114,8 +111,8 @@ fn slice_of(path: &Path<'_>, labelled: &Labelled, labels: &[usize]) -> Slice {
     slice
 }
 
-impl Search<'_> {
-    fn ask(&mut self, labels: &[usize], limits: &Limits) -> Result<Vec<usize>, NoCore> {
+impl CoreMinimiser<'_> {
+    fn check(&mut self, labels: &[usize], limits: &Limits) -> Result<Vec<usize>, NoCore> {
         let literals: Vec<TermId> =
             labels.iter().map(|&l| self.labelled.labels[l].literal).collect();
         match self.solver.check(self.terms, &literals, limits) {
@@ -128,33 +125,32 @@ impl Search<'_> {
         }
     }
 
-    /// Tries to do without the labels that `dropped` names; whether that worked. An attempt that drops nothing or
-    /// everything is not made.
+    /// Tries to delete the labels selected by `dropped`, and returns whether that succeeded.
     fn attempt(&mut self, dropped: impl Fn(usize) -> bool) -> bool {
         let rest: Vec<usize> = self.core.iter().copied().filter(|&l| !dropped(l)).collect();
         if rest.len() == self.core.len() || self.attempts_left == 0 {
             return false;
         }
         self.attempts_left -= 1;
-        match self.ask(&rest, self.limits) {
+        match self.check(&rest, self.limits) {
             Ok(core) => {
                 self.core = core;
                 true
             }
             Err(NoCore::Feasible) => false,
             Err(NoCore::Unknown(_)) => {
-                // The next ones would take as long.
+                // Further attempts are likely to time out too.
                 self.attempts_left /= 2;
                 false
             }
         }
     }
 
-    /// The solver's core of a core is often smaller.
+    /// Computes the first core and trims it by solving again.
     fn start(&mut self, limits: &Limits) -> Result<(), NoCore> {
-        self.core = self.ask(&self.core.clone(), limits)?;
+        self.core = self.check(&self.core.clone(), limits)?;
         for _ in 0..2 {
-            match self.ask(&self.core.clone(), self.limits) {
+            match self.check(&self.core.clone(), self.limits) {
                 Ok(core) if core.len() < self.core.len() => self.core = core,
                 _ => break,
             }
@@ -162,7 +158,7 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// Drops whatever mentions a variable, the least used variables first.
+    /// Tries to delete all statements that mention a variable, rarest variable first.
     fn by_variables(&mut self, path: &Path<'_>) {
         let mut reads = Reads::default();
         let mut users: BTreeMap<SymId, Vec<usize>> = BTreeMap::new();
@@ -212,7 +208,7 @@ impl Search<'_> {
         }
     }
 
-    /// Halves of the rest first while the core is large, then single labels from the front.
+    /// Tries to delete chunks of decreasing size, from the front.
     fn one_by_one(&mut self) {
         let mut chunk =
             if self.core.len() > self.attempts_left { self.core.len().div_ceil(16) } else { 1 };
