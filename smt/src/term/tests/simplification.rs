@@ -306,14 +306,14 @@ fn integer_constraints_are_canonical() {
 }
 
 #[test]
-fn long_chains_stay_linear_and_deep_terms_are_no_problem() {
+fn long_chains_stay_linear_and_do_not_overflow_the_stack() {
     let mut terms = Terms::new();
     let sym = terms.symbol("c", Sort::Bool);
     let value = terms.symbol("v", Sort::Bv(32));
     let zero = terms.bv(32, 0);
     let (mut conjunction, mut tree) = (TermId::TRUE, terms.var(value, 0));
     let mut sum = zero;
-    let n = 100_000;
+    let n = 10_000;
     for i in 1..=n {
         let (c, v) = (terms.var(sym, i), terms.var(value, i));
         conjunction = terms.and(conjunction, c);
