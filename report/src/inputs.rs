@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use cfa::ir::{HavocOrigin, Op};
-use cfa::{EdgeId, Program, VarId};
+use cfa::{Choice, EdgeId, Program, VarId};
 use cpa_core::Counterexample;
 
 /// Where an input comes from.
@@ -13,6 +13,8 @@ use cpa_core::Counterexample;
 pub enum Origin {
     /// The value that a function without body returns.
     Function(Arc<str>),
+    /// A choice of the environment inside the C library.
+    Library(Choice),
     /// The value of a variable that the program has not initialised.
     Uninitialised,
 }
@@ -44,18 +46,26 @@ impl Input {
 
 /// All inputs of a run in the order of execution.
 pub fn inputs(program: &Program, counterexample: &Counterexample) -> Vec<Input> {
-    let listed =
-        counterexample.inputs.iter().map(|&(index, value)| (counterexample.steps[index].edge(), Some(index), value));
-    let rest = counterexample.rest.iter().flat_map(|rest| rest.inputs.iter().map(|&(edge, value)| (edge, None, value)));
+    let listed = counterexample
+        .inputs
+        .iter()
+        .map(|&(index, value)| (counterexample.steps[index].edge(), Some(index), value));
+    let rest = counterexample
+        .rest
+        .iter()
+        .flat_map(|rest| rest.inputs.iter().map(|&(edge, value)| (edge, None, value)));
     listed.chain(rest).filter_map(|(edge, step, value)| input(program, edge, step, value)).collect()
 }
 
 fn input(program: &Program, edge: EdgeId, step: Option<usize>, value: i128) -> Option<Input> {
     let Op::Havoc { var, origin } = &program.edge(edge).op else { return None };
     let origin = match origin {
-        HavocOrigin::Nondet { function } => Origin::Function(Arc::clone(function)),
+        HavocOrigin::Nondet { function } => Choice::of(function)
+            .map_or_else(|| Origin::Function(Arc::clone(function)), Origin::Library),
         HavocOrigin::Uninitialised => Origin::Uninitialised,
-        HavocOrigin::Unmodelled { .. } | HavocOrigin::NanBits | HavocOrigin::Placement => return None,
+        HavocOrigin::Unmodelled { .. } | HavocOrigin::NanBits | HavocOrigin::Placement => {
+            return None;
+        }
     };
     let value = if program.var(*var).truth { i128::from(value != 0) } else { value };
     Some(Input { edge, step, origin, var: *var, value })

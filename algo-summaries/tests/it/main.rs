@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Programs that summaries prove, programs that they must not prove, and random ones.
+//! Precision and soundness tests of loop summaries.
 
 mod mixed;
+mod multidimensional;
 mod proofs;
 mod random;
 mod scattered;
-mod tables;
 
 use std::sync::Arc;
 
 use algo_summaries::Summaries;
 use cfa::{Options, Property, Source, load};
-use cpa_core::{Cx, Verdict};
+use cpa_core::{Cx, Engine, Verdict};
 
 /// Whether summaries prove that `reach_error` is not called.
 fn proved(text: &str) -> bool {

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Declarations and the types they mean.
 
+use rustc_hash::FxHashMap;
+
 use crate::ast::{Decl, Declarator, Expr, ExprRef, Field, Item, Param, Range, Storage, TypeName, TypeSpec};
 use crate::attributes::{LayoutAttribute, Mode};
 use crate::ids::ExprId;
 use crate::ir::{HavocOrigin, IntTy, Op, Scope as VarScope};
 use crate::layout::{Member, Record, lay_out, size_align};
-use crate::types::{FunctionType, Type, int, keyword_type, named_type};
+use crate::types::{FunctionType, Type, keyword_type, named_type};
 
 use super::place::{Place, Slot};
-use super::{Binding, Init, Lower, Rank, Tag, Val};
+use super::{Binding, Init, Lower, Rank, Scope, Tag, Val};
 
 impl<'a> Lower<'a> {
     /// A declaration at file scope.
@@ -18,6 +20,7 @@ impl<'a> Lower<'a> {
         for (declarator, init, range) in &decl.items {
             let Some((name, name_range)) = declarator.name() else { continue };
             let ty = self.declarator_type(base.clone(), declarator);
+            self.qualify(&decl.spec, declarator, *init);
             match (decl.storage, ty) {
                 (Storage::Typedef, ty) => self.bind(name, Binding::Typedef(ty), Some(name_range.1)),
                 (storage, Type::Function(ty)) => {
@@ -30,92 +33,31 @@ impl<'a> Lower<'a> {
 
     /// The type that the specifiers of a declaration mean.
     fn declared_type(&mut self, decl: &'a Decl<'a>) -> Type {
-        match (&decl.spec, decl.items.as_slice()) {
+        match (decl.spec.unqualified(), decl.items.as_slice()) {
             (TypeSpec::Name("__auto_type"), [(_, Some(init), _)]) => self.type_of(*init).decayed(),
             // Without a type it is `int`, and since C23 that of the value.
             (TypeSpec::Name("auto"), [(_, Some(init), _)]) if self.type_of(*init).decayed() == Type::INT => Type::INT,
             (TypeSpec::Name("auto"), _) => Type::Unknown("value of a type that 'auto' leaves open"),
+            // `struct s;` hides a tag of an outer scope (C17 6.7.2.3p7).
+            (TypeSpec::Record { union, tag: Some(tag), fields: None, .. }, [])
+                if self.scopes.last().is_some_and(|scope| !scope.tags.contains_key(tag)) =>
+            {
+                Type::Record(self.new_record(*union, Some(tag)))
+            }
             (spec, _) => self.spec_type(spec),
-        }
-    }
-
-    /// An object with static storage of the current file. Declarations of one object share its place.
-    fn global(&mut self, name: &'a str, ty: Type, storage: Storage, init: Option<ExprRef>, range: Range) {
-        let known = match self.scopes[0].names.get(name) {
-            Some(binding @ (Binding::Var(..) | Binding::Place(..) | Binding::Opaque(_))) => Some(binding.clone()),
-            _ if storage == Storage::Static => None,
-            _ => self.externals.get(name).cloned(),
-        };
-        let mut ty = self.completed_by(ty, init);
-        if init.is_none() && matches!(ty, Type::Array(_, None)) && !matches!(known, Some(Binding::Place(..))) {
-            ty = self.completed_later(name, ty, storage);
-        }
-        if let Type::Record(index) = element_of(&ty)
-            && self.records[*index].members.is_none()
-            && storage != Storage::Typedef
-        {
-            self.complete_record(*index);
-        }
-        let more = self.flexible_room(&ty, init);
-        let binding = match known {
-            Some(Binding::Place(_, ty)) if more != Some(0) => {
-                Binding::Place(Place::Nowhere("initialiser of a flexible array member behind a declaration".into()), ty)
-            }
-            Some(binding @ (Binding::Var(..) | Binding::Place(..))) => binding,
-            _ if init.is_some() && matches!(ty, Type::Array(_, None)) => {
-                Binding::Place(Place::Nowhere("array whose initialiser does not tell its length".into()), ty)
-            }
-            _ => match self.links.address(name) {
-                Some(why) => Binding::Place(Place::Nowhere(why.into()), ty),
-                None => {
-                    let escapes = self.feedback.externals_in_memory && storage != Storage::Static;
-                    let taken = escapes || self.survey.is_taken(name, None);
-                    self.static_binding(name, name, ty, taken, more)
-                }
-            },
-        };
-        self.declare(name, &binding, (range.1, u32::MAX));
-        self.scopes[0].names.insert(name, binding.clone());
-        if storage != Storage::Static {
-            self.externals.insert(name, binding.clone());
-        }
-        self.static_init(&binding, storage == Storage::Extern, init, range);
-    }
-
-    /// The type of an array whose length a later declaration gives; one that none gives has one element, C11 6.9.2.
-    fn completed_later(&mut self, name: &str, ty: Type, storage: Storage) -> Type {
-        for (file, ast) in self.asts.iter().enumerate().skip(self.file) {
-            for item in &ast.items {
-                let Item::Decl(decl) = item else { continue };
-                for (declarator, init, _) in &decl.items {
-                    if declarator.name().is_none_or(|(other, _)| other != name) || file != self.file {
-                        continue;
-                    }
-                    let base = self.spec_type(&decl.spec);
-                    let found = self.declarator_type(base, declarator);
-                    let found = self.completed_by(found, *init);
-                    if matches!(found, Type::Array(_, Some(_))) {
-                        return found;
-                    }
-                }
-            }
-        }
-        match ty {
-            Type::Array(element, None) if storage != Storage::Extern => Type::Array(element, Some(1)),
-            ty => ty,
         }
     }
 
     /// Completes a structure or union of which there is an object already by its definition further behind. If that needs
     /// types that are declared in between, it stays incomplete.
-    fn complete_record(&mut self, index: usize) {
+    pub(super) fn complete_record(&mut self, index: usize) {
         let is_tag = |found: &Tag| matches!(found, Tag::Record(other) if *other == index);
         let Some(tag) = self.scopes[0].tags.iter().find(|(_, found)| is_tag(found)).map(|(tag, _)| *tag) else {
             return;
         };
         for item in &self.ast().items {
             let (Item::Decl(Decl { spec, .. }) | Item::Function { spec, .. }) = item;
-            if let TypeSpec::Record { union, tag: Some(other), fields: Some(fields), pack, align } = spec
+            if let TypeSpec::Record { union, tag: Some(other), fields: Some(fields), pack, align } = spec.unqualified()
                 && *other == tag
                 && self.records[index].union == *union
             {
@@ -131,20 +73,13 @@ impl<'a> Lower<'a> {
     }
 
     /// Records how an object with static storage starts.
-    fn static_init(&mut self, binding: &Binding, is_extern: bool, init: Option<ExprRef>, range: Range) {
+    pub(super) fn static_init(&mut self, binding: &Binding, is_extern: bool, init: Option<ExprRef>, range: Range) {
         let (place, ty) = match binding {
             Binding::Var(var, ty) => (Place::Vars([Slot { offset: 0, var: *var }].into(), 0), ty.clone()),
             Binding::Place(place, ty) => (place.clone(), ty.clone()),
             _ => return,
         };
-        let key = match &place {
-            Place::Vars(slots, _) => match slots.first() {
-                Some(slot) => self.exprs.var(slot.var, self.vars[slot.var.index()].ty),
-                None => return,
-            },
-            Place::Memory(addr) => *addr,
-            Place::Nowhere(_) => return,
-        };
+        let Some(key) = self.init_key(&place) else { return };
         let rank = match init {
             None if is_extern => Rank::Declared,
             None => Rank::Tentative,
@@ -176,7 +111,16 @@ impl<'a> Lower<'a> {
         }
     }
 
-    fn static_zero(&mut self, place: &Place, ty: &Type, range: Range) {
+    /// The key of an object with static storage in `init_of`.
+    pub(super) fn init_key(&mut self, place: &Place) -> Option<ExprId> {
+        match place {
+            Place::Vars(slots, _) => slots.first().map(|slot| self.exprs.var(slot.var, self.vars[slot.var.index()].ty)),
+            Place::Memory(addr) => Some(*addr),
+            Place::Nowhere(_) => None,
+        }
+    }
+
+    pub(super) fn static_zero(&mut self, place: &Place, ty: &Type, range: Range) {
         match place {
             Place::Vars(slots, _) => {
                 for slot in slots.iter() {
@@ -196,7 +140,7 @@ impl<'a> Lower<'a> {
     }
 
     /// The operations of an initialisation that takes place before the program starts.
-    fn captured(&mut self, run: impl FnOnce(&mut Self)) -> Vec<Op> {
+    pub(super) fn captured(&mut self, run: impl FnOnce(&mut Self)) -> Vec<Op> {
         let before = self.cur;
         let start = self.fresh();
         let mark = self.graph.edges.len();
@@ -207,7 +151,14 @@ impl<'a> Lower<'a> {
         self.cur = before;
         let mut ops = Vec::new();
         let edges: Vec<_> = self.graph.edges.drain(mark..).collect();
-        for edge in edges {
+        // Unevaluated operands, such as that of `sizeof`, leave edges that are not connected.
+        let mut successors: FxHashMap<_, Vec<_>> = FxHashMap::default();
+        edges.iter().for_each(|edge| successors.entry(edge.src).or_default().push(edge.dst));
+        let mut worklist = vec![start];
+        while let Some(node) = worklist.pop() {
+            worklist.extend(successors.remove(&node).unwrap_or_default());
+        }
+        for edge in edges.into_iter().filter(|edge| !successors.contains_key(&edge.src)) {
             match edge.op {
                 Op::Skip => {}
                 Op::Assign { value, .. } | Op::Store { value, .. } if !self.is_static(value) => {
@@ -246,20 +197,17 @@ impl<'a> Lower<'a> {
         for (declarator, init, range) in &decl.items {
             let Some((name, name_range)) = declarator.name() else { continue };
             let ty = self.declarator_type(base.clone(), declarator);
+            self.qualify(&decl.spec, declarator, *init);
             match (decl.storage, ty) {
                 (Storage::Typedef, ty) => self.bind(name, Binding::Typedef(ty), Some(name_range.1)),
                 (storage, Type::Function(ty)) => {
-                    let shadowed = self.lookup(name).cloned();
-                    let func = self.declare_function(name, &ty, storage, name_range);
-                    if !matches!(shadowed, Some(Binding::Func(_)) | None) {
-                        self.bind(name, Binding::Func(func), Some(name_range.1));
-                    }
+                    self.declare_function(name, &ty, storage, name_range);
                 }
-                (Storage::Extern, ty) => self.local_extern(name, ty, *range),
+                (Storage::Extern, ty) => self.global(name, ty, Storage::Extern, None, *range),
                 (Storage::Static, ty) => {
                     let ty = self.completed_by(ty, *init);
                     let full = format!("{}::{name}", self.cx.name);
-                    let taken = self.survey.is_taken(name, Some((self.file, self.cx.start)));
+                    let taken = self.survey.is_taken(name, (self.file, self.cx.start));
                     let more = self.flexible_room(&ty, *init);
                     let binding = self.static_binding(&full, name, ty, taken, more);
                     self.bind(name, binding.clone(), Some(name_range.1));
@@ -270,19 +218,9 @@ impl<'a> Lower<'a> {
         }
     }
 
-    fn local_extern(&mut self, name: &'a str, ty: Type, range: Range) {
-        let scopes: Vec<_> = self.scopes.drain(1..).collect();
-        self.global(name, ty, Storage::Extern, None, range);
-        let binding = self.scopes[0].names.get(name).cloned();
-        self.scopes.extend(scopes);
-        if let Some(binding) = binding {
-            self.bind(name, binding, Some(range.1));
-        }
-    }
-
     fn local(&mut self, name: &'a str, ty: Type, init: Option<ExprRef>, range: Range) {
         let ty = self.completed_by(ty, init);
-        let taken = self.survey.is_taken(name, Some((self.file, self.cx.start)));
+        let taken = self.survey.is_taken(name, (self.file, self.cx.start));
         let (binding, birth) = self.local_binding(name, ty, init.is_some(), taken, range.0);
         self.bind(name, binding.clone(), Some(range.1));
         // `int x = x;`: the new variable has no value yet.
@@ -320,7 +258,14 @@ impl<'a> Lower<'a> {
                 _ => named_type(name, self.machine).unwrap_or(Type::Unknown("value of an unknown type")),
             },
             TypeSpec::Unknown(what) => Type::Unknown(what),
-            TypeSpec::TypeofValue(value) => self.type_of(*value),
+            TypeSpec::TypeofValue(value) => {
+                let ty = self.type_of(*value);
+                // An operand of variably modified type is evaluated (C23 6.7.3.6).
+                if ty.is_variably_modified() {
+                    self.discard(*value);
+                }
+                ty
+            }
             TypeSpec::TypeofType(name) => {
                 let base = self.spec_type(&name.spec);
                 self.declarator_type(base, &name.declarator)
@@ -330,8 +275,12 @@ impl<'a> Lower<'a> {
             }
             TypeSpec::Attributed(spec, attribute) => {
                 let ty = self.spec_type(spec);
+                if attribute.aligned.is_some() && self.spec_qualification(spec).top().atomic {
+                    return Type::Unknown("value of an atomic type with an attribute");
+                }
                 self.attributed(ty, *attribute)
             }
+            TypeSpec::Qualified(spec, _) => self.spec_type(spec),
             TypeSpec::Enum { tag, items, plain } => self.enumeration(*tag, items.as_deref(), *plain),
         }
     }
@@ -356,8 +305,18 @@ impl<'a> Lower<'a> {
         }
     }
 
-    fn find_tag(&self, name: &str) -> Option<&Tag> {
+    pub(super) fn find_tag(&self, name: &str) -> Option<&Tag> {
         self.scopes.iter().rev().find_map(|scope| scope.tags.get(name))
+    }
+
+    /// Declares an incomplete structure or union in the current scope.
+    fn new_record(&mut self, union: bool, tag: Option<&'a str>) -> usize {
+        self.records.push(Record { union, members: None, layout: None });
+        let index = self.records.len() - 1;
+        if let Some(tag) = tag {
+            self.scopes.last_mut().expect("there is a scope").tags.insert(tag, Tag::Record(index));
+        }
+        index
     }
 
     fn record(
@@ -379,14 +338,7 @@ impl<'a> Lower<'a> {
         };
         let index = match visible {
             Some(Tag::Record(index)) if fields.is_none() || self.records[*index].members.is_none() => *index,
-            _ => {
-                self.records.push(Record { union, members: None, layout: None });
-                let index = self.records.len() - 1;
-                if let Some(tag) = tag {
-                    self.scopes.last_mut().expect("there is a scope").tags.insert(tag, Tag::Record(index));
-                }
-                index
-            }
+            _ => self.new_record(union, tag),
         };
         if let Some(fields) = fields {
             let mut plain = true;
@@ -394,10 +346,27 @@ impl<'a> Lower<'a> {
             for field in fields {
                 let base = self.spec_type(&field.spec);
                 plain &= field.plain;
-                let asked = |at: usize| field.attributes.get(at).copied().unwrap_or_default();
-                if field.declarators.is_empty() {
-                    let (packed, aligned) = (asked(0).packed, asked(0).aligned);
-                    members.push(Member { name: None, ty: base.clone(), width: None, bit: 0, packed, aligned });
+                let qualification = self.spec_qualification(&field.spec);
+                let mut alignas = None;
+                for operand in &field.alignas {
+                    match self.constant_value(*operand).and_then(|bytes| u32::try_from(bytes).ok()) {
+                        Some(0) => {}
+                        Some(bytes) if bytes.is_power_of_two() => alignas = alignas.max(Some(u64::from(bytes))),
+                        _ => plain = false,
+                    }
+                }
+                let asked = |at: usize| {
+                    let attribute = field.attributes.get(at).copied().unwrap_or_default();
+                    LayoutAttribute { aligned: attribute.aligned.max(alignas), ..attribute }
+                };
+                // Only an untagged structure or union is an anonymous member (C17 6.7.2.1p13).
+                if field.declarators.is_empty()
+                    && matches!(field.spec.unqualified(), TypeSpec::Record { tag: None, .. })
+                {
+                    // gcc ignores attributes that have no declarator to apply to.
+                    let (packed, aligned) = (false, alignas);
+                    let (ty, qualification) = (base.clone(), qualification.clone());
+                    members.push(Member { name: None, ty, qualification, width: None, bit: 0, packed, aligned });
                 }
                 for (at, (declarator, width)) in field.declarators.iter().enumerate() {
                     let ty = self.declarator_type(base.clone(), declarator);
@@ -413,72 +382,14 @@ impl<'a> Lower<'a> {
                         }
                     };
                     let (packed, aligned) = (asked(at).packed, asked(at).aligned);
-                    members.push(Member { name, ty, width, bit: 0, packed, aligned });
+                    let qualification = qualification.clone().derive(declarator);
+                    members.push(Member { name, ty, qualification, width, bit: 0, packed, aligned });
                 }
             }
             let layout = lay_out(&mut members, union, (pack, align), &self.records, self.machine).filter(|_| plain);
             self.records[index] = Record { union, members: Some(members), layout };
         }
         Type::Record(index)
-    }
-
-    /// An enumeration as gcc sees it: `unsigned int` unless there are negative values, wider types only where needed. What
-    /// an attribute makes of its type is not known.
-    fn enumeration(
-        &mut self,
-        tag: Option<&'a str>,
-        items: Option<&'a [(&'a str, Option<ExprRef>)]>,
-        plain: bool,
-    ) -> Type {
-        let Some(items) = items else {
-            let known = tag.and_then(|tag| match self.find_tag(tag) {
-                Some(Tag::Enum(ty)) => Some(ty.clone()),
-                _ => None,
-            });
-            return known.unwrap_or(int(32, false));
-        };
-        let mut next = 0i128;
-        let (mut least, mut greatest) = (0i128, 0i128);
-        let mut names = Vec::new();
-        let mut broken = false;
-        for (name, value) in items {
-            if let Some(value) = value {
-                match self.constant_value(*value) {
-                    Some(value) => next = value,
-                    None => broken = true,
-                }
-            }
-            least = least.min(next);
-            greatest = greatest.max(next);
-            names.push((*name, next));
-            // Later items may use this one, with its own type.
-            let ty = if IntTy::INT.wrap(next) == next { Type::INT } else { int(64, next <= i128::from(i64::MAX)) };
-            self.bind(name, Binding::Const(next, ty), None);
-            next += 1;
-        }
-        let candidates = [(32, false), (32, true), (64, false), (64, true)];
-        let ty = candidates
-            .into_iter()
-            .map(|(bits, signed)| IntTy { bits, signed })
-            .find(|ty: &IntTy| IntTy::min(*ty) <= least && greatest <= IntTy::max(*ty) && (least < 0) == ty.signed);
-        let ty = match ty {
-            Some(ty) if !broken => Type::Int(ty),
-            _ => Type::Unknown("enumeration"),
-        };
-        for (name, value) in names {
-            let fits = IntTy::INT.wrap(value) == value;
-            let binding = match &ty {
-                Type::Int(_) if fits => Binding::Const(value, Type::INT),
-                Type::Int(_) => Binding::Const(value, ty.clone()),
-                _ => Binding::Opaque(Type::Unknown("enumeration")),
-            };
-            self.bind(name, binding, None);
-        }
-        let ty = if plain { ty } else { Type::Unknown("value of an enumeration with an attribute") };
-        if let Some(tag) = tag {
-            self.scopes.last_mut().expect("there is a scope").tags.insert(tag, Tag::Enum(ty.clone()));
-        }
-        ty
     }
 
     /// The value of a constant expression.
@@ -493,7 +404,7 @@ impl<'a> Lower<'a> {
     pub(super) fn declarator_type(&mut self, base: Type, declarator: &'a Declarator<'a>) -> Type {
         match declarator {
             Declarator::Name(..) | Declarator::Abstract => base,
-            Declarator::Pointer(inner) => self.declarator_type(Type::Pointer(base.into()), inner),
+            Declarator::Pointer(inner, _) => self.declarator_type(Type::Pointer(base.into()), inner),
             Declarator::Array(inner, size) => {
                 let ty = match size {
                     Some(size) => self.array_type(base, *size),
@@ -512,7 +423,10 @@ impl<'a> Lower<'a> {
     pub(super) fn unevaluated<T>(&mut self, lower: impl FnOnce(&mut Self) -> T) -> T {
         let before = self.cur;
         self.cur = self.fresh();
+        let outer = self.unevaluated_at;
+        self.unevaluated_at.get_or_insert(before);
         let result = lower(self);
+        self.unevaluated_at = outer;
         self.cur = before;
         result
     }
@@ -537,7 +451,7 @@ impl<'a> Lower<'a> {
         };
         let mut ty = Type::Void;
         let effects = self.has_effects(|lowered| ty = lower(lowered));
-        if effects || ty.is_variably_modified() { lower(self) } else { ty }
+        if !matches!(ty, Type::Pointer(_)) && (effects || ty.is_variably_modified()) { lower(self) } else { ty }
     }
 
     /// An array type with a length; one that is not constant is evaluated and kept.
@@ -562,32 +476,33 @@ impl<'a> Lower<'a> {
     }
 
     fn function_type(&mut self, ret: Type, params: &'a [Param<'a>], variadic: bool) -> FunctionType {
+        self.scopes.push(Scope::default());
         // Sizes of array parameters are not evaluated.
         let mut types = self.unevaluated(|lower| {
             let mut types = Vec::new();
             for param in params {
                 let base = lower.spec_type(&param.spec);
-                types.push(match lower.declarator_type(base, &param.declarator) {
-                    Type::Array(element, _) | Type::Vla(element, _) => Type::Pointer(element),
-                    ty @ Type::Function(_) => Type::Pointer(ty.into()),
-                    ty => ty,
-                });
+                let ty = lower.declarator_type(base, &param.declarator).decayed();
+                // For later array sizes, a parameter is an object whose value is not constant.
+                if let Some((name, _)) = param.declarator.name().filter(|(name, _)| lower.lookup(name).is_some()) {
+                    let place = Place::Memory(lower.exprs.constant(lower.machine.size_type(), 0));
+                    lower
+                        .scopes
+                        .last_mut()
+                        .expect("pushed above")
+                        .names
+                        .insert(name, Binding::Place(place, ty.clone()));
+                }
+                types.push(ty);
             }
             types
         });
+        self.leave_prototype(params);
         let unspecified = params.is_empty() && !variadic;
         if types == [Type::Void] && params[0].declarator.name().is_none() {
             types.clear();
         }
         FunctionType { ret, params: types, unspecified, variadic }
-    }
-}
-
-/// The type of the elements of an array, and of those of its elements.
-fn element_of(ty: &Type) -> &Type {
-    match ty {
-        Type::Array(element, _) => element_of(element),
-        ty => ty,
     }
 }
 
@@ -598,7 +513,7 @@ pub(super) fn params_of<'d, 'a>(declarator: &'d Declarator<'a>) -> Option<&'d [P
             Declarator::Name(..) => Some(params),
             inner => params_of(inner),
         },
-        Declarator::Pointer(inner) | Declarator::Array(inner, _) => params_of(inner),
+        Declarator::Pointer(inner, _) | Declarator::Array(inner, _) => params_of(inner),
         Declarator::Name(..) | Declarator::Abstract => None,
     }
 }

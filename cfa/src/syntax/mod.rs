@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! From the repaired tree-sitter tree to the syntax tree: undoes what the grammar does differently from C (signs in
-//! number tokens, `-x++` as `(-x)++`, keyword nodes for `true` and `NULL`) and flattens long chains.
+//! From the repaired tree-sitter tree to the syntax tree: undoes what the grammar does differently from C
+//! (`-x++` as `(-x)++`, keyword nodes for `true` and `NULL`) and flattens long chains.
 
 mod expr;
 mod types;
 
 use crate::ast::{Ast, Decl, Expr, ExprRef, Item, LabelName, Param, Range, Stmt, StmtRef, Storage, TypeSpec};
 use crate::attributes::LayoutAttribute;
+use crate::links::Link;
 use crate::parse::Parsed;
 use crate::prepass::{LocalLabels, Refusal};
 use crate::text::{Text, identifier_at};
@@ -40,6 +41,7 @@ pub(crate) fn build<'a>(parsed: &Parsed<'_>, source: &'a str) -> Result<Ast<'a>,
     for node in root.named_children() {
         builder.item(node)?;
     }
+    builder.ast.static_asserts = parsed.static_asserts.clone();
     builder.ast.links = parsed.links.clone();
     Ok(builder.ast)
 }
@@ -50,9 +52,12 @@ struct Builder<'a, 'p> {
     typeofs: FxHashMap<u32, TypeSpec<'a>>,
     /// The declarations of the parameters of a definition in the style of Kernighan and Ritchie.
     old_style: Vec<Param<'a>>,
+    /// The expressions in parentheses, with the offset of the outermost one.
+    parenthesised: FxHashMap<u32, u32>,
     text: &'p Text,
     source: &'a str,
     layout: &'p [(u32, LayoutAttribute)],
+    links: &'p [(u32, Link)],
     packs: &'p [(u32, Option<u64>)],
     labels: &'p [LocalLabels],
 }
@@ -64,7 +69,18 @@ fn children<'t>(node: Node<'t>) -> Vec<Node<'t>> {
 impl<'a, 'p> Builder<'a, 'p> {
     fn new(ast: Ast<'a>, typeofs: FxHashMap<u32, TypeSpec<'a>>, parsed: &'p Parsed<'_>, source: &'a str) -> Self {
         let (layout, packs, labels) = (&parsed.layout_attributes, &parsed.packs, &parsed.labels);
-        Builder { ast, typeofs, old_style: Vec::new(), text: &parsed.text, source, layout, packs, labels }
+        Builder {
+            ast,
+            typeofs,
+            old_style: Vec::new(),
+            parenthesised: FxHashMap::default(),
+            text: &parsed.text,
+            source,
+            layout,
+            links: &parsed.links,
+            packs,
+            labels,
+        }
     }
 
     fn range(&self, node: Node<'_>) -> Range {
@@ -131,6 +147,7 @@ impl<'a, 'p> Builder<'a, 'p> {
                 let (storage, spec) = self.specifiers(node)?;
                 self.old_style_params(node)?;
                 let declarator = self.declarator(self.required(node, "declarator")?)?;
+                self.annotate(node, [&declarator]);
                 let body = self.stmt(self.required(node, "body")?)?;
                 self.ast.items.push(Item::Function { storage, spec, declarator, body, range });
             }

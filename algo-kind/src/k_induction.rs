@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Iterative-deepening k-induction (Beyer, Dangl and Wendler, 2018, Algorithm 3). Bounded model
+//! checking provides the base case and the forward condition; the step case is repeated whenever
+//! the invariants become stronger.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use algo_bmc::Bmc;
+use cfa::Program;
+use cfa::ids::NodeId;
+use cfa_smt::Decoder;
+use cpa_core::{
+    Arg, Assurance, Counting, Cx, Engine, Invariants, Outcome, Reason, Statistics, Stop, Verdict,
+};
+use cpa_predicate::Manager;
+use invgen::generators::CandidateGenerator;
+use invgen::{InvariantGenerator, Strategy, TransitionSystem, Unsupported};
+use smt::TermId;
+
+use crate::step_case::{errors_contain, holds, holds_algebraically};
+
+/// The configuration of k-induction.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Options {
+    /// The base case.
+    pub base: algo_bmc::Options,
+    /// The auxiliary invariants.
+    pub invariants: Strategy,
+}
+
+/// Wall time outside the base case.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+struct Times {
+    /// Building the formulas of the step case.
+    formula: Duration,
+    /// Checking the step case.
+    check: Duration,
+    /// Finding invariants.
+    invariants: Duration,
+}
+
+/// The decision procedure for the step case.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Method {
+    /// Polynomial reasoning over one segment; for nonlinear programs only.
+    Algebraic,
+    /// SMT solving over k + 1 segments.
+    Solver,
+}
+
+/// The minimum timeout of a step-case query; it grows with the elapsed time.
+const STEP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The timeout of the first query for a nonlinear program, which is either trivial or needs
+/// invariants.
+const FIRST_TIMEOUT: Duration = Duration::from_millis(50);
+
+/// k-induction on one program.
+pub struct KInduction {
+    base: Bmc,
+    options: Options,
+    generator: Result<InvariantGenerator, Unsupported>,
+    times: Times,
+    /// The k for which the step case held.
+    proved: Option<u32>,
+    /// The invariants of the last algebraic attempt.
+    tried: Option<Vec<TermId>>,
+}
+
+impl KInduction {
+    /// Creates a resumable engine for the reachability of `targets`.
+    pub fn new(
+        program: &Arc<Program>,
+        targets: &BTreeSet<NodeId>,
+        manager: &Rc<RefCell<Manager>>,
+        mut options: Options,
+    ) -> Self {
+        let system = TransitionSystem::new(program, targets, manager);
+        if system.is_err() {
+            // Only the base case remains, and visits of loop heads do not bound recursion.
+            options.base.counting = Counting::Iterations;
+        }
+        let base = Bmc::new(program, targets, manager, options.base.clone());
+        let generator = system.map(|system| InvariantGenerator::new(system, options.invariants));
+        Self { base, options, generator, times: Times::default(), proved: None, tried: None }
+    }
+
+    /// Runs an additional candidate generator before all others. Call this before the first run.
+    pub fn with_generator(mut self, first: Box<dyn CandidateGenerator>) -> Self {
+        if let Ok(generator) = &mut self.generator {
+            generator.generators.insert(0, first);
+        }
+        self
+    }
+
+    /// The transition system with its auxiliary invariants.
+    ///
+    /// # Errors
+    /// If the program has no step case, so that only bounded model checking is done.
+    pub fn system(&self) -> Result<&TransitionSystem, &Unsupported> {
+        self.generator.as_ref().map(|generator| &generator.context.system)
+    }
+
+    /// The k for which the step case held, if it did.
+    pub fn proved(&self) -> Option<u32> {
+        self.proved
+    }
+
+    fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
+        let mut k = self.base.bound().max(self.options.base.first);
+        loop {
+            if let Some(verdict) = self.base.violation(cx, k)? {
+                return Ok(verdict);
+            }
+            // For nonlinear programs, this is cheaper than the forward condition.
+            if self.step_case(cx, k, Method::Algebraic)? {
+                return Ok(Verdict::True);
+            }
+            if let Some(verdict) = self.base.completeness(cx)? {
+                return Ok(verdict);
+            }
+            if self.step_case(cx, k, Method::Solver)? {
+                return Ok(Verdict::True);
+            }
+            match self.options.base.next(k) {
+                Some(next) => k = next,
+                None => return Ok(Verdict::Unknown(self.base.incomplete(k))),
+            }
+        }
+    }
+
+    /// Whether the step case holds for `k`, strengthening the invariants as needed.
+    fn step_case(&mut self, cx: &mut Cx, k: u32, method: Method) -> Result<bool, Stop> {
+        let Ok(generator) = &mut self.generator else { return Ok(false) };
+        if self.base.open().is_some() {
+            return Ok(false);
+        }
+        let mut begin = cx.elapsed();
+        let segments = match method {
+            Method::Algebraic => 1,
+            Method::Solver => k + 1,
+        };
+        let system = &mut generator.context.system;
+        system.extend(cx, segments)?;
+        self.times.formula += cx.elapsed().saturating_sub(begin);
+        if method == Method::Algebraic && !errors_contain(system, smt_algebra::has_product) {
+            return Ok(false);
+        }
+        let divides = method == Method::Solver && errors_contain(system, smt_algebra::has_quotient);
+        loop {
+            let system = &mut generator.context.system;
+            begin = cx.elapsed();
+            // Postpone bit-blasting of products, apart from one brief attempt.
+            let holds = match method {
+                Method::Algebraic if self.tried.as_deref() == Some(system.invariants()) => false,
+                Method::Algebraic if self.tried.is_none() => {
+                    system.extend(cx, k + 1)?;
+                    holds(cx, system, FIRST_TIMEOUT)? || holds_algebraically(cx, system)?
+                }
+                Method::Algebraic => holds_algebraically(cx, system)?,
+                Method::Solver if divides && holds_algebraically(cx, system)? => true,
+                Method::Solver => holds(cx, system, STEP_TIMEOUT.max(begin / 5))?,
+            };
+            self.times.check += cx.elapsed().saturating_sub(begin);
+            if method == Method::Algebraic {
+                self.tried = Some(system.invariants().to_vec());
+            }
+            if holds {
+                self.proved = Some(k);
+                return Ok(true);
+            }
+            let next = generator.generators.first();
+            if method == Method::Algebraic && next.is_some_and(|next| next.uses_memory()) {
+                return Ok(false);
+            }
+            begin = cx.elapsed();
+            let stronger = generator.strengthen(cx)?;
+            self.times.invariants += cx.elapsed().saturating_sub(begin);
+            if !stronger {
+                return Ok(false);
+            }
+        }
+    }
+}
+
+impl Engine for KInduction {
+    fn run(&mut self, cx: &mut Cx) -> Outcome {
+        let verdict =
+            self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        Outcome::conclude(verdict, Assurance::full(), Vec::new())
+    }
+
+    fn statistics(&self) -> Statistics {
+        let mut statistics = self
+            .base
+            .statistics()
+            .with("Time for induction formula creation", self.times.formula)
+            .with("Time for induction check", self.times.check)
+            .with("Time for invariant generation", self.times.invariants);
+        if let Ok(system) = self.system() {
+            statistics = statistics.with("Number of cut points", system.steps.len());
+        }
+        self.proved.into_iter().fold(statistics, |all, k| all.with("Step case held for k", k))
+    }
+
+    fn invariants(&mut self) -> Invariants {
+        let mut invariants = Invariants::new();
+        if let (Some(_), Ok(system)) = (self.proved, self.system()) {
+            let Manager { terms, encoder, .. } = &*system.manager.borrow();
+            for (point, &known) in system.cutpoints.iter().zip(system.invariants()) {
+                let known = Decoder::new(terms, encoder, &mut invariants.exprs).conjuncts(known);
+                invariants.add_case(point.head, known);
+            }
+        }
+        invariants
+    }
+
+    fn graph(&self) -> Option<&Arg> {
+        Engine::graph(&self.base)
+    }
+}
