@@ -10,7 +10,7 @@
 //!     int f(int n) { return n <= 0 ? 0 : f(n - 1); }
 //!     int main(void) { if (f(input()) != 0) reach_error(); }";
 //! let source = cfa::Source { name: "example.c".into(), text: text.into() };
-//! let program = Arc::new(cfa::load(&[source], &Default::default()).unwrap());
+//! let program = Arc::new(cfa_c::load(&[source], &Default::default()).unwrap());
 //! let targets = program.targets(&cfa::Property::default_errors());
 //! let manager = Manager::new(&program, Encoding::Bitvector, Default::default()).unwrap();
 //! let manager = Rc::new(RefCell::new(manager));

@@ -7,7 +7,7 @@
 //! let text = "void reach_error(void); int a[1000];
 //!     int main(void) { for (int i = 0; i < 1000; i++) a[i] = i; if (a[7] != 7) reach_error(); }";
 //! let source = cfa::Source { name: "example.c".into(), text: text.into() };
-//! let program = Arc::new(cfa::load(&[source], &Default::default()).unwrap());
+//! let program = Arc::new(cfa_c::load(&[source], &Default::default()).unwrap());
 //! let targets = program.targets(&cfa::Property::default_errors());
 //!
 //! use cpa_core::{Cx, Engine, Verdict};

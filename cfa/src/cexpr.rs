@@ -9,7 +9,9 @@
 use std::collections::BTreeMap;
 
 use crate::names::Name;
-use crate::{BinOp, CmpOp, ExprId, ExprKind, Exprs, FloatOp, FloatTy, IntTy, Program, UnOp, VarId, floats};
+use crate::{
+    BinOp, CmpOp, ExprId, ExprKind, Exprs, FloatOp, FloatTy, IntTy, Program, UnOp, VarId, floats,
+};
 
 /// Longer expressions are left out.
 const MAX_LENGTH: usize = 2000;
@@ -80,7 +82,12 @@ pub fn literal(value: i128, ty: IntTy) -> String {
 
 /// A C expression with the value of `id`, if there is one. `names` may also name integer variables
 /// that the program does not have.
-pub fn expression(program: &Program, exprs: &Exprs, id: ExprId, names: &BTreeMap<VarId, Name>) -> Option<String> {
+pub fn expression(
+    program: &Program,
+    exprs: &Exprs,
+    id: ExprId,
+    names: &BTreeMap<VarId, Name>,
+) -> Option<String> {
     if exprs.depth(id) > MAX_DEPTH || !exprs.is_total(id) {
         return None;
     }
@@ -115,9 +122,17 @@ fn conjunction(left: &Piece, right: &Piece) -> Piece {
 fn disjunction(left: &Piece, right: &Piece) -> Piece {
     // Conjunctions within disjunctions get parentheses, for the reader and for compilers that warn otherwise.
     let side = |piece: &Piece| {
-        if piece.strength == strength::OR { piece.text.clone() } else { piece.within(strength::BITS) }
+        if piece.strength == strength::OR {
+            piece.text.clone()
+        } else {
+            piece.within(strength::BITS)
+        }
     };
-    Piece { text: format!("{} || {}", side(left), side(right)), strength: strength::OR, ty: IntTy::INT }
+    Piece {
+        text: format!("{} || {}", side(left), side(right)),
+        strength: strength::OR,
+        ty: IntTy::INT,
+    }
 }
 
 struct Writer<'a> {
@@ -137,10 +152,12 @@ impl Writer<'_> {
                 (Some(left), Some(right)) => Some(conjunction(&left, &right)),
                 (one, other) => one.or(other),
             },
-            ExprKind::Or(left, right) => Some(disjunction(&self.weakened(left)?, &self.weakened(right)?)),
-            ExprKind::Ite(_, yes, no) => {
-                self.value(id).or_else(|| Some(disjunction(&self.weakened(yes)?, &self.weakened(no)?)))
+            ExprKind::Or(left, right) => {
+                Some(disjunction(&self.weakened(left)?, &self.weakened(right)?))
             }
+            ExprKind::Ite(_, yes, no) => self
+                .value(id)
+                .or_else(|| Some(disjunction(&self.weakened(yes)?, &self.weakened(no)?))),
             ExprKind::Const(value) if value != 0 => None,
             _ => self.value(id),
         }
@@ -158,7 +175,8 @@ impl Writer<'_> {
     fn range(&self, id: ExprId) -> (i128, i128) {
         let expr = self.exprs.get(id);
         let all = (expr.ty.min(), expr.ty.max());
-        let within = |low: i128, high: i128| if low >= all.0 && high <= all.1 { (low, high) } else { all };
+        let within =
+            |low: i128, high: i128| if low >= all.0 && high <= all.1 { (low, high) } else { all };
         match expr.kind {
             ExprKind::Const(value) => (value, value),
             ExprKind::Cmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) => (0, 1),
@@ -172,7 +190,8 @@ impl Writer<'_> {
                     BinOp::Add => within(a + c, b + d),
                     BinOp::Sub => within(a - d, b - c),
                     BinOp::Mul => {
-                        let products = [(a, c), (a, d), (b, c), (b, d)].map(|(x, y)| x.saturating_mul(y));
+                        let products =
+                            [(a, c), (a, d), (b, c), (b, d)].map(|(x, y)| x.saturating_mul(y));
                         let least = products.iter().min().expect("there are four");
                         within(*least, *products.iter().max().expect("there are four"))
                     }
@@ -189,7 +208,8 @@ impl Writer<'_> {
         match expr.kind {
             ExprKind::Const(value) => {
                 let text = literal(value, ty);
-                let strength = if text.starts_with('-') { strength::UNARY } else { strength::PRIMARY };
+                let strength =
+                    if text.starts_with('-') { strength::UNARY } else { strength::PRIMARY };
                 Piece::new(text, strength, if ty.bits < 32 { IntTy::INT } else { ty })
             }
             ExprKind::Var(var) => {
@@ -207,12 +227,20 @@ impl Writer<'_> {
                 let text = format!("!{}", self.value(arg)?.within(strength::UNARY));
                 Piece::new(text, strength::UNARY, IntTy::INT)
             }
-            ExprKind::And(left, right) => Some(conjunction(&self.value(left)?, &self.value(right)?)),
+            ExprKind::And(left, right) => {
+                Some(conjunction(&self.value(left)?, &self.value(right)?))
+            }
             ExprKind::Or(left, right) => Some(disjunction(&self.value(left)?, &self.value(right)?)),
             ExprKind::Ite(cond, yes, no) => {
-                let (cond, yes, no) = (self.value(cond)?, self.value(yes)?.cast(ty)?, self.value(no)?.cast(ty)?);
+                let (cond, yes, no) =
+                    (self.value(cond)?, self.value(yes)?.cast(ty)?, self.value(no)?.cast(ty)?);
                 let stronger = strength::COND + 1;
-                let text = format!("{} ? {} : {}", cond.within(stronger), yes.within(stronger), no.within(stronger));
+                let text = format!(
+                    "{} ? {} : {}",
+                    cond.within(stronger),
+                    yes.within(stronger),
+                    no.within(stronger)
+                );
                 Piece::new(text, strength::COND, if ty.bits < 32 { IntTy::INT } else { ty })
             }
             ExprKind::Cast(arg) => {
@@ -250,7 +278,14 @@ impl Writer<'_> {
         Piece::new(text, strength::UNARY, wide)?.cast(if ty.bits < 32 { ty } else { wide })
     }
 
-    fn binary(&self, id: ExprId, op: BinOp, left: ExprId, right: ExprId, ty: IntTy) -> Option<Piece> {
+    fn binary(
+        &self,
+        id: ExprId,
+        op: BinOp,
+        left: ExprId,
+        right: ExprId,
+        ty: IntTy,
+    ) -> Option<Piece> {
         let (sign, strength) = match op {
             BinOp::Add => ("+", strength::ADD),
             BinOp::Sub => ("-", strength::ADD),
@@ -281,8 +316,13 @@ impl Writer<'_> {
             a = a.cast(at)?;
         }
         // Bit operators and shifts are easily misread without parentheses.
-        let own = if matches!(strength, strength::BITS | strength::SHIFT) { strength::UNARY } else { strength };
-        let result = Piece::new(format!("{} {sign} {}", a.within(own), b.within(own + 1)), strength, at)?;
+        let own = if matches!(strength, strength::BITS | strength::SHIFT) {
+            strength::UNARY
+        } else {
+            strength
+        };
+        let result =
+            Piece::new(format!("{} {sign} {}", a.within(own), b.within(own + 1)), strength, at)?;
         // What is not wrapped around has a value of the narrow type already.
         if at == ty || !wraps { Some(result) } else { result.cast(ty) }
     }
@@ -304,7 +344,9 @@ impl Writer<'_> {
     /// The comparison of a pointer with another one or with NULL.
     fn pointers(&self, op: CmpOp, left: ExprId, right: Option<ExprId>) -> Option<Piece> {
         let name = |id: ExprId| match self.exprs.get(id).kind {
-            ExprKind::Var(var) => self.name(var).filter(|name| name.pointer).map(|name| name.text.as_str()),
+            ExprKind::Var(var) => {
+                self.name(var).filter(|name| name.pointer).map(|name| name.text.as_str())
+            }
             _ => None,
         };
         let sign = match op {
@@ -322,7 +364,9 @@ impl Writer<'_> {
     /// A floating-point number whose bits an expression is; with parentheses if it is no name or constant.
     fn float(&self, id: ExprId, format: FloatTy) -> Option<String> {
         match self.exprs.get(id).kind {
-            ExprKind::Var(var) if self.program.var(var).float == Some(format) => Some(self.name(var)?.text.clone()),
+            ExprKind::Var(var) if self.program.var(var).float == Some(format) => {
+                Some(self.name(var)?.text.clone())
+            }
             ExprKind::Const(bits) => {
                 let text = floats::hexadecimal(format, bits);
                 let finite = text.contains("0x") && !text.contains("nan");
@@ -335,7 +379,11 @@ impl Writer<'_> {
                     FloatOp::Mul => "*",
                     FloatOp::Div => "/",
                 };
-                Some(format!("({} {sign} {})", self.float(left, format)?, self.float(right, format)?))
+                Some(format!(
+                    "({} {sign} {})",
+                    self.float(left, format)?,
+                    self.float(right, format)?
+                ))
             }
             _ => None,
         }

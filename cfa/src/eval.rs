@@ -12,7 +12,11 @@ use crate::ir::ExprKind;
 
 /// The value of `id` when `value` gives the values of the variables (each in the range of its type). Operands that C
 /// does not evaluate (the right one of `&&`, `||`, the branch of `?:` that is not chosen) are not evaluated either.
-pub fn eval(exprs: &Exprs, id: ExprId, value: &mut dyn FnMut(VarId) -> i128) -> Result<i128, Undefined> {
+pub fn eval(
+    exprs: &Exprs,
+    id: ExprId,
+    value: &mut dyn FnMut(VarId) -> i128,
+) -> Result<i128, Undefined> {
     let mut evaluation = Evaluation { exprs, value, memo: FxHashMap::default() };
     evaluation.eval(id)
 }
@@ -48,8 +52,12 @@ impl Evaluation<'_, '_> {
                 i128::from(cmp_value(op, left, self.eval(right)?))
             }
             ExprKind::Not(arg) => i128::from(self.eval(arg)? == 0),
-            ExprKind::And(left, right) => i128::from(self.eval(left)? != 0 && self.eval(right)? != 0),
-            ExprKind::Or(left, right) => i128::from(self.eval(left)? != 0 || self.eval(right)? != 0),
+            ExprKind::And(left, right) => {
+                i128::from(self.eval(left)? != 0 && self.eval(right)? != 0)
+            }
+            ExprKind::Or(left, right) => {
+                i128::from(self.eval(left)? != 0 || self.eval(right)? != 0)
+            }
             ExprKind::Ite(cond, yes, no) => {
                 if self.eval(cond)? != 0 {
                     self.eval(yes)?

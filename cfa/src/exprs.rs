@@ -81,9 +81,11 @@ impl Exprs {
     pub fn is_truth(&self, id: ExprId) -> bool {
         match self.get(id).kind {
             ExprKind::Const(value) => value == 0 || value == 1,
-            ExprKind::Cmp(..) | ExprKind::FloatCmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) => {
-                true
-            }
+            ExprKind::Cmp(..)
+            | ExprKind::FloatCmp(..)
+            | ExprKind::Not(_)
+            | ExprKind::And(..)
+            | ExprKind::Or(..) => true,
             ExprKind::Cast(arg) => self.is_truth(arg),
             _ => false,
         }
@@ -133,7 +135,7 @@ impl Exprs {
     }
 
     /// The operator of an expression on other operands of the same types.
-    pub(crate) fn with_operands(&mut self, id: ExprId, operands: &[ExprId]) -> ExprId {
+    pub fn with_operands(&mut self, id: ExprId, operands: &[ExprId]) -> ExprId {
         self.rebuild(self.get(id).clone(), operands)
     }
 
@@ -163,7 +165,8 @@ impl Exprs {
         if let ExprKind::Var(var) = kind {
             return self.var(rename(var), ty);
         }
-        let operands: Vec<ExprId> = from.operands(id).map(|operand| self.import(from, operand, rename)).collect();
+        let operands: Vec<ExprId> =
+            from.operands(id).map(|operand| self.import(from, operand, rename)).collect();
         self.rebuild(Expr { kind, ty }, &operands)
     }
 
@@ -210,7 +213,9 @@ impl Exprs {
     fn is_total_op(&self, op: BinOp, left: ExprId, right: ExprId) -> bool {
         let ty = self.ty(left);
         match (op, self.as_const(right)) {
-            (BinOp::Div | BinOp::Rem, Some(divisor)) => divisor != 0 && (divisor != -1 || !ty.signed),
+            (BinOp::Div | BinOp::Rem, Some(divisor)) => {
+                divisor != 0 && (divisor != -1 || !ty.signed)
+            }
             (BinOp::Shl | BinOp::Shr, Some(amount)) => (0..i128::from(ty.bits)).contains(&amount),
             (BinOp::Div | BinOp::Rem | BinOp::Shl | BinOp::Shr, None) => false,
             _ => true,
@@ -255,7 +260,11 @@ impl Exprs {
         let ones = ty.wrap(-1);
         match (op, l, r) {
             (BinOp::Add | BinOp::BitOr | BinOp::BitXor, Some(0), _) => right,
-            (BinOp::Add | BinOp::Sub | BinOp::BitOr | BinOp::BitXor | BinOp::Shl | BinOp::Shr, _, Some(0)) => left,
+            (
+                BinOp::Add | BinOp::Sub | BinOp::BitOr | BinOp::BitXor | BinOp::Shl | BinOp::Shr,
+                _,
+                Some(0),
+            ) => left,
             (BinOp::Mul, Some(1), _) => right,
             (BinOp::Mul | BinOp::Div, _, Some(1)) => left,
             (BinOp::BitAnd, Some(k), _) if k == ones => right,
@@ -291,7 +300,12 @@ impl Exprs {
     }
 
     /// `t == 0`, `t != 0`, `t == 1`, `t != 1` for an operand that is 0 or 1.
-    fn truth_against_const(&mut self, op: CmpOp, left: ExprId, right: Option<i128>) -> Option<ExprId> {
+    fn truth_against_const(
+        &mut self,
+        op: CmpOp,
+        left: ExprId,
+        right: Option<i128>,
+    ) -> Option<ExprId> {
         let right = right.filter(|k| *k == 0 || *k == 1)?;
         let mut inner = left;
         while let ExprKind::Cast(arg) = self.get(inner).kind {
@@ -341,11 +355,19 @@ impl Exprs {
         match self.get(arg).kind {
             ExprKind::Const(value) => self.truth_const(value == 0),
             ExprKind::Not(inner) => self.truth(inner),
-            ExprKind::Cmp(CmpOp::Eq, a, b) => self.intern(ExprKind::Cmp(CmpOp::Ne, a, b), IntTy::INT),
-            ExprKind::Cmp(CmpOp::Ne, a, b) => self.intern(ExprKind::Cmp(CmpOp::Eq, a, b), IntTy::INT),
+            ExprKind::Cmp(CmpOp::Eq, a, b) => {
+                self.intern(ExprKind::Cmp(CmpOp::Ne, a, b), IntTy::INT)
+            }
+            ExprKind::Cmp(CmpOp::Ne, a, b) => {
+                self.intern(ExprKind::Cmp(CmpOp::Eq, a, b), IntTy::INT)
+            }
             ExprKind::Cmp(CmpOp::Lt, a, b) => self.cmp(CmpOp::Le, b, a),
             ExprKind::Cmp(CmpOp::Le, a, b) => self.cmp(CmpOp::Lt, b, a),
-            ExprKind::Cast(inner) if contains(self.ty(arg), self.ty(inner)) || self.is_truth(inner) => self.not(inner),
+            ExprKind::Cast(inner)
+                if contains(self.ty(arg), self.ty(inner)) || self.is_truth(inner) =>
+            {
+                self.not(inner)
+            }
             _ => self.intern(ExprKind::Not(arg), IntTy::INT),
         }
     }
@@ -423,7 +445,9 @@ impl Exprs {
         };
         match self.get(id).kind {
             ExprKind::Binary(BinOp::Add | BinOp::Sub | BinOp::Mul, a, b) => free(a) && free(b),
-            ExprKind::Binary(BinOp::BitAnd | BinOp::BitOr | BinOp::BitXor, a, b) => free(a) && free(b),
+            ExprKind::Binary(BinOp::BitAnd | BinOp::BitOr | BinOp::BitXor, a, b) => {
+                free(a) && free(b)
+            }
             _ => false,
         }
     }
@@ -438,7 +462,9 @@ impl Exprs {
             ExprKind::Const(value) => self.constant(ty, value),
             // A conversion is a function of the value modulo 2^bits; the inner one can be left out when it keeps at
             // least the bits that the outer one looks at, or when it keeps the value.
-            ExprKind::Cast(inner) if ty.bits <= from.bits || contains(from, self.ty(inner)) => self.cast(inner, ty),
+            ExprKind::Cast(inner) if ty.bits <= from.bits || contains(from, self.ty(inner)) => {
+                self.cast(inner, ty)
+            }
             // The low bits of these operators depend only on the low bits of the operands.
             ExprKind::Binary(op, a, b) if self.narrows(arg, ty) => {
                 let (a, b) = (self.cast(a, ty), self.cast(b, ty));
@@ -450,14 +476,20 @@ impl Exprs {
 
     /// A floating-point operator on the bits of two numbers.
     pub fn float(&mut self, op: FloatOp, ty: FloatTy, left: ExprId, right: ExprId) -> ExprId {
-        let value = self.as_const(left).zip(self.as_const(right)).map(|(l, r)| floats::binary(op, ty, l, r));
+        let value = self
+            .as_const(left)
+            .zip(self.as_const(right))
+            .map(|(l, r)| floats::binary(op, ty, l, r));
         self.float_result(value, ty, ExprKind::Float(op, ty, left, right))
     }
 
     /// Whether it is an operation on constants, which would be a constant if it were a number.
     fn is_constant_nan(&self, id: ExprId) -> bool {
         let kind = &self.get(id).kind;
-        let is_operation = matches!(kind, ExprKind::Float(..) | ExprKind::FloatFn(..) | ExprKind::FloatToFloat(..));
+        let is_operation = matches!(
+            kind,
+            ExprKind::Float(..) | ExprKind::FloatFn(..) | ExprKind::FloatToFloat(..)
+        );
         is_operation && self.operands(id).all(|operand| self.as_const(operand).is_some())
     }
 
@@ -480,7 +512,9 @@ impl Exprs {
         debug_assert_ne!(op, CmpOp::Ne, "inequality is the negation of equality");
         match (self.as_const(left), self.as_const(right)) {
             (Some(l), Some(r)) => self.truth_const(floats::compare(op, ty, l, r)),
-            _ if self.is_constant_nan(left) || self.is_constant_nan(right) => self.truth_const(false),
+            _ if self.is_constant_nan(left) || self.is_constant_nan(right) => {
+                self.truth_const(false)
+            }
             _ => self.intern(ExprKind::FloatCmp(op, ty, left, right), IntTy::INT),
         }
     }
@@ -510,11 +544,37 @@ impl Exprs {
 }
 
 /// Whether every value of `inner` is a value of `outer`.
-pub(crate) fn contains(outer: IntTy, inner: IntTy) -> bool {
+pub fn contains(outer: IntTy, inner: IntTy) -> bool {
     outer.min() <= inner.min() && inner.max() <= outer.max()
 }
 
 /// The value of an expression without variables; none if it has variables or is undefined.
 pub fn closed_value(exprs: &Exprs, id: ExprId) -> Option<Result<i128, Undefined>> {
     exprs.vars(id).is_empty().then(|| crate::eval::eval(exprs, id, &mut |_| 0))
+}
+
+/// Strips what only converts between truth values; the flag says whether the result has the same truth.
+pub fn canonical(exprs: &Exprs, cond: ExprId) -> (ExprId, bool) {
+    let (mut cond, mut truth) = (cond, true);
+    loop {
+        match exprs.get(cond).kind {
+            ExprKind::Not(arg) => {
+                cond = arg;
+                truth = !truth;
+            }
+            ExprKind::Cmp(op @ (CmpOp::Eq | CmpOp::Ne), arg, zero)
+                if exprs.as_const(zero) == Some(0) =>
+            {
+                cond = arg;
+                truth = truth == (op == CmpOp::Ne);
+            }
+            // A conversion that keeps every value, or that of a truth value, does not change which one is zero.
+            ExprKind::Cast(arg)
+                if contains(exprs.ty(cond), exprs.ty(arg)) || exprs.is_truth(arg) =>
+            {
+                cond = arg
+            }
+            _ => return (cond, truth),
+        }
+    }
 }

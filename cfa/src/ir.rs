@@ -149,13 +149,13 @@ pub struct Region {
 /// The byte offsets in `start..end` plus any multiple of `stride`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Offsets {
-    pub(crate) start: i64,
-    pub(crate) end: i64,
-    pub(crate) stride: u64,
+    pub start: i64,
+    pub end: i64,
+    pub stride: u64,
 }
 
 impl Offsets {
-    pub(crate) const ALL: Offsets = Offsets { start: 0, end: 1, stride: 1 };
+    pub const ALL: Offsets = Offsets { start: 0, end: 1, stride: 1 };
 
     /// Whether the set contains an offset.
     pub fn contains(self, offset: u64) -> bool {
@@ -279,7 +279,9 @@ impl Op {
             | Op::Load { addr: expr, .. }
             | Op::Alloc { size: expr, .. }
             | Op::Free { addr: expr } => vec![*expr],
-            Op::Store { addr: one, value: other, .. } | Op::Zero { addr: one, size: other, .. } => vec![*one, *other],
+            Op::Store { addr: one, value: other, .. } | Op::Zero { addr: one, size: other, .. } => {
+                vec![*one, *other]
+            }
             Op::Call { args, .. } => args.clone(),
         }
     }
@@ -287,7 +289,10 @@ impl Op {
     /// The variable that it gives a value.
     pub fn written(&self) -> Option<VarId> {
         match self {
-            Op::Assign { var, .. } | Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. } => Some(*var),
+            Op::Assign { var, .. }
+            | Op::Havoc { var, .. }
+            | Op::Load { var, .. }
+            | Op::Alloc { var, .. } => Some(*var),
             Op::Call { result, .. } => *result,
             Op::Skip | Op::Assume { .. } | Op::Unsupported { .. } => None,
             Op::Store { .. } | Op::Zero { .. } | Op::Free { .. } => None,
@@ -295,7 +300,7 @@ impl Op {
     }
 
     /// The operands to be replaced by others of the same types.
-    pub(crate) fn operands_mut(&mut self) -> Vec<&mut ExprId> {
+    pub fn operands_mut(&mut self) -> Vec<&mut ExprId> {
         match self {
             Op::Skip | Op::Havoc { .. } | Op::Unsupported { .. } => Vec::new(),
             Op::Assume { cond: expr, .. }
@@ -303,7 +308,9 @@ impl Op {
             | Op::Load { addr: expr, .. }
             | Op::Alloc { size: expr, .. }
             | Op::Free { addr: expr } => vec![expr],
-            Op::Store { addr: one, value: other, .. } | Op::Zero { addr: one, size: other, .. } => vec![one, other],
+            Op::Store { addr: one, value: other, .. } | Op::Zero { addr: one, size: other, .. } => {
+                vec![one, other]
+            }
             Op::Call { args, .. } => args.iter_mut().collect(),
         }
     }
@@ -410,3 +417,13 @@ pub struct Function {
     /// Where it is defined or declared.
     pub span: Span,
 }
+
+/// What the verifier says of operands whose order matters; they stand on the edges behind.
+pub const ORDER_MATTERS: &str =
+    "operands that change what others use, in an unspecified order of evaluation";
+
+/// The suffix of the message for an unsupported call of the C library.
+pub const NO_MODEL: &str = " of the C library, which is not modelled";
+
+/// The end of what is said of a call of a function that nobody knows.
+pub const NO_BODY: &str = ", which has no body";

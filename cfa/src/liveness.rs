@@ -66,7 +66,8 @@ impl Current {
         let locals = program.locals();
         let mut current = Self::default();
         for (func, wanted) in wanted {
-            let nodes: Vec<NodeId> = program.node_ids().filter(|&node| program.node(node).func == func).collect();
+            let nodes: Vec<NodeId> =
+                program.node_ids().filter(|&node| program.node(node).func == func).collect();
             let locals = &locals[func.index()];
             if nodes.len().saturating_mul(locals.len().max(wanted.len())) > LIMIT {
                 continue;
@@ -75,7 +76,8 @@ impl Current {
             function.solve();
             for node in wanted {
                 let words = &function.live[function.position[&node]];
-                let live = (0..locals.len()).filter(|&bit| contains(words, bit)).map(|bit| locals[bit]);
+                let live =
+                    (0..locals.len()).filter(|&bit| contains(words, bit)).map(|bit| locals[bit]);
                 let vars = live.chain(function.written_last(node)).collect();
                 current.0.insert(node, vars);
             }
@@ -102,7 +104,8 @@ struct Function<'a> {
 
 impl<'a> Function<'a> {
     fn new(program: &'a Program, func: FuncId, nodes: &'a [NodeId], locals: &'a [VarId]) -> Self {
-        let bit: FxHashMap<VarId, usize> = locals.iter().enumerate().map(|(bit, &var)| (var, bit)).collect();
+        let bit: FxHashMap<VarId, usize> =
+            locals.iter().enumerate().map(|(bit, &var)| (var, bit)).collect();
         let position = nodes.iter().enumerate().map(|(position, &node)| (node, position)).collect();
         let mut live = vec![vec![0; locals.len().div_ceil(64)]; nodes.len()];
         let function = program.func(func);
@@ -166,12 +169,19 @@ impl<'a> Function<'a> {
             found.extend(program.node(node).leaving.iter().map(|&edge| program.edge(edge).dst));
         });
         let written = |from: &FxHashSet<NodeId>, to: &FxHashSet<NodeId>| -> FxHashSet<VarId> {
-            let edges = from.iter().flat_map(|&node| &program.node(node).leaving).map(|&edge| program.edge(edge));
-            edges.filter(|edge| to.contains(&edge.dst)).filter_map(|edge| edge.op.written()).collect()
+            let edges = from
+                .iter()
+                .flat_map(|&node| &program.node(node).leaving)
+                .map(|&edge| program.edge(edge));
+            edges
+                .filter(|edge| to.contains(&edge.dst))
+                .filter_map(|edge| edge.op.written())
+                .collect()
         };
         let (earlier, later) = (written(&before, &before), written(&after, &after));
         let params = &program.func(self.func).params;
-        let is_last = |var: &VarId| (earlier.contains(var) || params.contains(var)) && !later.contains(var);
+        let is_last =
+            |var: &VarId| (earlier.contains(var) || params.contains(var)) && !later.contains(var);
         self.locals.iter().copied().filter(is_last).collect()
     }
 
@@ -181,18 +191,22 @@ impl<'a> Function<'a> {
             for &edge in &self.program.node(node).leaving {
                 let there = &self.live[self.position[&self.program.edge(edge).dst]];
                 let mut here = self.live[position].clone();
-                if let Some(&bit) = self.program.edge(edge).op.written().and_then(|var| self.bit.get(&var)) {
+                if let Some(&bit) =
+                    self.program.edge(edge).op.written().and_then(|var| self.bit.get(&var))
+                {
                     here[bit / 64] |= 1 << (bit % 64);
                 }
                 let gone = |&bit: &usize| contains(&here, bit) && !contains(there, bit);
-                dying.edges[edge.index()] = (0..self.locals.len()).filter(gone).map(|bit| self.locals[bit]).collect();
+                dying.edges[edge.index()] =
+                    (0..self.locals.len()).filter(gone).map(|bit| self.locals[bit]).collect();
             }
         }
         let function = self.program.func(self.func);
         if let Some(entry) = function.body.and_then(|body| self.position.get(&body.entry)) {
             let live = &self.live[*entry];
             let unread = |var: &VarId| self.bit.get(var).is_some_and(|&bit| !contains(live, bit));
-            dying.params[self.func.index()] = function.params.iter().copied().filter(unread).collect();
+            dying.params[self.func.index()] =
+                function.params.iter().copied().filter(unread).collect();
         }
     }
 }
@@ -211,31 +225,4 @@ pub(crate) fn reached(from: NodeId, next: impl Fn(NodeId, &mut Vec<NodeId>)) -> 
         waiting.extend(found.drain(..).filter(|&node| seen.insert(node)));
     }
     seen
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{Options, Source};
-
-    #[test]
-    fn values_are_current_when_they_are_read_or_were_written_last() {
-        let text = "int main(void) { int i, j, k, n = 0; for (i = 0; i < 9; i++) { for (j = 0; j < i; j++) n++; }
-            for (k = 0; k < 9; k++) n--; return n; }";
-        let source = Source { name: "t.c".into(), text: text.into() };
-        let program = crate::load(&[source], &Options::default()).unwrap();
-        let mut heads: Vec<NodeId> = program.loops.heads.iter().copied().collect();
-        heads.sort_by_key(|&head| program.node(head).rpo);
-        let current = Current::at(&program, heads.iter().copied());
-        let known = |head: NodeId| -> String {
-            let vars = (0..program.vars.len()).map(VarId::new);
-            let named = vars.filter(|&var| current.contains(head, var)).map(|var| program.var(var).name.to_string());
-            named
-                .filter_map(|name| name.strip_prefix("main::").map(str::to_string))
-                .filter(|name| name.len() == 1)
-                .collect()
-        };
-        // At the head of the outer loop j is written before it is read; at the last one i and j keep their values.
-        assert_eq!(heads.iter().map(|&head| known(head)).collect::<Vec<_>>(), ["in", "ijn", "ijkn"]);
-    }
 }

@@ -38,13 +38,19 @@ impl LineTable {
     pub fn new(text: &str, line_markers: bool) -> Self {
         let ends = text.bytes().enumerate().filter(|(_, byte)| *byte == b'\n');
         let starts = std::iter::once(0)
-            .chain(ends.map(|(at, _)| u32::try_from(at + 1).expect("sources are shorter than 4 GiB")))
+            .chain(
+                ends.map(|(at, _)| u32::try_from(at + 1).expect("sources are shorter than 4 GiB")),
+            )
             .collect();
         let marked = |(line, text): (usize, &str)| {
             let (number, file) = line_marker(text)?;
             Some((line + 1, number, file))
         };
-        let markers = if line_markers { text.lines().enumerate().filter_map(marked).collect() } else { Vec::new() };
+        let markers = if line_markers {
+            text.lines().enumerate().filter_map(marked).collect()
+        } else {
+            Vec::new()
+        };
         let escapes = text.match_indices(|c| escaped_byte(c).is_some()).map(|(at, _)| at).collect();
         Self { starts, escapes, markers }
     }
@@ -53,7 +59,9 @@ impl LineTable {
     /// the expansion of macros may have changed.
     pub fn place(&self, at: u32) -> (Option<&str>, u32, u32) {
         let line = self.starts.partition_point(|start| *start <= at) - 1;
-        let in_file = |at: u32| at - 3 * self.escapes.partition_point(|escape| escape + 4 <= at as usize) as u32;
+        let in_file = |at: u32| {
+            at - 3 * self.escapes.partition_point(|escape| escape + 4 <= at as usize) as u32
+        };
         let column = in_file(at) - in_file(self.starts[line]) + 1;
         let number = |line: usize| u32::try_from(line).expect("fewer lines than bytes");
         let marker = self.markers.partition_point(|(first, ..)| *first <= line);
@@ -88,7 +96,9 @@ mod tests {
     fn line_markers_are_followed() {
         let text = "# 1 \"a.c\"\n# 1 \"/usr/include/x.h\" 1 3\nint x;\n\n# 2 \"a.c\" 2\nint y;\n  int z;\n";
         let at = |part: &str| u32::try_from(text.find(part).unwrap()).unwrap();
-        let place = |part: &str, markers| LineTable::new(text, markers).location("a.i", at(part)).to_string();
+        let place = |part: &str, markers| {
+            LineTable::new(text, markers).location("a.i", at(part)).to_string()
+        };
         assert_eq!(place("int x", true), "/usr/include/x.h:1:1");
         assert_eq!(place("int y", true), "a.c:2:1");
         assert_eq!(place("int z", true), "a.c:3:3");

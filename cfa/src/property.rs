@@ -47,13 +47,16 @@ impl Property {
                 .strip_prefix("CHECK(init(main()),LTL(")
                 .and_then(|rest| rest.strip_suffix("))"))
                 .ok_or_else(malformed)?;
-            if let Some(call) = body.strip_prefix("G!call(").and_then(|rest| rest.strip_suffix(')')) {
+            if let Some(call) = body.strip_prefix("G!call(").and_then(|rest| rest.strip_suffix(')'))
+            {
                 let name = call.split('(').next().unwrap_or("");
                 if !is_name(name) {
                     return Err(malformed());
                 }
                 property.calls.push(name.to_owned());
-            } else if let Some(label) = body.strip_prefix("G!label(").and_then(|rest| rest.strip_suffix(')')) {
+            } else if let Some(label) =
+                body.strip_prefix("G!label(").and_then(|rest| rest.strip_suffix(')'))
+            {
                 if !is_name(label) {
                     return Err(malformed());
                 }
@@ -84,7 +87,8 @@ impl fmt::Display for Property {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let calls = self.calls.iter().map(|name| format!("G ! call({name}())"));
         let labels = self.labels.iter().map(|name| format!("G ! label({name})"));
-        let all: Vec<String> = calls.chain(labels).map(|ltl| format!("CHECK( init(main()), LTL({ltl}) )")).collect();
+        let all: Vec<String> =
+            calls.chain(labels).map(|ltl| format!("CHECK( init(main()), LTL({ltl}) )")).collect();
         f.write_str(&all.join("\n"))
     }
 }
@@ -120,14 +124,21 @@ impl Program {
             reachable.insert(func);
             todo.append(&mut callees[func.index()]);
         }
-        let is_checked = |name: &str| property.calls.iter().chain(&property.labels).any(|wanted| wanted == name);
+        let is_checked =
+            |name: &str| property.calls.iter().chain(&property.labels).any(|wanted| wanted == name);
         !self.mentions.iter().any(|(name, func)| reachable.contains(func) && is_checked(name))
     }
 
     /// The nodes where the property is violated: call sites and labels.
     pub fn targets(&self, property: &Property) -> BTreeSet<NodeId> {
-        let calls = self.calls.iter().filter(|(name, ..)| property.calls.iter().any(|wanted| **wanted == **name));
-        let labels = self.labels.iter().filter(|(name, _)| property.labels.iter().any(|wanted| **wanted == **name));
+        let calls = self
+            .calls
+            .iter()
+            .filter(|(name, ..)| property.calls.iter().any(|wanted| **wanted == **name));
+        let labels = self
+            .labels
+            .iter()
+            .filter(|(name, _)| property.labels.iter().any(|wanted| **wanted == **name));
         calls.map(|(_, node, _)| *node).chain(labels.map(|(_, node)| *node)).collect()
     }
 }
@@ -138,7 +149,8 @@ mod tests {
 
     #[test]
     fn reads_property_files() {
-        let property = Property::parse("CHECK( init(main()), LTL(G ! call(reach_error())) )\n\n").unwrap();
+        let property =
+            Property::parse("CHECK( init(main()), LTL(G ! call(reach_error())) )\n\n").unwrap();
         assert_eq!(property.calls, ["reach_error"]);
         assert_eq!(property.name(), "unreach-call");
         assert_eq!(property.to_string(), "CHECK( init(main()), LTL(G ! call(reach_error())) )");

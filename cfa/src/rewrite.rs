@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use rustc_hash::FxHashSet;
 
+use crate::builder::RawGraph;
 use crate::exprs::Exprs;
+use crate::exprs::canonical;
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
 use crate::ir::{Body, ExprKind, Op, Span, Var};
 use crate::loops::Loops;
-use crate::lower::control::canonical;
-use crate::lower::graph::RawGraph;
 use crate::names::LoopStatement;
 use crate::program::Program;
 use crate::sites::LoopSites;
@@ -35,7 +35,13 @@ impl<T: Copy> Rewriter<T> {
         pinned.extend(program.calls.iter().map(|(_, node, _)| *node));
         pinned.extend(program.labels.iter().map(|(_, node)| *node));
         let copies = vec![Vec::new(); program.nodes.len()];
-        Self { program: program.clone(), graph: RawGraph::default(), tags: Vec::new(), copies, pinned }
+        Self {
+            program: program.clone(),
+            graph: RawGraph::default(),
+            tags: Vec::new(),
+            copies,
+            pinned,
+        }
     }
 
     /// The expressions of the result.
@@ -46,7 +52,9 @@ impl<T: Copy> Rewriter<T> {
     /// Adds a variable; its name gets a suffix that makes it unique.
     pub fn var(&mut self, var: Var) -> VarId {
         let id = VarId::new(self.program.vars.len());
-        self.program.vars.push(Var { name: format!("{}#{}", var.name, id.index() + 1).into(), ..var });
+        self.program
+            .vars
+            .push(Var { name: format!("{}#{}", var.name, id.index() + 1).into(), ..var });
         id
     }
 
@@ -58,7 +66,8 @@ impl<T: Copy> Rewriter<T> {
     /// Adds a copy of an original location, without edges. It inherits labels and call sites, and
     /// is therefore a target if the original is one.
     pub fn copy_node(&mut self, original: NodeId) -> NodeId {
-        let copy = self.graph.node(self.program.node(original).func, self.pinned.contains(&original));
+        let copy =
+            self.graph.node(self.program.node(original).func, self.pinned.contains(&original));
         self.copies[original.index()].push(copy);
         copy
     }
@@ -71,14 +80,24 @@ impl<T: Copy> Rewriter<T> {
 
     /// Adds a branch on `cond` in the normal form of the front end: constants are folded, and
     /// logical operators become control flow.
-    pub fn branch(&mut self, src: NodeId, cond: ExprId, [yes, no]: [NodeId; 2], span: Span, tag: T) {
+    pub fn branch(
+        &mut self,
+        src: NodeId,
+        cond: ExprId,
+        [yes, no]: [NodeId; 2],
+        span: Span,
+        tag: T,
+    ) {
         let (cond, truth) = canonical(&self.program.exprs, cond);
         let (yes, no) = if truth { (yes, no) } else { (no, yes) };
         match self.program.exprs.get(cond).kind.clone() {
-            ExprKind::Const(value) => self.edge(src, if value != 0 { yes } else { no }, Op::Skip, span, tag),
+            ExprKind::Const(value) => {
+                self.edge(src, if value != 0 { yes } else { no }, Op::Skip, span, tag)
+            }
             kind @ (ExprKind::And(left, right) | ExprKind::Or(left, right)) => {
                 let next = self.node(self.graph.func(src));
-                let first = if matches!(kind, ExprKind::And(..)) { [next, no] } else { [yes, next] };
+                let first =
+                    if matches!(kind, ExprKind::And(..)) { [next, no] } else { [yes, next] };
                 self.branch(src, left, first, span, tag);
                 self.branch(next, right, [yes, no], span, tag);
             }
@@ -109,17 +128,24 @@ impl<T: Copy> Rewriter<T> {
             *body = Body { entry: only(body.entry), exit: only(body.exit) };
         }
         let finished = graph.finish(only(program.entry), &mut program.funcs, true);
-        let images = |node: NodeId| copies[node.index()].iter().filter_map(|copy| finished.map[copy.index()]);
+        let images = |node: NodeId| {
+            copies[node.index()].iter().filter_map(|copy| finished.map[copy.index()])
+        };
         program.entry = images(program.entry).next().expect("the entry is reachable");
         program.calls = (program.calls.iter())
             .flat_map(|(name, node, span)| images(*node).map(|node| (name.clone(), node, *span)))
             .collect();
-        program.labels =
-            program.labels.iter().flat_map(|(name, node)| images(*node).map(|node| (name.clone(), node))).collect();
+        program.labels = program
+            .labels
+            .iter()
+            .flat_map(|(name, node)| images(*node).map(|node| (name.clone(), node)))
+            .collect();
         (program.nodes, program.edges) = (finished.nodes, finished.edges);
         program.loops = Loops::find(&program);
         program.loop_statements = (program.loop_statements.iter())
-            .flat_map(|statement| images(statement.head).map(|head| LoopStatement { head, ..*statement }))
+            .flat_map(|statement| {
+                images(statement.head).map(|head| LoopStatement { head, ..*statement })
+            })
             .filter(|statement| program.loops.is_head(statement.head))
             .collect();
         program.loop_sites = LoopSites::default();

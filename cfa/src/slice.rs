@@ -61,7 +61,10 @@ impl Program {
                     branches += usize::from(truth);
                     let always = program.exprs.truth_const(true);
                     let next = postdominators.next[src.index()];
-                    program.redirect(id, next.expect("who decides how a run goes on for good has influence"));
+                    program.redirect(
+                        id,
+                        next.expect("who decides how a run goes on for good has influence"),
+                    );
                     program.edges[id.index()].op = Op::Assume { cond: always, truth };
                 }
                 Op::Call { callee, args, result } if edges[id.index()] => {
@@ -69,7 +72,11 @@ impl Program {
                     let entry = function.body.expect("it is called").entry;
                     let args = function.params.iter().zip(args).map(|(&param, arg)| {
                         let has_influence = locals.contains(&(entry, param));
-                        if has_influence { arg } else { program.exprs.constant(self.var(param).ty, 0) }
+                        if has_influence {
+                            arg
+                        } else {
+                            program.exprs.constant(self.var(param).ty, 0)
+                        }
                     });
                     let args = args.collect();
                     let result = result.filter(|_| results.contains(&id));
@@ -91,7 +98,9 @@ impl Program {
     /// The edges that a run can take as far as constant conditions tell, and those beside them.
     fn taken(&self) -> BTreeSet<EdgeId> {
         let is_never = |edge: &Edge| match edge.op {
-            Op::Assume { cond, truth } => self.exprs.as_const(cond).is_some_and(|value| (value != 0) != truth),
+            Op::Assume { cond, truth } => {
+                self.exprs.as_const(cond).is_some_and(|value| (value != 0) != truth)
+            }
             _ => false,
         };
         let nodes = reached(self.entry, |node, found| {
@@ -150,7 +159,9 @@ impl<'a> Relevance<'a> {
                 writers.entry(var).or_default().push(id);
             }
             match op {
-                Op::Store { region, .. } | Op::Zero { region, .. } => stores.entry(*region).or_default().push(id),
+                Op::Store { region, .. } | Op::Zero { region, .. } => {
+                    stores.entry(*region).or_default().push(id)
+                }
                 Op::Free { .. } => frees.push(id),
                 Op::Call { callee, .. } => calls.entry(*callee).or_default().push(id),
                 _ => {}
@@ -176,9 +187,11 @@ impl<'a> Relevance<'a> {
 
     /// Everything that the targets depend on. What ends runs has influence, and what is not supported.
     fn close(&mut self, targets: &BTreeSet<NodeId>) {
-        self.open.extend(targets.iter().chain(&self.postdominators.last).map(|&node| Item::Node(node)));
+        self.open
+            .extend(targets.iter().chain(&self.postdominators.last).map(|&node| Item::Node(node)));
         let program = self.program;
-        let unsupported = program.edge_ids().filter(|&id| matches!(program.edge(id).op, Op::Unsupported { .. }));
+        let unsupported =
+            program.edge_ids().filter(|&id| matches!(program.edge(id).op, Op::Unsupported { .. }));
         self.open.extend(unsupported.map(Item::Edge));
         while let Some(item) = self.open.pop() {
             match item {
@@ -227,7 +240,9 @@ impl<'a> Relevance<'a> {
 
     fn operands(&mut self, id: EdgeId) {
         let edge = self.program.edge(id);
-        self.open.extend(self.program.read_by(&edge.op).into_iter().map(|var| Item::Value(edge.src, var)));
+        self.open.extend(
+            self.program.read_by(&edge.op).into_iter().map(|var| Item::Value(edge.src, var)),
+        );
     }
 
     /// A step that gives a variable a value that has influence.
@@ -271,7 +286,9 @@ impl<'a> Relevance<'a> {
                 let edge = program.edge(id);
                 let Op::Call { args, .. } = &edge.op else { continue };
                 self.open.push(Item::Edge(id));
-                self.open.extend(program.exprs.vars(args[at]).into_iter().map(|var| Item::Value(edge.src, var)));
+                self.open.extend(
+                    program.exprs.vars(args[at]).into_iter().map(|var| Item::Value(edge.src, var)),
+                );
             }
         }
     }

@@ -33,7 +33,11 @@ pub fn verify(program: &Program) -> Result<(), Broken> {
             return broken(body.exit, "an exit has leaving edges");
         }
     }
-    let sites = program.calls.iter().map(|(_, node, _)| *node).chain(program.labels.iter().map(|(_, node)| *node));
+    let sites = program
+        .calls
+        .iter()
+        .map(|(_, node, _)| *node)
+        .chain(program.labels.iter().map(|(_, node)| *node));
     for site in sites {
         if site.index() >= program.nodes.len() {
             return broken(site, "a call site or label that does not exist");
@@ -65,7 +69,11 @@ fn node(program: &Program, id: NodeId) -> Result<(), Broken> {
             _ => Ok(()),
         },
         [yes, no] => match (&program.edge(*yes).op, &program.edge(*no).op) {
-            (Op::Assume { cond: a, truth: true }, Op::Assume { cond: b, truth: false }) if a == b => Ok(()),
+            (Op::Assume { cond: a, truth: true }, Op::Assume { cond: b, truth: false })
+                if a == b =>
+            {
+                Ok(())
+            }
             _ => broken(id, "two leaving edges that are not complementary"),
         },
         _ => broken(id, "more than two leaving edges"),
@@ -86,13 +94,19 @@ fn edge(program: &Program, id: EdgeId, checked: &mut [bool]) -> Result<(), Broke
         return broken(id, "a back edge to a node that is no loop head");
     }
     let source = program.sources.get(edge.span.file as usize);
-    if edge.span.start > edge.span.end || source.is_none_or(|source| edge.span.end as usize > source.text.len()) {
+    if edge.span.start > edge.span.end
+        || source.is_none_or(|source| edge.span.end as usize > source.text.len())
+    {
         return broken(id, "a span outside of the source");
     }
     let of_var = |var: VarId| -> Result<IntTy, Broken> {
-        let Some(info) = program.vars.get(var.index()) else { return broken(id, format!("{var} does not exist")) };
+        let Some(info) = program.vars.get(var.index()) else {
+            return broken(id, format!("{var} does not exist"));
+        };
         match info.scope {
-            Scope::Local(func) if func != src.func => broken(id, format!("{} belongs elsewhere", info.name)),
+            Scope::Local(func) if func != src.func => {
+                broken(id, format!("{} belongs elsewhere", info.name))
+            }
             _ => Ok(info.ty),
         }
     };
@@ -105,7 +119,10 @@ fn edge(program: &Program, id: EdgeId, checked: &mut [bool]) -> Result<(), Broke
     };
     let pointer = program.machine.size_type();
     let fits = |region: RegionId, ty: IntTy| {
-        program.regions.get(region.index()).is_some_and(|region| region.width.is_none_or(|width| width == ty.bits))
+        program
+            .regions
+            .get(region.index())
+            .is_some_and(|region| region.width.is_none_or(|width| width == ty.bits))
     };
     match &edge.op {
         Op::Skip | Op::Unsupported { .. } => {}
@@ -133,7 +150,10 @@ fn edge(program: &Program, id: EdgeId, checked: &mut [bool]) -> Result<(), Broke
             }
         }
         Op::Alloc { var, size, region, .. } => {
-            if of_var(*var)? != pointer || operand(*size)? != pointer || region.index() >= program.regions.len() {
+            if of_var(*var)? != pointer
+                || operand(*size)? != pointer
+                || region.index() >= program.regions.len()
+            {
                 return broken(id, "an allocation with wrong types");
             }
         }
@@ -143,7 +163,10 @@ fn edge(program: &Program, id: EdgeId, checked: &mut [bool]) -> Result<(), Broke
             }
         }
         Op::Zero { addr, size, region } => {
-            if operand(*addr)? != pointer || operand(*size)? != pointer || region.index() >= program.regions.len() {
+            if operand(*addr)? != pointer
+                || operand(*size)? != pointer
+                || region.index() >= program.regions.len()
+            {
                 return broken(id, "a zeroing with wrong types");
             }
         }
@@ -172,7 +195,12 @@ fn edge(program: &Program, id: EdgeId, checked: &mut [bool]) -> Result<(), Broke
 }
 
 /// Checks the types of an expression and of all expressions below it.
-fn check_expr(program: &Program, root: ExprId, checked: &mut [bool], at: EdgeId) -> Result<(), Broken> {
+fn check_expr(
+    program: &Program,
+    root: ExprId,
+    checked: &mut [bool],
+    at: EdgeId,
+) -> Result<(), Broken> {
     let exprs = &program.exprs;
     let mut todo = vec![root];
     while let Some(id) = todo.pop() {
@@ -201,18 +229,27 @@ fn check_node(program: &Program, exprs: &Exprs, id: ExprId) -> Result<(), &'stat
         ExprKind::Var(var) => program.vars.get(var.index()).is_some_and(|info| info.ty == expr.ty),
         ExprKind::Unary(_, a) => ty(a) == expr.ty,
         ExprKind::Binary(_, a, b) => ty(a) == expr.ty && ty(b) == expr.ty,
-        ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne | CmpOp::Lt | CmpOp::Le, a, b) => ty(a) == ty(b) && expr.ty == IntTy::INT,
+        ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne | CmpOp::Lt | CmpOp::Le, a, b) => {
+            ty(a) == ty(b) && expr.ty == IntTy::INT
+        }
         ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) => expr.ty == IntTy::INT,
         ExprKind::Ite(_, a, b) => ty(a) == expr.ty && ty(b) == expr.ty,
         ExprKind::Cast(_) => true,
-        ExprKind::Float(_, float, a, b) => ty(a) == float.bits() && ty(b) == float.bits() && expr.ty == float.bits(),
+        ExprKind::Float(_, float, a, b) => {
+            ty(a) == float.bits() && ty(b) == float.bits() && expr.ty == float.bits()
+        }
         ExprKind::FloatFn(_, float, a) => ty(a) == float.bits() && expr.ty == float.bits(),
         ExprKind::FloatCmp(op, float, a, b) => {
-            op != CmpOp::Ne && ty(a) == float.bits() && ty(b) == float.bits() && expr.ty == IntTy::INT
+            op != CmpOp::Ne
+                && ty(a) == float.bits()
+                && ty(b) == float.bits()
+                && expr.ty == IntTy::INT
         }
         ExprKind::FloatFromInt(float, _) => expr.ty == float.bits(),
         ExprKind::FloatToInt(float, a) => ty(a) == float.bits(),
-        ExprKind::FloatToFloat(float, a) => ty(a) == float.bits() && expr.ty == float.other().bits(),
+        ExprKind::FloatToFloat(float, a) => {
+            ty(a) == float.bits() && expr.ty == float.other().bits()
+        }
     };
     if right { Ok(()) } else { Err("an expression with wrong types") }
 }

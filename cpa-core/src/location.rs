@@ -14,8 +14,8 @@ use rustc_hash::FxHashMap;
 use crate::cpa::{Cpa, PartitionKey, Rank, Target};
 use crate::cx::{Cx, Stop};
 use crate::reducer::{Reducer, Site};
-use crate::step::Step;
 use cfa::Program;
+use cfa::Step;
 
 /// A program location.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use cfa::ir::{ExprKind, FloatTy, Op};
-use cfa::machine::Random;
 use cfa::{ExprId, Program};
+use cfa_interp::Random;
 use rustc_hash::FxHashSet;
 
 /// The maximum number of entries of each type.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::Program;
 use cfa::ids::{FuncId, NodeId};
-use cfa::machine::Machine;
+use cfa_interp::Interpreter;
 use cpa_core::{Cx, Stop};
 
 use crate::sampling::Sampler;
@@ -54,7 +54,7 @@ pub fn sample_calls(
         return Ok(found);
     };
     for _ in 0..RUNS {
-        let observe = |machine: &Machine, formals: &[Formal]| -> Vec<i128> {
+        let observe = |machine: &Interpreter, formals: &[Formal]| -> Vec<i128> {
             formals
                 .iter()
                 .map(|formal| machine.variable(program, formal.var).unwrap_or(0))

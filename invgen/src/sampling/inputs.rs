@@ -5,7 +5,7 @@
 use cfa::Program;
 use cfa::ids::EdgeId;
 use cfa::ir::IntTy;
-use cfa::machine::{Asked, Inputs};
+use cfa_interp::{InputRequest, Inputs};
 use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 
@@ -128,15 +128,15 @@ impl RandomInputs {
 }
 
 impl Inputs for RandomInputs {
-    fn value(&mut self, asked: Asked, ty: IntTy) -> Option<i128> {
+    fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128> {
         Some(self.replay_or(|inputs| ty.wrap(inputs.draw(asked.edge, ty))))
     }
 
-    fn byte(&mut self, _: Asked, _: u64) -> Option<u8> {
+    fn byte(&mut self, _: InputRequest, _: u64) -> Option<u8> {
         Some(self.replay_or(|inputs| inputs.random.random::<u8>().into()) as u8)
     }
 
-    fn character(&mut self, _: Asked) -> Option<u8> {
+    fn character(&mut self, _: InputRequest) -> Option<u8> {
         Some(self.replay_or(|inputs| inputs.draw_character().into()) as u8)
     }
 }
@@ -150,10 +150,10 @@ mod tests {
     fn rewinding_replays_a_prefix() {
         let source =
             cfa::Source { name: "t.c".into(), text: "int main(void) { return 0; }".into() };
-        let program = cfa::load(&[source], &cfa::Options::default()).expect("it is a program");
+        let program = cfa_c::load(&[source], &cfa::Options::default()).expect("it is a program");
         let mut run = RandomInputs::new(&program);
         run.magnitude = 1 << 40;
-        let asked = Asked { edge: EdgeId::new(0), step: 0 };
+        let asked = InputRequest { edge: EdgeId::new(0), step: 0 };
         let next = |run: &mut RandomInputs| run.value(asked, IntTy { bits: 64, signed: true });
         let first: Vec<_> = (0..9).map(|_| next(&mut run)).collect();
         assert_eq!(run.consumed, 9);

@@ -7,7 +7,7 @@ use cfa::Program;
 use cfa::ids::{NodeId, VarId};
 use cfa::ir::IntTy;
 use cfa::liveness::Current;
-use cfa::machine::Machine;
+use cfa_interp::Interpreter;
 use cpa_core::{Cx, Stop};
 use itertools::Itertools;
 use rand::{RngExt, SeedableRng};
@@ -239,7 +239,7 @@ fn is_rare(visit: u32, run: u32) -> bool {
 }
 
 /// Samples the interpreter's current state.
-fn snapshot(program: &Program, machine: &Machine, layout: &Layout) -> Sample {
+fn snapshot(program: &Program, machine: &Interpreter, layout: &Layout) -> Sample {
     let vars: FxHashMap<VarId, i128> = (0..program.vars.len())
         .map(VarId::new)
         .filter_map(|var| Some((var, machine.variable(program, var)?)))
@@ -254,7 +254,7 @@ fn snapshot(program: &Program, machine: &Machine, layout: &Layout) -> Sample {
 
 /// The prefix sums whose length is the value of a variable or the length of the array.
 fn prefix_sums(
-    machine: &Machine,
+    machine: &Interpreter,
     array: &Array,
     vars: &FxHashMap<VarId, i128>,
 ) -> Vec<(i128, i128)> {
@@ -274,7 +274,7 @@ fn prefix_sums(
 /// Samples the first, middle and last elements, and those around current indices.
 fn elements(
     program: &Program,
-    machine: &Machine,
+    machine: &Interpreter,
     array: &Array,
     vars: &FxHashMap<VarId, i128>,
 ) -> Vec<(i128, i128)> {

@@ -1,0 +1,333 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The arena-allocated abstract syntax tree of a translation unit. Parentheses are dropped, numeric
+//! literals are unsigned, else-if chains and comma lists are flattened, and identifiers borrow from
+//! the source.
+
+use rustc_hash::FxHashMap;
+
+use crate::annotations::Annotation;
+use crate::attributes::LayoutAttribute;
+use crate::qualifiers::Qualifiers;
+
+/// Index of an expression in [`Ast::exprs`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct ExprRef(pub(crate) u32);
+
+/// Index of a statement in [`Ast::stmts`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct StmtRef(pub(crate) u32);
+
+/// A half-open range of byte offsets in the source.
+pub(crate) type Range = (u32, u32);
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Unary {
+    Plus,
+    Neg,
+    BitNot,
+    Not,
+    Deref,
+    AddrOf,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Binary {
+    Add,
+    Sub,
+    Mul,
+    Div,
+    Rem,
+    Shl,
+    Shr,
+    BitAnd,
+    BitOr,
+    BitXor,
+    Lt,
+    Le,
+    Gt,
+    Ge,
+    Eq,
+    Ne,
+    And,
+    Or,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Expr<'a> {
+    /// A numeric literal, without a sign.
+    Number(&'a str),
+    Char(&'a str),
+    Str(&'a str),
+    Ident(&'a str),
+    Unary(Unary, ExprRef),
+    /// `++` or `--`.
+    Update {
+        increment: bool,
+        prefix: bool,
+        target: ExprRef,
+    },
+    Binary(Binary, ExprRef, ExprRef),
+    Assign(Option<Binary>, ExprRef, ExprRef),
+    /// `c ? a : b`; without `a` it is GNU's `c ?: b`.
+    Cond(ExprRef, Option<ExprRef>, ExprRef),
+    Comma(Vec<ExprRef>),
+    Call(ExprRef, Vec<ExprRef>),
+    Cast(Box<TypeName<'a>>, ExprRef),
+    SizeofValue(ExprRef),
+    SizeofType(Box<TypeName<'a>>),
+    AlignofType(Box<TypeName<'a>>),
+    Index(ExprRef, ExprRef),
+    /// `offsetof(T, a.b[1])`: the type and the designator of the member.
+    Offsetof(Box<TypeName<'a>>, Vec<Designator<'a>>),
+    Member {
+        object: ExprRef,
+        field: &'a str,
+        arrow: bool,
+    },
+    /// `&&label`.
+    LabelAddress(LabelName<'a>),
+    /// A GNU statement expression.
+    Block(Vec<StmtRef>),
+    /// An initialiser in braces.
+    Init(Vec<InitItem<'a>>),
+    /// `(T){..}`.
+    Compound(Box<TypeName<'a>>, ExprRef),
+    Other(&'static str),
+}
+
+/// An item of an initialiser list, with its designators.
+#[derive(Clone, Debug)]
+pub(crate) struct InitItem<'a> {
+    pub(crate) path: Vec<Designator<'a>>,
+    pub(crate) value: ExprRef,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Designator<'a> {
+    Field(&'a str),
+    /// `[a]`, or GNU's `[a ... b]`.
+    Index(ExprRef, Option<ExprRef>),
+}
+
+/// A type name as in a cast.
+#[derive(Clone, Debug)]
+pub(crate) struct TypeName<'a> {
+    pub(crate) spec: TypeSpec<'a>,
+    pub(crate) declarator: Declarator<'a>,
+    pub(crate) range: Range,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum TypeSpec<'a> {
+    /// Keywords such as `unsigned long`, in source order.
+    Words(Vec<&'a str>),
+    /// A typedef name or a builtin type name.
+    Name(&'a str),
+    Record {
+        union: bool,
+        tag: Option<&'a str>,
+        fields: Option<Vec<Field<'a>>>,
+        /// The maximum member alignment in bytes, if any.
+        pack: Option<u64>,
+        /// The minimum alignment of the record in bytes, as set by an attribute.
+        align: Option<u64>,
+    },
+    /// A type with `volatile` or `_Atomic`.
+    Qualified(Box<TypeSpec<'a>>, Qualifiers),
+    /// A type with a width or alignment attribute.
+    Attributed(Box<TypeSpec<'a>>, LayoutAttribute),
+    Enum {
+        tag: Option<&'a str>,
+        items: Option<Vec<(&'a str, Option<ExprRef>)>>,
+        /// Whether no attribute changes the type.
+        plain: bool,
+    },
+    /// `typeof` of an expression, which is not evaluated.
+    TypeofValue(ExprRef),
+    /// `typeof` of a type.
+    TypeofType(Box<TypeName<'a>>),
+    /// A type of unknown size or layout.
+    Unknown(&'static str),
+}
+
+impl TypeSpec<'_> {
+    pub(crate) fn unqualified(&self) -> &Self {
+        if let TypeSpec::Qualified(spec, _) = self { spec.unqualified() } else { self }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Field<'a> {
+    pub(crate) spec: TypeSpec<'a>,
+    /// Declarators with the widths of bit-fields; a field without one is an anonymous record.
+    pub(crate) declarators: Vec<(Declarator<'a>, Option<ExprRef>)>,
+    /// The layout attributes of each declarator; a single entry if there is no declarator.
+    pub(crate) attributes: Vec<LayoutAttribute>,
+    /// The operands of `_Alignas`; a type `T` appears as `_Alignof(T)`.
+    pub(crate) alignas: Vec<ExprRef>,
+    /// Whether no attribute changes its layout.
+    pub(crate) plain: bool,
+}
+
+impl Field<'_> {
+    /// Whether a member has an explicit alignment.
+    pub(crate) fn is_aligned(&self) -> bool {
+        !self.alignas.is_empty()
+            || self.attributes.iter().any(|attribute| attribute.aligned.is_some())
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Declarator<'a> {
+    Name(&'a str, Range),
+    Abstract,
+    Pointer(Box<Declarator<'a>>, Qualifiers),
+    Array(Box<Declarator<'a>>, Option<ExprRef>),
+    Function(Box<Declarator<'a>>, Vec<Param<'a>>, bool),
+}
+
+impl<'a> Declarator<'a> {
+    /// The declared name.
+    pub(crate) fn name(&self) -> Option<(&'a str, Range)> {
+        match self {
+            Declarator::Name(name, range) => Some((name, *range)),
+            Declarator::Abstract => None,
+            Declarator::Pointer(inner, _)
+            | Declarator::Array(inner, _)
+            | Declarator::Function(inner, ..) => inner.name(),
+        }
+    }
+
+    /// Whether some array in it has a length.
+    pub(crate) fn has_length(&self) -> bool {
+        match self {
+            Declarator::Name(..) | Declarator::Abstract => false,
+            Declarator::Array(_, Some(_)) => true,
+            Declarator::Pointer(inner, _)
+            | Declarator::Array(inner, None)
+            | Declarator::Function(inner, ..) => inner.has_length(),
+        }
+    }
+
+    /// Whether this declares a function, as opposed to a function pointer or an array.
+    pub(crate) fn is_function(&self) -> bool {
+        match self {
+            Declarator::Name(..) | Declarator::Abstract => false,
+            Declarator::Function(inner, ..) if matches!(**inner, Declarator::Name(..)) => true,
+            Declarator::Pointer(inner, _)
+            | Declarator::Array(inner, _)
+            | Declarator::Function(inner, ..) => inner.is_function(),
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Param<'a> {
+    pub(crate) spec: TypeSpec<'a>,
+    pub(crate) declarator: Declarator<'a>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Storage {
+    None,
+    Static,
+    Extern,
+    Typedef,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Decl<'a> {
+    pub(crate) storage: Storage,
+    pub(crate) spec: TypeSpec<'a>,
+    /// Declarators with their initialisers.
+    pub(crate) items: Vec<(Declarator<'a>, Option<ExprRef>, Range)>,
+}
+
+/// The constant of a case label, or both bounds of a case range `a ... b`.
+pub(crate) type CaseLabel = (ExprRef, Option<ExprRef>);
+
+/// A label and the offset of the block that it is local to; 0 for function scope.
+pub(crate) type LabelName<'a> = (&'a str, u32);
+
+#[derive(Clone, Debug)]
+pub(crate) enum Stmt<'a> {
+    Empty,
+    Expr(ExprRef),
+    Decl(Box<Decl<'a>>),
+    Block(Vec<StmtRef>),
+    /// The arms of an else-if chain and the last `else`.
+    If(Vec<(ExprRef, StmtRef)>, Option<StmtRef>),
+    While(ExprRef, StmtRef),
+    DoWhile(StmtRef, ExprRef),
+    For {
+        init: Option<StmtRef>,
+        cond: Option<ExprRef>,
+        step: Option<ExprRef>,
+        body: StmtRef,
+    },
+    Switch(ExprRef, StmtRef),
+    /// `case k:` or `default:` with the statements up to the next label.
+    Case(Option<CaseLabel>, Vec<StmtRef>),
+    Labeled(LabelName<'a>, StmtRef),
+    Goto(LabelName<'a>),
+    /// `goto *p;`
+    GotoValue(ExprRef),
+    Break,
+    Continue,
+    Return(Option<ExprRef>),
+    Unsupported(&'static str),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Item<'a> {
+    Decl(Decl<'a>),
+    Function {
+        storage: Storage,
+        spec: TypeSpec<'a>,
+        declarator: Declarator<'a>,
+        body: StmtRef,
+        range: Range,
+    },
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Ast<'a> {
+    pub(crate) exprs: Vec<(Expr<'a>, Range)>,
+    /// The source ranges of static assertions.
+    pub(crate) static_asserts: Vec<Range>,
+    pub(crate) stmts: Vec<(Stmt<'a>, Range)>,
+    pub(crate) items: Vec<Item<'a>>,
+    /// The symbol annotations, by offset.
+    pub(crate) links: Vec<(u32, Annotation)>,
+    /// The annotations of declarators, by the offset of the declared name.
+    pub(crate) annotations: FxHashMap<u32, Vec<Annotation>>,
+}
+
+impl<'a> Ast<'a> {
+    pub(crate) fn expr(&self, at: ExprRef) -> &Expr<'a> {
+        &self.exprs[at.0 as usize].0
+    }
+
+    /// The callee names and arguments of all direct calls.
+    pub(crate) fn calls_by_name(&self) -> impl Iterator<Item = (&'a str, &[ExprRef])> {
+        self.exprs.iter().filter_map(|(expr, _)| match expr {
+            Expr::Call(callee, args) => match self.expr(*callee) {
+                Expr::Ident(name) => Some((*name, &args[..])),
+                _ => None,
+            },
+            _ => None,
+        })
+    }
+
+    pub(crate) fn expr_range(&self, at: ExprRef) -> Range {
+        self.exprs[at.0 as usize].1
+    }
+
+    pub(crate) fn stmt(&self, at: StmtRef) -> &Stmt<'a> {
+        &self.stmts[at.0 as usize].0
+    }
+
+    pub(crate) fn stmt_range(&self, at: StmtRef) -> Range {
+        self.stmts[at.0 as usize].1
+    }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The parser driver: reparses until the tree-sitter tree is consistent with the typedefs in scope.
+
+use tree_sitter::Parser;
+
+use crate::annotations::Annotation;
+use crate::attributes::LayoutAttribute;
+use crate::error::ParseError;
+use crate::grammar::Grammar;
+use crate::prepass::{self, LocalLabels};
+use crate::repair;
+use crate::text::Text;
+use crate::tree::Tree;
+
+/// The maximum nesting depth, which bounds recursion in the lowering.
+pub(crate) const NESTING_LIMIT: u32 = 1000;
+
+/// The maximum number of repair iterations. Real programs need two.
+const MAX_ITERATIONS: u32 = 12;
+
+/// A parsed source file.
+pub(crate) struct Parsed<'g> {
+    pub(crate) tree: Tree<'g>,
+    pub(crate) text: Text,
+    pub(crate) layout_attributes: Vec<(u32, LayoutAttribute)>,
+    pub(crate) packs: Vec<(u32, Option<u64>)>,
+    pub(crate) links: Vec<(u32, Annotation)>,
+    /// The source ranges of static assertions.
+    pub(crate) static_asserts: Vec<(u32, u32)>,
+    pub(crate) labels: Vec<LocalLabels>,
+    /// The operands of `typeof`, parsed as operands of `sizeof` at the same offsets.
+    pub(crate) typeofs: Option<Box<Parsed<'g>>>,
+}
+
+pub(crate) fn parse<'g>(source: &str, grammar: &'g Grammar) -> Result<Parsed<'g>, ParseError> {
+    parse_with(source, &[], grammar, 0)
+}
+
+/// Parses a source with predeclared typedef names. `depth` is the nesting depth of `typeof`.
+fn parse_with<'s, 'g>(
+    source: &'s str,
+    known: &[&'s str],
+    grammar: &'g Grammar,
+    depth: u32,
+) -> Result<Parsed<'g>, ParseError> {
+    let prepass = prepass::scan(source)?;
+    let mut edits = prepass.edits;
+    let mut parser = Parser::new();
+    parser.set_language(&grammar.language).expect("the grammar fits this tree-sitter");
+    for _ in 0..MAX_ITERATIONS {
+        let text = Text::new(&prepass.base, &edits);
+        let tree =
+            Tree::new(&parser.parse(&text.bytes, None).expect("no cancellation is set"), grammar);
+        let before = edits.changes();
+        let names = repair::check(&tree, &text, source, known, grammar, &mut edits)?;
+        if edits.changes() == before {
+            let prepass::Prepass {
+                layout_attributes,
+                packs,
+                typeofs,
+                links,
+                labels,
+                static_asserts,
+                ..
+            } = prepass;
+            // On failure the types stay unknown, which matters only if such a value is used.
+            let inner = fragments(source, &typeofs).filter(|_| depth < 8);
+            let typeofs = inner
+                .and_then(|inner| parse_with(&inner, &names, grammar, depth + 1).ok())
+                .map(Box::new);
+            return Ok(Parsed {
+                tree,
+                text,
+                layout_attributes,
+                packs,
+                links,
+                labels,
+                static_asserts,
+                typeofs,
+            });
+        }
+    }
+    Err(ParseError::new(
+        0,
+        "an unresolved ambiguity between types and expressions",
+        "simplify parentheses around names",
+    ))
+}
+
+/// Rewrites `typeof(..)` to `sizeof(..);` and blanks everything else, preserving offsets. Both
+/// operators accept an expression or a type.
+fn fragments(source: &str, typeofs: &[(usize, usize, usize)]) -> Option<String> {
+    if typeofs.is_empty() {
+        return None;
+    }
+    let mut text = vec![b' '; source.len() + 1];
+    for (start, end, close) in typeofs {
+        text[*start..*start + 6].copy_from_slice(b"sizeof");
+        text[*end..*close].copy_from_slice(&source.as_bytes()[*end..*close]);
+        text[*close] = b';';
+    }
+    Some(String::from_utf8(text).expect("whole tokens are copied"))
+}
