@@ -59,7 +59,7 @@ impl EngineKind {
     }
 }
 
-/// The configuration of a [`Portfolio`].
+/// The configuration of a [`Portfolio`](crate::Portfolio).
 #[derive(Clone, Debug)]
 pub struct PortfolioConfig {
     /// The engines, in the order in which they run.

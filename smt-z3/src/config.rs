@@ -10,7 +10,7 @@ pub enum Z3Logic {
     QfLia,
 }
 
-/// Settings of a [`Z3Solver`].
+/// Settings of a [`Z3Solver`](crate::Z3Solver).
 #[derive(Clone, Debug, Default)]
 pub struct Z3Config {
     /// The logic of all formulas; `None` selects the general solver.
