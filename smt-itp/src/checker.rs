@@ -1,52 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The check that every proposed sequence passes before anybody uses it.
+//! The checker that every proposed sequence must pass.
 //!
-//! With I_0 = true and I_n = false: I_{i-1} and the exact formula of block i imply I_i, and I_i speaks about program
-//! variables (instances with index 0) only. The vocabulary is not restricted to variables shared between prefix and suffix
-//! as in Craig's theorem, because predicate abstraction does not need that.
+//! With `I_0 = true` and `I_n = false`, `I_(i-1)` and block `i` must imply `I_i`, and `I_i` may
+//! only mention program variables (instances of index 0). Craig's restriction to shared variables
+//! is not required, since predicate abstraction does not need it.
 
-use crate::engine::Task;
-use crate::hoare::{Holds, OpenBlock};
+use crate::hoare::{HoareChecker, Violation};
 use crate::query::Sequence;
+use crate::task::Task;
 use smt::term::TermId;
 
 /// Why a proposal is not accepted.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum Rejection {
-    /// It does not have one term for each cut.
+pub(crate) enum Rejection {
+    /// There is not exactly one term per cut.
     #[error("{found} interpolants for {cuts} cuts")]
-    Length {
-        /// The number of proposed terms.
-        found: usize,
-        /// The number of cuts.
-        cuts: usize,
-    },
-    /// A term speaks about an instance that is no program variable.
-    #[error("interpolant {cut} speaks about {name}")]
-    Vocabulary {
-        /// The position of the term.
-        cut: usize,
-        /// The instance.
-        name: String,
-    },
+    Length { found: usize, cuts: usize },
+    /// A term mentions an instance that is not a program variable.
+    #[error("interpolant {cut} mentions {name}")]
+    Vocabulary { cut: usize, name: String },
     /// A step is not inductive.
     #[error("not inductive over block {block}")]
-    NotInductive {
-        /// The position of the block.
-        block: usize,
-    },
-    /// The solver could not tell about a step.
+    NotInductive { block: usize },
+    /// The solver could not decide a step.
     #[error("block {block} could not be checked: {why}")]
-    Unknown {
-        /// The position of the block.
-        block: usize,
-        /// What the solver said.
-        why: String,
-    },
+    Unknown { block: usize, why: String },
 }
 
-/// Checks a proposal on the task's solver; only this makes a [`Sequence`].
-pub fn check(
+/// Checks a proposal. This is the only constructor of [`Sequence`].
+pub(crate) fn check(
     task: &mut Task<'_>,
     proposal: &[TermId],
     engine: &'static str,
@@ -68,12 +50,11 @@ pub fn check(
             continue;
         }
         let formula = task.path.formulas[block].as_ref();
-        match OpenBlock::new(task.terms, task.solver, formula, task.limits)
-            .implies(&[before], after)
-        {
-            Holds::Yes(_) => {}
-            Holds::No => return Err(Rejection::NotInductive { block }),
-            Holds::Unknown(why) => return Err(Rejection::Unknown { block, why }),
+        let mut open = HoareChecker::new(task.terms, task.solver, formula, &task.limits, 0);
+        match open.violation(&[before], after, &[]) {
+            Violation::None(_) => {}
+            Violation::Found(_) => return Err(Rejection::NotInductive { block }),
+            Violation::Unknown(why) => return Err(Rejection::Unknown { block, why }),
         }
     }
     Ok(Sequence { interpolants: proposal.to_vec(), engine })

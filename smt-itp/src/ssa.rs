@@ -1,32 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The labelled SSA encoding of a slice of a path: one label for each kept assumption and assignment.
+//! The labelled SSA encoding of a slice, with one label per assumption and assignment.
 //!
-//! Every node of a block has a reach literal, and every edge a literal that says that the execution takes it; a node that
-//! all ways pass is reached unconditionally. The literal of an edge implies that its start is reached and, together with
-//! the edge's label, what the edge does; a reached node implies that one of its in-edges is taken. At joins, each in-edge
-//! equates the new versions of the variables that differ and are live with its own; these equations have no label, because
-//! they only say which way was taken.
+//! Nodes and edges have reachability literals; dominators of the exit are reached unconditionally.
+//! A taken edge implies its source and, under its label, its statement. A reached node implies one
+//! of its incoming edges. Live variables that differ at a join get unlabelled phi equations.
 //!
-//! With all labels assumed the formula is satisfiable if and only if the encoded slice of the path has an execution; with
-//! some of them, if and only if the slice that keeps only these statements has one. The encoding is linear in the number of edges, apart from
-//! the equations at joins.
-//!
-//! Assignments to memory are in every slice and have no labels: memory is a term over the versions of the other variables, so
-//! that reads find the writes they belong to without a solver.
+//! Under a set of labels, the formula is satisfiable exactly if the slice of those statements is
+//! feasible. Array assignments are unlabelled and substituted, so that read-over-write
+//! simplification applies.
 
+use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
 use crate::graph::Path;
 use crate::slice::{Liveness, Slice};
+use smt::path::PathFormula;
 use smt::path::Stmt;
-use smt::path::map::PMap;
 use smt::term::{Sort, SymId, TermId, Terms};
 
 /// Names of the symbols that the encoding introduces.
 const LABEL: &str = "label!";
 const REACH: &str = "reach!";
 
-/// A label and the statement that it stands for.
+/// The label of a statement.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Label {
     pub(crate) block: usize,
@@ -36,52 +32,35 @@ pub(crate) struct Label {
 }
 
 /// The encoding.
-pub(crate) struct Labelled {
+pub(crate) struct LabelledSsa {
     /// To be asserted.
     pub(crate) asserts: Vec<TermId>,
     /// In the order of execution.
     pub(crate) labels: Vec<Label>,
-    /// The values at the end; none when the end cannot be reached.
-    end: Option<Values>,
+    /// The values at the end; `None` when the end cannot be reached.
+    end: Option<PathFormula>,
 }
 
-/// The current version of each variable that has been written.
-type Versions = PMap<(SymId, u32)>;
-
-/// What variables hold.
-#[derive(Clone, Default)]
-struct Values {
-    versions: Versions,
-    /// The contents of the arrays that have been written.
-    arrays: PMap<(SymId, TermId)>,
-}
-
-impl Values {
-    fn array(&self, terms: &mut Terms, sym: SymId) -> TermId {
-        self.arrays.get(sym.index() as u32).map_or_else(|| terms.var(sym, 0), |(_, array)| array)
-    }
-}
-
-/// A node in the making: its reach literal and the values there.
+/// A reachability literal with the current SSA versions.
 #[derive(Clone)]
 struct Point {
     reach: TermId,
-    values: Values,
+    values: PathFormula,
 }
 
-struct Builder<'a, 'q> {
+struct SsaBuilder<'a, 'q> {
     terms: &'a mut Terms,
     path: &'a Path<'q>,
     slice: &'a Slice,
     is_live: &'a dyn Fn(usize, u32, SymId) -> bool,
-    out: Labelled,
+    out: LabelledSsa,
     next_version: FxHashMap<SymId, u32>,
     next_reach: u32,
     label_sym: SymId,
     reach_sym: SymId,
 }
 
-impl Labelled {
+impl LabelledSsa {
     /// The encoding of a slice of the path.
     pub(crate) fn new(terms: &mut Terms, path: &Path<'_>, slice: &Slice) -> Self {
         let liveness = Liveness::new(terms, path, slice);
@@ -90,7 +69,7 @@ impl Labelled {
         })
     }
 
-    /// The encoding of one block of a slice, which says all about the values at its end.
+    /// Encodes one block, treating all variables as live.
     pub(crate) fn of_block(
         terms: &mut Terms,
         path: &Path<'_>,
@@ -109,12 +88,16 @@ impl Labelled {
     ) -> Self {
         let label_sym = terms.symbol(LABEL, Sort::Bool);
         let reach_sym = terms.symbol(REACH, Sort::Bool);
-        let mut builder = Builder {
+        let mut builder = SsaBuilder {
             terms,
             path,
             slice,
             is_live,
-            out: Labelled { asserts: Vec::new(), labels: Vec::new(), end: Some(Values::default()) },
+            out: LabelledSsa {
+                asserts: Vec::new(),
+                labels: Vec::new(),
+                end: Some(PathFormula::empty()),
+            },
             next_version: FxHashMap::default(),
             next_reach: 1,
             label_sym,
@@ -130,12 +113,9 @@ impl Labelled {
         builder.out
     }
 
-    /// A term over program variables, taken at the end.
+    /// Instantiates a term over program variables with the final versions.
     pub(crate) fn at_end(&self, terms: &mut Terms, term: TermId) -> TermId {
-        match &self.end {
-            Some(values) => read(terms, values, term),
-            None => term,
-        }
+        self.end.as_ref().map_or(term, |values| values.instantiate(terms, term))
     }
 }
 
@@ -143,18 +123,8 @@ fn is_array(terms: &Terms, sym: SymId) -> bool {
     matches!(terms.symbol_sort(sym), Sort::Array { .. })
 }
 
-fn read(terms: &mut Terms, values: &Values, term: TermId) -> TermId {
-    terms.substitute(term, &mut |terms: &mut Terms, sym, index| {
-        debug_assert_eq!(index, 0, "statements speak about program variables");
-        if let Some((_, array)) = values.arrays.get(sym.index() as u32) {
-            return Some(array);
-        }
-        values.versions.get(sym.index() as u32).map(|(_, version)| terms.var(sym, version))
-    })
-}
-
-impl Builder<'_, '_> {
-    fn block(&mut self, b: usize, start: Values) -> Option<Values> {
+impl SsaBuilder<'_, '_> {
+    fn block(&mut self, b: usize, start: PathFormula) -> Option<PathFormula> {
         let (dag, graph) = (self.path.dag(b), &self.path.graphs[b]);
         if !graph.is_connected() {
             return None;
@@ -166,7 +136,7 @@ impl Builder<'_, '_> {
             let here = match points.len() {
                 0 => continue,
                 1 => points.pop().expect("there is one"),
-                _ => self.join(&points, graph.is_bottleneck(node), b, node),
+                _ => self.join(&points, graph.dominates_exit(node), b, node),
             };
             if node == dag.nodes - 1 {
                 return Some(here.values);
@@ -174,7 +144,7 @@ impl Builder<'_, '_> {
             let outs = graph.outs(node);
             for &e in outs {
                 let mut next = here.clone();
-                // With one way on, being here and taking the edge are the same.
+                // A single outgoing edge shares the literal of its source.
                 if outs.len() > 1 {
                     next.reach = self.reach();
                     let implied = self.terms.implies(next.reach, here.reach);
@@ -193,34 +163,27 @@ impl Builder<'_, '_> {
         literal
     }
 
-    fn fresh(&mut self, sym: SymId) -> (u32, TermId) {
+    fn fresh(&mut self, sym: SymId) -> TermId {
         let version = self.next_version.entry(sym).or_insert(0);
         *version += 1;
-        (*version, self.terms.var(sym, *version))
+        self.terms.var(sym, *version)
     }
 
     fn edge(&mut self, point: &mut Point, block: usize, edge: u32, stmt: Stmt) {
         let constraint = match stmt {
             Stmt::Skip => return,
             Stmt::Havoc(sym) => {
-                let (version, fresh) = self.fresh(sym);
-                if is_array(self.terms, sym) {
-                    point.values.arrays.set(sym.index() as u32, Some((sym, fresh)));
-                } else {
-                    point.values.versions.set(sym.index() as u32, Some((sym, version)));
-                }
-                return;
+                let fresh = self.fresh(sym);
+                return point.values.set(self.terms, sym, fresh);
             }
-            Stmt::Assume(cond) => read(self.terms, &point.values, cond),
-            Stmt::Assign(sym, value) if is_array(self.terms, sym) => {
-                let value = read(self.terms, &point.values, value);
-                point.values.arrays.set(sym.index() as u32, Some((sym, value)));
-                return;
+            Stmt::Assume(cond) => point.values.instantiate(self.terms, cond),
+            Stmt::Assign(sym, _) if is_array(self.terms, sym) => {
+                return point.values.apply(self.terms, &stmt);
             }
             Stmt::Assign(sym, value) => {
-                let value = read(self.terms, &point.values, value);
-                let (version, target) = self.fresh(sym);
-                point.values.versions.set(sym.index() as u32, Some((sym, version)));
+                let value = point.values.instantiate(self.terms, value);
+                let target = self.fresh(sym);
+                point.values.set(self.terms, sym, target);
                 self.terms.eq(target, value)
             }
         };
@@ -235,42 +198,32 @@ impl Builder<'_, '_> {
         self.out.asserts.push(clause);
     }
 
-    fn join(&mut self, points: &[Point], bottleneck: bool, block: usize, node: u32) -> Point {
-        let ways: Vec<TermId> = points.iter().map(|p| p.reach).collect();
-        let some_way = self.terms.or_all(&ways);
-        let reach = if bottleneck { TermId::TRUE } else { self.reach() };
-        let reached = self.terms.implies(reach, some_way);
+    fn join(&mut self, points: &[Point], dominates_exit: bool, block: usize, node: u32) -> Point {
+        let incoming: Vec<TermId> = points.iter().map(|p| p.reach).collect();
+        let any_incoming = self.terms.or_all(&incoming);
+        let reach = if dominates_exit { TermId::TRUE } else { self.reach() };
+        let reached = self.terms.implies(reach, any_incoming);
         self.out.asserts.push(reached);
         let mut values = points[0].values.clone();
-        let mut differing = std::collections::BTreeMap::new();
-        for point in &points[1..] {
-            point.values.versions.diff(&points[0].values.versions, |key, mine, theirs| {
-                let sym = mine.or(theirs).expect("diff visits keys that one of the maps has").0;
-                differing.insert(key, sym);
-            });
-            point.values.arrays.diff(&points[0].values.arrays, |key, mine, theirs| {
-                let sym = mine.or(theirs).expect("diff visits keys that one of the maps has").0;
-                differing.insert(key, sym);
-            });
-        }
-        for (key, sym) in differing {
+        let differing = points[1..].iter().flat_map(|p| p.values.changed(&points[0].values));
+        for sym in differing.sorted().dedup() {
             // A dead variable takes any of its versions.
             if !(self.is_live)(block, node, sym) {
                 continue;
             }
             if is_array(self.terms, sym) {
-                let mut array = points[0].values.array(self.terms, sym);
+                let mut array = points[0].values.value(self.terms, sym);
                 for point in &points[1..] {
-                    let other = point.values.array(self.terms, sym);
+                    let other = point.values.value(self.terms, sym);
                     array = self.terms.ite(point.reach, other, array);
                 }
-                values.arrays.set(key, Some((sym, array)));
+                values.set(self.terms, sym, array);
                 continue;
             }
-            let (version, target) = self.fresh(sym);
-            values.versions.set(key, Some((sym, version)));
+            let target = self.fresh(sym);
+            values.set(self.terms, sym, target);
             for point in points {
-                let source = self.terms.var(sym, point.values.versions.get(key).map_or(0, |v| v.1));
+                let source = point.values.value(self.terms, sym);
                 let equal = self.terms.eq(target, source);
                 let equation = self.terms.implies(point.reach, equal);
                 self.out.asserts.push(equation);

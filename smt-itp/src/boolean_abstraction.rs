@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Interpolants that are any Boolean combination of few atoms.
+//! Interpolants by Boolean abstraction (Ball, Podelski and Rajamani, 2001).
 //!
-//! Boolean abstraction over the blocks (Ball, Podelski, Rajamani, TACAS 2001): the reachable truth assignments of at most
-//! six atoms are a 64-bit set. Backwards, each set is projected to fewer atoms as long as it still excludes the error.
+//! A forward pass computes the reachable minterms over at most six atoms as a 64-bit truth table. A
+//! backward pass projects out atoms while the path stays refuted.
 
-use crate::engine::Task;
-use crate::hoare::{Holds, OpenBlock, Violation};
+use crate::hoare::Violation;
+use crate::task::Task;
 use smt::term::{TermId, Terms};
 
-/// So many atoms' truth assignments fit into a word.
+/// The truth table must fit in a `u64`.
 const MAX_ATOMS: usize = 6;
 
 /// A sequence over the atoms given for each cut; `None` when they are too many or too weak.
@@ -19,8 +19,7 @@ pub(crate) fn boolean(task: &mut Task<'_>, atoms: &[Vec<TermId>]) -> Option<Vec<
     let mut sets: Vec<u64> = Vec::with_capacity(atoms.len());
     let mut before = TermId::TRUE;
     for (cut, atoms) in atoms.iter().enumerate() {
-        let formula = task.path.formulas[cut].as_ref();
-        let mut open = OpenBlock::new(task.terms, task.solver, formula, task.attempt);
+        let mut open = task.open_block(cut);
         let mut set = 0u64;
         loop {
             let reached = formula_of(open.terms, atoms, set);
@@ -44,10 +43,9 @@ pub(crate) fn boolean(task: &mut Task<'_>, atoms: &[Vec<TermId>]) -> Option<Vec<
     let mut goal = TermId::FALSE;
     for block in (1..=atoms.len()).rev() {
         let (atoms, set) = (&atoms[block - 1], &mut sets[block - 1]);
-        let formula = task.path.formulas[block].as_ref();
-        let mut open = OpenBlock::new(task.terms, task.solver, formula, task.attempt);
+        let mut open = task.open_block(block);
         let mut fact = formula_of(open.terms, atoms, *set);
-        if !matches!(open.implies(&[fact], goal), Holds::Yes(_)) {
+        if !open.implies(&[fact], goal) {
             return None;
         }
         for i in 0..atoms.len() {
@@ -56,7 +54,7 @@ pub(crate) fn boolean(task: &mut Task<'_>, atoms: &[Vec<TermId>]) -> Option<Vec<
                 continue;
             }
             let weaker = formula_of(open.terms, atoms, projected);
-            if open.implies(&[weaker], goal).is_yes() {
+            if open.implies(&[weaker], goal) {
                 (*set, fact) = (projected, weaker);
             }
         }
@@ -66,7 +64,7 @@ pub(crate) fn boolean(task: &mut Task<'_>, atoms: &[Vec<TermId>]) -> Option<Vec<
     Some(cuts)
 }
 
-/// The assignments that agree with one of the set on all atoms but the i-th.
+/// Existentially quantifies atom `i`.
 fn project(set: u64, i: usize) -> u64 {
     let without = (0..64).filter(|m| m >> i & 1 == 0).fold(0u64, |mask, m| mask | 1 << m);
     let low = set & without | (set >> (1 << i)) & without;
