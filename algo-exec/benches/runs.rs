@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Throughput of fuzzing, input enumeration and explicit-state model checking, by number of runs or
+//! Throughput of fuzzing and explicit-state model checking, by number of runs or
 //! states.
 
 use std::collections::BTreeSet;
@@ -7,14 +7,13 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use algo_exec::{
-    Fuzzer, FuzzerOptions, InputBounds, InputEnumeration, ModelChecker, ModelCheckerOptions,
+    Fuzzer, FuzzerOptions, ModelChecker, ModelCheckerOptions,
 };
 use cfa::ir::Op;
 use cfa::{NodeId, Program, Property, Source};
 use cpa_core::{Cx, Engine, Verdict};
 use criterion::{BenchmarkId, Criterion};
 
-const MEMORY: usize = 1 << 26;
 
 fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
     let text = format!(
@@ -31,13 +30,6 @@ fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
 const LOCK: &str = "int main(void) { int right = 0; for (int i = 0; i < 40; i++) {
     int x = input(); if (x == 3 * i + 1000) right++; else if (x < 0) break; } if (right == 40) reach_error(); return 0; }";
 
-/// Two inputs with `values` values each.
-fn pairs(values: usize) -> String {
-    format!(
-        "int main(void) {{ int x = input(); int y = input(); if (x < 0 || x >= {values} || y < 0 || y >= {values}) return 0;
-         int a = x, b = y; while (b) {{ int t = a % b; a = b; b = t; }} if (a > {values}) reach_error(); return 0; }}"
-    )
-}
 
 /// A state machine that compares its inputs with constants.
 fn machine(states: usize) -> String {
@@ -67,23 +59,6 @@ fn main() {
                 let mut fuzzer = Fuzzer::new(Arc::clone(&program), targets.clone(), options);
                 fuzzer.run(&mut Cx::unlimited());
                 assert_eq!(fuzzer.counters().runs, max_runs);
-            });
-        });
-    }
-    for values in [30, 100] {
-        let (program, targets) = load(&pairs(values));
-        let inputs =
-            program.edge_ids().filter(|&edge| matches!(program.edge(edge).op, Op::Havoc { .. }));
-        let bounds: InputBounds = inputs.map(|edge| (edge, (0, values as i128 - 1))).collect();
-        group.bench_function(BenchmarkId::new("all inputs", values * values), |bench| {
-            bench.iter(|| {
-                let mut exhaustive = InputEnumeration::new(
-                    Arc::clone(&program),
-                    targets.clone(),
-                    bounds.clone(),
-                    MEMORY,
-                );
-                assert_eq!(*exhaustive.run(&mut Cx::unlimited()).verdict(), Verdict::True);
             });
         });
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Engines that execute the program: fuzzing, input enumeration and explicit-state model checking.
+//! Engines that execute the program: fuzzing and explicit-state model checking.
 //! None needs an SMT solver. Every counterexample is confirmed by replay.
 //!
 //! ```
@@ -18,19 +18,16 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `fuzzer` | [`Fuzzer`]: coverage-guided fuzzing; dictionary, mutation and restart schedule |
-//! | `input_enumeration` | [`InputEnumeration`]: one run per combination of bounded inputs |
 //! | `explicit_state` | [`ModelChecker`]: state-space search with symbolic inputs and CEGAR |
 //! | `playback` | counterexamples from test vectors |
 //! | `progress`, `verdicts` | reports about running and finished executions |
 
 mod explicit_state;
 mod fuzzer;
-mod input_enumeration;
 mod playback;
 mod progress;
 mod verdicts;
 
 pub use explicit_state::{ModelChecker, ModelCheckerCounters, ModelCheckerOptions};
 pub use fuzzer::{Fuzzer, FuzzerCounters, FuzzerOptions};
-pub use input_enumeration::{InputBounds, InputEnumeration};
 pub use playback::counterexample;

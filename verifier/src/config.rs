@@ -20,7 +20,7 @@ macro_rules! presets {
 }
 
 presets! {
-    "bmc" "bmc-incremental" "bmc-la" "contracts" "default" "execution" "exhaustive" "impact"
+    "bmc" "bmc-incremental" "bmc-la" "contracts" "default" "execution" "impact"
     "impact-abelf" "impact-sbe" "kinduction" "kinduction-dfInvariants" "kinduction-la"
     "kinduction-octagon" "kinduction-plain" "numeric-box" "numeric-eq" "numeric-oct" "numeric-poly"
     "octagon" "octagon-bam" "octagon-box" "octagon-float" "octagon-join" "octagon-join-cex"

@@ -2,7 +2,6 @@
 //! Builds the engine that a configuration describes.
 
 mod cegar;
-mod exhaustive;
 mod invariant_export;
 mod loop_abstraction;
 mod loop_invariants;
@@ -42,7 +41,6 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
         Technique::Bam => Box::new(bam(task)?),
         Technique::Bmc => Box::new(bmc(task)?),
         Technique::KInduction => Box::new(k_induction(task)?),
-        Technique::Exhaustive => Box::new(exhaustive::BoundedInputs::new(task, max_bytes)?),
         Technique::BranchAndBound => {
             Box::new(cpa_interval::BranchAndBound::new(program, targets, max_bytes))
         }

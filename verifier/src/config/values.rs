@@ -131,8 +131,6 @@ choice! {
         Bmc = "BMC",
         /// Concrete execution and coverage-guided fuzzing.
         Execution = "EXECUTION",
-        /// Enumeration of all relevant inputs.
-        Exhaustive = "EXHAUSTIVE",
         /// Branch and bound over input intervals.
         BranchAndBound = "BRANCH_AND_BOUND",
         /// Abstract interpretation with intervals and affine forms.
