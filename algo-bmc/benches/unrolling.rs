@@ -66,7 +66,7 @@ fn main() {
     let (program, targets) = load(LOCK);
     for first in [10, 40] {
         let options = Options { first, increase: Increase::Never, ..Options::default() };
-        group.bench_function(BenchmarkId::new("round lock", first), |bench| {
+        group.bench_function(BenchmarkId::new("check lock", first), |bench| {
             bench.iter(|| {
                 let mut bmc = Bmc::new(&program, &targets, &manager(&program), options.clone());
                 let outcome = bmc.run(&mut Cx::unlimited());

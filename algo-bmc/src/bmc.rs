@@ -22,9 +22,10 @@ use cpa_core::{
 };
 use cpa_predicate::{Manager, PredicateOptions};
 use smt::Value;
+use smt::solver::Model;
 
+use crate::counterexample::extract;
 use crate::query::{Answer, ask_unrolled};
-use crate::trace::trace;
 use crate::unrolling::{Start, Unrolling};
 
 /// How the bound grows from round to round.
@@ -175,7 +176,10 @@ impl Bmc {
     fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
         let mut k = self.k.max(self.options.first);
         loop {
-            if let Some(verdict) = self.round(cx, k)? {
+            if let Some(verdict) = self.violation(cx, k)? {
+                return Ok(verdict);
+            }
+            if let Some(verdict) = self.completeness(cx)? {
                 return Ok(verdict);
             }
             match self.options.next(k) {
@@ -190,14 +194,6 @@ impl Bmc {
         self.open
             .clone()
             .unwrap_or_else(|| Reason::NotSound(format!("loops were unrolled at most {k} times")))
-    }
-
-    /// One round with the bound `k`; none if neither a violation nor a proof was found.
-    fn round(&mut self, cx: &mut Cx, k: u32) -> Result<Option<Verdict>, Stop> {
-        match self.violation(cx, k)? {
-            Some(verdict) => Ok(Some(verdict)),
-            None => self.completeness(cx),
-        }
     }
 
     /// The first half of a round with the bound `k`: a violation, if one was found.
@@ -251,8 +247,8 @@ impl Bmc {
                 violations.iter().map(|&id| self.unrolling.condition(id)).collect();
             let any = manager.terms.or_all(&conditions);
             let unrolling = &self.unrolling;
-            let read = |manager: &mut Manager, model: &smt::solver::Model<'_>| {
-                trace(manager, unrolling, &violations, model)
+            let read = |manager: &mut Manager, model: &Model<'_>| {
+                extract(manager, unrolling, &violations, model)
             };
             match ask_unrolled(cx, manager, &[any], None, read)? {
                 Answer::Unsat => break,
@@ -270,11 +266,11 @@ impl Bmc {
                         break;
                     };
                     let Some(Target::Violation(node)) = self.unrolling.arg().target(target) else {
-                        return Err(Stop::Internal(format!("{target} is no violation")));
+                        return Err(Stop::Internal(format!("{target} is not a violation")));
                     };
                     match replay(self.unrolling.program(), &run, *node) {
                         Ok(()) => return Ok(Some(Verdict::False(run))),
-                        Err(disbelief) => self.note(Reason::Unconfirmed(disbelief.to_string())),
+                        Err(error) => self.note(Reason::Unconfirmed(error.to_string())),
                     }
                     // Other targets may have runs that can be replayed.
                     violations.retain(|&id| id != target);
@@ -293,7 +289,7 @@ impl Bmc {
         let targets = self.unrolling.unsupported();
         let conditions: Vec<_> = targets.iter().map(|&id| self.unrolling.condition(id)).collect();
         let any = manager.terms.or_all(&conditions);
-        let read = |manager: &mut Manager, model: &smt::solver::Model<'_>| {
+        let read = |manager: &mut Manager, model: &Model<'_>| {
             conditions
                 .iter()
                 .position(|&c| model.eval(&manager.terms, c) == Some(Value::Bool(true)))
@@ -314,7 +310,9 @@ impl Bmc {
                 construct: construct.to_string(),
                 place: program.location(program.edges[edge.index()].span).to_string(),
             },
-            _ => Reason::Stopped(Stop::Internal(format!("{target} is no unsupported construct"))),
+            _ => {
+                Reason::Stopped(Stop::Internal(format!("{target} is not an unsupported construct")))
+            }
         }
     }
 
@@ -341,14 +339,10 @@ impl Bmc {
             let any = manager.terms.or_all(&conditions);
             // The first question may prove the program, the others only save work.
             let timeout = (number > 0).then_some(PRUNING_TIMEOUT);
-            let read = |manager: &mut Manager, model: &smt::solver::Model<'_>| {
-                let mut found = Vec::new();
-                for &(id, condition) in &open {
-                    if model.eval(&manager.terms, condition) == Some(Value::Bool(true)) {
-                        found.push(id);
-                    }
-                }
-                found
+            let read = |manager: &mut Manager, model: &Model<'_>| {
+                let holds =
+                    |condition| model.eval(&manager.terms, condition) == Some(Value::Bool(true));
+                open.iter().filter(|state| holds(state.1)).map(|state| state.0).collect::<Vec<_>>()
             };
             match ask_unrolled(cx, manager, &[any], timeout, read)? {
                 Answer::Unsat => {

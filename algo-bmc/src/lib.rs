@@ -6,11 +6,11 @@
 //! [`bmc`] is the algorithm. [`ranges`] bounds the inputs that are read before the first loops.
 
 pub mod bmc;
+mod counterexample;
+pub mod input_bounds;
 pub mod query;
-pub mod ranges;
-pub mod trace;
 pub mod unrolling;
 
 pub use bmc::{Bmc, Increase, Options, Times};
-pub use ranges::{Ranges, before_cycles, input_ranges};
+pub use input_bounds::{Ranges, before_cycles, input_ranges};
 pub use unrolling::{Start, Unrolling};

@@ -15,17 +15,17 @@ use smt_algebra::InIntegers;
 use smt_algebra::finite_domain::{FiniteDomainSolver, Progress};
 
 /// The time for a query in which products may have any values.
-const WITHOUT_PRODUCTS: Duration = Duration::from_millis(500);
+const LINEARISED_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The first time for a query about bits, and the time for the same query about integers.
-const AS_BITS: Duration = Duration::from_millis(100);
-const AS_INTEGERS: Duration = Duration::from_millis(400);
+const BITVECTOR_TIMEOUT: Duration = Duration::from_millis(100);
+const INTEGER_TIMEOUT: Duration = Duration::from_millis(400);
 /// The time for a query about integers where memory is read, before that about bits.
-const READS_AS_INTEGERS: Duration = Duration::from_millis(100);
+const INTEGER_ARRAY_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// The steps of the first search for a model, the time that the solver has afterwards, and by what both grow.
-const SEARCH: u64 = 400_000;
-const SOLVER: Duration = Duration::from_millis(250);
+const INITIAL_STEPS: u64 = 400_000;
+const INITIAL_SLICE: Duration = Duration::from_millis(250);
 const GROWTH: u32 = 4;
 
 /// The answer to a query.
@@ -57,14 +57,20 @@ pub fn ask<T>(
     if let Some(integers) = integers(manager, formula) {
         // Sums and multiples that contradict each other as integers are hard as bits, and the other way round; indices are
         // mostly easier as integers.
-        let mut time = READS_AS_INTEGERS;
+        let mut time = INTEGER_ARRAY_TIMEOUT;
         if !manager.terms.has_array(formula) {
-            match decide(Manager::path_solver, manager, formula, &limits.at_most(AS_BITS), read) {
+            match decide(
+                Manager::path_solver,
+                manager,
+                formula,
+                &limits.at_most(BITVECTOR_TIMEOUT),
+                read,
+            ) {
                 Ok(answer) => return Ok(answer),
                 Err((_, unread)) => read = unread,
             }
             cx.check()?;
-            time = AS_INTEGERS;
+            time = INTEGER_TIMEOUT;
         }
         let mut solver = manager.integer_solver();
         solver.assert(&manager.terms, integers.formula);
@@ -108,14 +114,14 @@ pub(crate) fn ask_unrolled<T>(
     if refuted(new_solver, manager, formula, &limited(cx, timeout)) {
         return Ok(Answer::Unsat);
     }
-    let over = || cx.check().is_err();
-    let (mut steps, mut slice) = (SEARCH, SOLVER);
+    let stopped = || cx.check().is_err();
+    let (mut steps, mut slice) = (INITIAL_STEPS, INITIAL_SLICE);
     let mut search = match timeout {
-        None => FiniteDomainSolver::new(&mut manager.terms, formula, &over),
+        None => FiniteDomainSolver::new(&mut manager.terms, formula, &stopped),
         Some(_) => None,
     };
     while let Some(domains) = &mut search {
-        match domains.run(&manager.terms, steps, &over) {
+        match domains.run(&manager.terms, steps, &stopped) {
             Progress::Found(found) => {
                 let model = Model::new(found);
                 if model.holds(&manager.terms, formula) == Some(true) {
@@ -164,7 +170,7 @@ fn refuted(
     hard && smt_algebra::without_products(&mut manager.terms, formula).is_some_and(|free| {
         let mut solver = new_solver(manager);
         solver.assert(&manager.terms, free);
-        solver.check(&manager.terms, &[], &limits.at_most(WITHOUT_PRODUCTS)).is_unsat()
+        solver.check(&manager.terms, &[], &limits.at_most(LINEARISED_TIMEOUT)).is_unsat()
     })
 }
 

@@ -48,7 +48,7 @@ pub struct Unrolling {
     start: Start,
     counting: Counting,
     k: u32,
-    round: u32,
+    epoch: u32,
     /// Nodes from this position on belong to the current round.
     first: usize,
     frontier: Vec<ArgId>,
@@ -100,7 +100,7 @@ impl Unrolling {
             start,
             counting,
             k: 0,
-            round: 0,
+            epoch: 0,
             first: 0,
             frontier: Vec::new(),
             started: false,
@@ -138,13 +138,13 @@ impl Unrolling {
         assert!(k >= self.k, "the bound of an unrolling only grows");
         if k > self.k {
             self.k = k;
-            self.round += 1;
+            self.epoch += 1;
             self.first = self.exploration.arg().created();
             self.cpa.cpa_mut(self.bound).set_bound(k);
             let precision = self.bound.precision(k);
             for id in std::mem::take(&mut self.frontier) {
                 let counters =
-                    self.exploration.arg().state(id).get(self.bound).in_epoch(self.round);
+                    self.exploration.arg().state(id).get(self.bound).in_epoch(self.epoch);
                 let state = self.bound.state(counters);
                 self.exploration.reopen(&self.cpa, id, &state, &precision);
             }
@@ -159,7 +159,7 @@ impl Unrolling {
             let state = arg.state(id);
             state.get(self.bound).at_bound(k, self.counting) && !self.cpa.steps(state).is_empty()
         };
-        self.frontier = self.nodes_of_round().filter(stopped).collect();
+        self.frontier = self.nodes_of_epoch().filter(stopped).collect();
         Ok(())
     }
 
@@ -175,7 +175,7 @@ impl Unrolling {
         Ok(())
     }
 
-    fn nodes_of_round(&self) -> impl Iterator<Item = ArgId> + '_ {
+    fn nodes_of_epoch(&self) -> impl Iterator<Item = ArgId> + '_ {
         let arg = self.exploration.arg();
         (self.first..arg.created()).map(ArgId::new).filter(|&id| arg.is_alive(id))
     }
@@ -183,7 +183,7 @@ impl Unrolling {
     /// The targets found in the last round that violate the property.
     pub fn violations(&self) -> Vec<ArgId> {
         let arg = self.arg();
-        self.nodes_of_round()
+        self.nodes_of_epoch()
             .filter(|&id| matches!(arg.target(id), Some(Target::Violation(_))))
             .collect()
     }
@@ -191,7 +191,7 @@ impl Unrolling {
     /// The targets found in the last round behind which nothing is known.
     pub fn unsupported(&self) -> Vec<ArgId> {
         let arg = self.arg();
-        self.nodes_of_round()
+        self.nodes_of_epoch()
             .filter(|&id| matches!(arg.target(id), Some(Target::Unsupported { .. })))
             .collect()
     }

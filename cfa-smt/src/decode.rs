@@ -4,7 +4,8 @@
 //! Translation is exact or not at all: what reads memory, has other widths than machine integers or needs more than 64
 //! bits has no expression. A formula is weakened where a part of it has none.
 
-use cfa::{BinOp, CmpOp, ExprId, Exprs, FloatOp, FloatTy, IntTy, Program, UnOp};
+use cfa::{BinOp, CmpOp, ExprId, Exprs, FloatOp, FloatTy, IntTy, UnOp};
+use numeric::Interval;
 use rustc_hash::FxHashMap;
 use smt::term::{BvBin, BvCmp, BvUn, FpBin, FpCmp, Term};
 use smt::{TermId, Terms};
@@ -26,10 +27,9 @@ pub struct Decoder<'a> {
 
 /// An integer as a 64-bit expression, with bounds.
 #[derive(Clone, Copy)]
-struct Number {
+struct BoundedExpr {
     expr: ExprId,
-    low: i128,
-    high: i128,
+    bounds: Interval,
 }
 
 fn unsigned(bits: u32) -> Option<IntTy> {
@@ -44,11 +44,6 @@ impl<'a> Decoder<'a> {
     /// A translation of terms of the encoder.
     pub fn new(terms: &'a Terms, encoder: &'a Encoder, exprs: &'a mut Exprs) -> Self {
         Self { terms, encoder, exprs, exact: FxHashMap::default(), parts: 0 }
-    }
-
-    fn program(&self) -> &'a Program {
-        let encoder: &'a Encoder = self.encoder;
-        encoder.program()
     }
 
     /// Expressions that hold wherever the formula holds; as many as possible.
@@ -234,7 +229,7 @@ impl<'a> Decoder<'a> {
             Term::Bv { bits, .. } => Some(self.exprs.constant(ty, i128::try_from(*bits).ok()?)),
             Term::Var { sym, index: 0 } => {
                 let var = self.encoder.variable(*sym)?;
-                let of_var = self.program().var(var).ty;
+                let of_var = self.encoder.program().var(var).ty;
                 let expr = self.exprs.var(var, of_var);
                 (of_var.bits == ty.bits).then(|| self.exprs.cast(expr, ty))
             }
@@ -323,61 +318,55 @@ impl<'a> Decoder<'a> {
     }
 
     /// The 64-bit expression that is an integer, if all that is computed on the way fits.
-    fn number(&mut self, term: TermId) -> Option<Number> {
+    fn number(&mut self, term: TermId) -> Option<BoundedExpr> {
         let terms = self.terms;
         self.parts += 1;
-        let fitting = |number: Number| {
-            (number.low >= LONG.min() && number.high <= LONG.max()).then_some(number)
-        };
-        match terms.get(term) {
-            Term::Int(value) => fitting(Number {
-                expr: self.exprs.constant(LONG, *value),
-                low: *value,
-                high: *value,
-            }),
+        match *terms.get(term) {
+            Term::Int(value) => self.literal(value),
             Term::Var { sym, index: 0 } => {
-                let var = self.encoder.variable(*sym)?;
-                let ty = self.program().var(var).ty;
-                let expr = self.exprs.var(var, ty);
-                fitting(Number { expr: self.exprs.cast(expr, LONG), low: ty.min(), high: ty.max() })
+                let var = self.encoder.variable(sym)?;
+                let ty = self.encoder.program().var(var).ty;
+                let (expr, bounds) = (self.exprs.var(var, ty), Interval::of_type(ty));
+                bounds.fits(LONG).then(|| BoundedExpr { expr: self.exprs.cast(expr, LONG), bounds })
             }
-            Term::IntAdd(parts) => {
-                let mut sum: Option<Number> = None;
-                for &part in parts.iter() {
+            Term::IntAdd(ref parts) => {
+                parts[1..].iter().try_fold(self.number(parts[0])?, |sum, &part| {
                     let part = self.number(part)?;
-                    sum = Some(match sum {
-                        None => part,
-                        Some(sum) => fitting(Number {
-                            expr: self.exprs.binary(BinOp::Add, sum.expr, part.expr),
-                            low: sum.low + part.low,
-                            high: sum.high + part.high,
-                        })?,
-                    });
-                }
-                sum
+                    self.arithmetic(BinOp::Add, sum, part)
+                })
             }
             Term::IntMulConst(factor, arg) => {
-                let arg = self.number(*arg)?;
-                let (a, b) = (arg.low.checked_mul(*factor)?, arg.high.checked_mul(*factor)?);
-                let constant = self.exprs.constant(LONG, *factor);
-                let expr = self.exprs.binary(BinOp::Mul, constant, arg.expr);
-                fitting(Number { expr, low: a.min(b), high: a.max(b) })
+                let (arg, factor) = (self.number(arg)?, self.literal(factor)?);
+                self.arithmetic(BinOp::Mul, factor, arg)
             }
-            // The same as in C only for numbers that are not negative.
-            Term::IntMod(arg, modulus) if *modulus > 0 => {
-                let arg = self.number(*arg).filter(|arg| arg.low >= 0)?;
-                let constant = self.exprs.constant(LONG, *modulus);
-                let expr = self.exprs.binary(BinOp::Rem, arg.expr, constant);
-                fitting(Number { expr, low: 0, high: (*modulus - 1).min(arg.high) })
-            }
-            Term::IntDiv(arg, divisor) if *divisor > 0 => {
-                let arg = self.number(*arg).filter(|arg| arg.low >= 0)?;
-                let constant = self.exprs.constant(LONG, *divisor);
-                let expr = self.exprs.binary(BinOp::Div, arg.expr, constant);
-                fitting(Number { expr, low: arg.low / divisor, high: arg.high / divisor })
-            }
+            Term::IntMod(arg, divisor) => self.euclidean(BinOp::Rem, arg, divisor),
+            Term::IntDiv(arg, divisor) => self.euclidean(BinOp::Div, arg, divisor),
             _ => None,
         }
+    }
+
+    fn literal(&mut self, value: i128) -> Option<BoundedExpr> {
+        let bounds = Interval::constant(value);
+        bounds.fits(LONG).then(|| BoundedExpr { expr: self.exprs.constant(LONG, value), bounds })
+    }
+
+    fn arithmetic(
+        &mut self,
+        op: BinOp,
+        left: BoundedExpr,
+        right: BoundedExpr,
+    ) -> Option<BoundedExpr> {
+        let bounds = left.bounds.binary_unwrapped(op, LONG, right.bounds).ok()?;
+        bounds
+            .fits(LONG)
+            .then(|| BoundedExpr { expr: self.exprs.binary(op, left.expr, right.expr), bounds })
+    }
+
+    /// Euclidean division agrees with C's only on non-negative operands.
+    fn euclidean(&mut self, op: BinOp, arg: TermId, divisor: i128) -> Option<BoundedExpr> {
+        let arg = self.number(arg).filter(|arg| arg.bounds.low >= 0 && divisor > 0)?;
+        let divisor = self.literal(divisor)?;
+        self.arithmetic(op, arg, divisor)
     }
 }
 
@@ -392,7 +381,7 @@ mod tests {
 
     /// Conditions as terms and back: the expressions have the same truth for many values.
     #[test]
-    fn expressions_come_back_from_their_terms() {
+    fn decoding_inverts_encoding() {
         let conditions = [
             "x + 1 < y && c == 'a'",
             "(unsigned char)x > u || !(s < -3)",

@@ -20,10 +20,10 @@ use std::sync::Arc;
 use cfa::Program;
 use cfa::ids::{EdgeId, ExprId, VarId};
 use cfa::ir::{CmpOp, Expr, ExprKind, IntTy, Op, Scope};
-use cpa_core::Step;
+use cpa_core::{Step, Stop};
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
-use smt::path::Stmt;
+use smt::path::{PathFormula, Stmt};
 use smt::{BvCmp, Sort, SymId, TermId, Terms, Value};
 use smt_z3::{Z3Config, Z3Logic};
 use thiserror::Error;
@@ -46,6 +46,13 @@ pub enum Encoding {
 pub struct Inexact {
     /// The operator, for a message.
     pub operator: &'static str,
+}
+
+/// An encoding failure after [`Encoder::check_program`] has succeeded is an internal error.
+impl From<Inexact> for Stop {
+    fn from(inexact: Inexact) -> Self {
+        Stop::Internal(format!("unexpected encoding failure: {inexact}"))
+    }
 }
 
 /// Translates expressions and operations of one program; translations are kept.
@@ -321,14 +328,12 @@ impl Encoder {
     /// start.
     pub fn statements(&mut self, terms: &mut Terms, step: Step) -> Result<Vec<Stmt>, Inexact> {
         let program = Arc::clone(&self.program);
-        let statements = self.effect(terms, step)?;
+        let mut statements = self.effect(terms, step)?;
         if self.uses_memory
             && !matches!(step, Step::Leave(_))
             && step.source(&program) == program.entry
         {
-            let mut all = self.start(terms);
-            all.extend(statements);
-            return Ok(all);
+            statements.splice(..0, self.start(terms));
         }
         Ok(statements)
     }
@@ -437,6 +442,18 @@ impl Encoder {
                 }
             }
         })
+    }
+
+    /// The input consumed by `step` and its type, if the step is a havoc. `path` must end with `step`.
+    pub fn input(
+        &mut self,
+        terms: &mut Terms,
+        path: &PathFormula,
+        step: Step,
+    ) -> Option<(TermId, IntTy)> {
+        let Op::Havoc { var, .. } = self.program.edge(step.edge()).op else { return None };
+        let symbol = self.symbol(terms, var);
+        Some((path.value(terms, symbol), self.program.var(var).ty))
     }
 
     fn expr(&self, expr: ExprId) -> Expr {

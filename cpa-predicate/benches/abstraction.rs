@@ -30,12 +30,12 @@ fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let mut group = criterion.benchmark_group("abstraction");
     group.sample_size(20);
-    let ways = [
+    let modes = [
         ("Cartesian", Computation::Cartesian),
         ("Boolean", Computation::Boolean),
         ("combined", Computation::Combined),
     ];
-    for (name, computation) in ways {
+    for (name, computation) in modes {
         for locks in [2u32, 6] {
             let mut manager = manager(computation);
             let terms = &mut manager.terms;

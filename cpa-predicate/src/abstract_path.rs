@@ -10,7 +10,7 @@ use smt::TermId;
 use smt::path::Stmt;
 use smt_itp::{BlockDag, DagEdge};
 
-use crate::cpa::PredicateCpa;
+use crate::cpa::{PredicateCpa, PredicateState};
 use crate::manager::Manager;
 
 /// A block of an abstract path, with the steps behind its edges.
@@ -20,120 +20,124 @@ pub(crate) struct Block {
     pub(crate) steps: Vec<Option<Step>>,
 }
 
-impl Block {
-    /// A block that only assumes something.
-    pub(crate) fn assume(condition: TermId) -> BlockDag {
-        BlockDag {
-            nodes: 2,
-            edges: vec![DagEdge { from: 0, to: 1, stmt: Stmt::Assume(condition) }],
-        }
+/// A block consisting of one assumption.
+pub(crate) fn assumption(condition: TermId) -> BlockDag {
+    BlockDag { nodes: 2, edges: vec![DagEdge { from: 0, to: 1, stmt: Stmt::Assume(condition) }] }
+}
+
+/// The ARG projected onto the Predicate CPA.
+#[derive(Clone, Copy)]
+pub(crate) struct ArgView<'a> {
+    pub(crate) arg: &'a Arg,
+    pub(crate) handle: Handle<PredicateCpa>,
+}
+
+impl<'a> ArgView<'a> {
+    pub(crate) fn state(self, node: ArgId) -> &'a PredicateState {
+        self.arg.state(node).get(self.handle)
     }
-}
 
-/// The abstraction state where the block of a node began; the one before for an abstraction state. None for the root.
-pub(crate) fn start_of_block(
-    arg: &Arg,
-    handle: Handle<PredicateCpa>,
-    node: ArgId,
-) -> Option<ArgId> {
-    let mut node = node;
-    loop {
-        node = arg.parents(node).first()?.0;
-        if arg.state(node).get(handle).is_abstraction() {
-            return Some(node);
-        }
+    /// The abstraction formula of a node as a term.
+    pub(crate) fn term(self, manager: &mut Manager, node: ArgId) -> TermId {
+        manager.formula_term(self.state(node).formula())
     }
-}
 
-/// The abstraction states from the root to a node, and the node itself.
-pub(crate) fn abstraction_path(arg: &Arg, handle: Handle<PredicateCpa>, node: ArgId) -> Vec<ArgId> {
-    let mut path: Vec<ArgId> =
-        std::iter::successors(Some(node), |&node| start_of_block(arg, handle, node)).collect();
-    path.reverse();
-    path
-}
-
-/// The intermediate states of the block that begins at an abstraction state.
-pub(crate) fn inside_block(arg: &Arg, handle: Handle<PredicateCpa>, start: ArgId) -> Vec<ArgId> {
-    let mut inside: indexmap::IndexSet<ArgId> = indexmap::IndexSet::new();
-    let mut next = 0;
-    let mut node = start;
-    loop {
-        for &(child, _) in arg.children(node) {
-            if !arg.state(child).get(handle).is_abstraction() {
-                inside.insert(child);
-            }
+    /// The blocks of an abstract path, preceded by an assumption of its first abstraction formula.
+    pub(crate) fn blocks_from(
+        self,
+        manager: &mut Manager,
+        path: &[ArgId],
+    ) -> Result<Vec<BlockDag>, Stop> {
+        let mut blocks = vec![assumption(self.term(manager, path[0]))];
+        for pair in path.windows(2) {
+            blocks.push(self.block(manager, pair[0], pair[1])?.dag);
         }
-        let Some(&more) = inside.get_index(next) else { return inside.into_iter().collect() };
-        node = more;
-        next += 1;
+        Ok(blocks)
     }
-}
 
-/// The nodes between two abstraction states, each behind its parents; the first and last are these two.
-fn block_nodes(
-    arg: &Arg,
-    handle: Handle<PredicateCpa>,
-    start: ArgId,
-    end: ArgId,
-) -> Result<Vec<ArgId>, Stop> {
-    arg.between(start, end, |node| {
-        if node != end && arg.state(node).get(handle).is_abstraction() {
-            return Err(Stop::Internal(format!(
-                "the block from {start} to {end} also begins at {node}"
-            )));
-        }
-        Ok(arg.parents(node))
-    })
-}
+    /// The abstraction states from the root to a node, and the node itself.
+    pub(crate) fn abstraction_path(self, node: ArgId) -> Vec<ArgId> {
+        let ancestors =
+            std::iter::successors(Some(node), |&id| Some(self.arg.parents(id).first()?.0));
+        let mut path: Vec<_> =
+            ancestors.filter(|&id| id == node || self.state(id).is_abstraction()).collect();
+        path.reverse();
+        path
+    }
 
-/// The block between two abstraction states.
-pub(crate) fn block(
-    manager: &mut Manager,
-    arg: &Arg,
-    handle: Handle<PredicateCpa>,
-    (start, end): (ArgId, ArgId),
-) -> Result<Block, Stop> {
-    let order = block_nodes(arg, handle, start, end)?;
-    let mut numbers: FxHashMap<ArgId, u32> = FxHashMap::default();
-    let mut block = Block { dag: BlockDag { nodes: 0, edges: Vec::new() }, steps: Vec::new() };
-    for &node in &order {
-        // The nodes between the statements of a step must come before the node where the step arrives.
-        let mut arriving = Vec::new();
-        if node != start {
-            for &(parent, step) in arg.parents(node) {
-                let Some(&from) = numbers.get(&parent) else { continue };
-                let activation = arg
-                    .state(parent)
-                    .get(handle)
-                    .calls()
-                    .activation(manager.encoder.program(), step);
-                let mut statements = manager
-                    .encoder
-                    .statements_of_activation(&mut manager.terms, step, activation)
-                    .map_err(|inexact| {
-                        Stop::Internal(format!("the program was checked before: {inexact}"))
-                    })?;
-                let last = statements.pop().unwrap_or(Stmt::Skip);
-                let mut from = from;
-                let mut first = Some(step);
-                for stmt in statements {
-                    let to = block.dag.nodes;
-                    block.dag.nodes += 1;
-                    block.dag.edges.push(DagEdge { from, to, stmt });
-                    block.steps.push(first.take());
-                    from = to;
+    /// The intermediate states of the block that begins at an abstraction state.
+    pub(crate) fn inside_block(self, start: ArgId) -> Vec<ArgId> {
+        let mut inside: indexmap::IndexSet<ArgId> = indexmap::IndexSet::new();
+        let mut next = 0;
+        let mut node = start;
+        loop {
+            for &(child, _) in self.arg.children(node) {
+                if !self.state(child).is_abstraction() {
+                    inside.insert(child);
                 }
-                arriving.push((from, last, first));
             }
-        }
-        let number = block.dag.nodes;
-        block.dag.nodes += 1;
-        numbers.insert(node, number);
-        for (from, stmt, step) in arriving {
-            block.dag.edges.push(DagEdge { from, to: number, stmt });
-            block.steps.push(step);
+            let Some(&more) = inside.get_index(next) else { return inside.into_iter().collect() };
+            node = more;
+            next += 1;
         }
     }
-    Ok(block)
+
+    /// The nodes between two abstraction states, each behind its parents; the first and last are these two.
+    fn block_nodes(self, start: ArgId, end: ArgId) -> Result<Vec<ArgId>, Stop> {
+        self.arg.between(start, end, |node| {
+            if node != end && self.state(node).is_abstraction() {
+                return Err(Stop::Internal(format!(
+                    "the block from {start} to {end} also begins at {node}"
+                )));
+            }
+            Ok(self.arg.parents(node))
+        })
+    }
+
+    /// The block between two abstraction states.
+    pub(crate) fn block(
+        self,
+        manager: &mut Manager,
+        start: ArgId,
+        end: ArgId,
+    ) -> Result<Block, Stop> {
+        let order = self.block_nodes(start, end)?;
+        let mut numbers: FxHashMap<ArgId, u32> = FxHashMap::default();
+        let mut block = Block { dag: BlockDag { nodes: 0, edges: Vec::new() }, steps: Vec::new() };
+        for &node in &order {
+            // The nodes between the statements of a step must come before the node where the step arrives.
+            let mut arriving = Vec::new();
+            if node != start {
+                for &(parent, step) in self.arg.parents(node) {
+                    let Some(&from) = numbers.get(&parent) else { continue };
+                    let activation =
+                        self.state(parent).calls().activation(manager.encoder.program(), step);
+                    let mut statements = manager.encoder.statements_of_activation(
+                        &mut manager.terms,
+                        step,
+                        activation,
+                    )?;
+                    let last = statements.pop().unwrap_or(Stmt::Skip);
+                    let mut from = from;
+                    let mut first = Some(step);
+                    for stmt in statements {
+                        let to = block.dag.nodes;
+                        block.dag.nodes += 1;
+                        block.dag.edges.push(DagEdge { from, to, stmt });
+                        block.steps.push(first.take());
+                        from = to;
+                    }
+                    arriving.push((from, last, first));
+                }
+            }
+            let number = block.dag.nodes;
+            block.dag.nodes += 1;
+            numbers.insert(node, number);
+            for (from, stmt, step) in arriving {
+                block.dag.edges.push(DagEdge { from, to: number, stmt });
+                block.steps.push(step);
+            }
+        }
+        Ok(block)
+    }
 }

@@ -14,13 +14,14 @@ use std::collections::BTreeSet;
 
 use cpa_core::{Cx, Stop};
 use indexmap::IndexSet;
-use rustc_hash::FxHashMap;
+
 use smt::path::PathFormula;
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::{Evaluator, Sort, SymId, Term, TermId, Terms, Value};
 
 use crate::formula::Formula;
-use crate::manager::{Computation, Manager, limits, stop};
+use crate::manager::{Computation, Manager, limits};
+use crate::model_cache::Valuation;
 use crate::precision::PredId;
 use crate::region::RegionId;
 use crate::stats::Times;
@@ -39,20 +40,17 @@ enum Literal {
 
 /// What is known of a slot over all models of the block.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Known {
+enum SlotValue {
     /// It has this value in all models.
     Always(bool),
     /// It has both values.
     Varies,
     /// The solver gave no answer.
-    Open,
+    Unknown,
 }
 
 /// A predicate is left out after this many unanswered questions about it alone.
-const HARD: u32 = 2;
-
-/// A full model of some query about a block: values of the instances that the query contained.
-pub(crate) type Model = FxHashMap<(SymId, u32), Value>;
+const MAX_TIMEOUTS: u32 = 2;
 
 /// Models that are kept for each block.
 const MODELS_PER_BLOCK: usize = 4096;
@@ -68,7 +66,7 @@ enum Answer {
 }
 
 /// The abstraction that is being computed.
-struct Query {
+struct AllSatQuery {
     /// Evaluates the abstraction at the start of the block.
     start: Evaluator,
     /// Evaluates the slots.
@@ -81,13 +79,13 @@ struct Query {
     found: IndexSet<Vec<bool>>,
 }
 
-impl Query {
+impl AllSatQuery {
     /// Updates what is known of the slots by the models found from position `next` on; answers their number.
-    fn compare(&self, known: &mut [Known], next: usize) -> usize {
+    fn compare(&self, known: &mut [SlotValue], next: usize) -> usize {
         for values in &self.found[next..] {
             for (known, &value) in known.iter_mut().zip(values) {
-                if *known == Known::Always(!value) {
-                    *known = Known::Varies;
+                if *known == SlotValue::Always(!value) {
+                    *known = SlotValue::Varies;
                 }
             }
         }
@@ -96,10 +94,8 @@ impl Query {
 
     /// Adds what a model of the block's path condition says about the slots if the abstraction at the start holds in it,
     /// and if it says something new.
-    fn evaluate(&mut self, terms: &Terms, model: &Model) -> bool {
-        let mut value = |symbol, index| {
-            model.get(&(symbol, index)).cloned().unwrap_or_else(|| terms.default_value(symbol))
-        };
+    fn evaluate(&mut self, terms: &Terms, model: &Valuation) -> bool {
+        let mut value = model.lookup(terms);
         let holds = |value: &Value| matches!(value, Value::Bool(true));
         if !self.start.run(terms, &mut value).is_some_and(|values| values.iter().all(holds)) {
             return false;
@@ -136,37 +132,14 @@ impl Manager {
         if let Some(&known) = self.feasible.get(&block) {
             return Ok(known);
         }
-        cx.check()?;
-        self.stats.checks += 1;
-        self.solver.push();
-        self.solver.assert(&self.terms, block);
-        let result = match self.solver.check(&self.terms, &[], &limits(cx)) {
-            CheckResult::Sat(_) => Some(true),
-            CheckResult::Unsat(_) => Some(false),
-            CheckResult::Unknown(_) => None,
-        };
-        self.solver.pop();
-        self.remember(cx, block, result)
+        let answer = self.check(cx, &[block], &limits(cx), |_, _| {})?;
+        Ok(self.cache_feasibility(block, answer))
     }
 
-    /// Keeps whether a block can be passed, and answers it.
-    pub(crate) fn remember(
-        &mut self,
-        cx: &Cx,
-        block: TermId,
-        result: Option<bool>,
-    ) -> Result<bool, Stop> {
-        match result {
-            Some(answer) => {
-                self.feasible.insert(block, answer);
-            }
-            None => {
-                // A run that is interrupted must not go on with less than it would have found out.
-                cx.check()?;
-                self.stats.unanswered += 1;
-            }
-        }
-        Ok(result.unwrap_or(true))
+    /// Caches a definite answer and returns whether `block` may be feasible.
+    pub(crate) fn cache_feasibility(&mut self, block: TermId, answer: Option<bool>) -> bool {
+        self.feasible.extend(answer.map(|answer| (block, answer)));
+        answer.unwrap_or(true)
     }
 
     /// The strongest formula over `predicates` that holds behind the block; none if the block cannot be passed.
@@ -191,7 +164,7 @@ impl Manager {
             .iter()
             .map(|&p| {
                 let atom = self.predicates.atom(p);
-                (p.number(), path.instantiate(&mut self.terms, atom))
+                (p.0, path.instantiate(&mut self.terms, atom))
             })
             .collect();
         let key = (block, values);
@@ -227,14 +200,14 @@ impl Manager {
         self.solver.assert(&self.terms, block);
         let mut contained = slots.clone();
         contained.push(block);
-        let mut query = Query {
+        let mut query = AllSatQuery {
             start: Evaluator::new(&self.terms, &[start]),
             slots: Evaluator::new(&self.terms, &slots),
             instances: self.terms.symbols_of_all(&contained).into_iter().collect(),
             names,
             found: IndexSet::default(),
         };
-        self.recall(pc, &mut query);
+        self.reuse_models(pc, &mut query);
         if query.found.is_empty() {
             match self.model(cx, pc, &mut query)? {
                 Answer::Model => {}
@@ -244,43 +217,42 @@ impl Manager {
         }
         let start = cx.elapsed();
         let known = match self.settings.computation {
-            Computation::Boolean => vec![Known::Varies; numbers.len()],
+            Computation::Boolean => vec![SlotValue::Varies; numbers.len()],
             Computation::Cartesian | Computation::Combined => {
-                self.constant_slots(cx, pc, &mut query, &numbers)?
+                self.backbone(cx, pc, &mut query, &numbers)?
             }
         };
         Times::add(&mut self.stats.times.cartesian, cx, start);
         let mut result = self.regions.constant(true);
-        let mut open = Vec::new();
+        let mut varying = Vec::new();
         for (&(number, _), literal) in values.iter().zip(&literals) {
             // The predicate false only asks whether the block can be passed at all.
-            if self.predicates.atom_of_number(number) == Terms::fls() {
+            if self.predicates.atom(PredId(number)) == Terms::fls() {
                 continue;
             }
             let value = match *literal {
                 Literal::Constant(value) => value,
                 Literal::Slot { slot, negated } => match known[slot] {
-                    Known::Always(value) => value != negated,
-                    Known::Varies => {
-                        open.push((number, *literal));
+                    SlotValue::Always(value) => value != negated,
+                    SlotValue::Varies => {
+                        varying.push((number, slot, negated));
                         continue;
                     }
-                    Known::Open => continue,
+                    SlotValue::Unknown => continue,
                 },
                 Literal::Hard => continue,
             };
-            let literal = self.literal(number, value)?;
-            result = self.regions.and(result, literal).map_err(stop)?;
+            result = self.regions.and_literal(result, number, value)?;
         }
-        if open.is_empty() || self.settings.computation == Computation::Cartesian {
+        if varying.is_empty() || self.settings.computation == Computation::Cartesian {
             return Ok(Some(result));
         }
         self.stats.enumerations += 1;
         let start = cx.elapsed();
-        let enumerated = self.enumerate(cx, pc, &mut query, &open)?;
+        let enumerated = self.enumerate(cx, pc, &mut query, &varying)?;
         Times::add(&mut self.stats.times.enumeration, cx, start);
         if let Some(region) = enumerated {
-            result = self.regions.and(result, region).map_err(stop)?;
+            result = self.regions.and(result, region)?;
         }
         Ok(Some(result))
     }
@@ -291,24 +263,15 @@ impl Manager {
         let mut literals = Vec::with_capacity(values.len());
         let mut slots: IndexSet<TermId> = IndexSet::new();
         for &(number, value) in values {
-            if self.hard.get(&number).is_some_and(|&times| times >= HARD) {
-                literals.push(Literal::Hard);
-                continue;
-            }
-            let (positive, negated) = match *self.terms.get(value) {
-                Term::True => {
-                    literals.push(Literal::Constant(true));
-                    continue;
+            literals.push(match *self.terms.get(value) {
+                _ if self.hard.get(&number).is_some_and(|&times| times >= MAX_TIMEOUTS) => {
+                    Literal::Hard
                 }
-                Term::False => {
-                    literals.push(Literal::Constant(false));
-                    continue;
-                }
-                Term::Not(inner) => (inner, true),
-                _ => (value, false),
-            };
-            let (slot, _) = slots.insert_full(positive);
-            literals.push(Literal::Slot { slot, negated });
+                Term::True => Literal::Constant(true),
+                Term::False => Literal::Constant(false),
+                Term::Not(atom) => Literal::Slot { slot: slots.insert_full(atom).0, negated: true },
+                _ => Literal::Slot { slot: slots.insert_full(value).0, negated: false },
+            });
         }
         let mut names = Vec::with_capacity(slots.len());
         for (slot, &term) in slots.iter().enumerate() {
@@ -322,26 +285,22 @@ impl Manager {
     }
 
     /// Takes over the kept models of the block that are models of this query too.
-    fn recall(&mut self, pc: TermId, query: &mut Query) {
-        let Some(kept) = self.models.get(&pc) else { return };
-        for model in kept {
+    fn reuse_models(&mut self, pc: TermId, query: &mut AllSatQuery) {
+        let Some(cached) = self.models.get(&pc) else { return };
+        for model in cached {
             self.stats.recalled += u64::from(query.evaluate(&self.terms, model));
         }
     }
 
     /// Asks for a model of what is asserted and adds what it says about the slots to `query.found`.
-    fn model(&mut self, cx: &mut Cx, pc: TermId, query: &mut Query) -> Result<Answer, Stop> {
+    fn model(&mut self, cx: &mut Cx, pc: TermId, query: &mut AllSatQuery) -> Result<Answer, Stop> {
         cx.check()?;
         self.stats.checks += 1;
-        let mut model = Model::default();
+
         let limits = Limits { timeout: self.settings.query_timeout, ..limits(cx) };
-        match self.solver.check(&self.terms, &[], &limits) {
-            CheckResult::Sat(found) => {
-                for &(symbol, index) in &query.instances {
-                    if let Some(value) = found.value(&self.terms, symbol, index) {
-                        model.insert((symbol, index), value);
-                    }
-                }
+        let model = match self.solver.check(&self.terms, &[], &limits) {
+            CheckResult::Sat(model) => {
+                Valuation::new(&self.terms, &model, query.instances.iter().copied())
             }
             CheckResult::Unsat(_) => return Ok(Answer::Unsat),
             CheckResult::Unknown(_) => {
@@ -349,16 +308,16 @@ impl Manager {
                 self.stats.unanswered += 1;
                 return Ok(Answer::Unknown);
             }
-        }
+        };
         // A model that says nothing new, because it cannot be evaluated in 128 bits, would be found again for ever.
         if !query.evaluate(&self.terms, &model) {
             self.stats.unanswered += 1;
             return Ok(Answer::Unknown);
         }
         self.stats.models += 1;
-        let kept = self.models.entry(pc).or_default();
-        if self.settings.cache && kept.len() < MODELS_PER_BLOCK {
-            kept.push(model);
+        let cached = self.models.entry(pc).or_default();
+        if self.settings.cache && cached.len() < MODELS_PER_BLOCK {
+            cached.push(model);
         }
         Ok(Answer::Model)
     }
@@ -366,21 +325,22 @@ impl Manager {
     /// For each slot its value if it is the same in all models. Asks for a model that differs from the known ones in some
     /// slot that is constant so far, until there is none. If the solver leaves that open, it is asked about one slot after
     /// the other, so that one hard predicate does not hide what is known of the others.
-    fn constant_slots(
+    fn backbone(
         &mut self,
         cx: &mut Cx,
         pc: TermId,
-        query: &mut Query,
+        query: &mut AllSatQuery,
         numbers: &[Vec<u32>],
-    ) -> Result<Vec<Known>, Stop> {
-        let mut known: Vec<Known> = query.found[0].iter().copied().map(Known::Always).collect();
+    ) -> Result<Vec<SlotValue>, Stop> {
+        let mut known: Vec<SlotValue> =
+            query.found[0].iter().copied().map(SlotValue::Always).collect();
         let mut next = 1;
         self.solver.push();
         let complete = loop {
             next = query.compare(&mut known, next);
             let mut others = Vec::new();
             for (&name, known) in query.names.iter().zip(&known) {
-                if let Known::Always(value) = known {
+                if let SlotValue::Always(value) = known {
                     others.push(if *value { self.terms.not(name) } else { name });
                 }
             }
@@ -401,7 +361,7 @@ impl Manager {
             return Ok(known);
         }
         for slot in 0..known.len() {
-            let Known::Always(value) = known[slot] else { continue };
+            let SlotValue::Always(value) = known[slot] else { continue };
             let other = if value { self.terms.not(query.names[slot]) } else { query.names[slot] };
             self.solver.push();
             self.solver.assert(&self.terms, other);
@@ -411,7 +371,7 @@ impl Manager {
                 Answer::Model => next = query.compare(&mut known, next),
                 Answer::Unsat => {}
                 Answer::Unknown => {
-                    known[slot] = Known::Open;
+                    known[slot] = SlotValue::Unknown;
                     for &number in &numbers[slot] {
                         *self.hard.entry(number).or_default() += 1;
                     }
@@ -426,33 +386,20 @@ impl Manager {
         &mut self,
         cx: &mut Cx,
         pc: TermId,
-        query: &mut Query,
-        open: &[(u32, Literal)],
+        query: &mut AllSatQuery,
+        varying: &[(u32, usize, bool)],
     ) -> Result<Option<RegionId>, Stop> {
-        let slots: BTreeSet<usize> = open
-            .iter()
-            .map(|&(_, literal)| match literal {
-                Literal::Slot { slot, .. } => slot,
-                Literal::Constant(_) | Literal::Hard => unreachable!("only slots vary"),
-            })
-            .collect();
+        let slots: BTreeSet<usize> = varying.iter().map(|&(_, slot, _)| slot).collect();
         let mut result = self.regions.constant(false);
         let mut next = 0;
         loop {
             while let Some(values) = query.found.get_index(next) {
                 next += 1;
                 let mut cube = self.regions.constant(true);
-                for &(number, literal) in open {
-                    let Literal::Slot { slot, negated } = literal else { continue };
-                    let positive = self.regions.var(number).map_err(stop)?;
-                    let literal = if values[slot] != negated {
-                        positive
-                    } else {
-                        self.regions.not(positive).map_err(stop)?
-                    };
-                    cube = self.regions.and(cube, literal).map_err(stop)?;
+                for &(number, slot, negated) in varying {
+                    cube = self.regions.and_literal(cube, number, values[slot] != negated)?;
                 }
-                result = self.regions.or(result, cube).map_err(stop)?;
+                result = self.regions.or(result, cube)?;
                 let mut others = Vec::with_capacity(slots.len());
                 for &slot in &slots {
                     let name = query.names[slot];
@@ -467,10 +414,5 @@ impl Manager {
                 Answer::Unknown => return Ok(None),
             }
         }
-    }
-
-    fn literal(&mut self, number: u32, value: bool) -> Result<RegionId, Stop> {
-        let positive = self.regions.var(number).map_err(stop)?;
-        if value { Ok(positive) } else { self.regions.not(positive).map_err(stop) }
     }
 }

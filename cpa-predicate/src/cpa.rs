@@ -20,14 +20,14 @@ use rustc_hash::FxHasher;
 use smt::Terms;
 use smt::path::PathFormula;
 
+use crate::activations::Activations;
 use crate::block::{BlockEnd, BlockOperator};
-use crate::calls::Calls;
-use crate::changes::{Changes, Heads};
 use crate::formula::Formula;
-use crate::laps::{LapCounter, Laps};
+use crate::iterations::{IterationCounter, Iterations};
 use crate::manager::Manager;
 use crate::precision::{Precision, PredId};
 use crate::reducer::BlockPredicates;
+use crate::simple_path::{HeadVisits, SimplePath};
 use crate::stats::Times;
 
 /// An abstract state of the Predicate CPA.
@@ -48,13 +48,13 @@ pub struct PredicateState {
     /// The length at which satisfiability was checked last.
     checked: u32,
     /// Iterations of loops inside the block.
-    laps: Laps,
+    counts: Iterations,
     /// The predicates that ψ was computed with. The precision of the node may have grown since.
     tracked: Rc<[PredId]>,
     /// The active functions.
-    calls: Calls,
+    calls: Activations,
     /// What was known at the heads of the loops around, if iterations without a change are left out.
-    heads: Heads,
+    heads: HeadVisits,
 }
 
 impl PredicateState {
@@ -85,21 +85,20 @@ impl PredicateState {
     }
 
     /// The active functions.
-    pub(crate) fn calls(&self) -> &Calls {
+    pub(crate) fn calls(&self) -> &Activations {
         &self.calls
     }
 
-    /// The abstraction state at the entry of a part of the program that is analysed by itself.
-    pub(crate) fn reduced(
-        &self,
+    /// An abstraction state, which starts the block numbered `block`.
+    pub(crate) fn new(
         formula: Formula,
         block: u64,
         tracked: Rc<[PredId]>,
-        calls: Calls,
+        calls: Activations,
     ) -> Self {
         let path = Rc::new(PathFormula::empty());
         let entry = Rc::clone(&path);
-        let (laps, heads) = (Laps::default(), Heads::default());
+        let (counts, heads) = (Iterations::default(), HeadVisits::default());
         Self {
             formula,
             block,
@@ -108,7 +107,7 @@ impl PredicateState {
             length: 0,
             checked: 0,
             abstraction: true,
-            laps,
+            counts,
             tracked,
             calls,
             heads,
@@ -116,12 +115,12 @@ impl PredicateState {
     }
 
     /// A state in the same block, further along.
-    pub(crate) fn inside(&self, path: Rc<PathFormula>, calls: Calls) -> Self {
+    pub(crate) fn inside(&self, path: Rc<PathFormula>, calls: Activations) -> Self {
         Self { path, length: self.length + 1, abstraction: false, calls, ..self.clone() }
     }
 
     /// The same state as part of a path through the whole program.
-    pub(crate) fn unfolded(&self, tracked: Rc<[PredId]>, calls: Calls) -> Self {
+    pub(crate) fn unfolded(&self, tracked: Rc<[PredId]>, calls: Activations) -> Self {
         Self { tracked, calls, ..self.clone() }
     }
 
@@ -148,7 +147,7 @@ impl PartialEq for PredicateState {
             && self.block == other.block
             && self.length == other.length
             && self.abstraction == other.abstraction
-            && self.laps == other.laps
+            && self.counts == other.counts
             && self.heads == other.heads
             && (Rc::ptr_eq(&self.path, &other.path) || self.path == other.path)
     }
@@ -187,11 +186,11 @@ pub struct PredicateCpa {
     operator: BlockOperator,
     options: PredicateOptions,
     /// Tells iterations apart, if blocks may contain several and merge.
-    laps: Option<LapCounter>,
+    counts: Option<IterationCounter>,
     /// The loops, if iterations without a change are left out.
-    changes: Option<Changes>,
+    changes: Option<SimplePath>,
     /// The parts of the program that are analysed by themselves, if there are such.
-    parts: Option<Rc<BlockPredicates>>,
+    bam: Option<Rc<BlockPredicates>>,
     next_block: u64,
 }
 
@@ -208,15 +207,15 @@ impl PredicateCpa {
         options: PredicateOptions,
     ) -> Self {
         let unrolls = options.merge && operator.unrolls();
-        let laps = unrolls.then(|| LapCounter::new(manager.borrow().encoder.program()));
-        let changes = options.changes.then(|| Changes::new(manager.borrow().encoder.program()));
-        Self { manager, operator, options, laps, changes, parts: None, next_block: 0 }
+        let counts = unrolls.then(|| IterationCounter::new(manager.borrow().encoder.program()));
+        let changes = options.changes.then(|| SimplePath::new(manager.borrow().encoder.program()));
+        Self { manager, operator, options, counts, changes, bam: None, next_block: 0 }
     }
 
     /// The same analysis over blocks that are analysed by themselves; the block operator ends at their borders.
     #[must_use]
-    pub fn over_blocks(mut self, parts: Rc<BlockPredicates>) -> Self {
-        self.parts = Some(parts);
+    pub fn over_blocks(mut self, bam: Rc<BlockPredicates>) -> Self {
+        self.bam = Some(bam);
         self
     }
 
@@ -228,20 +227,12 @@ impl PredicateCpa {
     ) -> PredicateState {
         let block = self.next_block;
         self.next_block += 1;
-        let empty = Rc::new(PathFormula::empty());
-        PredicateState {
-            formula,
-            block,
-            entry: before.map_or_else(|| Rc::clone(&empty), |state| Rc::clone(&state.path)),
-            path: empty,
-            length: 0,
-            checked: 0,
-            abstraction: true,
-            laps: Laps::default(),
-            tracked,
-            calls: before.map(|state| state.calls.clone()).unwrap_or_default(),
-            heads: Heads::default(),
+        let calls = before.map(|state| state.calls.clone()).unwrap_or_default();
+        let mut state = PredicateState::new(formula, block, tracked, calls);
+        if let Some(before) = before {
+            state.entry = Rc::clone(&before.path);
         }
+        state
     }
 
     /// Whether the satisfiability of the path is due to be checked.
@@ -280,7 +271,7 @@ impl Cpa for PredicateCpa {
             return Ok(Vec::new());
         }
         let mut path = state.follow(manager, step)?;
-        let mut heads = Heads::default();
+        let mut heads = HeadVisits::default();
         if let Some(changes) = &self.changes {
             heads = changes.after(&state.heads, &state.path, manager.encoder.program(), step);
             if let Some(changed) =
@@ -294,9 +285,9 @@ impl Cpa for PredicateCpa {
         }
         let length = state.length + 1;
         let calls = state.calls.after(manager.encoder.program(), step);
-        let laps = match &self.laps {
-            Some(counter) => counter.after(&state.laps, manager.encoder.program(), step),
-            None => Laps::default(),
+        let counts = match &self.counts {
+            Some(counter) => counter.after(&state.counts, manager.encoder.program(), step),
+            None => Iterations::default(),
         };
         let path = Rc::new(path);
         Ok(vec![PredicateState {
@@ -304,7 +295,7 @@ impl Cpa for PredicateCpa {
             length,
             abstraction: false,
             calls,
-            laps,
+            counts,
             heads,
             ..state.clone()
         }])
@@ -336,7 +327,7 @@ impl Cpa for PredicateCpa {
         {
             return Ok(Merge::Separate);
         }
-        if new.laps != reached.laps {
+        if new.counts != reached.counts {
             return Ok(Merge::Separate);
         }
         let heads = reached.heads.common(&new.heads);
@@ -389,14 +380,14 @@ impl Cpa for PredicateCpa {
             manager.stats.count_end(end, state.length);
             if end == BlockEnd::Target {
                 manager.stats.false_precision += 1;
-                let passed = if self.options.sat_check > 0 {
+                let feasible = if self.options.sat_check > 0 {
                     manager.branch_feasible(cx, state.formula, &state.path)?
                 } else {
                     manager.feasible(cx, state.formula, &state.path)?
                 };
-                (passed.then(|| manager.top()), Rc::new([]) as Rc<[PredId]>)
+                (feasible.then(|| manager.top()), Rc::new([]) as Rc<[PredId]>)
             } else {
-                let tracked = tracked(manager, precision, at.node, step, self.parts.as_deref());
+                let tracked = tracked(manager, precision, at.node, step, self.bam.as_deref());
                 (manager.abstraction(cx, state.formula, &state.path, &tracked)?, tracked)
             }
         };
@@ -415,7 +406,7 @@ impl Cpa for PredicateCpa {
             return None;
         }
         let mut hasher = FxHasher::default();
-        (state.block, &state.laps).hash(&mut hasher);
+        (state.block, &state.counts).hash(&mut hasher);
         Some(PartitionKey(hasher.finish()))
     }
 }
@@ -426,13 +417,13 @@ fn tracked(
     precision: &Precision,
     node: NodeId,
     step: Step,
-    parts: Option<&BlockPredicates>,
+    bam: Option<&BlockPredicates>,
 ) -> Rc<[PredId]> {
     let func = manager.encoder.program().node(node).func;
     let tracked = precision.tracked(&manager.shared, func, node);
-    let Some(parts) = parts else { return tracked };
-    let mut lifted = parts.lifted(manager, precision, node);
-    lifted.extend(parts.returned(manager, precision, step));
+    let Some(bam) = bam else { return tracked };
+    let mut lifted = bam.lifted(manager, precision, node);
+    lifted.extend(bam.returned(manager, precision, step));
     if lifted.is_empty() {
         return tracked;
     }

@@ -5,15 +5,13 @@
 //! of what the predicates mean; terms leave implication to the solver. An implication that the solver does not prove, for
 //! whatever reason, does not hold.
 
-use std::collections::VecDeque;
-
 use cpa_core::{Cx, Stop};
 use rustc_hash::FxHashMap;
-use smt::solver::{CheckResult, Limits, Solver};
+use smt::solver::Limits;
 use smt::{Evaluator, Sort, Term, TermId, Terms, Value};
 
-use crate::abstraction::Model;
-use crate::manager::{Manager, limits, stop};
+use crate::manager::{Manager, limits};
+use crate::model_cache::{ModelCache, Valuation};
 use crate::region::RegionId;
 use crate::stats::Times;
 
@@ -44,27 +42,17 @@ const SAMPLES: usize = 24;
 pub(crate) struct Implications {
     known: FxHashMap<(TermId, TermId), bool>,
     /// States in which some implication does not hold, the newest first.
-    samples: VecDeque<Model>,
+    samples: ModelCache<SAMPLES>,
 }
 
 impl Implications {
     /// Whether a kept state satisfies one term but not the other; that state is kept longer.
     fn refuted(&mut self, terms: &Terms, f: TermId, g: TermId) -> bool {
         let mut evaluator = Evaluator::new(terms, &[f, g]);
-        let at = self.samples.iter().position(|sample| {
-            let mut value = |symbol, index| {
-                sample.get(&(symbol, index)).cloned().unwrap_or_else(|| terms.default_value(symbol))
-            };
-            evaluator
-                .run(terms, &mut value)
-                .is_some_and(|v| v == [Value::Bool(true), Value::Bool(false)])
-        });
-        if let Some(at) = at
-            && let Some(sample) = self.samples.remove(at)
-        {
-            self.samples.push_front(sample);
-        }
-        at.is_some()
+        self.samples.any(|sample| {
+            let values = evaluator.run(terms, &mut sample.lookup(terms));
+            values.is_some_and(|v| v == [Value::Bool(true), Value::Bool(false)])
+        })
     }
 }
 
@@ -112,7 +100,7 @@ impl Manager {
         match formula {
             Formula::Region(region) => {
                 let other = self.region_of(term)?;
-                Ok(Formula::Region(self.regions.and(region, other).map_err(stop)?))
+                Ok(Formula::Region(self.regions.and(region, other)?))
             }
             Formula::Term(old) => {
                 let both = self.terms.and(old, term);
@@ -127,7 +115,9 @@ impl Manager {
         self.stats.coverage_checks += 1;
         let start = cx.elapsed();
         let answer = match (f, g) {
-            (Formula::Region(f), Formula::Region(g)) => self.regions.implies(f, g).map_err(stop),
+            (Formula::Region(f), Formula::Region(g)) => {
+                self.regions.implies(f, g).map_err(Stop::from)
+            }
             (f, g) => {
                 let (f, g) = (self.formula_term(f), self.formula_term(g));
                 self.implied(cx, f, g)
@@ -154,41 +144,16 @@ impl Manager {
     }
 
     fn implied_by_solver(&mut self, cx: &mut Cx, f: TermId, g: TermId) -> Result<bool, Stop> {
-        cx.check()?;
-        self.stats.checks += 1;
         let negated = self.terms.not(g);
-        let instances = self.terms.symbols_of_all(&[f, g]);
-        self.solver.push();
-        self.solver.assert(&self.terms, f);
-        self.solver.assert(&self.terms, negated);
         let limits = Limits { timeout: self.settings.query_timeout, ..limits(cx) };
-        let mut sample = Model::default();
-        let result = match self.solver.check(&self.terms, &[], &limits) {
-            CheckResult::Unsat(_) => Some(true),
-            CheckResult::Sat(model) => {
-                for (symbol, index) in instances {
-                    if let Some(value) = model.value(&self.terms, symbol, index) {
-                        sample.insert((symbol, index), value);
-                    }
-                }
-                Some(false)
-            }
-            CheckResult::Unknown(_) => None,
-        };
-        self.solver.pop();
-        match result {
-            Some(true) => {}
-            Some(false) => {
-                self.implications.samples.push_front(sample);
-                self.implications.samples.truncate(SAMPLES);
-            }
-            None => {
-                // A run that is interrupted must not go on with less than it would have found out.
-                cx.check()?;
-                self.stats.unanswered += 1;
-            }
+        let mut sample = None;
+        let satisfiable = self.check(cx, &[f, negated], &limits, |terms, model| {
+            sample = Some(Valuation::new(terms, model, terms.symbols_of_all(&[f, g])));
+        })?;
+        if let Some(sample) = sample {
+            self.implications.samples.insert(sample);
         }
-        Ok(result == Some(true))
+        Ok(satisfiable == Some(false))
     }
 
     /// A term as a region over its atoms, which become predicates.
@@ -202,13 +167,13 @@ impl Manager {
             Term::False => self.regions.constant(false),
             Term::Not(inner) => {
                 let inner = self.region_of(inner)?;
-                self.regions.not(inner).map_err(stop)?
+                self.regions.not(inner)?
             }
             Term::And(parts) => {
                 let mut all = self.regions.constant(true);
                 for &part in &parts {
                     let part = self.region_of(part)?;
-                    all = self.regions.and(all, part).map_err(stop)?;
+                    all = self.regions.and(all, part)?;
                 }
                 all
             }
@@ -216,33 +181,26 @@ impl Manager {
                 let mut any = self.regions.constant(false);
                 for &part in &parts {
                     let part = self.region_of(part)?;
-                    any = self.regions.or(any, part).map_err(stop)?;
+                    any = self.regions.or(any, part)?;
                 }
                 any
             }
             Term::Ite(c, t, e) => {
                 let (c, t, e) = (self.region_of(c)?, self.region_of(t)?, self.region_of(e)?);
-                self.choice(c, t, e)?
+                self.regions.ite(c, t, e)?
             }
             Term::Eq(a, b) if boolean(&self.terms, a) => {
                 let (a, b) = (self.region_of(a)?, self.region_of(b)?);
-                let other = self.regions.not(b).map_err(stop)?;
-                self.choice(a, b, other)?
+                let other = self.regions.not(b)?;
+                self.regions.ite(a, b, other)?
             }
             _ => {
                 let predicate = self.predicates.intern(term);
-                self.regions.var(predicate.number()).map_err(stop)?
+                self.regions.var(predicate.0)?
             }
         };
         self.term_regions.insert(term, region);
         Ok(region)
-    }
-
-    fn choice(&mut self, c: RegionId, t: RegionId, e: RegionId) -> Result<RegionId, Stop> {
-        let yes = self.regions.and(c, t).map_err(stop)?;
-        let otherwise = self.regions.not(c).map_err(stop)?;
-        let no = self.regions.and(otherwise, e).map_err(stop)?;
-        self.regions.or(yes, no).map_err(stop)
     }
 }
 
@@ -251,6 +209,7 @@ mod tests {
     use std::sync::Arc;
 
     use smt::BvCmp;
+    use smt::solver::{CheckResult, Solver, SolverStats, Timed};
 
     use super::*;
     use crate::manager::Settings;
@@ -280,46 +239,56 @@ mod tests {
     }
 
     #[test]
-    fn terms_are_compared_by_their_meaning_and_regions_by_their_predicates() {
+    fn terms_compare_semantically_and_bdds_propositionally() {
         let mut cx = Cx::unlimited();
-        for (representation, meaning) in [(Representation::Smt, true), (Representation::Bdd, false)]
+        for (representation, semantic) in
+            [(Representation::Smt, true), (Representation::Bdd, false)]
         {
             let mut manager = manager(representation);
             let [equal, small, large] = formulas(&mut manager);
             let top = manager.top();
             let equal = manager.conjoin(&mut cx, top, equal).expect("there is no limit");
             let small = manager.conjoin(&mut cx, top, small).expect("there is no limit");
-            assert_eq!(manager.implies(&mut cx, equal, small), Ok(meaning));
+            assert_eq!(manager.implies(&mut cx, equal, small), Ok(semantic));
             // The second time the kept counterexample answers.
             assert_eq!(manager.implies(&mut cx, small, equal), Ok(false));
             assert_eq!(manager.implies(&mut cx, top, equal), Ok(false));
             let none = manager.conjoin(&mut cx, small, large).expect("there is no limit");
             assert!(manager.is_false(none), "syntactic contradictions are seen in both");
             let none = manager.conjoin(&mut cx, equal, large).expect("there is no limit");
-            assert_eq!(manager.is_false(none), meaning);
+            assert_eq!(manager.is_false(none), semantic);
             assert_eq!(manager.implies(&mut cx, none, top), Ok(true));
         }
     }
 
+    struct AlwaysUnknown;
+
+    impl Solver for AlwaysUnknown {
+        fn push(&mut self) {}
+        fn pop(&mut self) {}
+        fn assert(&mut self, _: &Terms, _: TermId) {}
+        fn check(&mut self, _: &Terms, _: &[TermId], _: &Limits) -> CheckResult<'_> {
+            CheckResult::Unknown("stub".into())
+        }
+        fn stats(&self) -> SolverStats {
+            SolverStats::default()
+        }
+    }
+
     #[test]
-    fn what_the_solver_does_not_answer_does_not_hold() {
+    fn unknown_answers_are_treated_conservatively() {
         let mut cx = Cx::unlimited();
         let mut manager = manager(Representation::Smt);
-        manager.settings.query_timeout = Some(std::time::Duration::from_millis(1));
-        let factor = |manager: &mut Manager, name| {
-            let symbol = manager.terms.symbol(name, Sort::Bv(31));
-            let narrow = manager.terms.var(symbol, 0);
-            manager.terms.zext(62, narrow)
-        };
-        let (a, b) = (factor(&mut manager, "a"), factor(&mut manager, "b"));
-        let product = manager.terms.bv_bin(smt::BvBin::Mul, a, b);
-        let prime = manager.terms.bv(62, (1 << 61) - 1);
-        // A prime is no product of smaller numbers, but that is not seen within a millisecond.
-        let same = manager.terms.ne(product, prime);
+        manager.solver = Timed::new(Box::new(AlwaysUnknown));
+        let [equal, small, _] = formulas(&mut manager);
+        let (start, path) = (Formula::Term(equal), smt::PathFormula::empty());
+        assert_eq!(manager.implies(&mut cx, start, Formula::Term(small)), Ok(false));
+        assert_eq!(manager.feasible(&mut cx, start, &path), Ok(true));
+        let predicates = [manager.predicates.intern(small)];
         assert_eq!(
-            manager.implies(&mut cx, Formula::Term(Terms::tru()), Formula::Term(same)),
-            Ok(false)
+            manager.abstraction(&mut cx, start, &path, &predicates),
+            Ok(Some(manager.top()))
         );
-        assert_eq!(manager.stats.unanswered, 1);
+        assert_eq!(manager.stats.unanswered, 3);
     }
 }

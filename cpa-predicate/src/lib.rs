@@ -9,28 +9,30 @@
 
 mod abstract_path;
 pub mod abstraction;
+mod activations;
 pub mod block;
-mod branches;
-mod calls;
-mod changes;
 pub mod cpa;
+pub mod forced_covering;
 pub mod formula;
 pub mod impact;
-mod laps;
+mod iterations;
 pub mod manager;
-pub mod pathcheck;
+mod model_cache;
+pub mod path_check;
 pub mod precision;
 pub mod reducer;
 pub mod refiner;
 pub mod region;
+mod simple_path;
 pub mod stats;
+mod symbolic_execution;
 
 pub use block::{BlockOperator, BlockOptions};
 pub use cpa::{PredicateCpa, PredicateOptions, PredicateState};
+pub use forced_covering::ImpactCovering;
 pub use formula::{Formula, Representation};
-pub use impact::ImpactCovering;
 pub use manager::{Computation, Manager, Scripts, Settings};
-pub use pathcheck::PathCheck;
+pub use path_check::PathCheck;
 pub use precision::{Precision, Scope, Sharing};
 pub use reducer::{BlockPredicates, PredicateReducer};
 pub use refiner::{PredicateRefiner, RefinerOptions, Strategy};

@@ -9,16 +9,16 @@ use cfa::Program;
 use cpa_core::{Cx, Step, Stop};
 use rustc_hash::FxHashMap;
 use smt::path::PathFormula;
-use smt::solver::{Limits, Recorded, Solver, TimeLeft, Timed};
+use smt::solver::{CheckResult, Limits, Model, Recorded, Solver, TimeLeft, Timed};
 use smt::{TermId, Terms};
 use smt_z3::{Z3Config, Z3Solver};
 
-use crate::abstraction::Model;
-use crate::branches::Branches;
 use crate::formula::{Implications, Representation};
-use crate::precision::{Precision, Predicates};
-use crate::region::{self, Library, OutOfNodes, RegionId, RegionNode, Regions};
+use crate::model_cache::Valuation;
+use crate::precision::{Precision, PredId, Predicates};
+use crate::region::{self, Library, RegionId, RegionNode, Regions};
 use crate::stats::Statistics;
+use crate::symbolic_execution::IncrementalSolver;
 use cfa_smt::{Encoder, Encoding, Inexact};
 
 /// How the abstraction of a block is computed.
@@ -84,10 +84,10 @@ pub struct Manager {
     /// Abstractions computed so far; none where the block cannot be passed.
     pub(crate) abstractions: FxHashMap<BlockKey, Option<RegionId>>,
     /// Models of blocks by path condition.
-    pub(crate) models: FxHashMap<TermId, Vec<Model>>,
+    pub(crate) models: FxHashMap<TermId, Vec<Valuation>>,
     pub(crate) feasible: FxHashMap<TermId, bool>,
     /// For paths that are explored one by one.
-    pub(crate) branches: Option<Branches>,
+    pub(crate) branches: Option<IncrementalSolver>,
     /// Unanswered questions about single predicates.
     pub(crate) hard: FxHashMap<u32, u32>,
     pub(crate) settings: Settings,
@@ -199,9 +199,7 @@ impl Manager {
         activation: u32,
     ) -> Result<PathFormula, Stop> {
         let statements =
-            self.encoder.statements_of_activation(&mut self.terms, step, activation).map_err(
-                |inexact| Stop::Internal(format!("the program was checked before: {inexact}")),
-            )?;
+            self.encoder.statements_of_activation(&mut self.terms, step, activation)?;
         let mut path = path.clone();
         for statement in &statements {
             path.apply(&mut self.terms, statement);
@@ -211,37 +209,55 @@ impl Manager {
 
     /// A region as a term over the program variables.
     pub fn region_term(&mut self, region: RegionId) -> TermId {
-        // Post-order over the diagram; the depth is the number of predicates, but an explicit stack costs nothing.
-        let mut stack = vec![region];
-        while let Some(&top) = stack.last() {
-            if self.region_terms.contains_key(&top) {
-                stack.pop();
-                continue;
-            }
-            let term = match self.regions.node(top) {
-                RegionNode::Constant(value) => Some(self.terms.bool(value)),
-                RegionNode::Decision { var, high, low } => {
-                    match (
-                        self.region_terms.get(&high).copied(),
-                        self.region_terms.get(&low).copied(),
-                    ) {
-                        (Some(high), Some(low)) => {
-                            let atom = self.predicates.atom_of_number(var);
-                            Some(self.terms.ite(atom, high, low))
-                        }
-                        _ => {
-                            stack.extend([high, low]);
-                            None
-                        }
-                    }
-                }
-            };
-            if let Some(term) = term {
-                self.region_terms.insert(top, term);
-                stack.pop();
-            }
+        if let Some(&known) = self.region_terms.get(&region) {
+            return known;
         }
-        self.region_terms[&region]
+        let term = match self.regions.node(region) {
+            RegionNode::Constant(value) => self.terms.bool(value),
+            RegionNode::Decision { var, high, low } => {
+                let (low, high) = (self.region_term(low), self.region_term(high));
+                self.terms.ite(self.predicates.atom(PredId(var)), high, low)
+            }
+        };
+        self.region_terms.insert(region, term);
+        term
+    }
+
+    /// Decides satisfiability of `formulas` in a temporary solver scope and passes a model to
+    /// `on_model`. Returns `None` if the solver answers unknown.
+    pub(crate) fn check(
+        &mut self,
+        cx: &Cx,
+        formulas: &[TermId],
+        limits: &Limits,
+        on_model: impl FnOnce(&Terms, &Model<'_>),
+    ) -> Result<Option<bool>, Stop> {
+        cx.check()?;
+        self.stats.checks += 1;
+        self.solver.push();
+        formulas.iter().for_each(|&formula| self.solver.assert(&self.terms, formula));
+        let result = self.solver.check(&self.terms, &[], limits);
+        if let CheckResult::Sat(model) = &result {
+            on_model(&self.terms, model);
+        }
+        let answer = result.truth();
+        drop(result);
+        self.solver.pop();
+        self.count_unknown(cx, answer)
+    }
+
+    /// Counts an unknown answer. If an interruption caused it, stops instead, so that a resumed
+    /// run does not continue with a needlessly weak result.
+    pub(crate) fn count_unknown(
+        &mut self,
+        cx: &Cx,
+        answer: Option<bool>,
+    ) -> Result<Option<bool>, Stop> {
+        if answer.is_none() {
+            cx.check()?;
+            self.stats.unanswered += 1;
+        }
+        Ok(answer)
     }
 }
 
@@ -254,8 +270,4 @@ pub fn limits(cx: &Cx) -> Limits {
         left: cx.left_of_share().map(TimeLeft::new),
         interrupt: Some(cx.cancel_token().flag()),
     }
-}
-
-pub(crate) fn stop(error: OutOfNodes) -> Stop {
-    Stop::GaveUp(error.to_string())
 }

@@ -14,18 +14,7 @@ use smt::TermId;
 
 /// A predicate; the number is also its BDD variable.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct PredId(u32);
-
-impl PredId {
-    pub(crate) fn of_number(number: u32) -> Self {
-        Self(number)
-    }
-
-    /// The number of the predicate, from 0.
-    pub fn number(self) -> u32 {
-        self.0
-    }
-}
+pub struct PredId(pub(crate) u32);
 
 /// All predicates of a run: atoms over the program variables, each once.
 #[derive(Default)]
@@ -43,11 +32,6 @@ impl Predicates {
     /// The atom of a predicate.
     pub fn atom(&self, predicate: PredId) -> TermId {
         self.atoms[predicate.0 as usize]
-    }
-
-    /// The atom of the predicate with the given number.
-    pub fn atom_of_number(&self, number: u32) -> TermId {
-        self.atoms[number as usize]
     }
 
     /// The number of predicates found.

@@ -22,53 +22,53 @@ use rustc_hash::FxHashMap;
 use smt::SymId;
 use smt::path::{PathFormula, Stmt};
 
-use crate::calls::Calls;
+use crate::activations::Activations;
 use crate::cpa::{PredicateCpa, PredicateState};
 use crate::formula::Formula;
-use crate::manager::{Manager, stop};
+use crate::manager::Manager;
 use crate::precision::{Precision, PredId, Scope};
 use crate::region::{RegionId, RegionNode};
 
 /// What the steps of a function do to symbols that are no variables: memory, and where the next object begins.
 #[derive(Clone, Default)]
-struct Memory {
+struct Footprint {
     touched: BTreeSet<SymId>,
     written: BTreeSet<SymId>,
 }
 
 /// What a predicate is to a block.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Sight {
+enum Relevance {
     /// It is about something that the block accesses.
-    Inside,
+    Relevant,
     /// It is not.
-    Outside,
+    Irrelevant,
     /// It is about variables that do not exist inside the block.
-    Foreign,
+    OutOfScope,
 }
 
 /// Which predicates matter in which blocks.
 pub struct BlockPredicates {
     blocks: Rc<Blocks>,
     /// For each block what it does to memory.
-    memory: Vec<Memory>,
+    memory: Vec<Footprint>,
     /// What a predicate is to a block at the locations of a function.
-    known: RefCell<FxHashMap<(BlockId, FuncId, PredId), Sight>>,
+    known: RefCell<FxHashMap<(BlockId, FuncId, PredId), Relevance>>,
 }
 
 impl BlockPredicates {
     /// Prepares the blocks of the program that the manager is for.
     pub fn new(manager: &mut Manager, blocks: Rc<Blocks>) -> Result<Self, Stop> {
         let program = std::sync::Arc::clone(manager.encoder.program());
-        let mut functions = vec![Memory::default(); program.funcs.len()];
-        let mut edges = vec![Memory::default(); program.edges.len()];
+        let mut functions = vec![Footprint::default(); program.funcs.len()];
+        let mut edges = vec![Footprint::default(); program.edges.len()];
         for id in program.edge_ids() {
             let steps = match program.edge(id).op {
                 Op::Call { .. } => vec![Step::Enter(id), Step::Leave(id)],
                 _ => vec![Step::Edge(id)],
             };
             for step in steps {
-                memory_of(manager, step, &mut edges[id.index()])?;
+                add_footprint(manager, step, &mut edges[id.index()])?;
             }
             let func = program.node(program.edge(id).src).func;
             functions[func.index()].touched.extend(&edges[id.index()].touched);
@@ -77,7 +77,7 @@ impl BlockPredicates {
         let mut memory = Vec::new();
         for id in blocks.ids() {
             let block = blocks.get(id);
-            let mut all = Memory::default();
+            let mut all = Footprint::default();
             let own = block
                 .own
                 .iter()
@@ -95,7 +95,13 @@ impl BlockPredicates {
 
     /// What a predicate is to a block at the locations of a function. Those about variables of other activations of recursive
     /// functions are foreign.
-    fn sight(&self, manager: &Manager, id: BlockId, at: FuncId, predicate: PredId) -> Sight {
+    fn relevance(
+        &self,
+        manager: &Manager,
+        id: BlockId,
+        at: FuncId,
+        predicate: PredId,
+    ) -> Relevance {
         if let Some(&known) = self.known.borrow().get(&(id, at, predicate)) {
             return known;
         }
@@ -103,7 +109,7 @@ impl BlockPredicates {
         let program = manager.encoder.program();
         let symbols = manager.terms.symbols(manager.predicates.atom(predicate));
         let mut seen = symbols.is_empty();
-        let mut foreign = false;
+        let mut out_of_scope = false;
         for (symbol, _) in symbols {
             match manager.encoder.variable(symbol) {
                 Some(var) => {
@@ -112,31 +118,31 @@ impl BlockPredicates {
                         VarScope::Global => true,
                         VarScope::Local(func) => func == block.func || func == at,
                     };
-                    foreign |= block.recursive && !own;
+                    out_of_scope |= block.recursive && !own;
                 }
                 None if self.memory.iter().any(|memory| memory.touched.contains(&symbol)) => {
                     seen |= self.memory[id.index()].touched.contains(&symbol);
                 }
                 // What the encoder made to keep the variables of another activation.
-                None => foreign = true,
+                None => out_of_scope = true,
             }
         }
-        let sight = match (seen, foreign) {
-            (_, true) => Sight::Foreign,
-            (true, false) => Sight::Inside,
-            (false, false) => Sight::Outside,
+        let relevance = match (seen, out_of_scope) {
+            (_, true) => Relevance::OutOfScope,
+            (true, false) => Relevance::Relevant,
+            (false, false) => Relevance::Irrelevant,
         };
-        self.known.borrow_mut().insert((id, at, predicate), sight);
-        sight
+        self.known.borrow_mut().insert((id, at, predicate), relevance);
+        relevance
     }
 
     /// Whether a block sees a predicate at its entry and its end.
-    fn sees(&self, manager: &Manager, id: BlockId, predicate: PredId) -> bool {
-        self.sight(manager, id, self.blocks.get(id).func, predicate) == Sight::Inside
+    fn is_relevant(&self, manager: &Manager, id: BlockId, predicate: PredId) -> bool {
+        self.relevance(manager, id, self.blocks.get(id).func, predicate) == Relevance::Relevant
     }
 
     /// Whether the truth of a predicate may be another one behind the block.
-    fn changes(&self, manager: &Manager, id: BlockId, predicate: PredId) -> bool {
+    fn may_change(&self, manager: &Manager, id: BlockId, predicate: PredId) -> bool {
         let block = self.blocks.get(id);
         let symbols = manager.terms.symbols(manager.predicates.atom(predicate));
         symbols.into_iter().any(|(symbol, _)| match manager.encoder.variable(symbol) {
@@ -175,27 +181,27 @@ impl BlockPredicates {
         else {
             return Vec::new();
         };
-        let wanted = precision.tracked(&Precision::default(), *callee, body.exit);
+        let at_exit = precision.tracked(&Precision::default(), *callee, body.exit);
         let ret =
             program.func(*callee).ret.map(|ret| manager.encoder.symbol(&mut manager.terms, ret));
         let result = result.map(|result| manager.encoder.symbol(&mut manager.terms, result));
         let mut found = Vec::new();
-        for &predicate in wanted.iter() {
-            if !self.sees(manager, block, predicate) {
+        for &predicate in at_exit.iter() {
+            if !self.is_relevant(manager, block, predicate) {
                 continue;
             }
             let atom = manager.predicates.atom(predicate);
-            let gone = |symbol| {
+            let is_local = |symbol| {
                 let var = manager.encoder.variable(symbol).map(|var| program.var(var).scope);
                 var == Some(VarScope::Local(*callee)) && !(Some(symbol) == ret && result.is_some())
             };
-            if manager.terms.symbols(atom).into_iter().any(|(symbol, _)| gone(symbol)) {
+            if manager.terms.symbols(atom).into_iter().any(|(symbol, _)| is_local(symbol)) {
                 continue;
             }
-            let said = manager.terms.substitute(atom, &mut |terms, symbol, _| {
+            let renamed = manager.terms.substitute(atom, &mut |terms, symbol, _| {
                 result.filter(|_| Some(symbol) == ret).map(|result| terms.var(result, 0))
             });
-            found.push(manager.predicates.intern(said));
+            found.push(manager.predicates.intern(renamed));
         }
         found
     }
@@ -225,7 +231,8 @@ impl BlockPredicates {
             let Scope::Location(there) = scope else { continue };
             if inside(program, block, there) {
                 let func = program.node(there).func;
-                let outside = |p: &PredId| self.sight(manager, id, func, *p) == Sight::Outside;
+                let outside =
+                    |p: &PredId| self.relevance(manager, id, func, *p) == Relevance::Irrelevant;
                 lifted.extend(predicates.iter().copied().filter(outside));
             }
         }
@@ -240,11 +247,8 @@ fn inside(program: &cfa::Program, block: &Block, node: NodeId) -> bool {
     block.own.contains(&node) || block.exits.contains(&node) || called
 }
 
-fn memory_of(manager: &mut Manager, step: Step, memory: &mut Memory) -> Result<(), Stop> {
-    let statements = manager
-        .encoder
-        .statements(&mut manager.terms, step)
-        .map_err(|inexact| Stop::Internal(format!("the program was checked before: {inexact}")))?;
+fn add_footprint(manager: &mut Manager, step: Step, memory: &mut Footprint) -> Result<(), Stop> {
+    let statements = manager.encoder.statements(&mut manager.terms, step)?;
     for statement in statements {
         let (term, written) = match statement {
             Stmt::Skip => continue,
@@ -252,11 +256,9 @@ fn memory_of(manager: &mut Manager, step: Step, memory: &mut Memory) -> Result<(
             Stmt::Assign(symbol, value) => (Some(value), Some(symbol)),
             Stmt::Havoc(symbol) => (None, Some(symbol)),
         };
-        let read: Vec<SymId> = term
-            .map(|term| manager.terms.symbols(term).into_iter().map(|(s, _)| s).collect())
-            .unwrap_or_default();
+        let read = term.into_iter().flat_map(|term| manager.terms.symbols(term)).map(|(s, _)| s);
         let special = |symbol: &SymId| manager.encoder.variable(*symbol).is_none();
-        memory.touched.extend(read.into_iter().chain(written).filter(special));
+        memory.touched.extend(read.chain(written).filter(special));
         memory.written.extend(written.filter(special));
     }
     Ok(())
@@ -279,9 +281,9 @@ impl PredicateReducer {
     fn region(state: &PredicateState) -> Result<RegionId, Stop> {
         match state.formula() {
             Formula::Region(region) if state.is_abstraction() => Ok(region),
-            Formula::Region(_) | Formula::Term(_) => Err(Stop::Internal(
-                "a block begins or ends at a state that is no abstraction".to_owned(),
-            )),
+            Formula::Region(_) | Formula::Term(_) => {
+                Err(Stop::Internal("a block begins or ends at an intermediate state".to_owned()))
+            }
         }
     }
 }
@@ -302,16 +304,17 @@ impl Reducer for PredicateReducer {
             .tracked()
             .iter()
             .copied()
-            .filter(|&p| predicates.sees(manager, block, p))
+            .filter(|&p| predicates.is_relevant(manager, block, p))
             .collect();
-        let region = manager.project(region, &|manager, p| predicates.sees(manager, block, p))?;
+        let keep = |manager: &Manager, p| predicates.is_relevant(manager, block, p);
+        let region = manager.project(region, &keep, &mut FxHashMap::default())?;
         self.next -= 1;
         let block = self.predicates.blocks.get(block);
         // Whoever is active already may be called again inside.
-        let calls = Calls::of(
+        let calls = Activations::of(
             block.cycle.iter().copied().filter(|&func| func != block.func).chain([block.func]),
         );
-        Ok(entry.reduced(Formula::Region(region), self.next, tracked, calls))
+        Ok(PredicateState::new(Formula::Region(region), self.next, tracked, calls))
     }
 
     fn reduce_precision(&mut self, block: BlockId, precision: &Precision) -> Precision {
@@ -330,7 +333,7 @@ impl Reducer for PredicateReducer {
                     Scope::Function(func) => func,
                     Scope::Global => data.func,
                 };
-                self.predicates.sight(&manager, block, func, predicate) == Sight::Inside
+                self.predicates.relevance(&manager, block, func, predicate) == Relevance::Relevant
             },
         )
     }
@@ -344,7 +347,7 @@ impl Reducer for PredicateReducer {
         Self::region(exit)?;
         let manager = &mut *self.manager.borrow_mut();
         let program = std::sync::Arc::clone(manager.encoder.program());
-        let (mut path, calls): (PathFormula, Calls) = match site.call {
+        let (mut path, calls): (PathFormula, Activations) = match site.call {
             Some(call) => {
                 let step = Step::Enter(call);
                 (site.caller.follow(manager, step)?, site.caller.calls().after(&program, step))
@@ -372,8 +375,11 @@ impl Reducer for PredicateReducer {
         inner: &PredicateState,
     ) -> PredicateState {
         let manager = self.manager.borrow();
-        let same =
-            at.entry.tracked().iter().filter(|&&p| !self.predicates.changes(&manager, at.block, p));
+        let same = at
+            .entry
+            .tracked()
+            .iter()
+            .filter(|&&p| !self.predicates.may_change(&manager, at.block, p));
         let mut tracked: Vec<PredId> = inner.tracked().iter().chain(same).copied().collect();
         tracked.sort_unstable();
         tracked.dedup();
@@ -393,7 +399,7 @@ impl Reducer for PredicateReducer {
 
     fn hash(&self, state: &PredicateState) -> u64 {
         match state.formula() {
-            Formula::Region(region) => u64::from(region.number()),
+            Formula::Region(region) => u64::from(region.0),
             Formula::Term(_) => 0,
         }
     }
@@ -405,34 +411,22 @@ impl Manager {
         &mut self,
         region: RegionId,
         keep: &dyn Fn(&Manager, PredId) -> bool,
+        cache: &mut FxHashMap<RegionId, RegionId>,
     ) -> Result<RegionId, Stop> {
-        let mut done: FxHashMap<RegionId, RegionId> = FxHashMap::default();
-        let mut stack = vec![region];
-        while let Some(&top) = stack.last() {
-            if done.contains_key(&top) {
-                stack.pop();
-                continue;
-            }
-            let RegionNode::Decision { var, high, low } = self.regions.node(top) else {
-                done.insert(top, top);
-                continue;
-            };
-            let (Some(&then), Some(&other)) = (done.get(&high), done.get(&low)) else {
-                stack.extend([high, low]);
-                continue;
-            };
-            let predicate = PredId::of_number(var);
-            let projected = if keep(self, predicate) {
-                let is = self.regions.var(var).map_err(stop)?;
-                let is_not = self.regions.not(is).map_err(stop)?;
-                let one = self.regions.and(is, then).map_err(stop)?;
-                let two = self.regions.and(is_not, other).map_err(stop)?;
-                self.regions.or(one, two).map_err(stop)?
-            } else {
-                self.regions.or(then, other).map_err(stop)?
-            };
-            done.insert(top, projected);
+        if let Some(&known) = cache.get(&region) {
+            return Ok(known);
         }
-        Ok(done[&region])
+        let RegionNode::Decision { var, high, low } = self.regions.node(region) else {
+            return Ok(region);
+        };
+        let (low, high) = (self.project(low, keep, cache)?, self.project(high, keep, cache)?);
+        let projected = if keep(self, PredId(var)) {
+            let predicate = self.regions.var(var)?;
+            self.regions.ite(predicate, high, low)?
+        } else {
+            self.regions.or(high, low)?
+        };
+        cache.insert(region, projected);
+        Ok(projected)
     }
 }

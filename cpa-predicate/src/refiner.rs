@@ -19,9 +19,9 @@ use cpa_core::{Arg, ArgId, Counterexample, Cut, Cx, Handle, Refinement, Refiner,
 use smt::{TermId, Terms};
 use smt_itp::{CutHint, Hints, PathQuery, PathResult, Portfolio, Witness};
 
-use crate::abstract_path::{Block, abstraction_path, block};
+use crate::abstract_path::{ArgView, Block};
 use crate::cpa::PredicateCpa;
-use crate::impact::{Strengthener, late_start};
+use crate::impact::{Strengthener, sufficient_suffix};
 use crate::manager::{Manager, limits};
 use crate::precision::{Precision, PredId, Scope, Sharing};
 use crate::stats::Times;
@@ -66,7 +66,7 @@ impl Default for RefinerOptions {
 }
 
 /// What a refinement tracks along a path.
-struct Tracked {
+struct RefinedPrecision {
     precision: Precision,
     /// The first abstraction state of the path that gets predicates.
     first: Option<ArgId>,
@@ -95,6 +95,10 @@ impl PredicateRefiner {
         Self { program, manager, handle, portfolio, options }
     }
 
+    fn view<'a>(&self, arg: &'a Arg) -> ArgView<'a> {
+        ArgView { arg, handle: self.handle }
+    }
+
     fn hints(&self, manager: &mut Manager, arg: &Arg, cuts: &[ArgId]) -> Hints {
         let cuts = cuts
             .iter()
@@ -104,9 +108,7 @@ impl PredicateRefiner {
                 // Along the path the abstraction of a state and a block imply the next one.
                 let holds = match self.options.strategy {
                     Strategy::Predicate => Terms::tru(),
-                    Strategy::Impact | Strategy::Both => {
-                        manager.formula_term(arg.state(node).get(self.handle).formula())
-                    }
+                    Strategy::Impact | Strategy::Both => self.view(arg).term(manager, node),
                 };
                 CutHint {
                     place: u32::try_from(location.index()).expect("fewer than 2^32 locations"),
@@ -143,15 +145,11 @@ impl PredicateRefiner {
         path: &[ArgId],
     ) -> Result<Option<Refinement>, Stop> {
         let start = cx.elapsed();
-        let first = late_start(cx, manager, (arg, self.handle), path, Terms::fls())?;
+        let first = sufficient_suffix(cx, manager, self.view(arg), path, Terms::fls())?;
         Times::add(&mut manager.stats.times.interpolation, cx, start);
         let Some(first) = first.filter(|first| first + 2 < path.len()) else { return Ok(None) };
         let path = &path[first..];
-        let assumed = manager.formula_term(arg.state(path[0]).get(self.handle).formula());
-        let mut blocks = vec![Block::assume(assumed)];
-        for pair in path.windows(2) {
-            blocks.push(block(manager, arg, self.handle, (pair[0], pair[1]))?.dag);
-        }
+        let blocks = self.view(arg).blocks_from(manager, path)?;
         let hints = self.hints(manager, arg, &path[..path.len() - 1]);
         Ok(match self.solve(cx, manager, &PathQuery { blocks }, &hints)? {
             PathResult::Infeasible(sequence) => {
@@ -234,7 +232,7 @@ impl PredicateRefiner {
         cuts: &[ArgId],
         interpolants: &[TermId],
         split: bool,
-    ) -> Tracked {
+    ) -> RefinedPrecision {
         let mut precision = cuts
             .last()
             .map(|&node| arg.precision(node).get(self.handle).clone())
@@ -261,13 +259,10 @@ impl PredicateRefiner {
                 }
             }
         };
-        let with_predicates = || cuts.iter().copied().zip(&found);
-        let first =
-            with_predicates().find(|(_, predicates)| !predicates.is_empty()).map(|(node, _)| node);
-        let first_new = with_predicates()
-            .find(|(node, predicates)| is_new(*node, predicates))
-            .map(|(node, _)| node);
-        Tracked { precision, first, first_new }
+        let along_path = || cuts.iter().copied().zip(&found);
+        let first = along_path().find_map(|(node, found)| (!found.is_empty()).then_some(node));
+        let first_new = along_path().find_map(|(node, found)| is_new(node, found).then_some(node));
+        RefinedPrecision { precision, first, first_new }
     }
 
     /// Adds predicates to those that all later abstractions track.
@@ -299,7 +294,7 @@ impl PredicateRefiner {
                 interpolants.iter().map(|&term| self.predicates(manager, term, split)).collect();
             self.share(manager, arg, cuts, &found);
         }
-        let mut strengthener = Strengthener::new(arg, self.handle);
+        let mut strengthener = Strengthener::new(self.view(arg));
         for (&node, &interpolant) in cuts.iter().zip(interpolants) {
             if strengthener.strengthen(cx, manager, node, interpolant)? {
                 // Nothing is reachable from a false state: not the target either.
@@ -322,7 +317,7 @@ impl Refiner for PredicateRefiner {
     }
 
     fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop> {
-        let path = abstraction_path(arg, self.handle, target);
+        let path = self.view(arg).abstraction_path(target);
         let manager = &mut *self.manager.borrow_mut();
         manager.stats.refinements += 1;
         manager.stats.max_path = manager.stats.max_path.max(path.len() - 1);
@@ -338,7 +333,7 @@ impl Refiner for PredicateRefiner {
         }
         let mut blocks = Vec::with_capacity(path.len());
         for pair in path.windows(2) {
-            blocks.push(block(manager, arg, self.handle, (pair[0], pair[1]))?);
+            blocks.push(self.view(arg).block(manager, pair[0], pair[1])?);
         }
         let cuts = &path[1..path.len() - 1];
         let hints = self.hints(manager, arg, cuts);
@@ -356,10 +351,7 @@ impl Refiner for PredicateRefiner {
                 }
                 self.spurious(cx, manager, arg, &path, &sequence.interpolants)
             }
-            PathResult::Unknown(reason) => {
-                cx.check()?;
-                Err(Stop::GaveUp(reason))
-            }
+            PathResult::Unknown(reason) => Err(Stop::GaveUp(reason)),
         }
     }
 }

@@ -63,10 +63,10 @@ impl<'s> Builder<'s> {
     /// A term of type `arithmetic(ty)` that is congruent to a linear form modulo 2^bits of `ty`.
     pub(crate) fn linear(&self, form: &LinearForm, ty: IntTy) -> Result<Term<'_>, String> {
         let mut sum = self.constant(arithmetic(ty), 0);
-        for (var, factor) in &form.terms {
-            sum = sum + self.var(*var)?.cast(arithmetic(ty)) * *factor;
+        for (var, factor) in &form.affine.terms {
+            sum = sum + self.var(*var)?.cast(arithmetic(ty)) * factor.cast_signed();
         }
-        Ok(sum + form.constant)
+        Ok(sum + form.affine.constant.cast_signed())
     }
 
     /// The least non-negative residue of a linear form modulo 2^bits of `ty`.

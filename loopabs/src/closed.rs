@@ -47,7 +47,7 @@ fn closed_form<'b>(
         return builder.linear(&after, ty).map(Some);
     }
     let slope = updates.change(program, &increment)?;
-    if increment.terms.contains_key(&var) || !updates.is_invariant(program, &slope) {
+    if increment.affine.coefficient(var) != 0 || !updates.is_invariant(program, &slope) {
         return Err(unsolved());
     }
     value = value + count.cast(wide) * builder.linear(&increment, ty)?;

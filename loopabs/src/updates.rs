@@ -8,54 +8,45 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::{BinOp, ExprId, ExprKind, IntTy, NodeId, Op, Program, Scope, UnOp, VarId};
+use numeric::affine::Affine;
+use numeric::ring::Modular;
 
 use crate::context::Site;
 use crate::modified::object_at;
 
-/// `constant` plus the sum of the terms, modulo 2^bits.
+/// An affine form modulo 2^bits.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct LinearForm {
-    pub(crate) terms: BTreeMap<VarId, i128>,
-    pub(crate) constant: i128,
+    pub(crate) affine: Affine<VarId, u128>,
     pub(crate) bits: u32,
 }
 
 impl LinearForm {
     pub(crate) fn constant(value: i128, bits: u32) -> Self {
-        Self { terms: BTreeMap::new(), constant: residue(value, bits), bits }
+        Self { affine: Affine::constant(residue(value, bits).cast_unsigned()), bits }
     }
 
     pub(crate) fn var(var: VarId, bits: u32) -> Self {
-        Self { terms: BTreeMap::from([(var, 1)]), constant: 0, bits }
+        Self { affine: Affine::var(var), bits }
     }
 
     /// The same modulo a smaller power of two.
     pub(crate) fn narrowed(&self, bits: u32) -> Self {
-        let bits = bits.min(self.bits);
-        let terms = self.terms.iter().map(|(var, factor)| (*var, residue(*factor, bits)));
-        let terms = terms.filter(|(_, factor)| *factor != 0).collect();
-        Self { terms, constant: residue(self.constant, bits), bits }
+        Self::constant(0, bits.min(self.bits)).add_scaled(1, self)
+    }
+
+    /// Requires `self.bits <= other.bits`.
+    fn add_scaled(&self, factor: i128, other: &Self) -> Self {
+        let sum = self.affine.add_scaled(Modular(self.bits), factor.cast_unsigned(), &other.affine);
+        Self { affine: sum.expect("modular arithmetic is total"), bits: self.bits }
     }
 
     pub(crate) fn scaled(&self, factor: i128) -> Self {
-        let times = |value: i128| {
-            residue(residue(value, self.bits).wrapping_mul(residue(factor, self.bits)), self.bits)
-        };
-        let terms = self.terms.iter().map(|(var, value)| (*var, times(*value)));
-        let terms = terms.filter(|(_, factor)| *factor != 0).collect();
-        Self { terms, constant: times(self.constant), bits: self.bits }
+        Self::constant(0, self.bits).add_scaled(factor, self)
     }
 
     pub(crate) fn plus(&self, other: &LinearForm) -> Self {
-        let bits = self.bits.min(other.bits);
-        let mut result = self.narrowed(bits);
-        for (var, factor) in &other.terms {
-            let sum = result.terms.get(var).copied().unwrap_or(0) + factor;
-            result.terms.insert(*var, residue(sum, bits));
-        }
-        result.constant = residue(result.constant + other.constant, bits);
-        result.terms.retain(|_, factor| *factor != 0);
-        result
+        self.narrowed(other.bits).add_scaled(1, other)
     }
 
     pub(crate) fn minus(&self, other: &LinearForm) -> Self {
@@ -64,7 +55,7 @@ impl LinearForm {
 
     /// The value, if it is a constant.
     pub(crate) fn as_constant(&self) -> Option<i128> {
-        self.terms.is_empty().then_some(self.constant)
+        self.affine.as_constant().map(u128::cast_signed)
     }
 }
 
@@ -162,7 +153,7 @@ impl Updates {
 
     /// Whether all variables of a form have the same value at the beginning of each iteration.
     pub(crate) fn is_invariant(&self, program: &Program, form: &LinearForm) -> bool {
-        form.terms.keys().all(|var| {
+        form.affine.terms.iter().all(|(var, _)| {
             self.after(program, *var) == Some(LinearForm::var(*var, program.var(*var).ty.bits))
         })
     }
@@ -170,15 +161,14 @@ impl Updates {
     /// The increment of a form in one iteration; fails if one of its variables is not linear.
     pub(crate) fn change(&self, program: &Program, sum: &LinearForm) -> Result<LinearForm, String> {
         let mut total = LinearForm::constant(0, sum.bits);
-        for (var, factor) in &sum.terms {
+        for (var, factor) in &sum.affine.terms {
             let unknown = || format!("'{}' has no closed form", program.var(*var).name);
             let after = self
                 .after(program, *var)
                 .filter(|after| after.bits >= sum.bits)
                 .ok_or_else(unknown)?;
-            total = total.plus(
-                &after.narrowed(sum.bits).minus(&LinearForm::var(*var, sum.bits)).scaled(*factor),
-            );
+            let increment = after.minus(&LinearForm::var(*var, sum.bits));
+            total = total.add_scaled(factor.cast_signed(), &increment);
         }
         Ok(total)
     }

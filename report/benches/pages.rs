@@ -17,7 +17,7 @@ use report::summary::{Summary, Violation};
 use report::verdict::VerdictLine;
 
 /// Functions with loops, and an error behind all of them.
-fn program(functions: usize, rounds: usize) -> Program {
+fn program(functions: usize, iterations: usize) -> Program {
     let mut text = String::from("void reach_error(void); int v[8];\n");
     for at in 0..functions {
         writeln!(
@@ -28,7 +28,7 @@ fn program(functions: usize, rounds: usize) -> Program {
     }
     text.push_str("int main(void) {\n  int s = 0;\n");
     for at in 0..functions {
-        writeln!(text, "  s ^= f{at}({rounds});").expect("strings take everything");
+        writeln!(text, "  s ^= f{at}({iterations});").expect("strings take everything");
     }
     text.push_str("  reach_error();\n  return s;\n}\n");
     cfa_c::load(&[Source { name: "bench.c".into(), text }], &Options::default())
@@ -68,8 +68,8 @@ fn main() {
     let mut group = criterion.benchmark_group("pages");
     group.sample_size(10);
     let property = Property::default_errors();
-    for (functions, rounds) in [(5, 40), (50, 400)] {
-        let program = program(functions, rounds);
+    for (functions, iterations) in [(5, 40), (50, 400)] {
+        let program = program(functions, iterations);
         let run = run(&program);
         let id = |name: &str| BenchmarkId::new(name, run.steps.len());
         group.bench_function(id("steps"), |bench| {

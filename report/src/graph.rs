@@ -9,6 +9,7 @@ use std::panic::{self, AssertUnwindSafe};
 
 use dagre::graph::GraphOptions;
 use dagre::{EdgeLabel, LayoutOptions, NodeLabel, Ranker};
+use quick_xml::escape::escape;
 
 /// Graphs with more blocks are not drawn in layers.
 const MAX_BLOCKS: usize = 250;
@@ -56,13 +57,13 @@ pub fn draw(graph: &Graph) -> Drawing {
     let (blocks, edges) = collapse(graph);
     let layered = if blocks.len() <= MAX_BLOCKS && span(blocks.len(), &edges) <= MAX_SPAN {
         // A picture is not worth the loss of a verdict, should the library fail.
-        panic::catch_unwind(AssertUnwindSafe(|| layers(&blocks, &edges))).ok()
+        panic::catch_unwind(AssertUnwindSafe(|| sugiyama(&blocks, &edges))).ok()
     } else {
         None
     };
     let is_layered = layered.is_some();
     Drawing {
-        svg: layered.unwrap_or_else(|| rows(&blocks, &edges)),
+        svg: layered.unwrap_or_else(|| arc_diagram(&blocks, &edges)),
         blocks: blocks.len(),
         layered: is_layered,
     }
@@ -124,7 +125,7 @@ fn span(count: usize, edges: &[(usize, usize, bool)]) -> usize {
 }
 
 /// The lines of a block that are shown.
-fn shown(block: &Block) -> Vec<String> {
+fn label_lines(block: &Block) -> Vec<String> {
     let cut = |line: &String| match line.char_indices().nth(MAX_LINE) {
         Some((end, _)) => format!("{}…", &line[..end]),
         None => line.clone(),
@@ -137,10 +138,10 @@ fn shown(block: &Block) -> Vec<String> {
 }
 
 /// In layers.
-fn layers(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
+fn sugiyama(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
     let options = GraphOptions { directed: true, multigraph: true, compound: false };
     let mut graph = dagre::graph::Graph::with_options(options);
-    let texts: Vec<Vec<String>> = blocks.iter().map(shown).collect();
+    let texts: Vec<Vec<String>> = blocks.iter().map(label_lines).collect();
     for (at, lines) in texts.iter().enumerate() {
         let longest = lines.iter().map(|line| line.chars().count()).max().unwrap_or(0);
         let (width, height) = ((longest * 15 / 2 + 16) as f64, (lines.len() * ROW + 8) as f64);
@@ -195,11 +196,11 @@ fn layers(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
         }
         body.push_str("</g>");
     }
-    picture(right.ceil() as usize + 10, bottom.ceil() as usize + 10, &body)
+    svg(right.ceil() as usize + 10, bottom.ceil() as usize + 10, &body)
 }
 
 /// One row a block.
-fn rows(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
+fn arc_diagram(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
     let mut body = String::new();
     let y = |at: usize| at * ROW + ROW;
     let x = ARCS + 14;
@@ -234,7 +235,7 @@ fn rows(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
             escape(&first)
         );
     }
-    picture(ARCS + 40 + longest * 7, (blocks.len() + 1) * ROW, &body)
+    svg(ARCS + 40 + longest * 7, (blocks.len() + 1) * ROW, &body)
 }
 
 fn class(from: usize, to: usize, dashed: bool) -> &'static str {
@@ -247,18 +248,13 @@ fn class(from: usize, to: usize, dashed: bool) -> &'static str {
 
 /// The whole text of a block, for when the pointer rests on it.
 fn title(block: &Block) -> String {
-    format!("<title>{}</title>", escape(&block.lines.join("\n")))
+    format!("<title>{}</title>", escape(block.lines.join("\n")))
 }
 
-fn picture(width: usize, height: usize, body: &str) -> String {
+fn svg(width: usize, height: usize, body: &str) -> String {
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" width=\"{width}\" height=\"{height}\">{body}</svg>"
     )
-}
-
-/// A text as HTML and XML show it.
-pub fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
 #[cfg(test)]
@@ -292,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn large_graphs_are_rows() {
+    fn large_graphs_become_arc_diagrams() {
         let edges: Vec<(usize, usize)> =
             (0..3000).flat_map(|at| [(at, at + 1), (at, (at * 7 + 3) % 3000)]).collect();
         let drawing = draw(&graph(3001, &edges));
@@ -300,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn odd_graphs_are_drawn() {
+    fn degenerate_graphs_are_drawn() {
         for edges in [&[][..], &[(0, 0)], &[(0, 1), (1, 0)], &[(0, 1), (0, 1), (2, 2), (2, 0)]] {
             let drawing = draw(&graph(3, edges));
             assert!(drawing.layered && drawing.svg.starts_with("<svg "), "{edges:?}");

@@ -2,13 +2,13 @@
 //! Witnesses in the older exchange format, GraphML 1.0: an automaton that observes the program. A violation is a chain of the
 //! values that functions return; a proof has a state for each loop with an invariant.
 
-use std::fmt::Write;
+use std::io;
 
-use cfa::{MachineModel, Program, Property, Span, floats};
+use cfa::{MachineModel, Program, Property, Span};
 use cpa_core::{Counterexample, Invariants};
+use quick_xml::events::{BytesDecl, BytesText, Event};
 
-use crate::graph::escape;
-use crate::inputs::inputs;
+use crate::inputs::{decimal, inputs};
 use crate::witness::{Metadata, loop_invariants, target};
 
 /// The keys: name, type and what they belong to.
@@ -33,21 +33,26 @@ const KEYS: [(&str, &str, &str); 18] = [
     ("assumption.resultfunction", "string", "edge"),
 ];
 
+type Writer = quick_xml::Writer<Vec<u8>>;
+
+/// Keys and values of `<data>` elements.
+type Data = Vec<(&'static str, String)>;
+
+/// A transition of the witness automaton, which is a chain, together with its target state.
+struct Transition {
+    span: Span,
+    edge: Data,
+    node: Data,
+}
+
 /// A correctness witness.
 pub fn correctness(program: &Program, invariants: &Invariants, metadata: &Metadata) -> String {
-    let mut body = String::from("<node id=\"N0\"><data key=\"entry\">true</data></node>\n");
-    for (at, known) in loop_invariants(program, invariants).iter().enumerate() {
-        let scope = &program.func(program.node(known.node).func).name;
-        let _ = writeln!(
-            body,
-            "<node id=\"N{}\"><data key=\"invariant\">{}</data><data key=\"invariant.scope\">{scope}</data></node>",
-            at + 1,
-            escape(&known.text)
-        );
-        let more = "<data key=\"enterLoopHead\">true</data>";
-        edge(&mut body, program, (at, at + 1), known.place, more);
-    }
-    document("correctness_witness", program, metadata, &body)
+    let chain = loop_invariants(program, invariants).into_iter().map(|known| {
+        let scope = program.func(program.node(known.node).func).name.to_string();
+        let node = vec![("invariant", known.text), ("invariant.scope", scope)];
+        Transition { span: known.place, edge: vec![("enterLoopHead", "true".into())], node }
+    });
+    document("correctness_witness", program, metadata, chain)
 }
 
 /// A violation witness; none if it is not known where the run ends.
@@ -58,61 +63,80 @@ pub fn violation(
     metadata: &Metadata,
 ) -> Option<String> {
     let (_, end) = target(program, property, counterexample)?;
-    let mut body = String::from("<node id=\"N0\"><data key=\"entry\">true</data></node>\n");
-    let mut last = 0;
-    for input in inputs(program, counterexample) {
-        let Some(function) = input.called(program) else { continue };
-        let value = match program.var(input.var).float {
-            None => input.value.to_string(),
-            Some(format) => floats::decimal(format, input.value),
-        };
-        let more = format!(
-            "<data key=\"assumption\">\\result == {value};</data><data key=\"assumption.resultfunction\">{}</data>",
-            escape(function)
-        );
-        let _ = writeln!(body, "<node id=\"N{}\"/>", last + 1);
-        edge(&mut body, program, (last, last + 1), program.edge(input.edge).span, &more);
-        last += 1;
-    }
-    let _ = writeln!(body, "<node id=\"N{}\"><data key=\"violation\">true</data></node>", last + 1);
-    edge(&mut body, program, (last, last + 1), end, "");
-    Some(document("violation_witness", program, metadata, &body))
+    let returns = inputs(program, counterexample).into_iter().filter_map(|input| {
+        let value = decimal(program.var(input.var), input.value);
+        let edge = vec![
+            ("assumption", format!("\\result == {value};")),
+            ("assumption.resultfunction", input.called(program)?.to_owned()),
+        ];
+        Some(Transition { span: program.edge(input.edge).span, edge, node: Vec::new() })
+    });
+    let last = Transition { span: end, edge: Vec::new(), node: vec![("violation", "true".into())] };
+    Some(document("violation_witness", program, metadata, returns.chain([last])))
 }
 
-fn edge(body: &mut String, program: &Program, (from, to): (usize, usize), span: Span, more: &str) {
-    let line = program.location(span).line;
-    let _ = writeln!(
-        body,
-        "<edge source=\"N{from}\" target=\"N{to}\"><data key=\"startline\">{line}</data><data key=\"endline\">{line}</data>\
-         <data key=\"startoffset\">{}</data>{more}</edge>",
-        span.start
-    );
+fn write_data(xml: &mut Writer, data: &[(&str, impl AsRef<str>)]) -> io::Result<()> {
+    for (key, value) in data {
+        let text = BytesText::new(value.as_ref());
+        xml.create_element("data").with_attribute(("key", *key)).write_text_content(text)?;
+    }
+    Ok(())
 }
 
-fn document(kind: &str, program: &Program, metadata: &Metadata, body: &str) -> String {
-    let mut text = String::from(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<graphml xmlns=\"http://graphml.graphdrawing.org/xmlns\">\n",
-    );
-    for (name, ty, of) in KEYS {
-        let _ = writeln!(
-            text,
-            "<key id=\"{name}\" attr.name=\"{name}\" attr.type=\"{ty}\" for=\"{of}\"/>"
-        );
-    }
-    let architecture = if program.machine == MachineModel::Lp64 { "64bit" } else { "32bit" };
+fn element(
+    xml: &mut Writer,
+    name: &str,
+    attributes: &[(&str, &str)],
+    content: impl FnOnce(&mut Writer) -> io::Result<()>,
+) -> io::Result<()> {
+    let element = xml.create_element(name).with_attributes(attributes.iter().copied());
+    element.write_inner_content(content).map(drop)
+}
+
+fn document(
+    kind: &str,
+    program: &Program,
+    metadata: &Metadata,
+    chain: impl Iterator<Item = Transition>,
+) -> String {
     let (file, hash) = metadata.files.first().map_or(("", ""), |(file, hash)| (file, hash));
-    text.push_str("<graph edgedefault=\"directed\">\n");
-    for (key, value) in [
+    let header = [
         ("witness-type", kind),
         ("sourcecodelang", "C"),
         ("producer", &format!("cpa-verify {}", metadata.producer)),
         ("specification", metadata.specification.trim()),
         ("programfile", file),
         ("programhash", hash),
-        ("architecture", architecture),
-        ("creationtime", &metadata.created),
-    ] {
-        let _ = writeln!(text, "<data key=\"{key}\">{}</data>", escape(value));
-    }
-    text + body + "</graph>\n</graphml>\n"
+        ("architecture", if program.machine == MachineModel::Lp64 { "64bit" } else { "32bit" }),
+        ("creationtime", &humantime::format_rfc3339_seconds(metadata.created).to_string()),
+    ];
+    let graph = |xml: &mut Writer| {
+        write_data(xml, &header)?;
+        element(xml, "node", &[("id", "N0")], |xml| write_data(xml, &[("entry", "true")]))?;
+        for (at, Transition { span, edge, node }) in chain.enumerate() {
+            let (source, target) = (format!("N{at}"), format!("N{}", at + 1));
+            let line = program.location(span).line;
+            let position = [("startline", line), ("endline", line), ("startoffset", span.start)];
+            element(xml, "node", &[("id", &target)], |xml| write_data(xml, &node))?;
+            element(xml, "edge", &[("source", &source), ("target", &target)], |xml| {
+                write_data(xml, &position.map(|(key, value)| (key, value.to_string())))?;
+                write_data(xml, &edge)
+            })?;
+        }
+        Ok(())
+    };
+    let root = |xml: &mut Writer| {
+        for (name, ty, domain) in KEYS {
+            let attributes =
+                [("id", name), ("attr.name", name), ("attr.type", ty), ("for", domain)];
+            xml.create_element("key").with_attributes(attributes).write_empty()?;
+        }
+        element(xml, "graph", &[("edgedefault", "directed")], graph)
+    };
+    let mut xml = Writer::new_with_indent(Vec::new(), b' ', 1);
+    let namespace = [("xmlns", "http://graphml.graphdrawing.org/xmlns")];
+    xml.write_event(Event::Decl(BytesDecl::new("1.0", Some("UTF-8"), None)))
+        .and_then(|()| element(&mut xml, "graphml", &namespace, root))
+        .expect("writing to memory succeeds");
+    String::from_utf8(xml.into_inner()).expect("only strings were written") + "\n"
 }

@@ -6,17 +6,17 @@
 //! uninitialised variables cannot be set from outside; where a counterexample needs such a value other than 0, that is
 //! noted. What is needed to compile and run it is written in its first lines.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use cfa::assertions::{self, AssertionFunction};
 use cfa::cexpr::literal;
-use cfa::ir::{FloatTy, HavocOrigin, Op, Var};
+
 use cfa::{MOST_ARGUMENTS, Program, Property, VarId, floats};
 use cpa_core::Counterexample;
 
-use crate::inputs::{Input, Origin, inputs};
-use crate::{faults, reading};
+use crate::inputs::{Input, Origin, called, has_body, inputs, nondet_functions, type_name};
+use crate::{fault_injection, stdio_stubs};
 
 /// The exit code of a run that reaches the error.
 pub const REACHED: i32 = 107;
@@ -41,18 +41,18 @@ pub struct Harness {
 /// The harness of a counterexample that violates the property.
 pub fn harness(program: &Program, property: &Property, counterexample: &Counterexample) -> Harness {
     let inputs = inputs(program, counterexample);
-    let (arguments, mut caveats) = from_outside(program, &inputs);
+    let (arguments, mut caveats) = initial_environment(program, &inputs);
     if counterexample.memory.values().any(|byte| *byte != 0) {
         caveats.push("memory that was never written holds values other than 0".to_string());
     }
-    caveats.extend(faults::caveats(&inputs));
-    let (wrappers, wrapped) = faults::wrappers(program, &inputs);
+    caveats.extend(fault_injection::caveats(&inputs));
+    let (wrappers, wrapped) = fault_injection::wrappers(program, &inputs);
     let linker_flag =
         wrapped.iter().fold("-Wl,-z,muldefs".to_owned(), |flag, name| flag + ",--wrap=" + name);
     let mut text = head(program, &caveats, arguments, &linker_flag) + &wrappers;
     error_functions(program, property, &mut text);
     input_functions(program, &inputs, &mut text);
-    reading::functions(program, &mut text);
+    stdio_stubs::functions(program, &mut text);
     other_functions(program, property, &mut text);
     entry(program, &inputs, &mut text);
     Harness { text, arguments, linker_flag, caveats }
@@ -60,7 +60,12 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
 
 fn head(program: &Program, caveats: &[String], arguments: usize, linker_flag: &str) -> String {
     let width = program.machine.long_bits();
-    let files: Vec<&str> = own_sources(program).map(|source| source.name.as_str()).collect();
+    let files: Vec<&str> = program
+        .sources
+        .iter()
+        .filter(|source| !source.name.starts_with('<'))
+        .map(|source| source.name.as_str())
+        .collect();
     let files = files.join(" ");
     let argument =
         if arguments == 0 { String::new() } else { format!(" with {arguments} arguments") };
@@ -77,13 +82,8 @@ fn head(program: &Program, caveats: &[String], arguments: usize, linker_flag: &s
     text
 }
 
-/// The program's own files, without definitions of library functions.
-fn own_sources(program: &Program) -> impl Iterator<Item = &cfa::Source> {
-    program.sources.iter().filter(|source| !source.name.starts_with('<'))
-}
-
 /// What the program gets before its first step: the number of arguments; and what cannot be given to it.
-fn from_outside(program: &Program, inputs: &[Input]) -> (usize, Vec<String>) {
+fn initial_environment(program: &Program, inputs: &[Input]) -> (usize, Vec<String>) {
     let params = &program.func(program.main).params;
     let mut arguments = 0;
     let mut caveats = Vec::new();
@@ -107,16 +107,6 @@ fn from_outside(program: &Program, inputs: &[Input]) -> (usize, Vec<String>) {
     (arguments, caveats)
 }
 
-/// The functions that a program calls.
-pub(crate) fn called(program: &Program) -> BTreeSet<&str> {
-    program.calls.iter().map(|(name, ..)| &**name).collect()
-}
-
-/// Whether a function has a definition.
-pub(crate) fn has_body(program: &Program, name: &str) -> bool {
-    program.find_func(name).is_some_and(|func| program.func(func).body.is_some())
-}
-
 fn error_functions(program: &Program, property: &Property, text: &mut String) {
     let called = called(program);
     for name in property.calls.iter().filter(|name| called.contains(name.as_str())) {
@@ -127,23 +117,12 @@ fn error_functions(program: &Program, property: &Property, text: &mut String) {
     }
 }
 
-/// The functions whose values are inputs, each with a variable that gets one.
-pub(crate) fn giving_inputs(program: &Program) -> BTreeMap<&str, VarId> {
-    let mut functions = BTreeMap::new();
-    for edge in &program.edges {
-        if let Op::Havoc { var, origin: HavocOrigin::Nondet { function } } = &edge.op
-            && cfa::Choice::of(function).is_none()
-        {
-            functions.entry(&**function).or_insert(*var);
-        }
-    }
-    functions
-}
-
 /// Functions whose values are inputs.
 fn input_functions(program: &Program, inputs: &[Input], text: &mut String) {
-    let mut functions: BTreeMap<&str, (VarId, Vec<&Input>)> =
-        giving_inputs(program).into_iter().map(|(name, var)| (name, (var, Vec::new()))).collect();
+    let mut functions: BTreeMap<&str, (VarId, Vec<&Input>)> = nondet_functions(program)
+        .into_iter()
+        .map(|(name, var)| (name, (var, Vec::new())))
+        .collect();
     for input in inputs {
         if let Origin::Function(function) = &input.origin
             && let Some((_, values)) = functions.get_mut(&**function)
@@ -153,15 +132,6 @@ fn input_functions(program: &Program, inputs: &[Input], text: &mut String) {
     }
     for (name, (var, values)) in functions {
         input_function(program, name, var, &values, text);
-    }
-}
-
-/// The type of a variable in C.
-pub(crate) fn type_name(var: &Var) -> &'static str {
-    match var.float {
-        Some(FloatTy::F32) => "float",
-        Some(FloatTy::F64) => "double",
-        None => var.ty.c_name(),
     }
 }
 
@@ -239,11 +209,8 @@ fn other_functions(program: &Program, property: &Property, text: &mut String) {
     {
         let _ = writeln!(text, "void {name}() {{ }}");
     }
-    let gives_input = |name: &str| {
-        program.edges.iter().any(|edge| {
-            matches!(&edge.op, Op::Havoc { origin: HavocOrigin::Nondet { function }, .. } if &**function == name)
-        })
-    };
+    let inputs = nondet_functions(program);
+    let gives_input = |name: &str| inputs.contains_key(name) || cfa::Choice::of(name).is_some();
     for name in program.undefined.iter().filter(|name| missing(name) && !gives_input(name)) {
         let _ = writeln!(text, "void {name}() {{ }}");
     }

@@ -6,9 +6,10 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use cfa::{FuncId, NodeId, Program};
+use quick_xml::escape::escape;
 use serde_json::{Value, json};
 
-use crate::graph::{Graph, draw, escape};
+use crate::graph::{Graph, draw};
 use crate::summary::Summary;
 
 /// All automata together are drawn with at most so many locations.
@@ -54,17 +55,9 @@ pub fn report(program: &Program, summary: &Summary, extras: &Extras) -> String {
         section(&mut page, "Explored states", &drawing(graph));
     }
     section(&mut page, "Result", &result(summary));
-    section(
-        &mut page,
-        "Statistics",
-        &table(summary.statistics.iter().map(|(a, b)| (a.as_str(), b.as_str()))),
-    );
-    section(&mut page, "Log", &format!("<pre>{}</pre>", escape(&extras.log.join("\n"))));
-    section(
-        &mut page,
-        "Options",
-        &table(extras.options.iter().map(|(a, b)| (a.as_str(), b.as_str()))),
-    );
+    section(&mut page, "Statistics", &table(&summary.statistics));
+    section(&mut page, "Log", &format!("<pre>{}</pre>", escape(extras.log.join("\n"))));
+    section(&mut page, "Options", &table(&extras.options));
     let data = data(program, summary).to_string().replace("</", "<\\/");
     let _ = write!(
         page,
@@ -78,8 +71,9 @@ fn section(page: &mut String, title: &str, content: &str) {
     let _ = writeln!(page, "<section data-title=\"{title}\">{content}</section>");
 }
 
-fn table<'a>(rows: impl Iterator<Item = (&'a str, &'a str)>) -> String {
+fn table(rows: &[(String, String)]) -> String {
     let rows: String = rows
+        .iter()
         .map(|(key, value)| format!("<tr><td>{}</td><td>{}</td></tr>", escape(key), escape(value)))
         .collect();
     if rows.is_empty() {
@@ -98,7 +92,7 @@ fn list(title: &str, lines: &[String]) -> String {
 }
 
 fn result(summary: &Summary) -> String {
-    let mut out = format!("<p>{}</p>", escape(&summary.verdict.to_string()));
+    let mut out = format!("<p>{}</p>", escape(summary.verdict.to_string()));
     if let Some(reason) = &summary.reason {
         let _ = write!(out, "<p>Reason: {}</p>", escape(reason));
     }
@@ -150,13 +144,13 @@ fn automata(program: &Program, summary: &Summary) -> String {
     functions
         .sort_by_key(|&func| (!passed.contains(&*program.func(func).name), func != program.main));
     let (mut out, mut drawn) = (String::new(), 0);
-    let mut left_out = Vec::new();
+    let mut omitted = Vec::new();
     for func in functions {
         let nodes: Vec<NodeId> =
             program.node_ids().filter(|&node| program.node(node).func == func).collect();
         let name = program.func(func).name.to_string();
         if drawn + nodes.len() > MAX_NODES {
-            left_out.push(format!("{name}: {} locations", nodes.len()));
+            omitted.push(format!("{name}: {} locations", nodes.len()));
             continue;
         }
         drawn += nodes.len();
@@ -169,7 +163,7 @@ fn automata(program: &Program, summary: &Summary) -> String {
             drawing(&graph)
         );
     }
-    out + &list("Too large to be drawn", &left_out)
+    out + &list("Too large to be drawn", &omitted)
 }
 
 /// The locations of a function, which are in reverse post-order, with the operations that leave them.

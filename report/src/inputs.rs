@@ -2,9 +2,10 @@
 //! The inputs of a counterexample as the program sees them: what everything that shows or repeats a counterexample is made
 //! from.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::ir::{HavocOrigin, Op};
+use cfa::ir::{FloatTy, HavocOrigin, Op, Var};
 use cfa::{Choice, EdgeId, Program, VarId};
 use cpa_core::Counterexample;
 
@@ -69,4 +70,41 @@ fn input(program: &Program, edge: EdgeId, step: Option<usize>, value: i128) -> O
     };
     let value = if program.var(*var).truth { i128::from(value != 0) } else { value };
     Some(Input { edge, step, origin, var: *var, value })
+}
+
+/// Formats a value of `var` in decimal notation.
+pub(crate) fn decimal(var: &Var, value: i128) -> String {
+    var.float.map_or_else(|| value.to_string(), |ty| cfa::floats::decimal(ty, value))
+}
+
+/// The functions that a program calls.
+pub(crate) fn called(program: &Program) -> BTreeSet<&str> {
+    program.calls.iter().map(|(name, ..)| &**name).collect()
+}
+
+/// Whether a function has a definition.
+pub(crate) fn has_body(program: &Program, name: &str) -> bool {
+    program.find_func(name).is_some_and(|func| program.func(func).body.is_some())
+}
+
+/// The functions whose values are inputs, each with a variable that gets one.
+pub(crate) fn nondet_functions(program: &Program) -> BTreeMap<&str, VarId> {
+    let mut functions = BTreeMap::new();
+    for edge in &program.edges {
+        if let Op::Havoc { var, origin: HavocOrigin::Nondet { function } } = &edge.op
+            && cfa::Choice::of(function).is_none()
+        {
+            functions.entry(&**function).or_insert(*var);
+        }
+    }
+    functions
+}
+
+/// The type of a variable in C.
+pub(crate) fn type_name(var: &Var) -> &'static str {
+    match var.float {
+        Some(FloatTy::F32) => "float",
+        Some(FloatTy::F64) => "double",
+        None => var.ty.c_name(),
+    }
 }

@@ -9,7 +9,7 @@
 use cfa::names::LoopStatement;
 use cfa::{Program, Source};
 
-use crate::lint::{At, Claim};
+use crate::lint::{Claim, WitnessLocation};
 
 /// The function that is called where an invariant does not hold.
 pub const VIOLATED: &str = "__cpa_invariant_violated";
@@ -26,7 +26,7 @@ pub fn with_checks(program: &Program, claims: &[Claim]) -> Result<Vec<Source>, S
     let mut edits: Vec<Vec<Edit>> = program.sources.iter().map(|_| Vec::new()).collect();
     let mut loops: Vec<(&LoopStatement, Vec<&str>)> = Vec::new();
     for claim in claims {
-        let At { file, line, .. } = &claim.at;
+        let WitnessLocation { file, line, .. } = &claim.at;
         if claim.of_loop {
             let statement = find_loop(program, &claim.at)
                 .ok_or_else(|| format!("{file}:{line}: there is no loop for the invariant"))?;
@@ -54,17 +54,11 @@ pub fn with_checks(program: &Program, claims: &[Claim]) -> Result<Vec<Source>, S
             format!("if (!({condition})) break; ")
         };
         let replaced = form.condition.1 - form.condition.0;
-        edits[source].push(Edit { at: form.condition.0, replaced, text: " 1 ".to_string() });
-        edits[source].push(Edit {
-            at: form.body,
-            replaced: 0,
-            text: format!(" {{ {checks}{test}"),
-        });
-        edits[source].push(Edit {
-            at: statement.span.end as usize,
-            replaced: 0,
-            text: " }".to_string(),
-        });
+        edits[source].extend([
+            Edit { at: form.condition.0, replaced, text: " 1 ".into() },
+            Edit { at: form.body, replaced: 0, text: format!(" {{ {checks}{test}") },
+            Edit { at: statement.span.end as usize, replaced: 0, text: " }".into() },
+        ]);
     }
     let sources =
         program.sources.iter().zip(edits).filter(|(source, _)| !source.name.starts_with('<'));
@@ -98,19 +92,16 @@ fn applied(text: &str, mut edits: Vec<Edit>) -> String {
 }
 
 /// The loop whose keyword stands at a place, the leftmost one of the line if there is no column.
-fn find_loop<'a>(program: &'a Program, at: &At) -> Option<&'a LoopStatement> {
-    let mut found: Option<(u32, &LoopStatement)> = None;
-    for statement in &program.loop_statements {
-        let place = program.location(statement.span);
-        let here = place.line == at.line && same_file(&place.file, &at.file);
-        if here
-            && at.column.is_none_or(|column| column == place.column)
-            && found.is_none_or(|(c, _)| place.column < c)
-        {
-            found = Some((place.column, statement));
-        }
-    }
-    found.map(|(_, statement)| statement)
+fn find_loop<'a>(program: &'a Program, at: &WitnessLocation) -> Option<&'a LoopStatement> {
+    let candidates = program.loop_statements.iter().filter(|l| starts_at(program, l.span, at));
+    candidates.min_by_key(|statement| program.location(statement.span).column)
+}
+
+fn starts_at(program: &Program, span: cfa::Span, at: &WitnessLocation) -> bool {
+    let start = program.location(span);
+    start.line == at.line
+        && same_file(&start.file, &at.file)
+        && at.column.is_none_or(|column| column == start.column)
 }
 
 /// Whether two names can mean one file: witnesses may name it without its folder.
@@ -121,13 +112,9 @@ pub fn same_file(one: &str, other: &str) -> bool {
 
 /// The source and offset of a statement: the first statement of a loop's body that stands there, or the text itself where
 /// the source is the user's file.
-fn find_statement(program: &Program, at: &At) -> Option<(usize, usize)> {
+fn find_statement(program: &Program, at: &WitnessLocation) -> Option<(usize, usize)> {
     for statement in program.loop_statements.iter().filter(|statement| statement.block) {
-        let place = program.location(statement.body);
-        if place.line == at.line
-            && same_file(&place.file, &at.file)
-            && at.column.is_none_or(|column| column == place.column)
-        {
+        if starts_at(program, statement.body, at) {
             return Some((statement.body.file as usize, statement.body.start as usize));
         }
     }
@@ -225,7 +212,7 @@ mod tests {
         let claims: Vec<Claim> = claims
             .iter()
             .map(|&(of_loop, line, column, value)| {
-                let at = At { file: "t.c".into(), line, column };
+                let at = WitnessLocation { file: "t.c".into(), line, column };
                 Claim { of_loop, at, value: value.into() }
             })
             .collect();

@@ -3,7 +3,7 @@
 //! executable files.
 
 pub mod counterexample;
-mod faults;
+mod fault_injection;
 pub mod graph;
 pub mod graphml;
 pub mod harness;
@@ -12,9 +12,7 @@ pub mod inputs;
 pub mod instrument;
 pub mod lint;
 pub mod path;
-mod reading;
-pub mod sha256;
+mod stdio_stubs;
 pub mod summary;
-pub mod text;
 pub mod verdict;
 pub mod witness;

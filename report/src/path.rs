@@ -10,10 +10,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::ir::{HavocOrigin, Scope};
 use cfa::location::Location;
-use cfa::{EdgeId, ExprId, IntTy, Op, Program, Property, VarId, floats};
+use cfa::{EdgeId, ExprId, IntTy, Op, Program, Property, VarId};
 use cpa_core::{Counterexample, Step};
+use itertools::Itertools;
 
-use crate::inputs::inputs;
+use crate::inputs::{decimal, inputs};
 use crate::witness::target;
 
 /// Objects larger than this are not followed byte by byte.
@@ -21,7 +22,7 @@ const MAX_BYTES: i128 = 1 << 16;
 
 /// What happens in a step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Kind {
+pub enum StepKind {
     /// A branch is taken.
     Branch,
     /// A value is written.
@@ -38,17 +39,17 @@ pub enum Kind {
     Other,
 }
 
-impl Kind {
+impl StepKind {
     /// A word for it.
     pub fn name(self) -> &'static str {
         match self {
-            Kind::Branch => "branch",
-            Kind::Write => "write",
-            Kind::Input => "input",
-            Kind::Call => "call",
-            Kind::Return => "return",
-            Kind::Error => "error",
-            Kind::Other => "other",
+            StepKind::Branch => "branch",
+            StepKind::Write => "write",
+            StepKind::Input => "input",
+            StepKind::Call => "call",
+            StepKind::Return => "return",
+            StepKind::Error => "error",
+            StepKind::Other => "other",
         }
     }
 }
@@ -61,7 +62,7 @@ pub struct PathStep {
     /// The function.
     pub function: String,
     /// What happens.
-    pub kind: Kind,
+    pub kind: StepKind,
     /// What happens, in words of C.
     pub text: String,
     /// Names and values: those read by a branch or call, that written otherwise.
@@ -70,6 +71,17 @@ pub struct PathStep {
     pub matters: bool,
     /// The edge; none for the error itself.
     edge: Option<EdgeId>,
+}
+
+impl PathStep {
+    /// The text, followed by `separator` and the values in parentheses if there are any.
+    pub(crate) fn with_values(&self, separator: &str) -> String {
+        if self.values.is_empty() {
+            return self.text.clone();
+        }
+        let values = self.values.iter().map(|(name, value)| format!("{name} = {value}"));
+        format!("{}{separator}({})", self.text, values.format(", "))
+    }
 }
 
 /// A variable or a byte of memory.
@@ -81,20 +93,20 @@ enum Slot {
 
 /// All steps of the run that are listed, the error last.
 pub fn steps(program: &Program, property: &Property, run: &Counterexample) -> Vec<PathStep> {
-    let mut walk = Walk::new(program, run);
+    let mut tracer = Tracer::new(program, run);
     let mut found = Vec::new();
     let mut flow = Vec::new();
     for (index, &step) in run.steps.iter().enumerate() {
-        let (step, defined, used) = walk.step(index, step);
+        let (step, defined, used) = tracer.step(index, step);
         found.push(step);
-        flow.push((defined, used, walk.depth));
+        flow.push((defined, used, tracer.saved.len()));
     }
-    mark(&mut found, &flow);
+    dynamic_slice(&mut found, &flow);
     if let Some((node, span)) = target(program, property, run) {
         found.push(PathStep {
             place: place(program, span),
             function: program.func(program.node(node).func).name.to_string(),
-            kind: Kind::Error,
+            kind: StepKind::Error,
             text: "the error is reached".to_string(),
             values: Vec::new(),
             matters: true,
@@ -107,31 +119,24 @@ pub fn steps(program: &Program, property: &Property, run: &Counterexample) -> Ve
 /// The steps that matter, as lines; what is repeated many times is shown at its beginning and its end.
 pub fn lines(steps: &[PathStep], all: bool) -> Vec<String> {
     let shown: Vec<&PathStep> = steps.iter().filter(|step| all || step.matters).collect();
-    let mut counts: BTreeMap<Option<EdgeId>, usize> = BTreeMap::new();
-    for step in &shown {
-        *counts.entry(step.edge).or_default() += 1;
-    }
+    let counts = shown.iter().counts_by(|step| step.edge);
     let mut seen: BTreeMap<Option<EdgeId>, usize> = BTreeMap::new();
     let mut lines: Vec<String> = Vec::new();
-    let mut left_out = 0;
+    let mut omitted = 0;
     for step in &shown {
         let count = counts[&step.edge];
         let number = seen.entry(step.edge).or_default();
         *number += 1;
         if !all && count > 4 && *number > 2 && *number < count {
-            left_out += 1;
+            omitted += 1;
             continue;
         }
-        if left_out > 0 {
-            lines.push(format!("... ({left_out} repeated steps)"));
-            left_out = 0;
+        if omitted > 0 {
+            lines.push(format!("... ({omitted} repeated steps)"));
+            omitted = 0;
         }
         let place = step.place.as_ref().map(|place| format!("{place}: ")).unwrap_or_default();
-        let values: Vec<String> =
-            step.values.iter().map(|(name, value)| format!("{name} = {value}")).collect();
-        let values =
-            if values.is_empty() { String::new() } else { format!("   ({})", values.join(", ")) };
-        lines.push(format!("{place}{}{values}", step.text));
+        lines.push(place + &step.with_values("   "));
     }
     lines
 }
@@ -142,11 +147,11 @@ fn place(program: &Program, span: cfa::Span) -> Option<Location> {
 }
 
 /// Marks what the last branch depends on, backwards.
-fn mark(steps: &mut [PathStep], flow: &[(Vec<Slot>, Vec<Slot>, usize)]) {
-    let Some(last) = steps.iter().rposition(|step| step.kind == Kind::Branch) else {
+fn dynamic_slice(steps: &mut [PathStep], flow: &[(Vec<Slot>, Vec<Slot>, usize)]) {
+    let Some(last) = steps.iter().rposition(|step| step.kind == StepKind::Branch) else {
         steps
             .iter_mut()
-            .for_each(|step| step.matters |= matches!(step.kind, Kind::Input | Kind::Call));
+            .for_each(|step| step.matters |= matches!(step.kind, StepKind::Input | StepKind::Call));
         return;
     };
     let mut needed: BTreeSet<Slot> = flow[last].1.iter().copied().collect();
@@ -155,7 +160,7 @@ fn mark(steps: &mut [PathStep], flow: &[(Vec<Slot>, Vec<Slot>, usize)]) {
     let mut guards: BTreeSet<usize> = BTreeSet::new();
     for at in (0..last).rev() {
         let (defined, used, depth) = &flow[at];
-        let guard = steps[at].kind == Kind::Branch && guards.remove(depth);
+        let guard = steps[at].kind == StepKind::Branch && guards.remove(depth);
         if guard || defined.iter().any(|slot| needed.contains(slot)) {
             steps[at].matters = true;
             defined.iter().for_each(|slot| {
@@ -170,7 +175,7 @@ fn mark(steps: &mut [PathStep], flow: &[(Vec<Slot>, Vec<Slot>, usize)]) {
 }
 
 /// The run, with the values of everything.
-struct Walk<'a> {
+struct Tracer<'a> {
     program: &'a Program,
     run: &'a Counterexample,
     /// The values of inputs as the program sees them, by step.
@@ -181,12 +186,12 @@ struct Walk<'a> {
     next: u64,
     /// Variables of outer activations of recursive functions.
     saved: Vec<Vec<(VarId, i128)>>,
-    depth: usize,
+
     /// What temporary variables stand for in the source, the longest names first.
-    meanings: BTreeMap<std::cmp::Reverse<String>, String>,
+    source_texts: BTreeMap<std::cmp::Reverse<String>, String>,
 }
 
-impl<'a> Walk<'a> {
+impl<'a> Tracer<'a> {
     fn new(program: &'a Program, run: &'a Counterexample) -> Self {
         let inputs = inputs(program, run)
             .iter()
@@ -202,8 +207,8 @@ impl<'a> Walk<'a> {
             bytes,
             next,
             saved: Vec::new(),
-            depth: 0,
-            meanings: BTreeMap::new(),
+
+            source_texts: BTreeMap::new(),
         }
     }
 
@@ -220,10 +225,7 @@ impl<'a> Walk<'a> {
 
     fn shown(&self, var: VarId, value: i128) -> Option<(String, String)> {
         let data = self.program.var(var);
-        let value = match data.float {
-            Some(format) => floats::decimal(format, value),
-            None => value.to_string(),
-        };
+        let value = decimal(data, value);
         (!data.temporary).then(|| (short(&data.name).to_string(), value))
     }
 
@@ -245,7 +247,7 @@ impl<'a> Walk<'a> {
         let mut shown = PathStep {
             place: place(program, edge.span),
             function: function.to_string(),
-            kind: Kind::Other,
+            kind: StepKind::Other,
             text: program.display_op(&edge.op),
             values: Vec::new(),
             matters: false,
@@ -254,9 +256,11 @@ impl<'a> Walk<'a> {
         let (mut defined, mut used) = (Vec::new(), Vec::new());
         match (step, &edge.op) {
             (Step::Edge(_), Op::Assume { cond, truth }) => {
-                shown.kind = Kind::Branch;
-                shown.text =
-                    format!("[{}]", self.plain(&program.display_cond(*cond, *truth), function));
+                shown.kind = StepKind::Branch;
+                shown.text = format!(
+                    "[{}]",
+                    self.in_source_names(&program.display_cond(*cond, *truth), function)
+                );
                 shown.values = self.read(&[*cond]);
                 used = self.uses(&[*cond]);
             }
@@ -264,10 +268,12 @@ impl<'a> Walk<'a> {
                 used = self.uses(&[*value]);
                 let (read, result) = (self.read(&[*value]), self.eval(*value));
                 self.write(*var, result, &mut shown, &mut defined);
-                shown.text = self.plain(&shown.text, function);
+                shown.text = self.in_source_names(&shown.text, function);
                 if program.func(program.node(edge.src).func).ret == Some(*var) {
-                    shown.text =
-                        format!("return {}", self.plain(&program.display_expr(*value), function));
+                    shown.text = format!(
+                        "return {}",
+                        self.in_source_names(&program.display_expr(*value), function)
+                    );
                     shown.values = read;
                 }
                 if shown
@@ -283,12 +289,9 @@ impl<'a> Walk<'a> {
                 self.write(*var, value, &mut shown, &mut defined);
                 let seen = self.inputs.get(&index).copied().unwrap_or(value);
                 if let HavocOrigin::Nondet { function } = origin {
-                    shown.kind = Kind::Input;
-                    let value = program
-                        .var(*var)
-                        .float
-                        .map_or(seen.to_string(), |ty| floats::decimal(ty, seen));
-                    self.mean(*var, format!("{function}()"));
+                    shown.kind = StepKind::Input;
+                    let value = decimal(program.var(*var), seen);
+                    self.record_source(*var, format!("{function}()"));
                     shown.text = match cfa::Choice::of(function) {
                         Some(choice) => choice.describe(seen),
                         None => format!("{function}() returns {value}"),
@@ -310,7 +313,7 @@ impl<'a> Walk<'a> {
                 self.write(*var, value, &mut shown, &mut defined);
                 let text = one_line(program.text(edge.span));
                 shown.text = format!("reads {text} = {value}");
-                self.mean(*var, text);
+                self.record_source(*var, text);
             }
             (Step::Edge(_), Op::Store { addr, value, .. }) => {
                 used = self.uses(&[*addr, *value]);
@@ -320,16 +323,14 @@ impl<'a> Walk<'a> {
                     self.bytes.insert(at + byte, (value >> (8 * byte)) as u8);
                     defined.push(Slot::Byte(at + byte));
                 }
-                shown.kind = Kind::Write;
+                shown.kind = StepKind::Write;
                 shown.text = one_line(program.text(edge.span));
                 shown.values = vec![("value".to_string(), value.to_string())];
             }
             (Step::Edge(_), Op::Zero { addr, size, .. }) => {
                 let (at, size) = (self.eval(*addr) as u64, self.eval(*size));
                 if size <= MAX_BYTES {
-                    (at..at + size as u64).for_each(|byte| {
-                        self.bytes.insert(byte, 0);
-                    });
+                    self.bytes.extend((at..at + size as u64).map(|byte| (byte, 0)));
                 }
             }
             (Step::Edge(_), Op::Alloc { var, size, .. }) => {
@@ -343,16 +344,11 @@ impl<'a> Walk<'a> {
                 used = self.uses(args);
                 let values: Vec<i128> = args.iter().map(|&arg| self.eval(arg)).collect();
                 let own = |var: &VarId| program.var(*var).scope == Scope::Local(*callee);
-                self.saved.push(
-                    self.vars
-                        .iter()
-                        .filter(|(var, _)| own(var))
-                        .map(|(&var, &value)| (var, value))
-                        .collect(),
-                );
-                self.depth += 1;
+                let locals = self.vars.iter().filter(|(var, _)| own(var));
+                self.saved.push(locals.map(|(&var, &value)| (var, value)).collect());
+
                 let callee = program.func(*callee);
-                shown.kind = Kind::Call;
+                shown.kind = StepKind::Call;
                 shown.text = format!("{}() is called", callee.name);
                 for (&param, value) in callee.params.iter().zip(values) {
                     self.vars.insert(param, value);
@@ -363,9 +359,9 @@ impl<'a> Walk<'a> {
             (Step::Leave(_), Op::Call { callee, result, .. }) => {
                 let ret = program.func(*callee).ret;
                 let value = ret.and_then(|ret| self.vars.get(&ret).copied()).unwrap_or(0);
-                self.depth = self.depth.saturating_sub(1);
+
                 self.vars.extend(self.saved.pop().unwrap_or_default());
-                shown.kind = Kind::Return;
+                shown.kind = StepKind::Return;
                 shown.text = format!("{}() returns", program.func(*callee).name);
                 if let (Some(result), Some(ret)) = (result, ret) {
                     self.vars.insert(*result, value);
@@ -380,19 +376,19 @@ impl<'a> Walk<'a> {
     }
 
     /// Notes what a temporary variable stands for.
-    fn mean(&mut self, var: VarId, text: String) {
+    fn record_source(&mut self, var: VarId, text: String) {
         let data = self.program.var(var);
         if data.temporary {
-            self.meanings.insert(std::cmp::Reverse(short(&data.name).to_string()), text);
+            self.source_texts.insert(std::cmp::Reverse(short(&data.name).to_string()), text);
         }
     }
 
     /// A text with the names of a function's variables as they are in the source.
-    fn plain(&self, text: &str, function: &str) -> String {
+    fn in_source_names(&self, text: &str, function: &str) -> String {
         let mut text = text.replace(&format!("{function}::"), "");
         if text.contains("__tmp") {
-            for (name, meaning) in &self.meanings {
-                text = text.replace(&name.0, meaning);
+            for (name, source) in &self.source_texts {
+                text = text.replace(&name.0, source);
             }
         }
         text
@@ -401,7 +397,7 @@ impl<'a> Walk<'a> {
     fn write(&mut self, var: VarId, value: i128, shown: &mut PathStep, defined: &mut Vec<Slot>) {
         self.vars.insert(var, value);
         defined.push(Slot::Var(var));
-        shown.kind = Kind::Write;
+        shown.kind = StepKind::Write;
         shown.values = self.shown(var, value).into_iter().collect();
     }
 
@@ -419,7 +415,6 @@ fn short(name: &str) -> &str {
 }
 
 fn one_line(text: &str) -> String {
-    let words: Vec<&str> = text.split_whitespace().collect();
-    let line = words.join(" ");
+    let line = text.split_whitespace().join(" ");
     if line.chars().count() > 80 { line.chars().take(77).collect::<String>() + "..." } else { line }
 }

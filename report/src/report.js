@@ -36,7 +36,7 @@
     section.querySelectorAll(".graph").forEach(start);
   }
 
-  // The source, with a place for values behind each line.
+  // The source, with room for values after each line.
   const lines = new Map();
   const source = document.getElementById("source");
   for (const file of data.files) {
@@ -57,7 +57,7 @@
     if (at) at.line.append(make("span", "invariant", "invariant: " + invariant.text));
   }
 
-  // The way to the error.
+  // The error trace.
   const panel = document.getElementById("steps");
   let current = -1;
   const rows = [];
@@ -121,8 +121,8 @@
   show(sections[0]);
   if (rows.length) go(rows.length - 1);
 
-  // Graphs are moved by dragging, grow and shrink by buttons and with the wheel while Ctrl is held, around the pointer. A
-  // click on a block leads to its place in the source.
+  // Drag to pan; buttons or Ctrl+wheel zoom around the pointer. A click on a block jumps to its
+  // line in the source.
   for (const box of document.querySelectorAll(".graph")) {
     const svg = box.querySelector("svg");
     const [width, height] = [Number(svg.getAttribute("width")), Number(svg.getAttribute("height"))];

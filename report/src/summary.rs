@@ -5,7 +5,7 @@ use cfa::MachineModel;
 use cfa::location::Location;
 use serde_json::{Value, json};
 
-use crate::path::{Kind, PathStep};
+use crate::path::{PathStep, StepKind};
 use crate::verdict::VerdictLine;
 
 /// More steps than these are not put into JSON and SARIF.
@@ -14,7 +14,7 @@ const MAX_STEPS: usize = 10_000;
 const MAX_LINES: usize = 40;
 
 /// What came out of a run.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Summary {
     /// The version of the tool.
     pub version: String,
@@ -64,19 +64,9 @@ impl Summary {
     pub fn unknown(version: &str, property: &str, reason: &str) -> Self {
         Self {
             version: version.to_string(),
-            verdict: VerdictLine::Unknown,
             property: property.to_string(),
-            data_model: None,
-            warnings: Vec::new(),
             reason: Some(reason.to_string()),
-            advice: Vec::new(),
-            found_by: None,
-            notes: Vec::new(),
-            assumptions: Vec::new(),
-            dump: Vec::new(),
-            statistics: Vec::new(),
-            violation: None,
-            invariants: Vec::new(),
+            ..Self::default()
         }
     }
 
@@ -203,14 +193,7 @@ fn place(at: &Location) -> Value {
 
 /// A step as a SARIF location.
 fn location(step: &PathStep) -> Value {
-    let values: Vec<String> =
-        step.values.iter().map(|(name, value)| format!("{name} = {value}")).collect();
-    let text = if values.is_empty() {
-        step.text.clone()
-    } else {
-        format!("{} ({})", step.text, values.join(", "))
-    };
-    let mut result = json!({"message": {"text": text}});
+    let mut result = json!({"message": {"text": step.with_values(" ")}});
     if let Some(at) = &step.place {
         result["physicalLocation"] = json!({
             "artifactLocation": {"uri": at.file},
@@ -266,8 +249,7 @@ impl Violation {
         let error = self
             .steps
             .iter()
-            .rev()
-            .find(|step| step.kind == Kind::Error)
+            .rfind(|step| step.kind == StepKind::Error)
             .and_then(|step| step.place.as_ref());
         let confirmation = self.confirmation.as_ref().map(|confirmed| match confirmed {
             Ok(how) => json!({"confirmed": true, "how": how}),

@@ -4,7 +4,7 @@
 use std::fmt;
 
 /// The last line that a verifier prints.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub enum VerdictLine {
     /// The property holds.
     True,
@@ -14,6 +14,7 @@ pub enum VerdictLine {
         property: Option<String>,
     },
     /// No answer.
+    #[default]
     Unknown,
 }
 

@@ -7,17 +7,20 @@
 //! that functions return, in their order, and the place of the error; that determines the run up to uninitialised
 //! variables.
 
-use std::fmt::Write;
+use std::collections::BTreeMap;
+use std::time::SystemTime;
 
 use cfa::cexpr::invariant;
 use cfa::ir::Span;
 use cfa::names::LoopKind;
 use cfa::{FloatTy, MachineModel, NodeId, Program, Property, floats};
 use cpa_core::{Counterexample, Invariants};
+use serde::{Serialize, Serializer};
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+use uuid::Uuid;
 
 use crate::inputs::{Input, Origin, inputs};
-use crate::sha256::{digest, hex};
-use crate::text::quoted;
 
 /// More values of functions than this are not listed.
 const MAX_WAYPOINTS: usize = 1_000_000;
@@ -50,24 +53,30 @@ pub struct Metadata {
     /// The configuration that the producer used.
     pub configuration: String,
     /// When it was made, in ISO 8601 with zone.
-    pub created: String,
+    pub created: SystemTime,
     /// The input files with their contents' SHA-256.
     pub files: Vec<(String, String)>,
     /// The property, as in a property file.
     pub specification: String,
 }
 
+/// The SHA-256 digest of a file's contents in lower-case hexadecimal.
+pub fn file_hash(contents: &[u8]) -> String {
+    format!("{:x}", Sha256::digest(contents))
+}
+
 /// A correctness witness.
 pub fn correctness(program: &Program, invariants: &Invariants, metadata: &Metadata) -> String {
-    let mut content = String::new();
-    for known in loop_invariants(program, invariants) {
-        let kind = if known.at_loop { "loop_invariant" } else { "location_invariant" };
-        let _ = writeln!(content, "  - invariant:\n      type: {kind}");
-        let _ = writeln!(content, "      location: {}", location(program, known.place, known.node));
-        let _ =
-            writeln!(content, "      value: {}\n      format: c_expression", quoted(&known.text));
-    }
-    entry("invariant_set", program, metadata, &content)
+    let invariants = loop_invariants(program, invariants);
+    let content = invariants.iter().map(|known| {
+        json!({"invariant": {
+            "type": if known.at_loop { "loop_invariant" } else { "location_invariant" },
+            "location": location(program, known.place, known.node),
+            "value": known.text,
+            "format": "c_expression",
+        }})
+    });
+    entry("invariant_set", program, metadata, content)
 }
 
 /// An invariant of a loop as C.
@@ -115,7 +124,7 @@ pub fn violation(
     metadata: &Metadata,
 ) -> Option<String> {
     let (node, end) = target(program, property, counterexample)?;
-    let mut content = String::new();
+
     let inputs = inputs(program, counterexample);
     let allocates = |input: &Input| {
         input.origin == Origin::Library(cfa::Choice::AllocationFailure)
@@ -123,9 +132,9 @@ pub fn violation(
     };
     // If one allocation fails, all are listed, so that the calls at one location can be told apart.
     let lists_allocations = inputs.iter().any(|input| allocates(input) && input.value != 0);
-    for input in inputs.iter().take(MAX_WAYPOINTS) {
+    let returns = inputs.iter().take(MAX_WAYPOINTS).filter_map(|input| {
         if input.called(program).is_none() && !(lists_allocations && allocates(input)) {
-            continue;
+            return None;
         }
         let edge = program.edge(input.edge);
         let var = program.var(input.var);
@@ -133,34 +142,31 @@ pub fn violation(
             // Numbers are mathematical ones in these expressions.
             None => input.value.to_string(),
             Some(format) => match floats::hexadecimal(format, input.value) {
-                text if text.contains("nan") || text.contains("inf") => continue,
+                text if text.contains("nan") || text.contains("inf") => return None,
                 text if format == FloatTy::F32 => format!("{text}f"),
                 text => text,
             },
         };
         let call = Span { start: edge.span.end.saturating_sub(1), ..edge.span };
         if program.text(call) != ")" {
-            continue;
+            return None;
         }
-        let _ = writeln!(
-            content,
-            "  - segment:\n      - waypoint:\n          type: function_return\n          action: follow"
-        );
-        let _ = writeln!(content, "          location: {}", location(program, call, edge.src));
-        let value = match (allocates(input), input.value) {
-            (true, 0) => quoted("\\result != 0"),
-            (true, _) => quoted("\\result == 0"),
-            (false, _) => quoted(&format!("\\result == {value}")),
+        let test = match (allocates(input), input.value) {
+            (true, 0) => "!= 0",
+            (true, _) => "== 0",
+            (false, _) => &format!("== {value}"),
         };
-        let _ =
-            writeln!(content, "          constraint: {{value: {value}, format: acsl_expression}}");
-    }
-    let _ = writeln!(
-        content,
-        "  - segment:\n      - waypoint:\n          type: target\n          action: follow"
-    );
-    let _ = writeln!(content, "          location: {}", location(program, end, node));
-    Some(entry("violation_sequence", program, metadata, &content))
+        Some(json!({
+            "type": "function_return",
+            "action": "follow",
+            "location": location(program, call, edge.src),
+            "constraint": {"value": format!("\\result {test}"), "format": "acsl_expression"},
+        }))
+    });
+    let end =
+        json!({"type": "target", "action": "follow", "location": location(program, end, node)});
+    let segments = returns.chain([end]).map(|point| json!({"segment": [{"waypoint": point}]}));
+    Some(entry("violation_sequence", program, metadata, segments))
 }
 
 /// Where a run violates the property.
@@ -172,63 +178,54 @@ pub fn target(
     let node = counterexample.end(program);
     let violates = |name: &str| property.calls.iter().any(|call| call == name);
     let call = program.calls.iter().find(|(name, at, _)| *at == node && violates(name));
-    let behind = || program.node(node).leaving.first().map(|&edge| program.edge(edge).span);
+    let after = || program.node(node).leaving.first().map(|&edge| program.edge(edge).span);
     let before = || counterexample.steps.last().map(|step| program.edge(step.edge()).span);
-    let span = call.map(|(_, _, span)| *span).or_else(behind).or_else(before)?;
+    let span = call.map(|(_, _, span)| *span).or_else(after).or_else(before)?;
     Some((node, span))
 }
 
-fn location(program: &Program, span: Span, node: NodeId) -> String {
-    let place = program.location(span);
-    let function = &program.func(program.node(node).func).name;
-    format!(
-        "{{file_name: {}, line: {}, column: {}, function: {function}}}",
-        quoted(&place.file),
-        place.line,
-        place.column
-    )
+fn location(program: &Program, span: Span, node: NodeId) -> Value {
+    let at = program.location(span);
+    let function = &*program.func(program.node(node).func).name;
+    json!({"file_name": at.file, "line": at.line, "column": at.column, "function": function})
 }
 
-fn entry(kind: &str, program: &Program, metadata: &Metadata, content: &str) -> String {
+#[derive(Serialize)]
+struct Entry<'a, C> {
+    entry_type: &'a str,
+    metadata: Value,
+    content: C,
+}
+
+/// A sequence that is serialised lazily, since a witness may have [`MAX_WAYPOINTS`] items.
+struct Streamed<I>(I);
+
+impl<I: Iterator<Item = Value> + Clone> Serialize for Streamed<I> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0.clone())
+    }
+}
+
+fn entry(
+    entry_type: &str,
+    program: &Program,
+    metadata: &Metadata,
+    content: impl Iterator<Item = Value> + Clone,
+) -> String {
     let Metadata { version, producer, configuration, created, files, specification } = metadata;
-    let mut text =
-        format!("- entry_type: {kind}\n  metadata:\n    format_version: \"{}\"\n", version.name());
-    let _ =
-        writeln!(text, "    uuid: \"{}\"", uuid(&format!("{kind} {created} {files:?} {content}")));
-    let _ = writeln!(text, "    creation_time: \"{created}\"");
-    let _ = writeln!(
-        text,
-        "    producer: {{name: \"cpa-verify\", version: {}, configuration: {}}}",
-        quoted(producer),
-        quoted(configuration)
-    );
-    text.push_str("    task:\n      input_files:\n");
-    for (name, _) in files {
-        let _ = writeln!(text, "        - {}", quoted(name));
-    }
-    text.push_str("      input_file_hashes:\n");
-    for (name, hash) in files {
-        let _ = writeln!(text, "        {}: \"{hash}\"", quoted(name));
-    }
-    let model = match program.machine {
-        MachineModel::Ilp32 => "ILP32",
-        MachineModel::Lp64 => "LP64",
-    };
-    let _ = writeln!(text, "      specification: {}", quoted(specification.trim()));
-    let _ = writeln!(text, "      data_model: {model}\n      language: C");
-    if content.is_empty() {
-        text.push_str("  content: []\n");
-    } else {
-        let _ = write!(text, "  content:\n{content}");
-    }
-    text
-}
-
-/// An identifier in the form of RFC 4122, made from the contents.
-fn uuid(contents: &str) -> String {
-    let mut bytes = digest(contents.as_bytes());
-    bytes[6] = bytes[6] & 0x0f | 0x40;
-    bytes[8] = bytes[8] & 0x3f | 0x80;
-    let hex = hex(&bytes[..16]);
-    [&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]].join("-")
+    let metadata = json!({
+        "format_version": version.name(),
+        "uuid": Uuid::new_v4().to_string(),
+        "creation_time": humantime::format_rfc3339_seconds(*created).to_string(),
+        "producer": {"name": "cpa-verify", "version": producer, "configuration": configuration},
+        "task": {
+            "input_files": Vec::from_iter(files.iter().map(|(name, _)| name)),
+            "input_file_hashes": BTreeMap::from_iter(files.iter().cloned()),
+            "specification": specification.trim(),
+            "data_model": if program.machine == MachineModel::Lp64 { "LP64" } else { "ILP32" },
+            "language": "C",
+        },
+    });
+    yaml_serde::to_string(&[Entry { entry_type, metadata, content: Streamed(content) }])
+        .expect("JSON values are representable in YAML")
 }

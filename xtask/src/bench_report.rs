@@ -4,15 +4,12 @@
 //! What is measured goes to a folder for each crate and file of benchmarks, so that a page can be put together crate by crate,
 //! and a benchmark that exists no more leaves no row behind.
 
-use std::{
-    cmp::Ordering,
-    collections::BTreeSet,
-    env, fs,
-    path::{Path, PathBuf},
-    process::Command,
-};
+use std::path::{Path, PathBuf};
+use std::{cmp::Ordering, collections::BTreeSet, fs};
 
 use serde_json::Value;
+
+use crate::system;
 
 /// The folder of the page and of what criterion leaves behind.
 const FOLDER: &str = "bench-report";
@@ -31,7 +28,7 @@ struct Suite {
 
 /// What one benchmark needs, in nanoseconds.
 #[derive(Clone, Debug, PartialEq)]
-struct Measured {
+struct Measurement {
     group: String,
     name: String,
     /// What it was run with.
@@ -48,7 +45,7 @@ pub(crate) fn write(root: &Path, arguments: &[&str]) -> Result<String, String> {
     let (options, crates): (Vec<&str>, Vec<&str>) =
         arguments.iter().partition(|argument| argument.starts_with('-'));
     if let Some(unknown) = options.iter().find(|option| **option != QUICK) {
-        return Err(format!("'{unknown}' is no option of bench-report; there is {QUICK}"));
+        return Err(format!("'{unknown}' is an unknown option; bench-report accepts {QUICK}"));
     }
     let suites = suites(root)?;
     if let Some(unknown) = crates.iter().find(|name| !suites.iter().any(|suite| suite.of == **name))
@@ -60,9 +57,7 @@ pub(crate) fn write(root: &Path, arguments: &[&str]) -> Result<String, String> {
             names.join(", ")
         ));
     }
-    let target = env::var_os("CARGO_TARGET_DIR")
-        .map_or_else(|| root.join("target"), PathBuf::from)
-        .join(FOLDER);
+    let target = system::target_dir(root).join(FOLDER);
     for suite in
         suites.iter().filter(|suite| crates.is_empty() || crates.contains(&suite.of.as_str()))
     {
@@ -76,25 +71,19 @@ pub(crate) fn write(root: &Path, arguments: &[&str]) -> Result<String, String> {
     }
     let page = page(sections);
     let path = target.join(PAGE);
-    fs::write(&path, &page).map_err(|e| format!("cannot write {}: {e}", path.display()))?;
+    system::write(&path, &page)?;
     Ok(format!("{page}\nbench-report: wrote {}", path.display()))
 }
 
 /// All files of benchmarks, by crate and name.
 fn suites(root: &Path) -> Result<Vec<Suite>, String> {
-    let list = |folder: &Path| -> Result<Vec<PathBuf>, String> {
-        let entries =
-            fs::read_dir(folder).map_err(|e| format!("cannot read {}: {e}", folder.display()))?;
-        Ok(entries.flatten().map(|entry| entry.path()).collect())
-    };
     let mut suites = Vec::new();
-    for of in list(root)?.into_iter().filter(|path| path.join("benches").is_dir()) {
-        for file in list(&of.join("benches"))?
+    for of in system::list(root)?.into_iter().filter(|path| path.join("benches").is_dir()) {
+        for file in system::list(&of.join("benches"))?
             .into_iter()
             .filter(|path| path.extension().is_some_and(|e| e == "rs"))
         {
-            let text = fs::read_to_string(&file)
-                .map_err(|e| format!("cannot read {}: {e}", file.display()))?;
+            let text = system::read(&file)?;
             let name = |part: Option<&std::ffi::OsStr>| {
                 part.unwrap_or_default().to_string_lossy().into_owned()
             };
@@ -108,7 +97,7 @@ fn suites(root: &Path) -> Result<Vec<Suite>, String> {
     suites.sort();
     let mut names = BTreeSet::new();
     match suites.iter().find(|suite| !names.insert(&suite.name)) {
-        Some(twice) => Err(format!("two files of benchmarks are called {}", twice.name)),
+        Some(twice) => Err(format!("two benchmark files are called {}", twice.name)),
         None => Ok(suites),
     }
 }
@@ -129,12 +118,11 @@ fn run(root: &Path, target: &Path, suite: &Suite, options: &[&str]) -> Result<()
         fs::remove_dir_all(&folder)
             .map_err(|e| format!("cannot remove {}: {e}", folder.display()))?;
     }
-    let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let status = Command::new(cargo)
-        // Not `--package`, which means other features of foreign crates for each crate, and builds of all of them.
-        .args(["bench", "--locked", "--workspace", "--bench", &suite.name, "--", "--noplot"])
+
+    // Not `--package`, which means other features of foreign crates for each crate, and builds of all of them.
+    let status = system::cargo(root, "bench --locked --workspace --bench")
+        .args([&suite.name, "--", "--noplot"])
         .args(options)
-        .current_dir(root)
         .env("CRITERION_HOME", &folder)
         .status()
         .map_err(|e| format!("cannot run cargo bench: {e}"))?;
@@ -146,17 +134,16 @@ fn run(root: &Path, target: &Path, suite: &Suite, options: &[&str]) -> Result<()
 }
 
 /// What is below the folder: criterion leaves `new/estimates.json` and `new/benchmark.json` for each benchmark.
-fn collect(folder: &Path, measured: &mut Vec<Measured>) -> Result<(), String> {
+fn collect(folder: &Path, measured: &mut Vec<Measurement>) -> Result<(), String> {
     let Ok(entries) = fs::read_dir(folder) else { return Ok(()) };
     for path in entries.flatten().map(|entry| entry.path()).filter(|path| path.is_dir()) {
         if path.file_name().is_some_and(|name| name == "new") {
             let read = |name: &str| -> Result<Value, String> {
                 let file = path.join(name);
-                let text = fs::read_to_string(&file)
-                    .map_err(|e| format!("cannot read {}: {e}", file.display()))?;
+                let text = system::read(&file)?;
                 serde_json::from_str(&text).map_err(|e| format!("{}: {e}", file.display()))
             };
-            measured.extend(one(&read("benchmark.json")?, &read("estimates.json")?));
+            measured.extend(parse_measurement(&read("benchmark.json")?, &read("estimates.json")?));
         } else {
             collect(&path, measured)?;
         }
@@ -164,11 +151,11 @@ fn collect(folder: &Path, measured: &mut Vec<Measured>) -> Result<(), String> {
     Ok(())
 }
 
-fn one(benchmark: &Value, estimates: &Value) -> Option<Measured> {
+fn parse_measurement(benchmark: &Value, estimates: &Value) -> Option<Measurement> {
     let median = &estimates["median"];
     let bounds = &median["confidence_interval"];
     let text = |field: &str| benchmark[field].as_str().unwrap_or_default().to_string();
-    Some(Measured {
+    Some(Measurement {
         group: benchmark["group_id"].as_str()?.to_string(),
         name: text("function_id"),
         size: text("value_str"),
@@ -180,7 +167,7 @@ fn one(benchmark: &Value, estimates: &Value) -> Option<Measured> {
 }
 
 /// A section for each file of benchmarks.
-fn page(sections: Vec<(Suite, Vec<Measured>)>) -> String {
+fn page(sections: Vec<(Suite, Vec<Measurement>)>) -> String {
     let mut text = String::from(
         "# Benchmarks\n\nBy `cargo xtask bench-report`: wall times of one iteration, the median of all samples with its 95 % \
          confidence interval (of few samples with `--quick`). MB are 10^6 bytes.\n",
@@ -248,10 +235,13 @@ mod tests {
 
     use super::*;
 
-    fn measured(name: &str, size: &str, median: f64) -> Measured {
+    fn measured(name: &str, size: &str, median: f64) -> Measurement {
         let estimates = json!({ "median": { "point_estimate": median, "confidence_interval": { "lower_bound": median - 1.0, "upper_bound": median + 1.0 } } });
-        one(&json!({ "group_id": "terms", "function_id": name, "value_str": size }), &estimates)
-            .unwrap()
+        parse_measurement(
+            &json!({ "group_id": "terms", "function_id": name, "value_str": size }),
+            &estimates,
+        )
+        .unwrap()
     }
 
     #[test]
@@ -262,7 +252,7 @@ mod tests {
             about: about("// x\n//! How fast\n//! it is.\n"),
         };
         let rows = vec![
-            Measured { bytes: Some(2000.0), ..measured("build", "100", 25_400.0) },
+            Measurement { bytes: Some(2000.0), ..measured("build", "100", 25_400.0) },
             measured("build", "20", 1e6),
             measured("again", "", 3.0),
         ];
@@ -273,7 +263,7 @@ mod tests {
             | build | 100 | 25.4 µs | 25.4 µs | 25.4 µs | 78.7 MB/s |\n";
         assert!(page.contains(table), "{page}");
         assert!(page.contains("## xyz: terms\n\nHow fast\nit is.\n\nNot measured.\n"), "{page}");
-        assert_eq!(one(&json!({}), &json!({})), None);
+        assert_eq!(parse_measurement(&json!({}), &json!({})), None);
     }
 
     #[test]
@@ -287,9 +277,9 @@ mod tests {
     }
 
     #[test]
-    fn only_what_exists_is_measured() {
+    fn unknown_options_and_crates_are_rejected() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-        assert!(write(root, &["--quack"]).unwrap_err().contains("no option"));
+        assert!(write(root, &["--quack"]).unwrap_err().contains("unknown option"));
         assert!(
             write(root, &["xyz"])
                 .unwrap_err()

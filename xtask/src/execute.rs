@@ -8,7 +8,9 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
-use std::{env, fs, thread};
+use std::{fs, thread};
+
+use crate::system;
 
 const LIMIT: Duration = Duration::from_secs(2);
 /// The exit code of a compiled program that calls `reach_error`.
@@ -17,7 +19,7 @@ const LIBRARY: &str = include_str!("execute/library.c");
 
 /// What one side says about a program.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Says {
+pub(crate) enum RunResult {
     Error,
     NoError,
 }
@@ -26,33 +28,27 @@ pub(crate) fn compare(root: &Path, set: &Path) -> Result<String, String> {
     let runner =
         built(root, &["--package", "cfa-interp", "--example", "run"], "examples/run", true)?;
     let folder = set.parent().unwrap_or(Path::new("."));
-    let list =
-        fs::read_to_string(set).map_err(|e| format!("cannot read {}: {e}", set.display()))?;
-    let scratch = env::temp_dir().join(format!("xtask-execute-{}", std::process::id()));
-    fs::create_dir_all(&scratch).map_err(|e| format!("cannot make {}: {e}", scratch.display()))?;
+    let list = system::read(set)?;
+    let scratch = system::temp_dir()?;
     let (mut agreed, mut undecided, mut not_compiled, mut different) = (0, 0, 0, Vec::new());
     for line in
         list.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'))
     {
         let Some((input, is_64)) = task(&folder.join(line)) else {
-            return Err(format!("{line} is no task"));
+            return Err(format!("{line} is not a task"));
         };
-        let Some(machine) = interpreted(&runner, &input, is_64) else {
+        let Some(result) = interpreted(&runner, &input, is_64) else {
             undecided += 1;
             continue;
         };
-        match compiled(&scratch, &input, is_64, &["-fno-builtin"]) {
+        match compiled(scratch.path(), &input, is_64, &["-fno-builtin"]) {
             None => not_compiled += 1,
-            Some(gcc) if gcc == machine => agreed += 1,
-            Some(gcc) => {
-                different.push(format!("{line}: the machine says {machine:?}, gcc says {gcc:?}"))
-            }
+            Some(gcc) if gcc == result => agreed += 1,
+            Some(gcc) => different.push(format!("{line}: interpreter {result:?}, gcc {gcc:?}")),
         }
     }
-    // The folder is in the system's place for temporary files; if it stays there, nothing is lost.
-    let _ = fs::remove_dir_all(&scratch);
     let summary = format!(
-        "execute: {agreed} agree, {} differ, {undecided} without a verdict of the machine, {not_compiled} not compiled",
+        "execute: {agreed} agree, {} differ, {undecided} undecided, {not_compiled} not compiled",
         different.len()
     );
     if different.is_empty() {
@@ -69,17 +65,12 @@ pub(crate) fn built(
     path: &str,
     optimised: bool,
 ) -> Result<PathBuf, String> {
-    let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let mut command = Command::new(cargo);
-    command
-        .args(["build", "--quiet"])
-        .args(what)
-        .args(optimised.then_some("--release"))
-        .current_dir(root);
+    let mut command = system::cargo(root, "build --quiet");
+    command.args(what).args(optimised.then_some("--release"));
     if !command.status().is_ok_and(|status| status.success()) {
         return Err(format!("{path} cannot be built"));
     }
-    let target = env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from);
+    let target = system::target_dir(root);
     Ok(target.join(if optimised { "release" } else { "debug" }).join(path))
 }
 
@@ -99,19 +90,24 @@ fn task(definition: &Path) -> Option<(PathBuf, bool)> {
 }
 
 /// What the machine says, if the program needs no input and ends in time.
-fn interpreted(runner: &Path, input: &Path, is_64: bool) -> Option<Says> {
+fn interpreted(runner: &Path, input: &Path, is_64: bool) -> Option<RunResult> {
     let mut command = Command::new(runner);
     command.arg("--plain").args(is_64.then_some("--64")).arg(input);
-    let output = finish(command.stdout(Stdio::piped()), 4 * LIMIT)?.1;
+    let output = run_with_timeout(command.stdout(Stdio::piped()), 4 * LIMIT)?.1;
     match output.split_whitespace().next()? {
-        "ERROR" => Some(Says::Error),
-        "RETURN" | "ABORT" | "EXIT" | "ASSUME" => Some(Says::NoError),
+        "ERROR" => Some(RunResult::Error),
+        "RETURN" | "ABORT" | "EXIT" | "ASSUME" => Some(RunResult::NoError),
         _ => None,
     }
 }
 
 /// What the compiled program says, if there is one and it ends in time.
-pub(crate) fn compiled(scratch: &Path, input: &Path, is_64: bool, flags: &[&str]) -> Option<Says> {
+pub(crate) fn compiled(
+    scratch: &Path,
+    input: &Path,
+    is_64: bool,
+    flags: &[&str],
+) -> Option<RunResult> {
     let text = fs::read_to_string(input).ok()?;
     fs::write(scratch.join("program.c"), instrumented(&text)).ok()?;
     let common = ["-O1", "-w", "-fwrapv", "-fno-strict-aliasing", "-std=gnu11"];
@@ -148,9 +144,9 @@ pub(crate) fn compiled(scratch: &Path, input: &Path, is_64: bool, flags: &[&str]
     if !gcc(&[&["-o", "program", library, "program.c"], math].concat()) {
         return None;
     }
-    match finish(&mut Command::new(scratch.join("program")), LIMIT)?.0 {
-        Some(ERROR) => Some(Says::Error),
-        _ => Some(Says::NoError),
+    match run_with_timeout(&mut Command::new(scratch.join("program")), LIMIT)?.0 {
+        Some(ERROR) => Some(RunResult::Error),
+        _ => Some(RunResult::NoError),
     }
 }
 
@@ -166,9 +162,9 @@ fn instrumented(text: &str) -> String {
         let Some(close) = found.trim_start().strip_prefix('(').and_then(|_| found.find(')')) else {
             continue;
         };
-        let behind = &found[close + 1..];
-        if behind.trim_start().starts_with('{') {
-            let brace = close + 1 + (behind.len() - behind.trim_start().len()) + 1;
+        let after = &found[close + 1..];
+        if after.trim_start().starts_with('{') {
+            let brace = close + 1 + (after.len() - after.trim_start().len()) + 1;
             result.push_str(&found[..brace]);
             result.push_str(" error_reached(); ");
             rest = &found[brace..];
@@ -179,7 +175,10 @@ fn instrumented(text: &str) -> String {
 }
 
 /// Runs a program to its end; none if it takes too long. The code of an ending by a signal is none.
-pub(crate) fn finish(command: &mut Command, limit: Duration) -> Option<(Option<i32>, String)> {
+pub(crate) fn run_with_timeout(
+    command: &mut Command,
+    limit: Duration,
+) -> Option<(Option<i32>, String)> {
     let mut child = command.stdin(Stdio::null()).stderr(Stdio::null()).spawn().ok()?;
     let start = Instant::now();
     loop {

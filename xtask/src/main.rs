@@ -12,6 +12,7 @@ mod graph;
 mod linking;
 mod manifests;
 mod sources;
+mod system;
 
 use std::{
     env, fmt,
@@ -24,7 +25,7 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
        cargo xtask docs --check   say whether it is up to date
        cargo xtask bench-report [--quick] [CRATE...]
                                   run the benchmarks, of all crates if none is named,
-                                  and put what came out on one page
+                                  and collect the results on one page
        cargo xtask fuzz-link VERIFIER N [FIRST]
                                   compare symbol resolution with gcc and ld on N random
                                   programs of several files; VERIFIER is a cpa-verify binary
@@ -32,7 +33,7 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
                                   check that loop abstraction proves none of N random
                                   unsafe programs, each with K strategies (default 1);
                                   CBMC gets the abstractions of 100
-       cargo xtask execute SET    compare the concrete machine with gcc on the tasks of a set
+       cargo xtask execute SET    compare the interpreter with gcc on the tasks of a set
        cargo xtask fuzz N [FIRST [PRESET..]]
                                   the same on N random programs; the verifier proves
                                   and refutes their checksums with each preset";
@@ -41,19 +42,19 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Finding {
     /// A file, `file:line` or crate.
-    place: String,
+    location: String,
     message: String,
 }
 
 impl Finding {
-    fn new(place: impl fmt::Display, message: impl Into<String>) -> Finding {
-        Finding { place: place.to_string(), message: message.into() }
+    fn new(location: impl fmt::Display, message: impl Into<String>) -> Finding {
+        Finding { location: location.to_string(), message: message.into() }
     }
 }
 
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
-        write!(f, "{}: {}", self.place, self.message)
+        write!(f, "{}: {}", self.location, self.message)
     }
 }
 
@@ -85,7 +86,7 @@ fn main() -> ExitCode {
 }
 
 fn number(text: &str) -> Result<u64, String> {
-    text.parse().map_err(|_| format!("'{text}' is no number\n{USAGE}"))
+    text.parse().map_err(|_| format!("'{text}' is not a number\n{USAGE}"))
 }
 
 fn fuzz_link(verifier: &str, count: &str, first: &str) -> Result<String, String> {
@@ -111,7 +112,7 @@ fn tidy(root: &Path) -> Result<String, String> {
     findings.extend(sources::check(&files));
     if findings.is_empty() {
         return Ok(format!(
-            "tidy: {} crates and {} files keep the rules",
+            "tidy: {} crates and {} files follow the rules",
             workspace.crates.len(),
             files.len()
         ));

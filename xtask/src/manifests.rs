@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The crates of the workspace as `cargo metadata` describes them, and the rules for their manifests.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    env, fs,
-    path::Path,
-    process::Command,
-};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use serde_json::Value;
 
 use crate::Finding;
+use crate::system;
 
 /// The build script of every crate whose programs or tests are linked with Z3.
 const Z3_BUILD_SCRIPT: &str = "scripts/z3-rpath.rs";
@@ -44,17 +41,10 @@ pub(crate) struct Dependency {
 
 /// Asks cargo.
 pub(crate) fn load(root: &Path) -> Result<Workspace, String> {
-    let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let output = Command::new(cargo)
-        .args(["metadata", "--format-version=1", "--no-deps", "--locked"])
-        .current_dir(root)
-        .output()
-        .map_err(|e| format!("cannot run cargo metadata: {e}"))?;
-    if !output.status.success() {
-        return Err(format!("cargo metadata failed:\n{}", String::from_utf8_lossy(&output.stderr)));
-    }
+    let json =
+        system::output(system::cargo(root, "metadata --format-version=1 --no-deps --locked"))?;
     let metadata: Value =
-        serde_json::from_slice(&output.stdout).map_err(|e| format!("cargo metadata: {e}"))?;
+        serde_json::from_str(&json).map_err(|e| format!("cargo metadata: {e}"))?;
     let mut crates: Vec<Crate> =
         array(&metadata["packages"]).map(|package| read_crate(root, package)).collect();
     crates.sort_by(|a, b| a.name.cmp(&b.name));
@@ -95,18 +85,13 @@ fn read_crate(root: &Path, package: &Value) -> Crate {
 pub(crate) fn check(root: &Path, workspace: &Workspace) -> Result<Vec<Finding>, String> {
     let mut findings = z3_users(workspace);
     for member in &workspace.crates {
-        let place = format!("{}/Cargo.toml", member.folder);
-        let manifest = fs::read_to_string(root.join(&place))
-            .map_err(|e| format!("cannot read {place}: {e}"))?;
+        let location = format!("{}/Cargo.toml", member.folder);
+        let manifest = system::read(&root.join(&location))?;
         if !manifest.contains("[lints]\nworkspace = true") {
-            findings.push(Finding::new(
-                place,
-                "the lints of the workspace are not in force: [lints] workspace = true",
-            ));
+            findings.push(Finding::new(location, "missing [lints] workspace = true"));
         }
     }
-    let architecture = fs::read_to_string(root.join(ARCHITECTURE))
-        .map_err(|e| format!("cannot read {ARCHITECTURE}: {e}"))?;
+    let architecture = system::read(&root.join(ARCHITECTURE))?;
     findings.extend(reasons(workspace, &architecture));
     Ok(findings)
 }
@@ -119,12 +104,7 @@ fn z3_users(workspace: &Workspace) -> Vec<Finding> {
         let (mut seen, mut todo) = (BTreeSet::new(), vec![start]);
         while let Some(member) = todo.pop() {
             if seen.insert(&member.name) {
-                todo.extend(
-                    member
-                        .dependencies
-                        .iter()
-                        .filter_map(|d| by_name.get(d.name.as_str()).copied()),
-                );
+                todo.extend(member.dependencies.iter().filter_map(|d| by_name.get(&*d.name)));
             }
         }
         seen.iter().any(|name| *name == "smt-z3")

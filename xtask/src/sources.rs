@@ -2,22 +2,19 @@
 //! Rules for source files: how they begin, how long they are, and that printing, clocks and files stay out of the
 //! analyses.
 
-use std::{
-    fs,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
 use crate::Finding;
+use crate::system;
 
 const LICENCE: &str = "// SPDX-License-Identifier: Apache-2.0";
-const LONGEST: usize = 700;
+const MAX_LINES: usize = 700;
 
 /// Crates of layers 5 and 6 and the chores; all others compute and leave the world alone.
-const MAY_TOUCH_THE_WORLD: &[&str] =
-    &["report", "verifier", "cli", "bench-harness", "xtask", "scripts"];
+const IO_CRATES: &[&str] = &["report", "verifier", "cli", "bench-harness", "xtask", "scripts"];
 
 /// What the others must not name.
-const WORLD: &[&str] = &[
+const IO_NAMES: &[&str] = &[
     "print!",
     "println!",
     "eprint!",
@@ -54,17 +51,14 @@ pub(crate) fn load(root: &Path) -> Result<Vec<Source>, String> {
     let mut files = Vec::new();
     let mut todo = vec![root.to_path_buf()];
     while let Some(folder) = todo.pop() {
-        let entries =
-            fs::read_dir(&folder).map_err(|e| format!("cannot read {}: {e}", folder.display()))?;
-        for entry in entries {
-            let path = entry.map_err(|e| format!("cannot read {}: {e}", folder.display()))?.path();
+        for path in system::list(&folder)? {
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             if path.is_dir() {
                 // What git ignores, and git itself.
-                let foreign = name.starts_with('.')
+                let ignored = name.starts_with('.')
                     || name == "target"
                     || (folder == root && name == "third_party");
-                if !foreign {
+                if !ignored {
                     todo.push(path);
                 }
             } else if name.ends_with(".rs") {
@@ -77,15 +71,14 @@ pub(crate) fn load(root: &Path) -> Result<Vec<Source>, String> {
 }
 
 fn read(root: &Path, path: PathBuf) -> Result<Source, String> {
-    let text =
-        fs::read_to_string(&path).map_err(|e| format!("cannot read {}: {e}", path.display()))?;
+    let text = system::read(&path)?;
     Ok(Source { path: path.strip_prefix(root).unwrap_or(&path).display().to_string(), text })
 }
 
 pub(crate) fn check(files: &[Source]) -> Vec<Finding> {
     files
         .iter()
-        .flat_map(|file| header(file).into_iter().chain(length(file)).chain(world(file)))
+        .flat_map(|file| header(file).into_iter().chain(length(file)).chain(forbidden_io(file)))
         .collect()
 }
 
@@ -105,16 +98,19 @@ fn header(file: &Source) -> Option<Finding> {
 
 fn length(file: &Source) -> Option<Finding> {
     let lines = file.text.lines().count();
-    (lines > LONGEST).then(|| {
-        Finding::new(&file.path, format!("{lines} lines, more than {LONGEST}: split it by concern"))
+    (lines > MAX_LINES).then(|| {
+        Finding::new(
+            &file.path,
+            format!("{lines} lines, more than {MAX_LINES}: split it by concern"),
+        )
     })
 }
 
-fn world(file: &Source) -> Vec<Finding> {
+fn forbidden_io(file: &Source) -> Vec<Finding> {
     let owner = file.path.split('/').next().unwrap_or_default();
     let is_test = file.path.ends_with("/tests.rs") || file.path.contains("/tests/");
     let is_library = file.path.split('/').nth(1) == Some("src") && !is_test;
-    if MAY_TOUCH_THE_WORLD.contains(&owner) || !is_library {
+    if IO_CRATES.contains(&owner) || !is_library {
         return Vec::new();
     }
     let mut findings = Vec::new();
@@ -124,10 +120,9 @@ fn world(file: &Source) -> Vec<Finding> {
             break;
         }
         let code = line.split("//").next().unwrap_or_default();
-        for word in WORLD.iter().filter(|word| contains_word(code, word)) {
+        for word in IO_NAMES.iter().filter(|word| contains_word(code, word)) {
             if !EXCEPTIONS.contains(&(file.path.as_str(), word)) {
-                let message =
-                    format!("`{word}` belongs into report, cli or bench-harness, not into {owner}");
+                let message = format!("`{word}` is an I/O operation and not allowed in {owner}");
                 findings.push(Finding::new(format!("{}:{}", file.path, number + 1), message));
             }
         }
@@ -170,25 +165,25 @@ mod tests {
     #[test]
     fn lengths() {
         let text = |lines| format!("{LICENCE}\n//! Long.\n{}", "\n".repeat(lines - 2));
-        assert!(messages("cfa/src/a.rs", &text(LONGEST)).is_empty());
+        assert!(messages("cfa/src/a.rs", &text(MAX_LINES)).is_empty());
         assert_eq!(
-            messages("cfa/tests/a.rs", &text(LONGEST + 1)),
+            messages("cfa/tests/a.rs", &text(MAX_LINES + 1)),
             ["cfa/tests/a.rs: 701 lines, more than 700: split it by concern"]
         );
     }
 
     #[test]
-    fn the_world() {
+    fn io_is_confined() {
         let file = |body: &str| format!("{LICENCE}\n//! Does it.\n{body}\n");
         assert_eq!(
             messages("smt/src/a.rs", &file("let now = Instant::now();")),
-            ["smt/src/a.rs:3: `Instant` belongs into report, cli or bench-harness, not into smt"]
+            ["smt/src/a.rs:3: `Instant` is an I/O operation and not allowed in smt"]
         );
         assert_eq!(messages("smt/src/a.rs", &file("println!(\"x\");")).len(), 1);
-        for harmless in
+        for allowed in
             ["// println!(x)", "let instantiate = Instantiate;", "#[cfg(test)]\nprintln!()"]
         {
-            assert!(messages("smt/src/a.rs", &file(harmless)).is_empty(), "{harmless}");
+            assert!(messages("smt/src/a.rs", &file(allowed)).is_empty(), "{allowed}");
         }
         assert!(messages("smt/src/solver/timed.rs", &file("Instant::now()")).is_empty());
         assert!(messages("cli/src/a.rs", &file("println!()")).is_empty());

@@ -24,16 +24,16 @@ unsafe extern "C" {}
 
 /// A referenced node of the manager that made it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub struct Node(NonNull<DdNode>);
+pub(super) struct Node(NonNull<DdNode>);
 
 /// A CUDD manager.
-pub struct Cudd {
+pub(super) struct Cudd {
     manager: NonNull<DdManager>,
 }
 
 impl Cudd {
     /// A manager without variables.
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         // SAFETY: the arguments are the documented defaults; the result is checked.
         let manager = unsafe { Cudd_Init(0, 0, CUDD_UNIQUE_SLOTS, CUDD_CACHE_SLOTS, 0) };
         Self {
@@ -52,12 +52,6 @@ impl Cudd {
         // SAFETY: the node was just returned by an operation of this manager.
         unsafe { Cudd_Ref(node.as_ptr()) };
         Ok(Node(node))
-    }
-}
-
-impl Default for Cudd {
-    fn default() -> Self {
-        Self::new()
     }
 }
 

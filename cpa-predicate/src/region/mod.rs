@@ -6,26 +6,19 @@
 //! canonical, so equality and implication are cheap. The library is exchangeable: [`oxidd`] builds everywhere, the cargo
 //! feature `cudd` adds CUDD. Regions are named by ids and live as long as their manager.
 
-use std::collections::HashMap;
 use std::hash::Hash;
 
+use indexmap::IndexSet;
 use rustc_hash::FxHashMap;
 use thiserror::Error;
 
 #[cfg(feature = "cudd")]
-pub mod cudd;
-pub mod oxidd;
+mod cudd;
+mod oxidd;
 
 /// A set of valuations of the predicates; equal sets have equal ids.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct RegionId(u32);
-
-impl RegionId {
-    /// Tells regions apart.
-    pub(crate) fn number(self) -> u32 {
-        self.0
-    }
-}
+pub struct RegionId(pub(crate) u32);
 
 /// The root of a region's decision diagram.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -48,8 +41,14 @@ pub enum RegionNode {
 #[error("the BDD library ran out of nodes")]
 pub struct OutOfNodes;
 
+impl From<OutOfNodes> for cpa_core::Stop {
+    fn from(error: OutOfNodes) -> Self {
+        Self::GaveUp(error.to_string())
+    }
+}
+
 /// What a BDD library must offer; every function value is canonical: equal functions compare equal.
-pub trait BddLibrary {
+trait BddLibrary {
     /// A handle of a function.
     type Bdd: Clone + Eq + Hash;
     /// The name of the library, for statistics.
@@ -88,6 +87,18 @@ pub trait Regions {
     fn implies(&mut self, f: RegionId, g: RegionId) -> Result<bool, OutOfNodes>;
     /// The root of the region's diagram.
     fn node(&mut self, f: RegionId) -> RegionNode;
+    /// If-then-else: `t` within `c`, `e` elsewhere.
+    fn ite(&mut self, c: RegionId, t: RegionId, e: RegionId) -> Result<RegionId, OutOfNodes> {
+        let (then, not_c) = (self.and(c, t)?, self.not(c)?);
+        let otherwise = self.and(not_c, e)?;
+        self.or(then, otherwise)
+    }
+    /// The part of `f` in which predicate `var` has `value`.
+    fn and_literal(&mut self, f: RegionId, var: u32, value: bool) -> Result<RegionId, OutOfNodes> {
+        let positive = self.var(var)?;
+        let literal = if value { positive } else { self.not(positive)? };
+        self.and(f, literal)
+    }
 }
 
 /// Which BDD library to use.
@@ -113,29 +124,17 @@ pub fn new_manager(library: Library) -> Box<dyn Regions> {
 /// Gives ids to the functions of a library.
 struct Interned<L: BddLibrary> {
     library: L,
-    functions: Vec<L::Bdd>,
-    ids: HashMap<L::Bdd, RegionId>,
+    functions: IndexSet<L::Bdd>,
     implications: FxHashMap<(RegionId, RegionId), bool>,
 }
 
 impl<L: BddLibrary> Interned<L> {
     fn new(library: L) -> Self {
-        Self {
-            library,
-            functions: Vec::new(),
-            ids: HashMap::new(),
-            implications: FxHashMap::default(),
-        }
+        Self { library, functions: IndexSet::new(), implications: FxHashMap::default() }
     }
 
     fn intern(&mut self, f: L::Bdd) -> RegionId {
-        if let Some(&id) = self.ids.get(&f) {
-            return id;
-        }
-        let id = RegionId(u32::try_from(self.functions.len()).expect("fewer than 2^32 regions"));
-        self.functions.push(f.clone());
-        self.ids.insert(f, id);
-        id
+        RegionId(u32::try_from(self.functions.insert_full(f).0).expect("fewer than 2^32 regions"))
     }
 
     fn get(&self, id: RegionId) -> &L::Bdd {
@@ -228,9 +227,9 @@ mod tests {
                 let table = (0..16u32).filter(|v| v >> var & 1 == 1).fold(0u16, |t, v| t | 1 << v);
                 pool.push((regions.var(var).unwrap(), table));
             }
-            for round in 0..60 {
-                let (f, tf) = pool[(round * 7) % pool.len()];
-                let (g, tg) = pool[(round * 13 + 3) % pool.len()];
+            for i in 0..60 {
+                let (f, tf) = pool[(i * 7) % pool.len()];
+                let (g, tg) = pool[(i * 13 + 3) % pool.len()];
                 pool.push((regions.not(f).unwrap(), !tf));
                 pool.push((regions.and(f, g).unwrap(), tf & tg));
                 pool.push((regions.or(f, g).unwrap(), tf | tg));

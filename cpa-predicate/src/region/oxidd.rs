@@ -21,20 +21,14 @@ impl From<OutOfMemory> for OutOfNodes {
 }
 
 /// The OxiDD library.
-pub struct Oxidd {
+pub(super) struct Oxidd {
     manager: BDDManagerRef,
 }
 
 impl Oxidd {
     /// A manager without variables.
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         Self { manager: oxidd::bdd::new_manager(NODE_CAPACITY, CACHE_CAPACITY, 1) }
-    }
-}
-
-impl Default for Oxidd {
-    fn default() -> Self {
-        Self::new()
     }
 }
 

@@ -46,7 +46,7 @@ pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {
     Ok(builder.finish(Fidelity::Over, if_entered(site, block)))
 }
 
-/// A consequence of a formula that C can express at the loop; `None` stands for true.
+/// A consequence of a formula that C can express at the loop; `None` means true.
 fn weaken<'b>(builder: &'b Builder<'_>, id: ExprId) -> Option<Term<'b>> {
     let exprs = &builder.site.invariants.exprs;
     let exact = || builder.import(exprs, id).filter(|_| !mentions_address(builder.site, id));

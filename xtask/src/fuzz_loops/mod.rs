@@ -49,8 +49,7 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
     }
     let count = number(count)?;
     let binaries = binaries.map_or_else(|| built(root, &["--package", "cli"], "", true), Ok)?;
-    let scratch = tempfile::tempdir()
-        .map_err(|error| format!("cannot make a temporary directory: {error}"))?;
+    let scratch = crate::system::temp_dir()?;
     let mut fuzzer =
         Fuzzer { binaries, per_program, scratch: scratch.path().to_owned(), ..Fuzzer::default() };
     fuzzer.write("other.c", OTHER_UNIT)?;

@@ -8,6 +8,9 @@ mod stmt;
 
 use std::fmt::Write;
 
+use rand::{RngExt, SeedableRng};
+use rand_pcg::Pcg64;
+
 const TYPES: [&str; 12] = [
     "signed char",
     "unsigned char",
@@ -45,7 +48,7 @@ const CONSTANTS: [&str; 18] = [
     "0x80000000",
 ];
 /// What all programs begin with, behind the definition of `size_t`.
-const BEGIN: &str = r#"void *malloc(size_t);
+const PRELUDE: &str = r#"void *malloc(size_t);
 void free(void *);
 void *memset(void *, int, size_t);
 void *memcpy(void *, const void *, size_t);
@@ -69,7 +72,7 @@ float f0 = 3;
 
 /// The kinds of things that can be assigned to besides plain variables.
 #[derive(Clone, Copy)]
-enum Thing {
+enum ObjectKind {
     Array,
     Matrix,
     Struct,
@@ -82,14 +85,14 @@ enum Thing {
 /// What is visible in a function.
 struct Names {
     plain: Vec<String>,
-    things: Vec<(&'static str, Thing)>,
+    objects: Vec<(&'static str, ObjectKind)>,
     structs: Vec<&'static str>,
     /// Loops around the statement that may be left.
     loops: u32,
 }
 
 struct Generator {
-    random: u64,
+    rng: Pcg64,
     text: String,
     /// Names and numbers of parameters.
     functions: Vec<(String, usize)>,
@@ -124,15 +127,14 @@ impl Program {
 
 /// The program of a number; every fourth one is for 32-bit machines.
 pub(crate) fn program(seed: u64) -> Program {
-    let random = (seed + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1;
+    let rng = Pcg64::seed_from_u64(seed);
     let is_64 = seed % 4 != 3;
-    let begin = format!("typedef unsigned {} size_t;\n{BEGIN}", if is_64 { "long" } else { "int" });
-    let mut generator = Generator { random, text: begin, functions: Vec::new(), counters: 0 };
-    for _ in 0..8 {
-        generator.below(2);
-    }
+    let begin =
+        format!("typedef unsigned {} size_t;\n{PRELUDE}", if is_64 { "long" } else { "int" });
+    let mut generator = Generator { rng, text: begin, functions: Vec::new(), counters: 0 };
+
     generator.declarations();
-    generator.pointed_to();
+    generator.indirect_callees();
     generator.recursive();
     for number in 0..1 + generator.below(4) {
         generator.function(number);
@@ -143,10 +145,7 @@ pub(crate) fn program(seed: u64) -> Program {
 
 impl Generator {
     fn below(&mut self, bound: usize) -> usize {
-        self.random ^= self.random << 13;
-        self.random ^= self.random >> 7;
-        self.random ^= self.random << 17;
-        (self.random.wrapping_mul(0x2545_F491_4F6C_DD1D) >> 33) as usize % bound
+        self.rng.random_range(0..bound)
     }
 
     fn one<T: Copy>(&mut self, of: &[T]) -> T {
@@ -154,7 +153,7 @@ impl Generator {
     }
 
     fn ty(&mut self) -> &'static str {
-        self.one(&TYPES)
+        self.pick(&TYPES)
     }
 
     fn constant(&mut self) -> String {
@@ -162,7 +161,7 @@ impl Generator {
             0..5 => self.below(21).to_string(),
             5 | 6 => format!("(-{})", 1 + self.below(200)),
             7 => self.below(1 << 31).to_string(),
-            _ => self.one(&CONSTANTS).to_string(),
+            _ => self.pick(&CONSTANTS).to_string(),
         }
     }
 
@@ -173,26 +172,21 @@ impl Generator {
     }
 
     fn declarations(&mut self) {
-        let fields: Vec<&str> = (0..5).map(|_| self.one(&FIELDS)).collect();
-        let widths = [
-            1 + self.below(20),
-            2 + self.below(19),
-            1 + self.below(32),
-            1 + self.below(8),
-            1 + self.below(7),
-        ];
+        let [a, b, c, x, y] = std::array::from_fn(|_| self.pick(&FIELDS));
+        let [w1, w2, w3, w4, w5] =
+            [1..=20, 2..=20, 1..=32, 1..=8, 1..=7].map(|bits| self.rng.random_range(bits));
         let (array, matrix) = (self.ty(), self.ty());
         let constant = self.constant();
         let globals: Vec<String> =
             (0..4).map(|i| format!("{} g{i} = {};\n", self.ty(), self.constant())).collect();
         write!(
             self.text,
-            "typedef {array} E;\ntypedef {matrix} F;\nstruct S {{ {} a; {} b; {} c[4]; unsigned f1 : {}; int f2 : {}; \
-             unsigned long f3 : {}; unsigned char f4 : {}; signed char f5 : {}; _Bool f6 : 1; struct {{ {} x; {} y; }} in; }};\n\
+            "typedef {array} E;\ntypedef {matrix} F;\nstruct S {{ {a} a; {b} b; {c} c[4]; unsigned f1 : {w1}; int f2 : {w2}; \
+             unsigned long f3 : {w3}; unsigned char f4 : {w4}; signed char f5 : {w5}; _Bool f6 : 1; struct {{ {x} x; {y} y; }} in; }};\n\
              union U {{ unsigned u; unsigned char b[4]; struct {{ short lo, hi; }} h; float f; }};\n\
              E A[8] = {{ 1, {constant}, [5] = 9 }};\nF M[4][4] = {{ [2] = {{ 1, 2 }}, 3, 4 }};\n\
              struct S gs = {{ 1, 2, {{ 3, 4 }}, .in.y = 6 }};\nunion U gu;\n{}",
-            fields[0], fields[1], fields[2], widths[0], widths[1], widths[2], widths[3], widths[4], fields[3], fields[4],
+            
             globals.concat()
         )
         .expect("writing to a string does not fail");
@@ -201,14 +195,14 @@ impl Generator {
 
     /// A structure and a union that are one variable each, with initialisers for parts of them.
     fn small(&mut self) {
-        let (x, width) = self.one(&[
+        let (x, width) = self.pick(&[
             ("int", 19),
             ("unsigned", 25),
             ("short", 9),
             ("unsigned char", 7),
             ("_Bool", 1),
         ]);
-        let (y, first) = (2 + self.below(6), self.one(&["signed char", "unsigned char", "short"]));
+        let (y, first) = (2 + self.below(6), self.pick(&["signed char", "unsigned char", "short"]));
         let whole = self.constant();
         let (a, b) = (self.constant(), self.constant());
         let of_bits = match self.below(4) {
@@ -230,35 +224,35 @@ impl Generator {
     fn names(&self, more: &[String]) -> Names {
         let parts = ["v", "w", "gb.x", "gb.y", "gb.z", "gv.c", "gv.s"].map(String::from);
         let plain = (0..4).map(|i| format!("g{i}")).chain(parts).chain(more.iter().cloned());
-        let things = vec![
-            ("A", Thing::Array),
-            ("M", Thing::Matrix),
-            ("gs", Thing::Struct),
-            ("gu", Thing::Union),
-            ("L", Thing::Array),
-            ("ls", Thing::Struct),
-            ("q", Thing::Pointer),
-            ("sp", Thing::StructPointer),
-            ("k", Thing::Plain),
+        let objects = vec![
+            ("A", ObjectKind::Array),
+            ("M", ObjectKind::Matrix),
+            ("gs", ObjectKind::Struct),
+            ("gu", ObjectKind::Union),
+            ("L", ObjectKind::Array),
+            ("ls", ObjectKind::Struct),
+            ("q", ObjectKind::Pointer),
+            ("sp", ObjectKind::StructPointer),
+            ("k", ObjectKind::Plain),
         ];
-        Names { plain: plain.collect(), things, structs: vec!["gs", "ls", "*sp"], loops: 0 }
+        Names { plain: plain.collect(), objects, structs: vec!["gs", "ls", "*sp"], loops: 0 }
     }
 
     /// Functions that are called through pointers, and one for structures.
-    fn pointed_to(&mut self) {
+    fn indirect_callees(&mut self) {
         self.text += "typedef long (*Function)(long, int);\nstatic long h0(long, int), h1(long, int), h2(long, int);\n\
                       Function table[4] = { h0, &h1, h2, h0 };\n";
         for number in 0..3 {
             let mut names = self.names(&["p0".into(), "p1".into()]);
             names.plain.retain(|name| name != "v" && name != "w");
-            names.things.retain(|(name, _)| matches!(*name, "A" | "M" | "gs" | "gu"));
+            names.objects.retain(|(name, _)| matches!(*name, "A" | "M" | "gs" | "gu"));
             let (result, effect) = (self.expr(&names, 2), self.simple(&names));
             self.text +=
                 &format!("static long h{number}(long p0, int p1) {{ {effect}return {result}; }}\n");
         }
         let mut names = self.names(&["p.x".into(), "p.y".into(), "p.z".into(), "d".into()]);
         names.plain.retain(|name| name != "v" && name != "w");
-        names.things.retain(|(name, _)| matches!(*name, "A" | "gs" | "gu"));
+        names.objects.retain(|(name, _)| matches!(*name, "A" | "gs" | "gu"));
         let (x, y) = (self.expr(&names, 2), self.expr(&names, 2));
         self.text += &format!(
             "static long apply(Function f, int x) {{ return f ? (*f)(x, 3) : -1; }}\n\
@@ -270,11 +264,11 @@ impl Generator {
     /// Functions that call themselves and each other.
     fn recursive(&mut self) {
         let mut names = self.names(&["x".into()]);
-        names.things.retain(|(name, _)| matches!(*name, "A" | "M" | "gs" | "gu"));
+        names.objects.retain(|(name, _)| matches!(*name, "A" | "M" | "gs" | "gu"));
         let (ty, local, w) = (self.ty(), self.ty(), self.ty());
         let (leaf, inner, next) =
             (self.expr(&names, 1), self.expr(&names, 2), self.expr(&names, 1));
-        let (effect, operator) = (self.simple(&names), self.one(&["+", "-", "^", "*"]));
+        let (effect, operator) = (self.simple(&names), self.pick(&["+", "-", "^", "*"]));
         self.text += &format!(
             "static int odd(unsigned);\nstatic int even(unsigned n) {{ return n == 0 ? 1 : odd(n - 1); }}\n\
              static int odd(unsigned n) {{ return n == 0 ? 0 : even(n - 1); }}\n\
@@ -304,7 +298,7 @@ impl Generator {
 
     fn main(&mut self) {
         let mut names = self.names(&[]);
-        names.things.push(("h", Thing::StructPointer));
+        names.objects.push(("h", ObjectKind::StructPointer));
         names.structs.push("*h");
         let body: String = (0..8 + self.below(8)).map(|_| self.statement(&mut names, 3)).collect();
         let (v, w) = (self.ty(), self.ty());
@@ -333,7 +327,7 @@ mod tests {
     use super::program;
 
     #[test]
-    fn a_number_always_makes_the_same_program() {
+    fn generation_is_deterministic() {
         assert_eq!(program(7).ending(""), program(7).ending(""));
         assert_ne!(program(7).ending(""), program(8).ending(""));
     }

@@ -29,7 +29,7 @@ impl Generator {
                 let at = self.below(self.functions.len());
                 let (function, params) = self.functions[at].clone();
                 let args: Vec<String> = (0..params).map(|_| self.expr(names, 2)).collect();
-                format!("{} = {function}({});\n", self.one(&["v", "w"]), args.join(", "))
+                format!("{} = {function}({});\n", self.pick(&["v", "w"]), args.join(", "))
             }
             1..4 => {
                 let (cond, yes) = (self.condition(names), self.block(names, depth));
@@ -60,10 +60,10 @@ impl Generator {
                 )
             }
             8 | 9 => self.switch(names, depth),
-            10 => format!("{} = {};\n", self.one(&names.structs), self.one(&names.structs)),
+            10 => format!("{} = {};\n", self.pick(&names.structs), self.pick(&names.structs)),
             11 => format!("q = &A[({}) & 7];\n", self.expr(names, 1)),
             12 if names.loops > 0 => {
-                format!("if ({}) {};\n", self.expr(names, 1), self.one(&["break", "continue"]))
+                format!("if ({}) {};\n", self.expr(names, 1), self.pick(&["break", "continue"]))
             }
             13 => format!("sp = {} ? &gs : &ls;\n", self.expr(names, 1)),
             14 | 15 => self.jump(names, depth),
@@ -94,7 +94,7 @@ impl Generator {
         let (first, default) = (self.below(4), self.below(5));
         for at in 0..4 {
             if at == default {
-                text += &format!("default: {}{}\n", self.simple(names), self.one(&["break;", ""]));
+                text += &format!("default: {}{}\n", self.simple(names), self.pick(&["break;", ""]));
             }
             let case = (first + 2 * at).to_string();
             let label = match self.below(4) {
@@ -104,7 +104,7 @@ impl Generator {
             };
             let inside =
                 if self.below(3) == 0 { self.block(names, depth) } else { self.simple(names) };
-            text += &format!("{label}: {inside} {}\n", self.one(&["break;", ""]));
+            text += &format!("{label}: {inside} {}\n", self.pick(&["break;", ""]));
         }
         text + "}\n"
     }
@@ -194,44 +194,44 @@ impl Generator {
         let value = self.float(names, 2);
         match self.below(5) {
             0 => format!("gu.f = (float)({});\n", self.expr(names, 1)),
-            1 => format!("d0 {}= {value};\n", self.one(&["", "+", "*"])),
-            2 => format!("f0 {}= {value};\n", self.one(&["", "-", "/"])),
+            1 => format!("d0 {}= {value};\n", self.pick(&["", "+", "*"])),
+            2 => format!("f0 {}= {value};\n", self.pick(&["", "-", "/"])),
             3 => format!("mix(whole({value}));\n"),
             _ => format!("mix(whole(gu.f)); d0 = {value};\n"),
         }
     }
 
     pub(super) fn simple(&mut self, names: &Names) -> String {
-        let place = self.place(names);
+        let lvalue = self.lvalue(names);
         match self.below(12) {
             0 => match self.below(3) {
-                0 => format!("{place}{};\n", self.one(&["++", "--"])),
-                _ => format!("{{ int t_ = {}; mix(t_); }}\n", self.stepped(&place)),
+                0 => format!("{lvalue}{};\n", self.pick(&["++", "--"])),
+                _ => format!("{{ int t_ = {}; mix(t_); }}\n", self.stepped(&lvalue)),
             },
             1 | 2 => format!("mix({});\n", self.expr(names, 3)),
             3 => format!(
-                "{place} {}= ({}) & 7 | 1;\n",
-                self.one(&["<<", ">>", "/", "%"]),
+                "{lvalue} {}= ({}) & 7 | 1;\n",
+                self.pick(&["<<", ">>", "/", "%"]),
                 self.expr(names, 2)
             ),
             4 => format!(
-                "{{ int t_ = ({place} {}= {}); mix(t_); }}\n",
-                self.one(&["", "+", "-", "|"]),
+                "{{ int t_ = ({lvalue} {}= {}); mix(t_); }}\n",
+                self.pick(&["", "+", "-", "|"]),
                 self.expr(names, 2)
             ),
             _ => {
-                let operator = self.one(&["=", "=", "=", "+=", "-=", "*=", "^=", "|=", "&="]);
-                format!("{place} {operator} {};\n", self.expr(names, 3))
+                let operator = self.pick(&["=", "=", "=", "+=", "-=", "*=", "^=", "|=", "&="]);
+                format!("{lvalue} {operator} {};\n", self.expr(names, 3))
             }
         }
     }
 
-    fn stepped(&mut self, place: &str) -> String {
+    fn stepped(&mut self, lvalue: &str) -> String {
         match self.below(4) {
-            0 => format!("{place}++"),
-            1 => format!("{place}--"),
-            2 => format!("++{place}"),
-            _ => format!("--{place}"),
+            0 => format!("{lvalue}++"),
+            1 => format!("{lvalue}--"),
+            2 => format!("++{lvalue}"),
+            _ => format!("--{lvalue}"),
         }
     }
 }

@@ -31,8 +31,7 @@ pub(crate) fn compare(verifier: &Path, count: u64, first: u64) -> Result<String,
     let (mut linked, mut rejected, mut incomplete, mut mismatches) = (0, 0, 0, 0);
     let mut seed = first;
     while linked + rejected + mismatches < count {
-        let folder =
-            tempfile::tempdir().map_err(|error| format!("cannot create a directory: {error}"))?;
+        let folder = crate::system::temp_dir()?;
         match check(&verifier, &generate::program(seed), folder.path())? {
             Outcome::Linked => linked += 1,
             Outcome::Rejected => rejected += 1,

@@ -9,8 +9,7 @@ use std::fmt::Write;
 
 use cfa::{Choice, Program, plain_name};
 
-use crate::harness::called;
-use crate::inputs::{Input, Origin};
+use crate::inputs::{Input, Origin, called};
 
 /// The allocating functions: name, parameters, arguments, and the condition under which a call makes
 /// a [`Choice::AllocationFailure`].

@@ -13,13 +13,15 @@ use std::sync::Arc;
 
 use cfa::Program;
 use cfa::ids::{EdgeId, NodeId};
-use cfa::ir::{HavocOrigin, IntTy, Op};
+use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op};
 use cpa_core::{ArgId, Counting, Cx, Stop};
 use cpa_predicate::Manager;
-use smt::{BvCmp, Sort, TermId};
+use smt::TermId;
 
 use crate::query::{Answer, ask};
 use crate::unrolling::{Start, Unrolling};
+
+const QUERY_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(2);
 
 /// For each input edge before the first loops and recursive calls: the least and the greatest value that matters.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -45,7 +47,7 @@ pub fn before_cycles(
 pub fn input_ranges(
     cx: &mut Cx,
     unrolling: &mut Unrolling,
-    most: i128,
+    max_values: i128,
 ) -> Result<Option<Ranges>, Stop> {
     unrolling.extend(cx, 1)?;
     let mut ends: Vec<ArgId> = unrolling.frontier().to_vec();
@@ -53,33 +55,33 @@ pub fn input_ranges(
     ends.extend(unrolling.unsupported());
     let conditions: Vec<TermId> = ends.iter().map(|&id| unrolling.condition(id)).collect();
     let inputs = input_values(unrolling, &ends)?;
-    let manager = std::rc::Rc::clone(unrolling.manager());
+    let manager = Rc::clone(unrolling.manager());
     let mut manager = manager.borrow_mut();
     let manager = &mut *manager;
-    let matters = manager.terms.or_all(&conditions);
+    let relevant = manager.terms.or_all(&conditions);
     let mut ranges = Ranges::default();
     let again = reachable(unrolling, &ends);
     for (edge, (ty, values)) in inputs {
         if again[unrolling.program().edge(edge).src.index()] {
             continue;
         }
-        let mut whole: Option<(i128, i128)> = None;
+        let mut hull: Option<(i128, i128)> = None;
         for value in values {
-            let search = Search { cx, matters, value, ty };
-            match search.range(manager, most)? {
-                Found::Range(low, high) => {
-                    whole = Some(whole.map_or((low, high), |(a, b)| (a.min(low), b.max(high))));
+            let search = Bisection { cx, relevant, value, ty };
+            match search.range(manager, max_values)? {
+                Bounds::Range(low, high) => {
+                    hull = Some(hull.map_or((low, high), |(a, b)| (a.min(low), b.max(high))));
                 }
-                Found::Never => {}
-                Found::Wide => {
-                    whole = None;
+                Bounds::Infeasible => {}
+                Bounds::TooWide => {
+                    hull = None;
                     break;
                 }
-                Found::Unknown => return Ok(None),
+                Bounds::Unknown => return Ok(None),
             }
         }
-        if let Some((low, high)) = whole
-            && high - low < most
+        if let Some((low, high)) = hull
+            && high - low < max_values
         {
             ranges.of.insert(edge, (low, high));
         }
@@ -121,7 +123,7 @@ fn input_values(
     unrolling: &Unrolling,
     ends: &[ArgId],
 ) -> Result<BTreeMap<EdgeId, (IntTy, BTreeSet<TermId>)>, Stop> {
-    let program = std::sync::Arc::clone(unrolling.program());
+    let program = Arc::clone(unrolling.program());
     let mut manager = unrolling.manager().borrow_mut();
     let mut found: BTreeMap<EdgeId, (IntTy, BTreeSet<TermId>)> = BTreeMap::new();
     let before: BTreeSet<ArgId> =
@@ -147,55 +149,54 @@ fn input_values(
     Ok(found)
 }
 
-enum Found {
+enum Bounds {
     Range(i128, i128),
     /// No execution that matters has the input.
-    Never,
-    Wide,
+    Infeasible,
+    TooWide,
     Unknown,
 }
 
-struct Search<'a> {
+struct Bisection<'a> {
     cx: &'a Cx,
-    matters: TermId,
+    relevant: TermId,
     value: TermId,
     ty: IntTy,
 }
 
-impl Search<'_> {
-    fn range(&self, manager: &mut cpa_predicate::Manager, most: i128) -> Result<Found, Stop> {
-        let some = match self.model(manager, None)? {
+impl Bisection<'_> {
+    fn range(&self, manager: &mut Manager, max_values: i128) -> Result<Bounds, Stop> {
+        let sample = match self.model(manager, None)? {
             Answer::Sat(value) => value,
-            Answer::Unsat => return Ok(Found::Never),
-            Answer::Unknown(_) => return Ok(Found::Unknown),
+            Answer::Unsat => return Ok(Bounds::Infeasible),
+            Answer::Unknown(_) => return Ok(Bounds::Unknown),
         };
-        let Some(low) = self.extreme(manager, some, some - most, false)? else {
-            return Ok(Found::Wide);
+        let Some(low) = self.extreme(manager, sample, sample - max_values, false)? else {
+            return Ok(Bounds::TooWide);
         };
-        let Some(high) = self.extreme(manager, some, low + most, true)? else {
-            return Ok(Found::Wide);
+        let Some(high) = self.extreme(manager, sample, low + max_values, true)? else {
+            return Ok(Bounds::TooWide);
         };
-        Ok(Found::Range(low, high))
+        Ok(Bounds::Range(low, high))
     }
 
     /// The greatest (`upwards`) or least value, given one value; none if it is beyond `limit` or not found.
     fn extreme(
         &self,
-        manager: &mut cpa_predicate::Manager,
-        some: i128,
+        manager: &mut Manager,
+        sample: i128,
         limit: i128,
         upwards: bool,
     ) -> Result<Option<i128>, Stop> {
         // Values beyond `outer` do not occur; `inner` occurs.
         let (mut inner, mut outer) =
-            (some, if upwards { limit.min(self.ty.max()) } else { limit.max(self.ty.min()) });
+            (sample, if upwards { limit.min(self.ty.max()) } else { limit.max(self.ty.min()) });
         match self.model(manager, Some((outer, upwards)))? {
             Answer::Unsat => {}
             Answer::Sat(_) | Answer::Unknown(_) => return Ok(None),
         }
         while inner != outer {
-            let middle =
-                if upwards { inner + (outer - inner) / 2 } else { inner - (inner - outer) / 2 };
+            let middle = inner + (outer - inner) / 2;
             match self.model(manager, Some((middle, upwards)))? {
                 Answer::Sat(value) => inner = value,
                 Answer::Unsat => outer = middle,
@@ -208,56 +209,25 @@ impl Search<'_> {
     /// A value beyond the bound in an execution that matters.
     fn model(
         &self,
-        manager: &mut cpa_predicate::Manager,
+        manager: &mut Manager,
         beyond: Option<(i128, bool)>,
     ) -> Result<Answer<i128>, Stop> {
-        let mut formulas = vec![self.matters];
+        let mut formulas = vec![self.relevant];
         if let Some((bound, upwards)) = beyond {
-            formulas.push(self.beyond(manager, bound, upwards));
+            let Manager { encoder, terms, .. } = manager;
+            let bound = encoder.constant(terms, bound, self.ty);
+            let (low, high) = if upwards { (bound, self.value) } else { (self.value, bound) };
+            formulas.push(encoder.compare(terms, CmpOp::Lt, self.ty, low, high));
         }
-        let (value, ty) = (self.value, self.ty);
-        let answer = ask(
-            self.cx,
-            manager,
-            &formulas,
-            Some(std::time::Duration::from_secs(2)),
-            |manager, model| {
-                model.eval(&manager.terms, value).map(|value| manager.encoder.integer(value, ty))
-            },
-        )?;
-        Ok(match answer {
+        let read = |manager: &mut Manager, model: &smt::solver::Model<'_>| {
+            Some(manager.encoder.integer(model.eval(&manager.terms, self.value)?, self.ty))
+        };
+        Ok(match ask(self.cx, manager, &formulas, Some(QUERY_TIMEOUT), read)? {
             Answer::Sat(Some(value)) => Answer::Sat(value),
             Answer::Sat(None) => Answer::Unknown("a value does not fit into 128 bits".to_owned()),
             Answer::Unsat => Answer::Unsat,
             Answer::Unknown(why) => Answer::Unknown(why),
         })
-    }
-
-    /// `value > bound` or `value < bound`.
-    fn beyond(&self, manager: &mut cpa_predicate::Manager, bound: i128, upwards: bool) -> TermId {
-        let terms = &mut manager.terms;
-        match terms.sort(self.value) {
-            Sort::Int => {
-                let bound = terms.int(bound);
-                if upwards {
-                    terms.int_lt(bound, self.value)
-                } else {
-                    terms.int_lt(self.value, bound)
-                }
-            }
-            _ => {
-                let modulus = 1i128 << self.ty.bits;
-                let residue =
-                    u128::try_from(bound.rem_euclid(modulus)).expect("a residue is not negative");
-                let bound = terms.bv(self.ty.bits, residue);
-                let less = if self.ty.signed { BvCmp::Slt } else { BvCmp::Ult };
-                if upwards {
-                    terms.bv_cmp(less, bound, self.value)
-                } else {
-                    terms.bv_cmp(less, self.value, bound)
-                }
-            }
-        }
     }
 }
 
@@ -302,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn an_edge_that_is_taken_again_has_no_range() {
+    fn repeated_input_edges_are_unbounded() {
         let text = "int get(void) { return __VERIFIER_nondet_int(); }
             int main(void) { int x = get(); assume(x == 3);
             while (x > 0) { x = get(); if (x == 77) reach_error(); } return 0; }";
@@ -314,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn inputs_that_do_not_matter_or_have_no_bound_are_missing() {
+    fn irrelevant_and_unbounded_inputs_are_omitted() {
         let text = "int main(void) { int x = __VERIFIER_nondet_int(); if (x > 5) { int y = __VERIFIER_nondet_int(); return y; }
             unsigned char z = __VERIFIER_nondet_uchar(); while (z) { z--; if (z == x) reach_error(); } return 0; }";
         assert_eq!(ranges(text), [(0, 255)]);

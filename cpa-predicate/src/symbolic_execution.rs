@@ -4,33 +4,31 @@
 //! A path differs from the one before in its last conditions, so a solver keeps the conditions that both have; and what was a
 //! model of the path so far is often one with the next condition, as in Cadar, Dunbar, Engler, *KLEE* (OSDI 2008), section 3.4.
 
-use std::collections::VecDeque;
-
 use cpa_core::{Cx, Stop};
 use rustc_hash::FxHashSet;
 use smt::solver::{CheckResult, Solver, SolverStats, Timed};
 use smt::{TermId, Terms, Value};
 
-use crate::abstraction::Model;
 use crate::formula::Formula;
 use crate::manager::{Manager, limits};
+use crate::model_cache::{ModelCache, Valuation};
 use smt::path::PathFormula;
 
 /// How many models are kept.
 const MODELS: usize = 12;
 
 /// What is kept from one path to the next.
-pub(crate) struct Branches {
+pub(crate) struct IncrementalSolver {
     solver: Timed<Box<dyn Solver>>,
     /// The conditions that the solver has, by scope.
     scopes: Vec<Vec<TermId>>,
     /// Models of paths, the last one first.
-    models: VecDeque<Model>,
+    models: ModelCache<MODELS>,
 }
 
-impl Branches {
+impl IncrementalSolver {
     pub(crate) fn new(solver: Box<dyn Solver>) -> Self {
-        Self { solver: Timed::new(solver), scopes: Vec::new(), models: VecDeque::new() }
+        Self { solver: Timed::new(solver), scopes: Vec::new(), models: ModelCache::default() }
     }
 
     pub(crate) fn stats(&self) -> SolverStats {
@@ -38,18 +36,9 @@ impl Branches {
     }
 
     /// Whether a kept model satisfies a path; it becomes the first one.
-    fn recalls(&mut self, terms: &Terms, path: TermId) -> bool {
-        let holds = |model: &Model| {
-            let value = terms.try_eval(path, &mut |symbol, index| {
-                model.get(&(symbol, index)).cloned().unwrap_or_else(|| terms.default_value(symbol))
-            });
-            value == Some(Value::Bool(true))
-        };
-        let Some(found) = self.models.iter().position(holds) else { return false };
-        if let Some(model) = self.models.remove(found) {
-            self.models.push_front(model);
-        }
-        true
+    fn has_cached_model(&mut self, terms: &Terms, path: TermId) -> bool {
+        self.models
+            .any(|model| terms.try_eval(path, &mut model.lookup(terms)) == Some(Value::Bool(true)))
     }
 
     /// Gives the solver the conditions of a path: those that it has already stay.
@@ -79,13 +68,7 @@ impl Branches {
         self.set(terms, path);
         let answer = match self.solver.check(terms, &[], &limits(cx)) {
             CheckResult::Sat(model) => {
-                let instances = terms.symbols(path).into_iter();
-                let values = instances.filter_map(|(sym, index)| {
-                    Some(((sym, index), model.value(terms, sym, index)?))
-                });
-                let model = values.collect();
-                self.models.push_front(model);
-                self.models.truncate(MODELS);
+                self.models.insert(Valuation::new(terms, &model, terms.symbols(path)));
                 Some(true)
             }
             CheckResult::Unsat(_) => Some(false),
@@ -114,15 +97,17 @@ impl Manager {
             return Ok(known);
         }
         cx.check()?;
-        let solver = self.branches.take().unwrap_or_else(|| Branches::new(self.branch_solver()));
+        let solver =
+            self.branches.take().unwrap_or_else(|| IncrementalSolver::new(self.branch_solver()));
         let branches = self.branches.insert(solver);
-        let result = if branches.recalls(&self.terms, block) {
+        let result = if branches.has_cached_model(&self.terms, block) {
             self.stats.recalled += 1;
             Some(true)
         } else {
             self.stats.checks += 1;
             branches.check(cx, &self.terms, block)
         };
-        self.remember(cx, block, result)
+        let answer = self.count_unknown(cx, result)?;
+        Ok(self.cache_feasibility(block, answer))
     }
 }

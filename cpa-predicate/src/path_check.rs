@@ -9,13 +9,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::Program;
-use cfa::ir::Op;
+
 use cpa_core::{Arg, ArgId, Cut, Cx, Refinement, Refiner, Stop};
 use smt::path::PathFormula;
 use smt::solver::CheckResult;
 use smt::{TermId, Terms, Value};
 
-use crate::calls::Calls;
+use crate::activations::Activations;
 use crate::manager::{Manager, limits};
 
 /// The exact check of a path.
@@ -40,17 +40,16 @@ impl Refiner for PathCheck {
         let path = arg.path_to(target);
         let manager = &mut *self.manager.borrow_mut();
         let mut formula = PathFormula::empty();
-        let mut calls = Calls::default();
-        let mut inputs: Vec<(usize, cfa::VarId)> = Vec::new();
+        let mut calls = Activations::default();
+        let mut inputs = Vec::new();
         // The path condition, then the inputs.
         let mut roots: Vec<TermId> = vec![formula.pc];
         for (index, &step) in path.steps.iter().enumerate() {
             formula = manager.follow(&formula, step, calls.activation(&self.program, step))?;
             calls = calls.after(&self.program, step);
-            if let Op::Havoc { var, .. } = &self.program.edge(step.edge()).op {
-                let symbol = manager.encoder.symbol(&mut manager.terms, *var);
-                inputs.push((index, *var));
-                roots.push(formula.value(&mut manager.terms, symbol));
+            if let Some((value, ty)) = manager.encoder.input(&mut manager.terms, &formula, step) {
+                inputs.push((index, ty));
+                roots.push(value);
             }
         }
         roots[0] = formula.pc;
@@ -75,9 +74,7 @@ impl Refiner for PathCheck {
         let inputs: Vec<(usize, i128)> = inputs
             .into_iter()
             .zip(&values[1..])
-            .map(|((index, var), value)| {
-                (index, manager.encoder.integer(value.clone(), self.program.var(var).ty))
-            })
+            .map(|((index, ty), value)| (index, manager.encoder.integer(value.clone(), ty)))
             .collect();
         let initial = |terms: &Terms, symbol| model.value(terms, symbol, 0);
         let run = manager.encoder.counterexample(&mut manager.terms, path.steps, &inputs, &initial);

@@ -10,21 +10,23 @@ use cpa_core::Step;
 
 /// The activations on the call stack, as a list that is shared between states.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Calls(Option<Rc<Frame>>);
+pub(crate) struct Activations(Option<Rc<Frame>>);
 
 #[derive(Debug)]
 struct Frame {
     func: FuncId,
     /// The number of other activations of the function below.
     activation: u32,
-    below: Calls,
+    below: Activations,
 }
 
-impl Calls {
+impl Activations {
     /// One activation of each of some functions, the innermost last.
     pub(crate) fn of(funcs: impl Iterator<Item = FuncId>) -> Self {
-        let on = |below: Calls, func| Calls(Some(Rc::new(Frame { func, activation: 0, below })));
-        funcs.fold(Calls::default(), on)
+        let on = |below: Activations, func| {
+            Activations(Some(Rc::new(Frame { func, activation: 0, below })))
+        };
+        funcs.fold(Activations::default(), on)
     }
 
     fn frames(&self) -> impl Iterator<Item = &Frame> {
@@ -44,14 +46,14 @@ impl Calls {
     }
 
     /// The activations after a step.
-    pub(crate) fn after(&self, program: &Program, step: Step) -> Calls {
+    pub(crate) fn after(&self, program: &Program, step: Step) -> Activations {
         match (step, &program.edge(step.edge()).op) {
             (Step::Enter(_), Op::Call { callee, .. }) => {
                 let activation = self.activation(program, step);
-                Calls(Some(Rc::new(Frame { func: *callee, activation, below: self.clone() })))
+                Activations(Some(Rc::new(Frame { func: *callee, activation, below: self.clone() })))
             }
             (Step::Leave(_), _) => {
-                self.0.as_ref().map_or_else(Calls::default, |frame| frame.below.clone())
+                self.0.as_ref().map_or_else(Activations::default, |frame| frame.below.clone())
             }
             _ => self.clone(),
         }

@@ -26,17 +26,17 @@ use smt::{BvBin, Sort, SymId, Term, TermId, Terms};
 use cfa_smt::Encoder;
 
 /// More places than this are not compared.
-const PLACES: usize = 64;
+const MAX_COMPARISONS: usize = 64;
 
 /// How many visits before are compared: cycles of so many iterations are left out.
 const VISITS: usize = 3;
 
 /// More terms or indices than this are not looked at for the places of one array.
-const TERMS: usize = 200;
+const MAX_TERMS: usize = 200;
 
 /// For the heads of the loops around a location the path formulas with which they were left, the last time first.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Heads(Option<Rc<BTreeMap<NodeId, Visits>>>);
+pub(crate) struct HeadVisits(Option<Rc<BTreeMap<NodeId, Visits>>>);
 
 /// The path formulas with which a loop head was left since the loop was entered, the last one first; no more than
 /// [`VISITS`].
@@ -47,12 +47,11 @@ impl PartialEq for Visits {
     fn eq(&self, other: &Self) -> bool {
         let mut pairs = self.0.iter().zip(other.0.iter());
         Rc::ptr_eq(&self.0, &other.0)
-            || (self.0.len() == other.0.len()
-                && pairs.all(|(mine, theirs)| Rc::ptr_eq(mine, theirs)))
+            || (self.0.len() == other.0.len() && pairs.all(|(left, right)| Rc::ptr_eq(left, right)))
     }
 }
 
-impl Heads {
+impl HeadVisits {
     fn get(&self, head: NodeId) -> Option<&Visits> {
         self.0.as_ref()?.get(&head)
     }
@@ -62,8 +61,8 @@ impl Heads {
         if self == other {
             return self.clone();
         }
-        let mine = self.0.iter().flat_map(|heads| heads.iter());
-        let same = mine.filter(|&(head, visits)| other.get(*head) == Some(visits));
+        let left = self.0.iter().flat_map(|heads| heads.iter());
+        let same = left.filter(|&(head, visits)| other.get(*head) == Some(visits));
         Self::new(same.map(|(&head, visits)| (head, visits.clone())).collect())
     }
 
@@ -72,23 +71,23 @@ impl Heads {
     }
 }
 
-impl PartialEq for Heads {
+impl PartialEq for HeadVisits {
     fn eq(&self, other: &Self) -> bool {
         match (&self.0, &other.0) {
-            (Some(mine), Some(theirs)) => Rc::ptr_eq(mine, theirs) || mine == theirs,
-            (mine, theirs) => mine.is_none() && theirs.is_none(),
+            (Some(left), Some(right)) => Rc::ptr_eq(left, right) || left == right,
+            (left, right) => left.is_none() && right.is_none(),
         }
     }
 }
 
 /// The loops of one program.
-pub(crate) struct Changes {
+pub(crate) struct SimplePath {
     /// The locations of each loop, by head.
     bodies: BTreeMap<NodeId, FxHashSet<NodeId>>,
     current: Current,
 }
 
-impl Changes {
+impl SimplePath {
     pub(crate) fn new(program: &Program) -> Self {
         let bodies: BTreeMap<NodeId, FxHashSet<NodeId>> = program
             .loops
@@ -103,11 +102,11 @@ impl Changes {
     /// The heads after a step from a state with the given heads and path formula.
     pub(crate) fn after(
         &self,
-        heads: &Heads,
+        heads: &HeadVisits,
         path: &Rc<PathFormula>,
         program: &Program,
         step: Step,
-    ) -> Heads {
+    ) -> HeadVisits {
         let (from, to) = (step.source(program), step.destination(program));
         let here = program.node(to).func;
         let enters = matches!(step, Step::Enter(_));
@@ -131,7 +130,7 @@ impl Changes {
             let visits = std::iter::once(path).chain(before).cloned().collect();
             known.insert(from, Visits(visits));
         }
-        Heads::new(known)
+        HeadVisits::new(known)
     }
 
     /// That something changed since the loop head behind a step was left, over the values of both times; none if the step
@@ -140,7 +139,7 @@ impl Changes {
         &self,
         terms: &mut Terms,
         encoder: &Encoder,
-        heads: &Heads,
+        heads: &HeadVisits,
         path: &PathFormula,
         step: Step,
     ) -> Option<TermId> {
@@ -168,7 +167,7 @@ impl Changes {
     ) -> Option<TermId> {
         let (mut differences, mut arrays) = (Vec::new(), Vec::new());
         for symbol in before.changed(path) {
-            if !self.is_read(encoder, symbol, head) {
+            if !self.is_live(encoder, symbol, head) {
                 continue;
             }
             let (old, new) = (before.value(terms, symbol), path.value(terms, symbol));
@@ -183,16 +182,16 @@ impl Changes {
             }
         }
         for (old, new) in arrays {
-            for (old, new) in places(terms, old, new)? {
+            for (old, new) in written_cells(terms, old, new)? {
                 differences.push(terms.ne(old, new));
             }
         }
-        (differences.len() <= PLACES).then(|| terms.or_all(&differences))
+        (differences.len() <= MAX_COMPARISONS).then(|| terms.or_all(&differences))
     }
 
     /// Whether the value of a symbol matters behind a loop head. Local variables of other functions are those of calls
     /// that are over, or of callers, which change them only after the return.
-    fn is_read(&self, encoder: &Encoder, symbol: SymId, head: NodeId) -> bool {
+    fn is_live(&self, encoder: &Encoder, symbol: SymId, head: NodeId) -> bool {
         let Some(var) = encoder.variable(symbol) else { return encoder.is_state(symbol) };
         match encoder.program().var(var).scope {
             Scope::Global => true,
@@ -204,22 +203,22 @@ impl Changes {
 }
 
 /// Pairs of elements of two arrays of which one differs exactly if the arrays do; none if they are too many.
-fn places(terms: &mut Terms, old: TermId, new: TermId) -> Option<Vec<(TermId, TermId)>> {
+fn written_cells(terms: &mut Terms, old: TermId, new: TermId) -> Option<Vec<(TermId, TermId)>> {
     // Where none of the stores on the way from one array writes, both agree.
     let mut seen = FxHashSet::default();
     let (mut origins, mut indices) = (FxHashSet::default(), BTreeSet::new());
-    let mut waiting = vec![old, new];
-    while let Some(array) = waiting.pop() {
+    let mut worklist = vec![old, new];
+    while let Some(array) = worklist.pop() {
         if !seen.insert(array) {
             continue;
         }
-        if seen.len() > TERMS || indices.len() > TERMS {
+        if seen.len() > MAX_TERMS || indices.len() > MAX_TERMS {
             return None;
         }
         match *terms.get(array) {
-            Term::Ite(_, yes, no) => waiting.extend([yes, no]),
+            Term::Ite(_, yes, no) => worklist.extend([yes, no]),
             Term::Store { array, base, ref writes } => {
-                waiting.push(array);
+                worklist.push(array);
                 let mut offsets = Vec::new();
                 writes.for_each(|offset, _| offsets.push(offset));
                 let width = terms.width(base);

@@ -418,7 +418,7 @@ fn phases_are_computed_in_front_of_the_loop() {
     let body = "int main(void) { int i = 0, s = 0; while (i < 100) { if (i < 50) i++; else { i++; s += 2; } } }";
     let program = load(&format!("{HEADER}{body}"));
     let text = emit(&program, &loops(&program), |_| Strategy::Phases);
-    // Two paths in two rounds, and the loop behind them.
+    // Two paths in two iterations, followed by the loop.
     assert_eq!(text.matches("if (la_count").count(), 4, "{text}");
     assert!(text.contains("s = la_final") && text.contains("while (i < 100)"), "{text}");
     assert_eq!(

@@ -17,15 +17,15 @@ use cpa_core::Step;
 
 /// How often the heads of the loops around a location were visited since the block began.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub(crate) struct Laps(Option<Rc<BTreeMap<NodeId, u32>>>);
+pub(crate) struct Iterations(Option<Rc<BTreeMap<NodeId, u32>>>);
 
 /// Counts laps in one program.
-pub(crate) struct LapCounter {
+pub(crate) struct IterationCounter {
     /// The locations of each loop, by head.
     bodies: BTreeMap<NodeId, BTreeSet<NodeId>>,
 }
 
-impl LapCounter {
+impl IterationCounter {
     pub(crate) fn new(program: &Program) -> Self {
         let bodies = program
             .loops
@@ -37,7 +37,7 @@ impl LapCounter {
     }
 
     /// The laps after a step. The counter of a loop is dropped where the loop is left.
-    pub(crate) fn after(&self, laps: &Laps, program: &Program, step: Step) -> Laps {
+    pub(crate) fn after(&self, counts: &Iterations, program: &Program, step: Step) -> Iterations {
         let node = step.destination(program);
         let here = program.node(node).func;
         let left: Option<FuncId> = match (step, &program.edge(step.edge()).op) {
@@ -49,15 +49,15 @@ impl LapCounter {
             left != Some(func) && (func != here || self.bodies[&head].contains(&node))
         };
         let visit = self.bodies.contains_key(&node);
-        let kept = laps.0.as_ref().is_none_or(|known| known.keys().all(|&head| stays(head)));
+        let kept = counts.0.as_ref().is_none_or(|known| known.keys().all(|&head| stays(head)));
         if kept && !visit {
-            return laps.clone();
+            return counts.clone();
         }
-        let mut known: BTreeMap<NodeId, u32> = laps.0.as_deref().cloned().unwrap_or_default();
+        let mut known: BTreeMap<NodeId, u32> = counts.0.as_deref().cloned().unwrap_or_default();
         known.retain(|&head, _| stays(head));
         if visit {
             *known.entry(node).or_default() += 1;
         }
-        Laps((!known.is_empty()).then(|| Rc::new(known)))
+        Iterations((!known.is_empty()).then(|| Rc::new(known)))
     }
 }

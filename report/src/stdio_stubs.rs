@@ -6,7 +6,7 @@ use std::fmt::Write;
 
 use cfa::{Program, VERSIONS, plain_name};
 
-use crate::harness::{called, giving_inputs, has_body, type_name};
+use crate::inputs::{called, has_body, nondet_functions, type_name};
 
 /// What the library's definitions use.
 const HEAD: &str = "
@@ -90,7 +90,7 @@ pub(crate) fn functions(program: &Program, text: &mut String) {
         called.iter().any(|name| plain_name(name) == *plain && !has_body(program, name))
     };
     let scanning: Vec<&str> = ["scanf", "fscanf"].into_iter().filter(scanning).collect();
-    let inputs = giving_inputs(program);
+    let inputs = nondet_functions(program);
     // Without inputs no format was understood.
     if scanning.is_empty() || !inputs.contains_key("__VERIFIER_nondet_bool") {
         return;

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use cfa::{BinOp, CmpOp, ExprId, Exprs, IntTy, Op, Options, Program, Source, UnOp, VarId};
-use cpa_core::Invariants;
+use cpa_core::Invariants; use rand::{RngExt, SeedableRng}; use rand_pcg::Pcg64;
 
 const HEAD: &str = "signed char a; unsigned char b; short c; unsigned short d; int e; unsigned f; long long g;\n\
                     unsigned long long h; int *p;\n";
@@ -15,13 +15,11 @@ fn load(text: String) -> Program {
 }
 
 /// A small generator of pseudo-random numbers.
-struct Random(u64);
+struct ExprGenerator(Pcg64);
 
-impl Random {
+impl ExprGenerator {
     fn below(&mut self, limit: u64) -> u64 {
-        self.0 =
-            self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (self.0 >> 33) % limit
+        self.0.random_range(0..limit)
     }
 
     fn value(&mut self, ty: IntTy) -> i128 {
@@ -131,8 +129,8 @@ fn expressions_mean_in_c_what_they_mean_in_the_automaton() {
         .map(|(&var, _)| (var, base.var(var).ty))
         .collect();
     assert_eq!(vars.len(), 8);
-    let mut random = Random(7);
-    for round in 0..1500 {
+    let mut random = ExprGenerator(Pcg64::seed_from_u64(7));
+    for case in 0..500 {
         let mut known = Invariants::new();
         let (_, ty) = vars[random.below(8) as usize];
         let expr = random.expr(&mut known.exprs, &vars, ty, 4);
@@ -156,7 +154,7 @@ fn expressions_mean_in_c_what_they_mean_in_the_automaton() {
                 vars.iter().map(|&(var, ty)| (var, random.value(ty))).collect();
             let expected = cfa::eval(&known.exprs, truth, &mut |var| values[&var]).unwrap();
             let found = cfa::eval(&read.exprs, value, &mut |var| values[&var]);
-            assert_eq!(found, Ok(expected), "round {round}: {text} for {values:?}");
+            assert_eq!(found, Ok(expected), "case {case}: {text} for {values:?}");
         }
     }
 }

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Forced covering (McMillan, 2006; Beyer, Dangl and Wendler, 2018, section 3.3).
+//!
+//! Before a new abstraction state is expanded, the analysis tries to prove the formula of an older
+//! state at the same location along the path from their nearest common ancestor. On success the
+//! path is strengthened with interpolants, as in [`crate::impact`], and the new state is covered.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use cpa_core::{Arg, ArgId, Cx, Forced, ForcedCovering, Handle, Stop, Strengthening};
+use smt::TermId;
+use smt_itp::{CutHint, Hints, PathQuery, PathResult, Portfolio};
+
+use crate::abstract_path::{ArgView, assumption};
+use crate::cpa::PredicateCpa;
+use crate::impact::{ATTEMPT_TIMEOUT, EndStates, Strengthener, holds, sufficient_suffix};
+use crate::manager::{Manager, limits};
+use crate::stats::Times;
+
+/// What a state has to have for a cover is asked from the common ancestor on, but not over blocks that have more statements
+/// than this together; what their first state is known to be stands for what comes before.
+const MAX_STATEMENTS: u32 = 400;
+
+/// fcover^IMPACT: tries to show that the formula of an older state holds in a new one, from the nearest common ancestor on.
+pub struct ImpactCovering {
+    manager: Rc<RefCell<Manager>>,
+    handle: Handle<PredicateCpa>,
+    portfolio: Rc<RefCell<Portfolio>>,
+}
+
+impl ImpactCovering {
+    /// Forced covering for the Predicate CPA that `handle` names; the portfolio interpolates.
+    pub fn new(
+        manager: Rc<RefCell<Manager>>,
+        handle: Handle<PredicateCpa>,
+        portfolio: Rc<RefCell<Portfolio>>,
+    ) -> Self {
+        Self { manager, handle, portfolio }
+    }
+
+    /// The stronger states that make `wanted` hold in the last node of `path`, where it is known to hold behind its blocks.
+    fn strengthened(
+        &self,
+        cx: &mut Cx,
+        manager: &mut Manager,
+        view: ArgView<'_>,
+        path: &[ArgId],
+        goal: TermId,
+    ) -> Result<Option<Vec<Strengthening>>, Stop> {
+        let node = *path.last().expect("a path has nodes");
+        let mut strengthener = Strengthener::new(view);
+        if path.len() > 2 {
+            // One cut behind the assumption about the ancestor, one for each state on the way, one at the node.
+            let mut blocks = view.blocks_from(manager, path)?;
+            blocks.push(assumption(manager.terms.not(goal)));
+            let mut cuts = Vec::with_capacity(path.len());
+            for &node in path {
+                let place = u32::try_from(view.arg.location(node).index())
+                    .expect("fewer than 2^32 locations");
+                let holds = view.term(manager, node);
+                cuts.push(CutHint { place, known: Vec::new(), relevant: None, holds });
+            }
+            let query = PathQuery { blocks };
+            let limits = limits(cx).at_most(ATTEMPT_TIMEOUT);
+            let result = self.portfolio.borrow_mut().solve(
+                &mut manager.terms,
+                &query,
+                &Hints { cuts },
+                &limits,
+            );
+            cx.check()?;
+            let PathResult::Infeasible(sequence) = result else { return Ok(None) };
+            for (&between, &interpolant) in
+                path.iter().zip(&sequence.interpolants).skip(1).take(path.len() - 2)
+            {
+                if strengthener.strengthen(cx, manager, between, interpolant)? {
+                    // The state is not reachable at all; refinement will find that out.
+                    return Ok(None);
+                }
+            }
+        }
+        strengthener.strengthen(cx, manager, node, goal)?;
+        Ok(Some(strengthener.finish()))
+    }
+}
+
+impl ForcedCovering for ImpactCovering {
+    fn cover(
+        &mut self,
+        cx: &mut Cx,
+        arg: &Arg,
+        node: ArgId,
+        candidates: &[ArgId],
+    ) -> Result<Option<Forced>, Stop> {
+        let start = cx.elapsed();
+        let manager = &mut *self.manager.borrow_mut();
+        let answer =
+            self.search(cx, manager, ArgView { arg, handle: self.handle }, node, candidates);
+        Times::add(&mut manager.stats.times.forced, cx, start);
+        answer
+    }
+}
+
+impl ImpactCovering {
+    /// The first position in the path from which on its blocks together are not too long.
+    fn earliest(view: ArgView<'_>, path: &[ArgId]) -> usize {
+        let mut statements = 0;
+        for (position, &node) in path.iter().enumerate().skip(1).rev() {
+            statements += view.state(node).entry().length;
+            if statements > MAX_STATEMENTS {
+                return position;
+            }
+        }
+        0
+    }
+
+    /// The first candidate that can be made to cover the node.
+    fn search(
+        &self,
+        cx: &mut Cx,
+        manager: &mut Manager,
+        view: ArgView<'_>,
+        node: ArgId,
+        candidates: &[ArgId],
+    ) -> Result<Option<Forced>, Stop> {
+        let to_node = view.abstraction_path(node);
+        // With the positions of their common ancestors in the path to the node.
+        let mut choices: Vec<(usize, ArgId, TermId)> = Vec::new();
+        let mut symbols = BTreeSet::new();
+        for &candidate in candidates {
+            let state = view.state(candidate);
+            if !state.is_abstraction() || manager.is_false(state.formula()) {
+                continue;
+            }
+            manager.stats.forced_attempts += 1;
+            let goal = manager.formula_term(state.formula());
+            let to_candidate = view.abstraction_path(candidate);
+            let common = to_node.iter().zip(&to_candidate).take_while(|(a, b)| a == b).count();
+            if let Some(ancestor) =
+                common.checked_sub(1).filter(|ancestor| ancestor + 1 < to_node.len())
+            {
+                symbols.extend(manager.terms.symbols(goal).into_iter().map(|(sym, _)| sym));
+                choices.push((ancestor, candidate, goal));
+            }
+        }
+        let earliest = Self::earliest(view, &to_node);
+        // Most attempts fail, so they are to be cheap. What holds behind the last block alone is found out first. Otherwise
+        // the longest ways come first: a state that is reached over such a way is also reached over its end, because the
+        // states on the way stand for it, and it refutes most other candidates.
+        for last_block_only in [true, false] {
+            let mut ends = EndStates { symbols: symbols.clone(), states: Vec::new() };
+            if !last_block_only {
+                choices.sort_by_key(|&(ancestor, ..)| ancestor.max(earliest));
+            }
+            for &(ancestor, candidate, goal) in &choices {
+                let start =
+                    if last_block_only { to_node.len() - 2 } else { ancestor.max(earliest) };
+                if ends.refute(&manager.terms, goal) {
+                    continue;
+                }
+                let path = &to_node[start..];
+                if !holds(cx, manager, view, path, goal, &mut ends)? {
+                    continue;
+                }
+                let first = sufficient_suffix(cx, manager, view, path, goal)?.unwrap_or(0);
+                if let Some(strengthened) =
+                    self.strengthened(cx, manager, view, &path[first..], goal)?
+                {
+                    manager.stats.forced += 1;
+                    return Ok(Some(Forced { by: candidate, strengthened }));
+                }
+            }
+        }
+        Ok(None)
+    }
+}

@@ -1,0 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Integration tests.
+
+mod exactness;
+mod strategies;
