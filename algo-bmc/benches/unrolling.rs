@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast programs are unrolled to path formulas, for growing bounds, and how long a whole round with its questions to the
-//! solver takes. The size is the bound.
+//! Unrolling to path formulas, and a complete BMC check including the solver. The size is the
+//! bound.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -15,7 +15,7 @@ use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
 use criterion::{BatchSize, BenchmarkId, Criterion};
 
-/// Branches of a lock that meet again.
+/// A locking protocol with joining branches.
 const LOCK: &str = "int input(void); void reach_error(void); int main(void) { int lock = 0, old = 0, new = 1;
     while (new != old) { if (lock) reach_error(); lock = 1; old = new; if (input()) { lock = 0; new++; } }
     if (!lock) reach_error(); return 0; }";

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Bounded model checking with iterative deepening and forward condition.
+//! Bounded model checking (Biere et al., 1999) with iterative deepening and a forward condition.
 //!
-//! Follows *A Unifying View*, section 4.1 and Algorithm 3 without its lines 15 to 23: for each bound one query on the
-//! disjunction of the formulas of all target states; if it is satisfiable, the run in the model is replayed with concrete
-//! values before FALSE is said. If no state that the bound stopped is reachable, all executions were seen and the answer is
-//! TRUE. Target states of earlier rounds need not be asked again, and states at the bound that no execution reaches are not
-//! explored further.
+//! Follows Beyer, Dangl and Wendler (2018), section 4.1 and Algorithm 3 without the step case. Each
+//! bound issues one query over the new target states; a counterexample is replayed before FALSE is
+//! reported. If no frontier state is feasible, the unrolling is complete and the verdict is TRUE.
+//! Infeasible frontier states are pruned.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -28,10 +27,10 @@ use crate::counterexample::extract;
 use crate::query::{Answer, ask_unrolled};
 use crate::unrolling::{Start, Unrolling};
 
-/// How the bound grows from round to round.
+/// How the bound grows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Increase {
-    /// There is one round.
+    /// Only the first bound is checked.
     Never,
     /// By one.
     ByOne,
@@ -39,12 +38,12 @@ pub enum Increase {
     Double,
 }
 
-/// How bounded model checking works.
+/// Options of [`Bmc`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Options {
     /// What the bound counts.
     pub counting: Counting,
-    /// The bound of the first round.
+    /// The initial bound.
     pub first: u32,
     /// The greatest bound; none for no limit.
     pub last: Option<u32>,
@@ -52,9 +51,9 @@ pub struct Options {
     pub increase: Increase,
     /// Whether the forward condition is checked.
     pub forward_condition: bool,
-    /// Whether target states are checked; without, only the forward condition can give an answer.
+    /// Whether target states are checked; if not, the verdict is always UNKNOWN.
     pub check_targets: bool,
-    /// Whether iterations of loops that change nothing that is read later are left out.
+    /// Add simple-path constraints, which exclude loop iterations that change no live value.
     pub changes: bool,
 }
 
@@ -73,7 +72,7 @@ impl Default for Options {
 }
 
 impl Options {
-    /// The bound after `k`; none if there is no further round.
+    /// The bound after `k`; `None` if `k` is the last.
     pub fn next(&self, k: u32) -> Option<u32> {
         let next = match self.increase {
             Increase::Never => return None,
@@ -88,7 +87,7 @@ impl Options {
     }
 }
 
-/// Where the wall time went.
+/// Time per phase, on the clock of the run's budget.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Times {
     /// Unrolling and building formulas.
@@ -99,10 +98,10 @@ pub struct Times {
     pub forward: Duration,
 }
 
-/// The time after which the question whether single states at the bound are reachable is left open.
+/// The timeout of a query that only serves to prune the frontier.
 const PRUNING_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How many states at the bound are shown to be reachable one by one before the rest is taken to be.
+/// After this many models, the remaining frontier states are assumed feasible.
 const PRUNING_MODELS: usize = 8;
 
 /// Bounded model checking of one program.
@@ -110,15 +109,16 @@ pub struct Bmc {
     unrolling: Unrolling,
     options: Options,
     times: Times,
-    /// The bound of the last round.
+    /// The current bound.
     k: u32,
     rounds: u32,
-    /// Why a proof would be none: the first query without answer, run that could not be replayed, or unsupported construct.
+    /// The first obstacle to a proof: an unknown answer, a failed replay or an unsupported
+    /// construct.
     open: Option<Reason>,
 }
 
 impl Bmc {
-    /// Looks for runs to `targets`.
+    /// Creates a checker for the reachability of `targets`. `manager` must belong to `program`.
     pub fn new(
         program: &Arc<Program>,
         targets: &BTreeSet<NodeId>,
@@ -143,17 +143,17 @@ impl Bmc {
         &self.unrolling
     }
 
-    /// Where the time went.
+    /// Time per phase.
     pub fn times(&self) -> Times {
         self.times
     }
 
-    /// The bound of the last round.
+    /// The current bound.
     pub fn bound(&self) -> u32 {
         self.k
     }
 
-    /// The number of rounds so far.
+    /// The number of bounds checked.
     pub fn rounds(&self) -> u32 {
         self.rounds
     }
@@ -163,12 +163,12 @@ impl Bmc {
         self.unrolling.arg()
     }
 
-    /// How bounded model checking works.
+    /// Options of [`Bmc`].
     pub fn options(&self) -> &Options {
         &self.options
     }
 
-    /// Why nothing can be proved any more, if that is so.
+    /// The reason why TRUE is no longer possible, if any.
     pub fn open(&self) -> Option<&Reason> {
         self.open.as_ref()
     }
@@ -189,19 +189,23 @@ impl Bmc {
         }
     }
 
-    /// Why there is no verdict after all rounds.
+    /// The reason for UNKNOWN after the last bound `k`.
     pub fn incomplete(&self, k: u32) -> Reason {
         self.open
             .clone()
             .unwrap_or_else(|| Reason::NotSound(format!("loops were unrolled at most {k} times")))
     }
 
-    /// The first half of a round with the bound `k`: a violation, if one was found.
+    /// Unrolls to bound `k`, which must not decrease, and returns FALSE if a counterexample
+    /// replays.
+    ///
+    /// # Errors
+    /// If `cx` stops the run; the call can then be repeated.
     pub fn violation(&mut self, cx: &mut Cx, k: u32) -> Result<Option<Verdict>, Stop> {
         let begin = cx.elapsed();
         self.k = k;
         cx.report(&Progress::Unrolled { bound: k });
-        // The visit of a loop head before the first iteration is none, as in the paper's counters that begin at -1.
+        // The visit before the first iteration does not count; the paper's counters start at -1.
         let bound = match self.options.counting {
             Counting::Iterations => k,
             Counting::Visits => k + 1,
@@ -222,7 +226,11 @@ impl Bmc {
         Ok(verdict)
     }
 
-    /// The second half of a round: a verdict, if nothing is left to unroll.
+    /// Checks the forward condition and returns a verdict if the unrolling is complete. Requires a
+    /// finished call of [`Bmc::violation`].
+    ///
+    /// # Errors
+    /// If `cx` stops the run.
     pub fn completeness(&mut self, cx: &mut Cx) -> Result<Option<Verdict>, Stop> {
         let checked = cx.elapsed();
         let complete = self.forward_condition(cx)?;
@@ -237,7 +245,7 @@ impl Bmc {
         }))
     }
 
-    /// Whether the targets of the last round are reachable.
+    /// Checks the target states added by the current bound.
     fn check_targets(&mut self, cx: &mut Cx) -> Result<Option<Verdict>, Stop> {
         let mut violations = self.unrolling.violations();
         let manager = Rc::clone(self.unrolling.manager());
@@ -272,7 +280,7 @@ impl Bmc {
                         Ok(()) => return Ok(Some(Verdict::False(run))),
                         Err(error) => self.note(Reason::Unconfirmed(error.to_string())),
                     }
-                    // Other targets may have runs that can be replayed.
+                    // Another target may have a counterexample that replays.
                     violations.retain(|&id| id != target);
                 }
             }
@@ -281,7 +289,7 @@ impl Bmc {
         Ok(None)
     }
 
-    /// Notes an unsupported construct that is reachable or may be.
+    /// Records an unsupported construct that may be reachable.
     fn check_unsupported(&mut self, cx: &mut Cx, manager: &mut Manager) -> Result<(), Stop> {
         if self.open.is_some() {
             return Ok(());
@@ -320,7 +328,7 @@ impl Bmc {
         self.open.get_or_insert(reason);
     }
 
-    /// Whether no execution is longer than what was unrolled. Forgets states at the bound that no execution reaches.
+    /// Whether the unrolling contains every execution. Prunes infeasible frontier states.
     fn forward_condition(&mut self, cx: &mut Cx) -> Result<bool, Stop> {
         if self.unrolling.frontier().is_empty() {
             return Ok(true);
@@ -337,7 +345,7 @@ impl Bmc {
         for number in 0..=PRUNING_MODELS {
             let conditions: Vec<_> = open.iter().map(|&(_, condition)| condition).collect();
             let any = manager.terms.or_all(&conditions);
-            // The first question may prove the program, the others only save work.
+            // The first query may prove the program; the others only prune.
             let timeout = (number > 0).then_some(PRUNING_TIMEOUT);
             let read = |manager: &mut Manager, model: &Model<'_>| {
                 let holds =

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! From a model of a path formula to the run of the program that it describes.
+//! Counterexample extraction from a model of an unrolling.
 //!
-//! Branching is deterministic, so a model drives exactly one path through the unrolled program. It is found backwards from
-//! the target: of the steps that lead to a state, one has a path condition that holds.
+//! Branching is deterministic, so a model selects exactly one path. It is found backwards from the
+//! target by following the incoming step whose path condition holds.
 
 use cfa::ir::IntTy;
 use cpa_core::{ArgId, Counterexample, Step, Stop};
@@ -17,13 +17,13 @@ use crate::unrolling::Unrolling;
 struct IncomingStep {
     from: ArgId,
     step: Step,
-    /// Position of the condition for the path with this step among the evaluated terms.
+    /// The index of the path condition among the evaluated terms.
     condition: usize,
-    /// Position of the value that the step takes as input.
+    /// The index and type of the input that the step consumes.
     input: Option<(usize, IntTy)>,
 }
 
-/// The run to one of `targets` that the model describes, if it describes one.
+/// The target that the model reaches, if any, and the counterexample leading to it.
 pub(crate) fn extract(
     manager: &mut Manager,
     unrolling: &Unrolling,

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The values that inputs can have in executions that matter: the part of the program before its first loops and recursive calls is
-//! unrolled once, and the solver finds the least and the greatest value of each input over all paths that go on from there.
+//! Input intervals by SMT-based bisection over the acyclic prefix of the program.
 //!
-//! Many programs read a few inputs, bound them by assumptions, and loop. An execution that reaches neither the end of that part nor
-//! a target nor an unsupported construct ends before all of them, so its inputs do not matter. An edge that can be taken
-//! again later, in a loop or by another call of its function, has no range.
+//! Many programs read a few inputs, constrain them and then loop. An execution is *relevant* if it
+//! reaches a loop, a recursive call, a target or an unsupported construct; all others terminate
+//! safely within the prefix. An input edge that may execute again after the prefix gets no
+//! interval.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,32 +23,35 @@ use crate::unrolling::{Start, Unrolling};
 
 const QUERY_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(2);
 
-/// For each input edge before the first loops and recursive calls: the least and the greatest value that matters.
+/// Intervals that contain the inputs of all relevant executions.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Ranges {
-    /// By edge; inputs with more than the allowed number of values are missing.
+pub struct InputBounds {
+    /// Inclusive bounds by input edge; inputs with too many values are omitted.
     pub of: BTreeMap<EdgeId, (i128, i128)>,
 }
 
-/// The unrolling of the part before the first loops and recursive calls, for [`input_ranges`].
-pub fn before_cycles(
+/// An unrolling of the acyclic prefix, for [`bound_inputs`].
+pub fn acyclic_prefix(
     program: &Arc<Program>,
     targets: &BTreeSet<NodeId>,
     manager: &Rc<RefCell<Manager>>,
 ) -> Unrolling {
-    // The first visit of the head of a loop ends that part, or the second activation of a function.
+    // The prefix ends at the first loop head or recursive call.
     let counting =
         if program.recursive().is_empty() { Counting::Visits } else { Counting::Iterations };
     Unrolling::new(program, targets, manager, Start::Entry, counting)
 }
 
-/// The ranges of all inputs with at most `most` values; `unrolling` is one of [`before_cycles`] that has not begun. None if the solver
-/// gave up on a question without which nothing can be said.
-pub fn input_ranges(
+/// Bounds the inputs with at most `max_values` values; `None` if the solver cannot decide whether a
+/// relevant execution exists. `unrolling` must be fresh from [`acyclic_prefix`].
+///
+/// # Errors
+/// If `cx` stops the run.
+pub fn bound_inputs(
     cx: &mut Cx,
     unrolling: &mut Unrolling,
     max_values: i128,
-) -> Result<Option<Ranges>, Stop> {
+) -> Result<Option<InputBounds>, Stop> {
     unrolling.extend(cx, 1)?;
     let mut ends: Vec<ArgId> = unrolling.frontier().to_vec();
     ends.extend(unrolling.violations());
@@ -59,7 +62,7 @@ pub fn input_ranges(
     let mut manager = manager.borrow_mut();
     let manager = &mut *manager;
     let relevant = manager.terms.or_all(&conditions);
-    let mut ranges = Ranges::default();
+    let mut bounds = InputBounds::default();
     let again = reachable(unrolling, &ends);
     for (edge, (ty, values)) in inputs {
         if again[unrolling.program().edge(edge).src.index()] {
@@ -83,13 +86,13 @@ pub fn input_ranges(
         if let Some((low, high)) = hull
             && high - low < max_values
         {
-            ranges.of.insert(edge, (low, high));
+            bounds.of.insert(edge, (low, high));
         }
     }
-    Ok(Some(ranges))
+    Ok(Some(bounds))
 }
 
-/// The locations that control flow can reach from `ends`, whatever the data; calls and returns are not matched.
+/// The locations syntactically reachable from `ends`, context-insensitively.
 fn reachable(unrolling: &Unrolling, ends: &[ArgId]) -> Vec<bool> {
     let program = unrolling.program();
     let mut after_exit: BTreeMap<NodeId, Vec<NodeId>> = BTreeMap::new();
@@ -151,7 +154,7 @@ fn input_values(
 
 enum Bounds {
     Range(i128, i128),
-    /// No execution that matters has the input.
+    /// There is no relevant execution.
     Infeasible,
     TooWide,
     Unknown,
@@ -180,7 +183,8 @@ impl Bisection<'_> {
         Ok(Bounds::Range(low, high))
     }
 
-    /// The greatest (`upwards`) or least value, given one value; none if it is beyond `limit` or not found.
+    /// The maximum (`upwards`) or minimum, starting from `sample`; `None` if unknown or beyond
+    /// `limit`.
     fn extreme(
         &self,
         manager: &mut Manager,
@@ -206,7 +210,7 @@ impl Bisection<'_> {
         Ok(Some(inner))
     }
 
-    /// A value beyond the bound in an execution that matters.
+    /// A value in a relevant execution, optionally strictly above (`true`) or below a bound.
     fn model(
         &self,
         manager: &mut Manager,
@@ -238,7 +242,7 @@ mod tests {
     use cfa_smt::Encoding;
     use cpa_predicate::region::Library;
 
-    fn ranges(text: &str) -> Vec<(i128, i128)> {
+    fn bounds(text: &str) -> Vec<(i128, i128)> {
         let head = "void abort(void); void reach_error(void); int __VERIFIER_nondet_int(void);
             unsigned char __VERIFIER_nondet_uchar(void); void assume(int c) { if (!c) abort(); } ";
         let source = Source { name: "t.c".into(), text: format!("{head}{text}") };
@@ -246,8 +250,8 @@ mod tests {
         let targets = program.targets(&Property::default_errors());
         let manager = Manager::new(&program, Encoding::Bitvector, Library::default()).unwrap();
         let manager = Rc::new(RefCell::new(manager));
-        let mut unrolling = before_cycles(&program, &targets, &manager);
-        input_ranges(&mut Cx::unlimited(), &mut unrolling, 1000)
+        let mut unrolling = acyclic_prefix(&program, &targets, &manager);
+        bound_inputs(&mut Cx::unlimited(), &mut unrolling, 1000)
             .unwrap()
             .unwrap()
             .of
@@ -260,7 +264,7 @@ mod tests {
         let text = "int main(void) { int x = __VERIFIER_nondet_int(), y = __VERIFIER_nondet_int();
             assume(x >= -3 && x <= 20); assume(y > x && y < 50);
             while (x < y) { x++; if (x == 77) reach_error(); } return 0; }";
-        assert_eq!(ranges(text), [(-3, 20), (-2, 49)]);
+        assert_eq!(bounds(text), [(-3, 20), (-2, 49)]);
     }
 
     #[test]
@@ -268,7 +272,7 @@ mod tests {
         let text = "int f(int n) { if (n <= 0) return __VERIFIER_nondet_int(); return f(n - 1) + f(n - 2); }
             int main(void) { int x = __VERIFIER_nondet_int(); if (x < 2 || x > 9) return 0;
             if (f(x) == 77) reach_error(); return 0; }";
-        assert_eq!(ranges(text), [(2, 9)]);
+        assert_eq!(bounds(text), [(2, 9)]);
     }
 
     #[test]
@@ -276,17 +280,17 @@ mod tests {
         let text = "int get(void) { return __VERIFIER_nondet_int(); }
             int main(void) { int x = get(); assume(x == 3);
             while (x > 0) { x = get(); if (x == 77) reach_error(); } return 0; }";
-        assert_eq!(ranges(text), []);
+        assert_eq!(bounds(text), []);
         let text = "int get(void) { return __VERIFIER_nondet_int(); }
             int main(void) { int x = get(), y = get(); assume(x >= 3 && x <= 5); assume(y == 9);
             while (x > 0) { x--; if (x == 77) reach_error(); } return 0; }";
-        assert_eq!(ranges(text), [(3, 9)]);
+        assert_eq!(bounds(text), [(3, 9)]);
     }
 
     #[test]
     fn irrelevant_and_unbounded_inputs_are_omitted() {
         let text = "int main(void) { int x = __VERIFIER_nondet_int(); if (x > 5) { int y = __VERIFIER_nondet_int(); return y; }
             unsigned char z = __VERIFIER_nondet_uchar(); while (z) { z--; if (z == x) reach_error(); } return 0; }";
-        assert_eq!(ranges(text), [(0, 255)]);
+        assert_eq!(bounds(text), [(0, 255)]);
     }
 }

@@ -1,9 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Bounded model checking on top of the Predicate CPA with blocks that never end.
+//! Bounded model checking as a Predicate CPA with one unbounded block (Beyer, Dangl and Wendler, *A
+//! Unifying View on SMT-Based Software Verification*, 2018, section 4.1).
 //!
-//! Follows Beyer, Dangl, Wendler, *A Unifying View on SMT-Based Software Verification*, section 4.1. [`unrolling`] unrolls
-//! the program bound by bound, [`query`] asks a solver about the path formulas, [`trace`] reads a run out of a model, and
-//! [`bmc`] is the algorithm. [`ranges`] bounds the inputs that are read before the first loops.
+//! ```
+//! use cpa_core::{Cx, Engine, Verdict};
+//!
+//! let text = "void reach_error(void);
+//!     int main() { int i = 0; while (i < 3) i++; if (i != 3) reach_error(); }";
+//! let source = cfa::Source { name: "a.c".into(), text: text.into() };
+//! let program = std::sync::Arc::new(cfa_c::load(&[source], &Default::default())?);
+//! let targets = program.targets(&cfa::Property::default_errors());
+//! let manager = cpa_predicate::Manager::new(&program, Default::default(), Default::default())?;
+//! let manager = std::rc::Rc::new(manager.into());
+//! let mut bmc = algo_bmc::Bmc::new(&program, &targets, &manager, Default::default());
+//! assert_eq!(bmc.run(&mut Cx::unlimited()).verdict(), &Verdict::True);
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! - [`bmc`]: iterative deepening and the forward condition.
+//! - [`unrolling`]: incremental unrolling, shared with k-induction.
+//! - [`query`]: a sequential portfolio of decision procedures.
+//! - `counterexample`: extraction of a path from a model.
+//! - [`input_bounds`]: intervals of the inputs read before the first loop.
 
 pub mod bmc;
 mod counterexample;
@@ -12,5 +30,5 @@ pub mod query;
 pub mod unrolling;
 
 pub use bmc::{Bmc, Increase, Options, Times};
-pub use input_bounds::{Ranges, before_cycles, input_ranges};
+pub use input_bounds::{InputBounds, acyclic_prefix, bound_inputs};
 pub use unrolling::{Start, Unrolling};

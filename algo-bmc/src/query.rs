@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Single queries about large formulas.
+//! Non-incremental satisfiability queries, decided by a sequential portfolio.
 //!
-//! A query gets a solver of its own: Z3 decides a formula that is given at once, without assumptions and scopes, with its
-//! preprocessing, which for whole-program formulas saves more than the repeated translation costs.
+//! Each query gets a fresh solver. Z3 preprocesses only formulas without scopes and assumptions,
+//! and on whole-program formulas that saves more than the repeated translation costs.
 
 use std::time::Duration;
 
@@ -14,16 +14,16 @@ use smt::{Term, TermId};
 use smt_algebra::InIntegers;
 use smt_algebra::finite_domain::{FiniteDomainSolver, Progress};
 
-/// The time for a query in which products may have any values.
+/// The timeout for the formula with nonlinear terms abstracted.
 const LINEARISED_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// The first time for a query about bits, and the time for the same query about integers.
+/// Timeouts of the first bit-vector attempt and of the subsequent integer attempt.
 const BITVECTOR_TIMEOUT: Duration = Duration::from_millis(100);
 const INTEGER_TIMEOUT: Duration = Duration::from_millis(400);
-/// The time for a query about integers where memory is read, before that about bits.
+/// The timeout of the integer attempt for formulas with arrays, where it comes first.
 const INTEGER_ARRAY_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// The steps of the first search for a model, the time that the solver has afterwards, and by what both grow.
+/// The initial budgets of the finite-domain solver and the SMT solver, and their growth factor.
 const INITIAL_STEPS: u64 = 400_000;
 const INITIAL_SLICE: Duration = Duration::from_millis(250);
 const GROWTH: u32 = 4;
@@ -31,15 +31,19 @@ const GROWTH: u32 = 4;
 /// The answer to a query.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Answer<T> {
-    /// Satisfiable, with what was read from the model.
+    /// Satisfiable, with the data read from the model.
     Sat(T),
     /// Unsatisfiable.
     Unsat,
-    /// The solver gave no answer.
+    /// Undecided, with the solver's reason.
     Unknown(String),
 }
 
-/// Asks whether the conjunction of `formulas` is satisfiable; `read` gets the model. A cancelled run is an error.
+/// Decides the conjunction of `formulas` and passes a model to `read`. `timeout` applies to each
+/// solver call.
+///
+/// # Errors
+/// If `cx` stops the run.
 pub fn ask<T>(
     cx: &Cx,
     manager: &mut Manager,
@@ -55,8 +59,8 @@ pub fn ask<T>(
     }
     let mut read = read;
     if let Some(integers) = integers(manager, formula) {
-        // Sums and multiples that contradict each other as integers are hard as bits, and the other way round; indices are
-        // mostly easier as integers.
+        // Bit-vector and integer reasoning have complementary strengths; array indices are usually
+        // easier as integers.
         let mut time = INTEGER_ARRAY_TIMEOUT;
         if !manager.terms.has_array(formula) {
             match decide(
@@ -92,7 +96,7 @@ pub fn ask<T>(
     Ok(answer)
 }
 
-/// A formula about integers that has a model if the formula has one; none where products of unknowns matter.
+/// An over-approximation in linear integer arithmetic; `None` for nonlinear formulas.
 fn integers(manager: &mut Manager, formula: TermId) -> Option<InIntegers> {
     if smt_algebra::has_product(&manager.terms, formula) {
         return None;
@@ -100,7 +104,8 @@ fn integers(manager: &mut Manager, formula: TermId) -> Option<InIntegers> {
     smt_algebra::in_integers(&mut manager.terms, formula)
 }
 
-/// As [`ask`], about all paths up to a bound. Without a timeout models are searched for, too, where symbols have few values.
+/// Like [`ask`], for unrollings. Without a timeout, the SMT solver alternates with a finite-domain
+/// solver.
 pub(crate) fn ask_unrolled<T>(
     cx: &Cx,
     manager: &mut Manager,
@@ -129,7 +134,7 @@ pub(crate) fn ask_unrolled<T>(
                 }
                 break;
             }
-            // That there is no model is for the solver to say.
+            // Only the SMT solver is trusted with unsatisfiability.
             Progress::Exhausted => break,
             Progress::Stopped => cx.check()?,
         }
@@ -156,7 +161,7 @@ fn simplified(manager: &mut Manager, formulas: &[TermId]) -> TermId {
     smt_algebra::by_cases(&mut manager.terms, formula)
 }
 
-/// Whether a formula is unsatisfiable even if products may have any values.
+/// Whether a formula is unsatisfiable even with its nonlinear terms abstracted.
 fn refuted(
     new_solver: fn(&Manager) -> Box<dyn Solver>,
     manager: &mut Manager,
@@ -174,7 +179,7 @@ fn refuted(
     })
 }
 
-/// What a solver says; without an answer there is still a use for `read`.
+/// Runs one solver; an unknown answer returns `read` for the next attempt.
 fn decide<T, R: FnOnce(&mut Manager, &Model<'_>) -> T>(
     new_solver: fn(&Manager) -> Box<dyn Solver>,
     manager: &mut Manager,

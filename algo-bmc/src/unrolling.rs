@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! An unrolling of the program with the path formulas of its states, which goes on where the bound stopped it.
+//! Incremental unrolling: CPA++ with the Predicate CPA (blk^never) and the loop-bound CPA (Beyer,
+//! Dangl and Wendler, 2018, section 4.1).
 //!
-//! The CPA++ algorithm with the Predicate CPA (blk^never) and the Loop-Bound CPA (*A Unifying View*, section 4.1). When the
-//! bound is raised, only the states that it stopped are explored further, in a round of their own: what was examined
-//! before is never explored again, and new paths do not merge with old ones.
+//! Raising the bound starts a new *epoch*, which expands only the frontier. States of different
+//! epochs never merge, so nothing is explored twice.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -27,16 +27,16 @@ use smt::{PathFormula, TermId};
 pub enum Start {
     /// At the entry of the program.
     Entry,
-    /// At a location below calls (the outermost first), with arbitrary values of all variables.
+    /// At a location and call stack, with arbitrary values of all variables.
     Anywhere {
-        /// The call edges.
+        /// The call edges, outermost first.
         calls: Vec<EdgeId>,
         /// The location.
         node: NodeId,
     },
 }
 
-/// An unrolling.
+/// The program unrolled to a bound, with a path formula for each state.
 pub struct Unrolling {
     manager: Rc<RefCell<Manager>>,
     cpa: Composite,
@@ -49,14 +49,14 @@ pub struct Unrolling {
     counting: Counting,
     k: u32,
     epoch: u32,
-    /// Nodes from this position on belong to the current round.
+    /// The index of the first node of the current epoch.
     first: usize,
     frontier: Vec<ArgId>,
     started: bool,
 }
 
 impl Unrolling {
-    /// An unrolling of `program` that has not begun.
+    /// Creates an empty unrolling. `manager` must belong to `program`.
     pub fn new(
         program: &Arc<Program>,
         targets: &BTreeSet<NodeId>,
@@ -67,7 +67,7 @@ impl Unrolling {
         Self::with_options(program, targets, manager, start, counting, PredicateOptions::default())
     }
 
-    /// As [`Unrolling::new`]; `predicate` says how path formulas are made.
+    /// Like [`Unrolling::new`], with options for the path formulas.
     pub fn with_options(
         program: &Arc<Program>,
         targets: &BTreeSet<NodeId>,
@@ -80,7 +80,7 @@ impl Unrolling {
         let location =
             cpa.add(LocationCpa::new(Arc::clone(program), targets.clone()).towards_targets());
         let callstack = CallstackCpa::new(Arc::clone(program));
-        // Below arbitrary states there are no activations whose variables could be kept apart.
+        // An arbitrary start state has no saved locals of outer activations.
         let callstack = cpa.add(match start {
             Start::Entry => callstack.following_recursion(),
             Start::Anywhere { .. } => callstack,
@@ -122,18 +122,23 @@ impl Unrolling {
         self.exploration.arg()
     }
 
-    /// What was explored.
+    /// The reached set and waitlist.
     pub fn exploration(&self) -> &Exploration {
         &self.exploration
     }
 
-    /// The bound of the last round.
+    /// The current bound.
     pub fn bound(&self) -> u32 {
         self.k
     }
 
-    /// Unrolls up to the bound `k`, which is at least the one before. The states at the old bound are explored further;
-    /// a round that was stopped goes on.
+    /// Unrolls to bound `k`.
+    ///
+    /// # Errors
+    /// If `cx` stops the run; another call with the same bound resumes.
+    ///
+    /// # Panics
+    /// If `k` is less than the current bound.
     pub fn extend(&mut self, cx: &mut Cx, k: u32) -> Result<(), Stop> {
         assert!(k >= self.k, "the bound of an unrolling only grows");
         if k > self.k {
@@ -180,7 +185,7 @@ impl Unrolling {
         (self.first..arg.created()).map(ArgId::new).filter(|&id| arg.is_alive(id))
     }
 
-    /// The targets found in the last round that violate the property.
+    /// The error states of the current epoch.
     pub fn violations(&self) -> Vec<ArgId> {
         let arg = self.arg();
         self.nodes_of_epoch()
@@ -188,7 +193,7 @@ impl Unrolling {
             .collect()
     }
 
-    /// The targets found in the last round behind which nothing is known.
+    /// The states of the current epoch that reach an unsupported construct.
     pub fn unsupported(&self) -> Vec<ArgId> {
         let arg = self.arg();
         self.nodes_of_epoch()
@@ -196,12 +201,12 @@ impl Unrolling {
             .collect()
     }
 
-    /// The states that the bound stopped.
+    /// The states cut off by the bound.
     pub fn frontier(&self) -> &[ArgId] {
         &self.frontier
     }
 
-    /// The heads of the loops that the bound stopped, in the order of the program.
+    /// The heads of the loops cut off by the bound.
     pub fn unfinished_loops(&self) -> BTreeSet<NodeId> {
         let arg = self.arg();
         let heads = self.frontier.iter().flat_map(|&id| {
@@ -212,12 +217,12 @@ impl Unrolling {
         heads.collect()
     }
 
-    /// Forgets states at the bound that no execution reaches.
+    /// Prunes the frontier. For soundness, only infeasible states may fail `keep`.
     pub fn retain_frontier(&mut self, mut keep: impl FnMut(ArgId) -> bool) {
         self.frontier.retain(|&id| keep(id));
     }
 
-    /// The predicate analysis' part of a state.
+    /// The predicate component of a state.
     pub fn state(&self, id: ArgId) -> &PredicateState {
         self.arg().state(id).get(self.predicate)
     }
@@ -232,14 +237,14 @@ impl Unrolling {
         self.path(id).pc
     }
 
-    /// The calls that a state is below, the outermost first.
+    /// The call stack of a state, outermost first.
     pub fn calls(&self, id: ArgId) -> Vec<EdgeId> {
         let mut calls: Vec<EdgeId> = self.arg().state(id).get(self.callstack).calls().collect();
         calls.reverse();
         calls
     }
 
-    /// The number of loop heads on the way to a state, if visits are counted.
+    /// The number of loop-head visits on the paths to a state, under [`Counting::Visits`].
     pub fn visits(&self, id: ArgId) -> u32 {
         self.arg().state(id).get(self.bound).visits()
     }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A counterexample from a path and what a model says about it.
+//! Completion of a path and a model to a counterexample.
 //!
-//! The path is executed once more, to find the addresses of new objects and the bytes of memory that are read although nothing
-//! wrote them; for those the model's arrays say what they hold. Nothing is checked here: that is the task of the replay.
+//! The path is evaluated in the encoding's memory model to find the addresses of allocations and
+//! the uninitialised bytes it reads, whose values come from the model. Validation is left to the
+//! independent replay.
 
 use std::collections::BTreeMap;
 
@@ -16,12 +17,12 @@ use smt::{ArrayValue, SymId, Terms, Value};
 
 use super::Encoder;
 
-/// Objects larger than this are not set to zero byte by byte; their bytes are as the model says.
+/// The limit on bytes zeroed per object; further bytes take their values from the model.
 const MAX_ZERO: i128 = 1 << 20;
 
 impl Encoder {
-    /// The counterexample of a path. `inputs` are the values that havoc edges give to their variables, by the position of the
-    /// step; `initial` tells what the model says about symbols at the start.
+    /// Builds an unvalidated counterexample. `inputs` holds the values of havoc edges by ascending
+    /// step index; `initial` gives the model's initial value of a symbol.
     pub fn counterexample(
         &mut self,
         terms: &mut Terms,
@@ -70,11 +71,11 @@ impl Encoder {
 struct PathState<'a> {
     program: &'a Program,
     values: FxHashMap<VarId, i128>,
-    /// The functions that were entered and not left, with the values of their variables in the activation below.
+    /// The call stack, with the saved locals of outer activations.
     active: Vec<(FuncId, Vec<(VarId, i128)>)>,
     /// Bytes in memory that were written or read.
     written: FxHashMap<u64, u8>,
-    /// What regions hold at the start.
+    /// The initial contents of each region.
     arrays: BTreeMap<RegionId, ArrayValue>,
     heap: u64,
     /// Bytes that were read before they were written.

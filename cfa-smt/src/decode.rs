@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! From terms over program variables back to expressions of the program, for telling what was found out.
+//! Translation of terms back to program expressions, for exporting invariants.
 //!
-//! Translation is exact or not at all: what reads memory, has other widths than machine integers or needs more than 64
-//! bits has no expression. A formula is weakened where a part of it has none.
+//! Atoms are translated exactly or not at all: memory reads, non-standard widths and integers
+//! beyond 64 bits have no expression. Formulas with such atoms are weakened.
 
 use cfa::{BinOp, CmpOp, ExprId, Exprs, FloatOp, FloatTy, IntTy, UnOp};
 use numeric::Interval;
@@ -13,7 +13,7 @@ use smt::{TermId, Terms};
 use crate::Encoder;
 
 const LONG: IntTy = IntTy { bits: 64, signed: true };
-/// Formulas with more parts than this are not translated.
+/// The limit on subformulas visited per formula.
 const MAX_PARTS: usize = 400;
 
 /// Translates terms into a store of expressions.
@@ -41,12 +41,12 @@ fn signed(bits: u32) -> IntTy {
 }
 
 impl<'a> Decoder<'a> {
-    /// A translation of terms of the encoder.
+    /// Creates a decoder for terms over the symbols of `encoder` that adds expressions to `exprs`.
     pub fn new(terms: &'a Terms, encoder: &'a Encoder, exprs: &'a mut Exprs) -> Self {
         Self { terms, encoder, exprs, exact: FxHashMap::default(), parts: 0 }
     }
 
-    /// Expressions that hold wherever the formula holds; as many as possible.
+    /// Expressions implied by `formula`; their conjunction may be strictly weaker.
     pub fn conjuncts(&mut self, formula: TermId) -> Vec<ExprId> {
         self.parts = 0;
         let mut found = Vec::new();
@@ -54,7 +54,7 @@ impl<'a> Decoder<'a> {
         found
     }
 
-    /// What a formula, or its negation, implies.
+    /// Collects consequences of `formula` in the given polarity.
     fn split(&mut self, formula: TermId, positive: bool, found: &mut Vec<ExprId>) {
         let terms = self.terms;
         self.parts += 1;
@@ -67,7 +67,7 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// One expression that a formula, or its negation, implies.
+    /// A consequence of `formula` in the given polarity; `None` means true.
     fn weakened(&mut self, formula: TermId, positive: bool) -> Option<ExprId> {
         let terms = self.terms;
         self.parts += 1;
@@ -92,7 +92,7 @@ impl<'a> Decoder<'a> {
                 match (self.truth(*cond), yes, no) {
                     (Some(cond), Some(yes), Some(no)) => Some(self.exprs.ite(cond, yes, no)),
                     (None, Some(yes), Some(no)) => Some(self.exprs.or(yes, no)),
-                    // The other branch says nothing.
+                    // One branch was weakened to true.
                     (Some(cond), None, Some(no)) => Some(self.exprs.or(cond, no)),
                     (Some(cond), Some(yes), None) => {
                         let not = self.exprs.not(cond);
@@ -108,7 +108,7 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// The expression of type `int`, 0 or 1, that is a formula.
+    /// Translates a formula exactly to an `int` expression with value 0 or 1.
     fn truth(&mut self, formula: TermId) -> Option<ExprId> {
         if let Some(&known) = self.exact.get(&formula) {
             return known;
@@ -189,7 +189,7 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// An equality of bits, written with the type of a variable if one stands alone.
+    /// A bit-vector equality, without casts if the operands are signed values or constants.
     fn compare(&mut self, op: CmpOp, left: ExprId, right: ExprId) -> ExprId {
         let ty = signed(self.exprs.ty(left).bits);
         let is_signed = |exprs: &Exprs, id| match exprs.get(id).kind {
@@ -212,7 +212,7 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// The unsigned expression that is a bit-vector.
+    /// Translates a bit-vector term exactly to an unsigned expression.
     fn bits(&mut self, term: TermId) -> Option<ExprId> {
         if let Some(&known) = self.exact.get(&term) {
             return known;
@@ -295,7 +295,7 @@ impl<'a> Decoder<'a> {
             let result = this.exprs.binary(op, left, right);
             Some(this.exprs.cast(result, ty))
         };
-        // Divisions by zero and long shifts mean something else in C.
+        // Division by zero and oversized shifts are defined in SMT-LIB but not in C.
         let nonzero = divisor.is_some_and(|divisor| divisor != 0);
         let not_minus_one = divisor.is_some_and(|divisor| divisor != ty.max());
         let short = divisor.is_some_and(|amount| amount < i128::from(ty.bits));
@@ -317,7 +317,7 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// The 64-bit expression that is an integer, if all that is computed on the way fits.
+    /// Translates an integer term to a 64-bit expression if no intermediate result can overflow.
     fn number(&mut self, term: TermId) -> Option<BoundedExpr> {
         let terms = self.terms;
         self.parts += 1;
@@ -379,7 +379,7 @@ mod tests {
     use super::*;
     use crate::Encoding;
 
-    /// Conditions as terms and back: the expressions have the same truth for many values.
+    /// Decoded conditions agree with the originals on sample valuations.
     #[test]
     fn decoding_inverts_encoding() {
         let conditions = [

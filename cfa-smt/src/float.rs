@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Floating-point expressions as operations on the bits of their values, exact but for results that are no number: these have
-//! one pattern of bits, as in the concrete evaluation.
+//! IEEE 754 operations on bit patterns. The encoding is exact, except that NaN results are
+//! canonical, as in the interpreter.
 
 use cfa::ir::{CmpOp, Expr, ExprKind, FloatFn, FloatOp};
 use smt::{FpBin, FpCmp, FpUn, Rounding, TermId, Terms};
@@ -57,7 +57,7 @@ impl Encoder {
     }
 }
 
-/// A comparison of the bits of two numbers.
+/// An IEEE 754 comparison of two bit patterns.
 pub(super) fn compare(terms: &mut Terms, op: CmpOp, left: TermId, right: TermId) -> TermId {
     match op {
         CmpOp::Eq => terms.fp_cmp(FpCmp::Eq, left, right),

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The encoding of expressions as integers: every value lies in the range of its type, and a result that may leave it is
-//! brought back by the multiple of 2^bits that C's wrap-around subtracts.
+//! The encoding in linear integer arithmetic with explicit wrap-around.
 //!
-//! Ranges of subexpressions are followed, so most additions need no correction or a single case distinction. Products of
-//! variables and general bit operations have no exact linear encoding and are [`Inexact`].
+//! Interval arithmetic bounds each subexpression, so most additions need no reduction modulo 2^bits
+//! or a single case split. Nonlinear and general bitwise operations are [`Inexact`].
 
 use cfa::ids::ExprId;
 use cfa::ir::{BinOp, Expr, ExprKind, IntTy, UnOp};
@@ -12,7 +11,7 @@ use smt::{TermId, Terms};
 
 use super::{Encoder, Inexact};
 
-/// A term with bounds that its value never leaves.
+/// A term and an interval that contains its value.
 #[derive(Clone, Copy)]
 struct BoundedTerm {
     term: TermId,

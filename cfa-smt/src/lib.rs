@@ -1,12 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-//! From the operations of the automaton to terms: the strongest post of Wendler's thesis, section 2.2, over machine
-//! integers.
+//! The SMT encoding of CFA expressions and edges, for strongest postconditions over machine
+//! integers (Wendler, 2010, section 2.2).
 //!
-//! Two encodings. [`Encoding::Bitvector`] is exact for every expression. [`Encoding::Integer`] uses unbounded integers,
-//! keeps every value in the range of its type and models wrap-around where C wraps; an expression that it cannot
-//! represent exactly (a product of variables, bit operations) is [`Inexact`], and the caller uses bit-vectors for the
-//! whole program. Division by zero and oversized shifts are undefined in C; here they have the value that SMT-LIB gives
-//! them, and the replay of a counterexample refuses a path that executes one.
+//! ```
+//! use cfa_smt::{Encoder, Encoding};
+//!
+//! let text = "int input(void), y; int main() { int x = input(); y = x * x; }";
+//! let source = cfa::Source { name: "a.c".into(), text: text.into() };
+//! let program = std::sync::Arc::new(cfa_c::load(&[source], &Default::default())?);
+//! let encode = |e| Encoder::new(program.clone(), e).check_program(&mut smt::Terms::new());
+//! assert!(encode(Encoding::Bitvector).is_ok());
+//! assert!(encode(Encoding::Integer).is_err());
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! Division by zero and oversized shifts take their SMT-LIB values; replay rejects counterexamples
+//! that execute them. The crate is independent of the interpreter, so that each checks the other.
+//!
+//! - `bitvector`, `float`: the bit-precise [`Encoding::Bitvector`].
+//! - `integer`: [`Encoding::Integer`], exact on linear programs and [`Inexact`] otherwise.
+//! - `memory`: one array per points-to region.
+//! - `counterexample`: from models to inputs and initial memory.
+//! - `decode`: from terms back to expressions, by [`Decoder`].
 
 mod bitvector;
 mod counterexample;
@@ -30,13 +45,14 @@ use thiserror::Error;
 
 pub use decode::Decoder;
 
-/// How machine integers become terms.
+/// The theory in which machine integers are encoded.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Encoding {
     /// Fixed-size bit-vectors, exact.
     #[default]
     Bitvector,
-    /// Integers with ranges, wrap-around modelled; linear programs only.
+    /// Bounded integers with explicit wrap-around; only for linear programs without memory or
+    /// floats.
     Integer,
 }
 
@@ -55,7 +71,7 @@ impl From<Inexact> for Stop {
     }
 }
 
-/// Translates expressions and operations of one program; translations are kept.
+/// A memoising encoder for one program. All calls must use the same [`Terms`].
 pub struct Encoder {
     program: Arc<Program>,
     encoding: Encoding,
@@ -68,9 +84,9 @@ pub struct Encoder {
     has_floats: bool,
     /// Edges that set new objects to zero.
     fresh_zeros: FxHashSet<EdgeId>,
-    /// Cells of parts of memory with at most so many are told apart at each access.
+    /// See [`Encoder::set_case_split_limit`].
     case_split_limit: u64,
-    /// What is read outside of all objects.
+    /// Symbols for the results of out-of-bounds reads.
     out_of_bounds: FxHashSet<SymId>,
 }
 
@@ -94,8 +110,8 @@ impl Encoder {
         }
     }
 
-    /// From now on the cells of parts of memory with at most `cells` are told apart at each access, by cases of the address:
-    /// no position in an array is a term then. That is good for formulas of long paths.
+    /// Encodes accesses to regions of at most `cells` cells by a case split on the address. All
+    /// array indices are then constant, which helps on long paths.
     pub fn set_case_split_limit(&mut self, cells: u64) {
         self.case_split_limit = cells;
     }
@@ -110,18 +126,18 @@ impl Encoder {
         self.encoding
     }
 
-    /// The logic to make solvers for; none for the general solver. A solver made for a logic knows no arrays, so they have to be
-    /// eliminated.
+    /// The logic for incremental solvers; `None` selects the general solver. These logics require
+    /// array elimination.
     pub fn logic(&self) -> Option<Z3Logic> {
-        // Without large circuits, the general solver is the better one for formulas about memory.
+        // The general solver is faster on memory, unless there are floating-point circuits.
         let general = self.encoding == Encoding::Bitvector && self.uses_memory && !self.has_floats;
         (!general).then(|| self.theory())
     }
 
-    /// The solver for single checks of formulas of whole paths, which are large circuits in any case: that of the theory of the
-    /// encoding, with arrays eliminated, and bit vectors as clauses.
+    /// The solver configuration for one-shot path queries: array elimination and eager
+    /// bit-blasting.
     pub fn whole_paths(&self) -> Z3Config {
-        // Circuits of floating-point operations are easier for Z3's own search.
+        // Z3's default tactic is faster on floating-point circuits.
         let eager = self.encoding == Encoding::Bitvector && !self.has_floats;
         Z3Config {
             logic: Some(self.theory()),
@@ -138,16 +154,19 @@ impl Encoder {
         }
     }
 
-    /// The logic for interpolation, where a general solver is the better one unless circuits are large.
+    /// The logic for interpolation; the general solver is faster unless the program uses floats.
     pub fn interpolation_logic(&self) -> Option<Z3Logic> {
         self.logic().filter(|_| self.has_floats)
     }
 
-    /// Whether every operation of the program has an exact encoding.
+    /// Checks that the whole program can be encoded. After success, encoding its edges cannot fail.
+    ///
+    /// # Errors
+    /// Names the first operation without an exact encoding.
     pub fn check_program(&mut self, terms: &mut Terms) -> Result<(), Inexact> {
         let program = Arc::clone(&self.program);
         if self.encoding == Encoding::Bitvector {
-            // What holds at the start is said on the first edges, which must not be taken again.
+            // The entry edges initialise memory and must not execute twice.
             let again = self.uses_memory && !program.node(program.entry).entering.is_empty();
             return if again {
                 Err(Inexact { operator: "memory before a loop at the entry" })
@@ -181,7 +200,7 @@ impl Encoder {
         Ok(())
     }
 
-    /// The symbol that stands for a variable.
+    /// The symbol of a variable.
     pub fn symbol(&mut self, terms: &mut Terms, var: VarId) -> SymId {
         if let Some(symbol) = self.symbols[var.index()] {
             return symbol;
@@ -196,17 +215,17 @@ impl Encoder {
         symbol
     }
 
-    /// The variable that a symbol stands for; none for symbols of other origin.
+    /// The variable of a symbol; `None` for auxiliary symbols.
     pub fn variable(&self, symbol: SymId) -> Option<VarId> {
         self.vars.get(&symbol).copied()
     }
 
-    /// Whether a symbol holds a part of the state of the program, and no value that is only made and used in one step.
+    /// Whether a symbol is part of the program state rather than local to one step.
     pub fn is_state(&self, symbol: SymId) -> bool {
         !self.out_of_bounds.contains(&symbol)
     }
 
-    /// The machine integer of type `ty` that a solver's value stands for.
+    /// Converts a scalar model value to a machine integer of type `ty`.
     pub fn integer(&self, value: Value, ty: IntTy) -> i128 {
         match value {
             Value::Bool(b) => i128::from(b),
@@ -218,7 +237,7 @@ impl Encoder {
         }
     }
 
-    /// The solver's value that stands for a machine integer of type `ty`.
+    /// Converts a machine integer of type `ty` to a model value.
     pub fn model_value(&self, value: i128, ty: IntTy) -> Value {
         match self.encoding {
             Encoding::Bitvector => Value::Bv { width: ty.bits, bits: bit_pattern(value, ty) },
@@ -226,7 +245,10 @@ impl Encoder {
         }
     }
 
-    /// The value of an expression over the program variables at index 0.
+    /// Encodes an expression over the variables at SSA index 0.
+    ///
+    /// # Errors
+    /// If the integer encoding cannot represent it.
     pub fn value(&mut self, terms: &mut Terms, expr: ExprId) -> Result<TermId, Inexact> {
         if let Some(&known) = self.values.get(&expr) {
             return Ok(known);
@@ -271,7 +293,10 @@ impl Encoder {
         Ok(term)
     }
 
-    /// Whether an expression is non-zero, as a Boolean term.
+    /// Encodes the condition that an expression is non-zero.
+    ///
+    /// # Errors
+    /// If the integer encoding cannot represent it.
     pub fn truth(&mut self, terms: &mut Terms, expr: ExprId) -> Result<TermId, Inexact> {
         if let Some(&known) = self.truths.get(&expr) {
             return Ok(known);
@@ -324,8 +349,10 @@ impl Encoder {
         Ok(term)
     }
 
-    /// The statements that a step of the analysis executes, in order. Those of the first step also say what holds at the
-    /// start.
+    /// Encodes a non-recursive step. Steps from the program entry also initialise memory.
+    ///
+    /// # Errors
+    /// If the integer encoding cannot represent an expression.
     pub fn statements(&mut self, terms: &mut Terms, step: Step) -> Result<Vec<Stmt>, Inexact> {
         let program = Arc::clone(&self.program);
         let mut statements = self.effect(terms, step)?;
@@ -338,9 +365,11 @@ impl Encoder {
         Ok(statements)
     }
 
-    /// The statements of a step that enters or leaves an activation of a function with `activation` other ones below it on
-    /// the call stack. While it runs, the variables of the function belong to it; those of the activation below are kept
-    /// in symbols of their own.
+    /// Encodes a step that may enter or leave a function at recursion depth `activation`. Calls
+    /// save the outer activation's locals in auxiliary symbols; returns restore them.
+    ///
+    /// # Errors
+    /// If the integer encoding cannot represent an expression.
     pub fn statements_of_activation(
         &mut self,
         terms: &mut Terms,
@@ -362,7 +391,7 @@ impl Encoder {
         let saved: Vec<SymId> =
             locals.iter().map(|&local| numbered_copy(terms, local, activation)).collect();
         let mut statements = Vec::new();
-        // Arguments and results are values in one activation that are assigned in the other one.
+        // Arguments and results pass between activations through temporaries.
         match step {
             Step::Edge(_) => return self.statements(terms, step),
             Step::Enter(_) => {
@@ -418,8 +447,8 @@ impl Encoder {
                 let Op::Call { callee, args, .. } = &program.edges[edge.index()].op else {
                     unreachable!("only call edges are entered")
                 };
-                // The parameters of a function that is not on the call stack do not occur in the arguments, so
-                // assigning them one after the other is the same as all at once.
+                // Without recursion the parameters do not occur in the arguments, so sequential
+                // assignment equals parallel assignment.
                 let params = &program.funcs[callee.index()].params;
                 let mut statements = Vec::with_capacity(args.len());
                 for (&param, &arg) in params.iter().zip(args) {
@@ -444,7 +473,8 @@ impl Encoder {
         })
     }
 
-    /// The input consumed by `step` and its type, if the step is a havoc. `path` must end with `step`.
+    /// The input consumed by `step` and its type, if the step is a havoc. `path` must end with
+    /// `step`.
     pub fn input(
         &mut self,
         terms: &mut Terms,
@@ -498,7 +528,7 @@ fn bit_pattern(value: i128, ty: IntTy) -> u128 {
 
 const FLOAT: Inexact = Inexact { operator: "floating-point arithmetic" };
 
-/// The symbol of the same sort that belongs to `symbol` and a number.
+/// An auxiliary symbol with the sort and bounds of `symbol`.
 fn numbered_copy(terms: &mut Terms, symbol: SymId, number: u32) -> SymId {
     let name = format!("{}!{number}", terms.symbol_name(symbol));
     match terms.symbol_bounds(symbol) {
@@ -507,7 +537,7 @@ fn numbered_copy(terms: &mut Terms, symbol: SymId, number: u32) -> SymId {
     }
 }
 
-/// Assignments of the values of some symbols to others.
+/// Assigns `from[i]` to `to[i]`, in order.
 fn moves(terms: &mut Terms, from: &[SymId], to: &[SymId]) -> Vec<Stmt> {
     from.iter().zip(to).map(|(&from, &to)| Stmt::Assign(to, terms.var(from, 0))).collect()
 }

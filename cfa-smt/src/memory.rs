@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Memory as arrays: one for each region of the automaton, of cells if all accesses have one width, else of bytes.
+//! A partitioned memory model (Burstall, 1972; Rakamarić and Hu, 2009): one array per points-to
+//! region.
 //!
-//! The memory model is that of Burstall, as separated by regions that a points-to analysis found (Steensgaard; compare
-//! Leino, *Efficient Weakest Preconditions*, and Rakamarić, Hu, *A Scalable Memory Model for Low-Level Code*, VMCAI 2009). New
-//! objects are cut from a heap that only grows, so no two overlap, and what they hold at first is what nobody wrote: anything.
-//!
-//! The initialisation of large objects whose number of cells is not known, or larger than [`MAX_ZEROS`], makes the whole region
-//! arbitrary, which is more than can happen.
+//! Array cells have the region's access width if that is uniform, and are bytes otherwise. A bump
+//! allocator makes objects disjoint; their initial contents are unconstrained. Zeroing an unknown
+//! number of cells, or more than [`MAX_ZEROS`], is over-approximated by havocking the region.
 
 use std::sync::Arc;
 
@@ -19,19 +17,19 @@ use smt::{BvBin, Sort, SymId, TermId, Terms};
 
 use super::{Encoder, Inexact};
 
-/// Cells that are set to zero one by one.
+/// The limit on cells zeroed by individual stores.
 const MAX_ZEROS: u128 = 1 << 16;
 
 /// Addresses of new objects are multiples of this.
 const ALIGNMENT: u128 = 16;
 
-/// The array of a region and how addresses become its indices.
+/// The array of a region and its mapping from addresses to indices.
 #[derive(Clone, Copy)]
 pub(super) struct Cells {
     pub(super) symbol: SymId,
-    /// Bytes of a cell as a power of two.
+    /// The binary logarithm of the cell size in bytes.
     shift: u32,
-    /// Width of a pointer.
+    /// The pointer width in bits.
     pointer: u32,
 }
 
@@ -59,7 +57,7 @@ impl Cells {
 }
 
 impl Encoder {
-    /// The symbol that stands for the address of the next object.
+    /// The bump pointer: the address of the next allocation.
     pub(super) fn heap(&mut self, terms: &mut Terms) -> SymId {
         terms.symbol("heap!", Sort::Bv(self.pointer_bits()))
     }
@@ -77,8 +75,7 @@ impl Encoder {
         Cells { symbol, shift, pointer }
     }
 
-    /// What holds before the first step: addresses of new objects begin above all others, and regions whose objects begin as
-    /// zeros are all zero.
+    /// Initialises the bump pointer above all static objects and clears zero-initialised regions.
     pub(super) fn start(&mut self, terms: &mut Terms) -> Vec<Stmt> {
         let mut statements = Vec::new();
         if !self.uses_memory {
@@ -149,14 +146,14 @@ impl Encoder {
                 vec![Stmt::Assign(self.symbol(terms, var), here), Stmt::Assign(heap, next)]
             }
             Op::Zero { addr, size, region } => self.zero(terms, (addr, size, region), is_fresh)?,
-            // That an object is not used any more is checked when a counterexample is replayed.
+            // Use after free is detected during replay.
             Op::Free { .. } => Vec::new(),
             _ => unreachable!("the caller has an operation on memory"),
         })
     }
 
-    /// The few cells that an address may be that of, with the condition for each; none for many cells, which are not told
-    /// apart. Accesses outside of all objects are left to the replay, so such a value is any, and nothing is written.
+    /// The guard and index of each cell that `addr` may denote; `None` if no case split applies. If
+    /// no guard holds, a read is arbitrary and a write has no effect; replay rejects such accesses.
     fn case_split(
         &mut self,
         terms: &mut Terms,
@@ -197,7 +194,8 @@ impl Encoder {
         (slots.len() as u64 <= self.case_split_limit).then_some(slots)
     }
 
-    /// The value of `bits` bits at an address, which has the width of a pointer; only in the encoding with bit-vectors.
+    /// Reads `bits` bits, little-endian, at the pointer-sized `addr`. Requires
+    /// [`crate::Encoding::Bitvector`].
     pub fn read(&mut self, terms: &mut Terms, region: RegionId, addr: TermId, bits: u32) -> TermId {
         let cells = self.cells(terms, region);
         let memory = terms.var(cells.symbol, 0);
@@ -221,7 +219,7 @@ impl Encoder {
     ) -> Result<Vec<Stmt>, Inexact> {
         let cells = self.cells(terms, region);
         if is_fresh && self.program.region(region).zeroed {
-            // Nobody wrote to a new object of a region that is all zero at the start.
+            // A fresh object in a zero-initialised region is already zero.
             return Ok(Vec::new());
         }
         let addr = self.value(terms, addr)?;
@@ -243,8 +241,7 @@ impl Encoder {
     }
 }
 
-/// The edges that set objects to zero to which nothing can have been written before: those at the start of the program, and
-/// those that follow the allocation of the object.
+/// The edges that zero a never-written object: at program start or directly after its allocation.
 pub(super) fn fresh_zeros(program: &Program) -> FxHashSet<EdgeId> {
     let mut fresh = FxHashSet::default();
     let main = program.func(program.main).body.map(|body| body.entry);
@@ -299,7 +296,7 @@ fn stored(terms: &mut Terms, cells: Cells, addr: TermId, value: TermId) -> TermI
     for (i, index) in (0u32..).zip(cells.indices(terms, addr, bits)) {
         let low = i * element;
         let part = if bits < element {
-            // Not written by the lowering; the rest of the cell stays.
+            // The front end emits no such partial store; it preserves the rest of the cell.
             let old = terms.select(memory, index);
             let rest = terms.extract(element - 1, bits, old);
             terms.concat(rest, value)
@@ -311,7 +308,7 @@ fn stored(terms: &mut Terms, cells: Cells, addr: TermId, value: TermId) -> TermI
     memory
 }
 
-/// Where the next object begins: behind `size` bytes, and at least one, at a multiple of [`ALIGNMENT`].
+/// Advances the bump pointer by `max(size, 1)` bytes, rounded up to [`ALIGNMENT`].
 fn object_end(terms: &mut Terms, here: TermId, size: TermId, pointer: u32) -> TermId {
     let (zero, one) = (terms.bv(pointer, 0), terms.bv(pointer, 1));
     let size = if terms.width(size) < pointer { terms.zext(pointer, size) } else { size };

@@ -4,17 +4,15 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::SystemTime;
 
 use cfa::assertions::{self, AssertionFunction};
 use cfa::{Program, Property};
 use cpa_core::{Counterexample, Verdict};
 use report::html::{self, Extras};
-use report::sha256::{digest, hex};
 use report::summary::{Summary, Violation};
-use report::text::iso_time;
 use report::verdict::VerdictLine;
-use report::witness::{self, Metadata, Version};
+use report::witness::{self, Metadata, Version, file_hash};
 use report::{counterexample, graphml, harness, path};
 use verifier::{Config, SearchReport};
 
@@ -205,9 +203,8 @@ impl Results<'_> {
             let name = path.display().to_string();
             let bytes = fs::read(path)
                 .map_err(|error| Failure::Usage(format!("cannot read {name}: {error}")))?;
-            Ok::<_, Failure>((name, hex(&digest(&bytes))))
+            Ok::<_, Failure>((name, file_hash(&bytes)))
         };
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         Ok(Metadata {
             version: match self.args.witness_format {
                 WitnessFormat::V2_0 | WitnessFormat::GraphMl => Version::V2_0,
@@ -215,7 +212,7 @@ impl Results<'_> {
             },
             producer: VERSION.to_string(),
             configuration: self.args.preset.clone(),
-            created: iso_time(now.as_secs()),
+            created: SystemTime::now(),
             files: self.args.programs.iter().map(file).collect::<Result<_, _>>()?,
             specification: self.property.to_string(),
         })

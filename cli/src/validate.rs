@@ -15,7 +15,7 @@ use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NanSign, Setup, S
 use cpa_core::Verdict;
 use report::instrument::{VIOLATED, same_file, with_checks};
 use report::lint::{self, Waypoint, Witness};
-use report::sha256::{digest, hex};
+use report::witness::file_hash;
 
 use crate::Failure;
 use crate::input::load;
@@ -54,7 +54,7 @@ pub(crate) fn read(text: &str, programs: &[PathBuf]) -> Result<Witness, String> 
             return Err(format!("it is not about {name}"));
         };
         let bytes = std::fs::read(path).map_err(|error| format!("cannot read {name}: {error}"))?;
-        if hex(&digest(&bytes)) != *hash {
+        if file_hash(&bytes) != *hash {
             return Err(format!("it is about another version of {name}"));
         }
     }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast the abstraction of a block with branches is computed, in each of the ways. The size is the number
-//! of predicates.
+//! Predicate abstraction of a branching block in each mode. The size is the number of predicates.
 
 use std::hint::black_box;
 use std::sync::Arc;
@@ -25,7 +24,7 @@ fn manager(computation: Computation) -> Manager {
     manager
 }
 
-/// `if (x < i) lock_i = 1; else lock_i = 0;` for each of some locks, as in the programs about locks.
+/// The block sets each lock under an independent condition.
 fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let mut group = criterion.benchmark_group("abstraction");

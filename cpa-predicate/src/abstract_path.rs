@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Abstract paths: the abstraction states between two nodes of the graph, and the blocks between these.
+//! Abstract paths: the abstraction states leading to an ARG node and the blocks between them.
 //!
-//! Follows *A Unifying View*, section 3.2.1: projected to its abstraction states the graph is a tree, so any path backwards
-//! finds them. A block is the acyclic part of the graph between two of them.
+//! Projected onto its abstraction states the ARG is a tree, so any backward path finds them (Beyer,
+//! Dangl and Wendler, 2018, section 3.2.1). A block is the acyclic subgraph between two consecutive
+//! abstraction states.
 
 use cpa_core::{Arg, ArgId, Handle, Step, Stop};
 use rustc_hash::FxHashMap;
@@ -13,10 +14,10 @@ use smt_itp::{BlockDag, DagEdge};
 use crate::cpa::{PredicateCpa, PredicateState};
 use crate::manager::Manager;
 
-/// A block of an abstract path, with the steps behind its edges.
+/// A block as a DAG of statements, with the CFA steps they encode.
 pub(crate) struct Block {
     pub(crate) dag: BlockDag,
-    /// For each edge of the graph the step it belongs to, if it is the first edge of that step.
+    /// For each DAG edge, its step if the edge is the first statement of that step.
     pub(crate) steps: Vec<Option<Step>>,
 }
 
@@ -82,7 +83,7 @@ impl<'a> ArgView<'a> {
         }
     }
 
-    /// The nodes between two abstraction states, each behind its parents; the first and last are these two.
+    /// The nodes from `start` to `end`, inclusive, in topological order.
     fn block_nodes(self, start: ArgId, end: ArgId) -> Result<Vec<ArgId>, Stop> {
         self.arg.between(start, end, |node| {
             if node != end && self.state(node).is_abstraction() {
@@ -105,7 +106,7 @@ impl<'a> ArgView<'a> {
         let mut numbers: FxHashMap<ArgId, u32> = FxHashMap::default();
         let mut block = Block { dag: BlockDag { nodes: 0, edges: Vec::new() }, steps: Vec::new() };
         for &node in &order {
-            // The nodes between the statements of a step must come before the node where the step arrives.
+            // Auxiliary nodes within a step must be numbered before the step's destination.
             let mut arriving = Vec::new();
             if node != start {
                 for &(parent, step) in self.arg.parents(node) {

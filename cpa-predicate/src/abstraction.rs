@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Predicate abstraction of a block: Boolean, Cartesian, or first Cartesian and then Boolean.
+//! Boolean and Cartesian predicate abstraction (Graf and Saïdi, 1997; Ball, Podelski and Rajamani,
+//! 2001; Wendler, 2010, section 2.2).
 //!
-//! Follows Wendler's thesis, section 2.2: the strongest Boolean combination of the tracked predicates that the block's
-//! formula implies (2.2.2), or the strongest conjunction of predicates and negated predicates (2.2.1). The combined
-//! computation first finds the predicates with one value in all models (the Cartesian part, at most one query more than
-//! there are such predicates), so the enumeration of models ranges over the others only. An empty precision gives true without a query, a target location asks for satisfiability only (*A Unifying View*, section
-//! 3.1.6). Results are kept: a block formula is a deterministic function of its statements, so the same block under the
-//! same abstraction and predicates is computed once; and the models of a block are kept, so that another abstraction of
-//! the same block, with more predicates or from another abstraction state, begins with those that are models again: they
-//! are evaluated, which costs far less than a solver call each.
+//! Boolean abstraction enumerates the valuations of the predicates by All-SAT. Cartesian
+//! abstraction computes their backbone, the literals that hold in all models. The combined mode
+//! computes the backbone first and enumerates only the remaining predicates. An empty precision
+//! yields true without a query.
+//!
+//! Results are cached by block formula and predicates. Models are cached by path condition and seed
+//! later abstractions of the same block, since evaluation is much cheaper than solving.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +26,8 @@ use crate::precision::PredId;
 use crate::region::RegionId;
 use crate::stats::Times;
 
-/// A predicate's value at the end of the block, as a literal over one of the distinct Boolean terms.
+/// A predicate instantiated at the end of the block. Instances that are equal up to negation share
+/// a *slot*.
 #[derive(Clone, Copy)]
 enum Literal {
     Constant(bool),
@@ -34,38 +35,38 @@ enum Literal {
         slot: usize,
         negated: bool,
     },
-    /// Left out: the solver could not answer questions about the predicate in time before.
+    /// Ignored because queries about the predicate timed out earlier.
     Hard,
 }
 
-/// What is known of a slot over all models of the block.
+/// The value of a slot across all models of the block.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum SlotValue {
-    /// It has this value in all models.
+    /// The slot is in the backbone.
     Always(bool),
-    /// It has both values.
+    /// Both values occur.
     Varies,
-    /// The solver gave no answer.
+    /// The solver answered unknown.
     Unknown,
 }
 
-/// A predicate is left out after this many unanswered questions about it alone.
+/// A predicate is ignored after this many unknown answers to queries about it alone.
 const MAX_TIMEOUTS: u32 = 2;
 
-/// Models that are kept for each block.
+/// The capacity of each block's model cache.
 const MODELS_PER_BLOCK: usize = 4096;
 
 /// The answer to a query for a model.
 enum Answer {
-    /// There is one that adds to what was found.
+    /// A new valuation of the slots was found.
     Model,
     /// There is no model.
     Unsat,
-    /// The solver gave no answer.
+    /// The solver answered unknown.
     Unknown,
 }
 
-/// The abstraction that is being computed.
+/// The state of one abstraction computation.
 struct AllSatQuery {
     /// Evaluates the abstraction at the start of the block.
     start: Evaluator,
@@ -80,7 +81,7 @@ struct AllSatQuery {
 }
 
 impl AllSatQuery {
-    /// Updates what is known of the slots by the models found from position `next` on; answers their number.
+    /// Updates the backbone candidates with the models from index `next`; returns the next index.
     fn compare(&self, known: &mut [SlotValue], next: usize) -> usize {
         for values in &self.found[next..] {
             for (known, &value) in known.iter_mut().zip(values) {
@@ -92,8 +93,8 @@ impl AllSatQuery {
         self.found.len()
     }
 
-    /// Adds what a model of the block's path condition says about the slots if the abstraction at the start holds in it,
-    /// and if it says something new.
+    /// Records the slot values under a model of the path condition. Returns false if the model
+    /// violates the start formula or the values are already known.
     fn evaluate(&mut self, terms: &Terms, model: &Valuation) -> bool {
         let mut value = model.lookup(terms);
         let holds = |value: &Value| matches!(value, Value::Bool(true));
@@ -105,7 +106,7 @@ impl AllSatQuery {
     }
 }
 
-/// The predicates behind each slot.
+/// The predicates that share each slot.
 fn numbers_of_slots(values: &[(u32, TermId)], literals: &[Literal], slots: usize) -> Vec<Vec<u32>> {
     let mut numbers = vec![Vec::new(); slots];
     for (&(number, _), literal) in values.iter().zip(literals) {
@@ -117,7 +118,11 @@ fn numbers_of_slots(values: &[(u32, TermId)], literals: &[Literal], slots: usize
 }
 
 impl Manager {
-    /// Whether the block can be passed from a state of `formula`; a query without answer counts as "it can".
+    /// Whether `path` may be feasible from a state of `formula`; true if the solver answers
+    /// unknown.
+    ///
+    /// # Errors
+    /// If `cx` stops the run.
     pub fn feasible(
         &mut self,
         cx: &mut Cx,
@@ -142,7 +147,11 @@ impl Manager {
         answer.unwrap_or(true)
     }
 
-    /// The strongest formula over `predicates` that holds behind the block; none if the block cannot be passed.
+    /// The abstract post of `formula` under `path` over `predicates`; `None` if the block is found
+    /// infeasible. Unknown solver answers weaken the result.
+    ///
+    /// # Errors
+    /// If `cx` stops the run or the BDD library runs out of nodes.
     pub fn abstraction(
         &mut self,
         cx: &mut Cx,
@@ -181,14 +190,14 @@ impl Manager {
         if result.is_none() {
             self.stats.result_false += 1;
         }
-        // What was over-approximated for lack of an answer may come out better next time.
+        // A result weakened by a timeout may improve on the next attempt.
         if self.stats.unanswered == unanswered && self.settings.cache {
             self.abstractions.insert(key, result);
         }
         Ok(result.map(|region| self.formula_of_region(region)))
     }
 
-    /// Runs inside a scope of the solver.
+    /// Computes an abstraction. The caller must push and pop a solver scope.
     fn compute(
         &mut self,
         cx: &mut Cx,
@@ -226,7 +235,7 @@ impl Manager {
         let mut result = self.regions.constant(true);
         let mut varying = Vec::new();
         for (&(number, _), literal) in values.iter().zip(&literals) {
-            // The predicate false only asks whether the block can be passed at all.
+            // The predicate `false` only forces a feasibility check.
             if self.predicates.atom(PredId(number)) == Terms::fls() {
                 continue;
             }
@@ -257,8 +266,8 @@ impl Manager {
         Ok(Some(result))
     }
 
-    /// The literals of the predicates, the distinct terms behind them, and fresh Boolean symbols that name these terms;
-    /// the definitions are asserted.
+    /// Returns the literals of the predicates, the slots, and an indicator variable for each slot,
+    /// whose definition is asserted.
     fn literals(&mut self, values: &[(u32, TermId)]) -> (Vec<Literal>, Vec<TermId>, Vec<TermId>) {
         let mut literals = Vec::with_capacity(values.len());
         let mut slots: IndexSet<TermId> = IndexSet::new();
@@ -284,7 +293,7 @@ impl Manager {
         (literals, slots.into_iter().collect(), names)
     }
 
-    /// Takes over the kept models of the block that are models of this query too.
+    /// Seeds the query with the cached models that satisfy it.
     fn reuse_models(&mut self, pc: TermId, query: &mut AllSatQuery) {
         let Some(cached) = self.models.get(&pc) else { return };
         for model in cached {
@@ -292,7 +301,7 @@ impl Manager {
         }
     }
 
-    /// Asks for a model of what is asserted and adds what it says about the slots to `query.found`.
+    /// Finds a model of the current assertions and adds its slot values to `query.found`.
     fn model(&mut self, cx: &mut Cx, pc: TermId, query: &mut AllSatQuery) -> Result<Answer, Stop> {
         cx.check()?;
         self.stats.checks += 1;
@@ -309,7 +318,7 @@ impl Manager {
                 return Ok(Answer::Unknown);
             }
         };
-        // A model that says nothing new, because it cannot be evaluated in 128 bits, would be found again for ever.
+        // A model that cannot be evaluated in 128 bits cannot be blocked and would recur forever.
         if !query.evaluate(&self.terms, &model) {
             self.stats.unanswered += 1;
             return Ok(Answer::Unknown);
@@ -322,9 +331,9 @@ impl Manager {
         Ok(Answer::Model)
     }
 
-    /// For each slot its value if it is the same in all models. Asks for a model that differs from the known ones in some
-    /// slot that is constant so far, until there is none. If the solver leaves that open, it is asked about one slot after
-    /// the other, so that one hard predicate does not hide what is known of the others.
+    /// Computes the backbone by repeatedly asking for a model that flips some candidate slot. After
+    /// an unknown answer the slots are tested individually, so that one hard predicate does not
+    /// affect the others.
     fn backbone(
         &mut self,
         cx: &mut Cx,
@@ -381,7 +390,8 @@ impl Manager {
         Ok(known)
     }
 
-    /// All-SAT over the open predicates with blocking clauses; none if the solver left a query unanswered.
+    /// All-SAT with blocking clauses over the `(predicate, slot, negated)` triples in `varying`;
+    /// `None` if the solver answers unknown.
     fn enumerate(
         &mut self,
         cx: &mut Cx,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Which functions are active on the way to a state, so that the variables of recursive functions can be kept apart.
+//! Call-stack tracking, which distinguishes the locals of different activations of a recursive
+//! function.
 
 use std::rc::Rc;
 
@@ -8,20 +9,20 @@ use cfa::ids::FuncId;
 use cfa::ir::Op;
 use cpa_core::Step;
 
-/// The activations on the call stack, as a list that is shared between states.
+/// The call stack as a persistent list.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Activations(Option<Rc<Frame>>);
 
 #[derive(Debug)]
 struct Frame {
     func: FuncId,
-    /// The number of other activations of the function below.
+    /// The recursion depth: the number of outer activations of `func`.
     activation: u32,
     below: Activations,
 }
 
 impl Activations {
-    /// One activation of each of some functions, the innermost last.
+    /// A stack with one activation of each function, innermost last.
     pub(crate) fn of(funcs: impl Iterator<Item = FuncId>) -> Self {
         let on = |below: Activations, func| {
             Activations(Some(Rc::new(Frame { func, activation: 0, below })))
@@ -33,7 +34,7 @@ impl Activations {
         std::iter::successors(self.0.as_deref(), |frame| frame.below.0.as_deref())
     }
 
-    /// For a step that enters or leaves a function, the number of its other activations below.
+    /// The recursion depth of the activation that `step` enters or leaves; 0 for other steps.
     pub(crate) fn activation(&self, program: &Program, step: Step) -> u32 {
         match (step, &program.edge(step.edge()).op) {
             (Step::Enter(_), Op::Call { callee, .. }) => self

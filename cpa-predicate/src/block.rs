@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The block operator: after which steps an abstraction is computed.
+//! The block operator of adjustable-block encoding, which decides where to compute abstractions.
 //!
-//! Follows Wendler's thesis, chapter 3 (abs^SBE, abs^LBE, abs_k and their combinations) and *A Unifying View*, section 3.1.6
-//! (blk^l, blk^lf, blk^never). The option names are those of CPAchecker. Left out are the operators that the thesis only
-//! proposes: by free memory, by time, and by whether there are predicates.
+//! Implements abs^SBE, abs^LBE, abs_k and their combinations (Wendler, 2010, chapter 3) and blk^l,
+//! blk^lf and blk^never (Beyer, Dangl and Wendler, 2018, section 3.1.6). The operators based on
+//! memory, time or the precision, which Wendler only proposes, are not implemented.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,9 +19,9 @@ pub struct BlockOptions {
     pub at_loops: bool,
     /// Abstract after function calls and returns.
     pub at_functions: bool,
-    /// Abstract where branches meet.
+    /// Abstract at control-flow joins.
     pub at_joins: bool,
-    /// How long the longest path of a block is, in edges, when the next three apply; 0 for never.
+    /// The block length in edges from which the next three options apply; 0 disables them.
     pub threshold: u32,
     /// Abstract everywhere from the threshold on.
     pub from_threshold: bool,
@@ -29,9 +29,9 @@ pub struct BlockOptions {
     pub loops_from_threshold: bool,
     /// Abstract after function calls and returns from the threshold on.
     pub functions_from_threshold: bool,
-    /// Abstract at targets, so that a target state exists only if its block can be passed.
+    /// Abstract at targets, so that infeasible blocks produce no target state.
     pub at_targets: bool,
-    /// Whether something else makes sure that no path visits two states of one partition, as the loop-bound analysis does.
+    /// Whether another CPA, such as the loop-bound CPA, already partitions loop iterations.
     pub unrolled: bool,
 }
 
@@ -62,17 +62,17 @@ impl BlockOptions {
 /// Why a block ended; also counted in the statistics.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum BlockEnd {
-    /// A target state: the satisfiability of the path is asked.
+    /// A target state, where feasibility is checked.
     Target,
     /// A loop head.
     LoopHead,
     /// A call or return edge.
     Function,
-    /// A location where branches meet.
+    /// A control-flow join.
     Join,
     /// The block is as long as the threshold.
     Threshold,
-    /// A part of the program that is analysed by itself begins or ends.
+    /// The entry or exit of a separately analysed program fragment, such as a BAM block.
     Border,
 }
 
@@ -89,15 +89,15 @@ impl BlockOperator {
         Self { options, program, borders: BTreeSet::new() }
     }
 
-    /// The same operator, but blocks also end at these locations.
+    /// Additionally ends blocks at `borders`.
     #[must_use]
     pub fn with_borders(mut self, borders: BTreeSet<NodeId>) -> Self {
         self.borders = borders;
         self
     }
 
-    /// Whether the block ends behind `step`, which arrived at `node` with a block whose longest path has `length` edges,
-    /// this one included.
+    /// Whether and why the block ends at `node` after `step`. `length` is the longest path of the
+    /// block in edges, including `step`.
     pub fn ends(&self, node: NodeId, step: Step, length: u32, target: bool) -> Option<BlockEnd> {
         let options = &self.options;
         if target && options.at_targets {
@@ -123,7 +123,7 @@ impl BlockOperator {
         (long && options.from_threshold).then_some(BlockEnd::Threshold)
     }
 
-    /// Whether a block may contain several iterations of a loop, which then have to be told apart.
+    /// Whether a block may span several loop iterations, which must then be partitioned.
     pub fn unrolls(&self) -> bool {
         let options = &self.options;
         let single =

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The Predicate CPA.
+//! The Predicate CPA (Wendler, 2010, section 3.1; Beyer, Dangl and Wendler, 2018, section 3.1).
 //!
-//! Abstract states are (ψ, lψ, φ): the abstraction formula, the place where it was computed, and the path formula since
-//! then (Wendler's thesis, section 3.1; *A Unifying View*, section 3.1). Inside a block states merge to the disjunction of
-//! their path formulas if they share the abstraction state the block began with; abstraction states cover each other by
-//! implication, intermediate states are never covered. The abstraction is computed by `adjust`, where the block operator
-//! ends a block.
+//! A state (ψ, lψ, φ) consists of the abstraction formula, the abstraction location and the path
+//! formula from there. Intermediate states of one block merge by disjunction and are never covered.
+//! Abstraction states cover each other by implication. Precision adjustment computes an abstraction
+//! wherever the block operator ends a block.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -35,11 +34,11 @@ use crate::stats::Times;
 pub struct PredicateState {
     /// ψ, the abstraction at the start of the block.
     formula: Formula,
-    /// Names the abstraction state the block began with; blocks with different numbers never merge.
+    /// Identifies the block's abstraction state; states of different blocks never merge.
     block: u64,
-    /// φ, what happened since; empty for abstraction states.
+    /// φ, the path formula since the last abstraction; empty for abstraction states.
     path: Rc<PathFormula>,
-    /// For abstraction states the block that ended here, from the abstraction state before.
+    /// For abstraction states, the formula of the preceding block.
     entry: Rc<PathFormula>,
     /// The longest path of the block, in edges.
     length: u32,
@@ -53,7 +52,7 @@ pub struct PredicateState {
     tracked: Rc<[PredId]>,
     /// The active functions.
     calls: Activations,
-    /// What was known at the heads of the loops around, if iterations without a change are left out.
+    /// Recent loop-head visits, for simple-path constraints.
     heads: HeadVisits,
 }
 
@@ -68,13 +67,13 @@ impl PredicateState {
         self.formula
     }
 
-    /// The same state with another abstraction formula at the start of the block.
+    /// Replaces the abstraction formula.
     #[must_use]
     pub(crate) fn with_formula(&self, formula: Formula) -> Self {
         Self { formula, ..self.clone() }
     }
 
-    /// For abstraction states the formula of the block that ended here, from the abstraction state before.
+    /// For abstraction states, the formula of the preceding block.
     pub(crate) fn entry(&self) -> &PathFormula {
         &self.entry
     }
@@ -114,12 +113,12 @@ impl PredicateState {
         }
     }
 
-    /// A state in the same block, further along.
+    /// An intermediate successor in the same block.
     pub(crate) fn inside(&self, path: Rc<PathFormula>, calls: Activations) -> Self {
         Self { path, length: self.length + 1, abstraction: false, calls, ..self.clone() }
     }
 
-    /// The same state as part of a path through the whole program.
+    /// Lifts a state of a BAM block into a whole-program path.
     pub(crate) fn unfolded(&self, tracked: Rc<[PredId]>, calls: Activations) -> Self {
         Self { tracked, calls, ..self.clone() }
     }
@@ -129,7 +128,10 @@ impl PredicateState {
         &self.path
     }
 
-    /// The path formula after a step from here.
+    /// The path formula extended by `step`.
+    ///
+    /// # Errors
+    /// See [`Manager::follow`].
     pub fn follow(&self, manager: &mut Manager, step: Step) -> Result<PathFormula, Stop> {
         let activation = self.calls.activation(manager.encoder.program(), step);
         manager.follow(&self.path, step, activation)
@@ -163,14 +165,15 @@ impl fmt::Display for PredicateState {
     }
 }
 
-/// Settings of a [`PredicateCpa`] beside its block operator.
+/// Options of a [`PredicateCpa`] other than its block operator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct PredicateOptions {
     /// Whether the states of a block merge.
     pub merge: bool,
-    /// Check the satisfiability of a path at a branch if this many edges were added since the last check; 0 for never.
+    /// Check the satisfiability of a path at a branch if this many edges were added since the last
+    /// check; 0 for never.
     pub sat_check: u32,
-    /// Leave out iterations of loops that change nothing that is read later.
+    /// Add simple-path constraints, which exclude loop iterations that change no live value.
     pub changes: bool,
 }
 
@@ -185,11 +188,11 @@ pub struct PredicateCpa {
     manager: Rc<RefCell<Manager>>,
     operator: BlockOperator,
     options: PredicateOptions,
-    /// Tells iterations apart, if blocks may contain several and merge.
+    /// Partitions loop iterations if blocks may span several.
     counts: Option<IterationCounter>,
-    /// The loops, if iterations without a change are left out.
+    /// Present if simple-path constraints are enabled.
     changes: Option<SimplePath>,
-    /// The parts of the program that are analysed by themselves, if there are such.
+    /// Present under block-abstraction memoization.
     bam: Option<Rc<BlockPredicates>>,
     next_block: u64,
 }
@@ -212,7 +215,7 @@ impl PredicateCpa {
         Self { manager, operator, options, counts, changes, bam: None, next_block: 0 }
     }
 
-    /// The same analysis over blocks that are analysed by themselves; the block operator ends at their borders.
+    /// Prepares the CPA for BAM. The block operator must end blocks at the borders of BAM blocks.
     #[must_use]
     pub fn over_blocks(mut self, bam: Rc<BlockPredicates>) -> Self {
         self.bam = Some(bam);
@@ -335,7 +338,7 @@ impl Cpa for PredicateCpa {
             return Ok(Merge::Contained);
         }
         let manager = &mut *self.manager.borrow_mut();
-        // Blocks are acyclic, so paths that meet exclude each other.
+        // Blocks are acyclic, so merged paths are mutually exclusive.
         let path = reached.path.merge(&mut manager.terms, &new.path, true);
         Ok(Merge::Changed(PredicateState {
             path: Rc::new(path),

@@ -19,11 +19,11 @@ use crate::impact::{ATTEMPT_TIMEOUT, EndStates, Strengthener, holds, sufficient_
 use crate::manager::{Manager, limits};
 use crate::stats::Times;
 
-/// What a state has to have for a cover is asked from the common ancestor on, but not over blocks that have more statements
-/// than this together; what their first state is known to be stands for what comes before.
+/// The limit on statements in one covering query. A longer path is cut at an abstraction state,
+/// which over-approximates the prefix.
 const MAX_STATEMENTS: u32 = 400;
 
-/// fcover^IMPACT: tries to show that the formula of an older state holds in a new one, from the nearest common ancestor on.
+/// The forced-covering operator fcover^IMPACT.
 pub struct ImpactCovering {
     manager: Rc<RefCell<Manager>>,
     handle: Handle<PredicateCpa>,
@@ -31,7 +31,7 @@ pub struct ImpactCovering {
 }
 
 impl ImpactCovering {
-    /// Forced covering for the Predicate CPA that `handle` names; the portfolio interpolates.
+    /// Creates the operator for the Predicate CPA `handle`; `portfolio` computes interpolants.
     pub fn new(
         manager: Rc<RefCell<Manager>>,
         handle: Handle<PredicateCpa>,
@@ -40,7 +40,8 @@ impl ImpactCovering {
         Self { manager, handle, portfolio }
     }
 
-    /// The stronger states that make `wanted` hold in the last node of `path`, where it is known to hold behind its blocks.
+    /// Strengthens `path` so that its last state implies `goal`. Requires that [`holds`] has proved
+    /// this.
     fn strengthened(
         &self,
         cx: &mut Cx,
@@ -52,7 +53,7 @@ impl ImpactCovering {
         let node = *path.last().expect("a path has nodes");
         let mut strengthener = Strengthener::new(view);
         if path.len() > 2 {
-            // One cut behind the assumption about the ancestor, one for each state on the way, one at the node.
+            // There is one cut point for each state of the path.
             let mut blocks = view.blocks_from(manager, path)?;
             blocks.push(assumption(manager.terms.not(goal)));
             let mut cuts = Vec::with_capacity(path.len());
@@ -76,7 +77,7 @@ impl ImpactCovering {
                 path.iter().zip(&sequence.interpolants).skip(1).take(path.len() - 2)
             {
                 if strengthener.strengthen(cx, manager, between, interpolant)? {
-                    // The state is not reachable at all; refinement will find that out.
+                    // The state is unreachable, which is left to refinement.
                     return Ok(None);
                 }
             }
@@ -104,7 +105,7 @@ impl ForcedCovering for ImpactCovering {
 }
 
 impl ImpactCovering {
-    /// The first position in the path from which on its blocks together are not too long.
+    /// The start index of the longest suffix within [`MAX_STATEMENTS`].
     fn earliest(view: ArgView<'_>, path: &[ArgId]) -> usize {
         let mut statements = 0;
         for (position, &node) in path.iter().enumerate().skip(1).rev() {
@@ -126,7 +127,7 @@ impl ImpactCovering {
         candidates: &[ArgId],
     ) -> Result<Option<Forced>, Stop> {
         let to_node = view.abstraction_path(node);
-        // With the positions of their common ancestors in the path to the node.
+        // Index of the nearest common ancestor in `to_node`, candidate, and its formula.
         let mut choices: Vec<(usize, ArgId, TermId)> = Vec::new();
         let mut symbols = BTreeSet::new();
         for &candidate in candidates {
@@ -146,9 +147,9 @@ impl ImpactCovering {
             }
         }
         let earliest = Self::earliest(view, &to_node);
-        // Most attempts fail, so they are to be cheap. What holds behind the last block alone is found out first. Otherwise
-        // the longest ways come first: a state that is reached over such a way is also reached over its end, because the
-        // states on the way stand for it, and it refutes most other candidates.
+        // Most attempts fail and must be cheap. Try the last block alone, then the longest paths
+        // first: a countermodel for a path is one for all its suffixes and refutes most other
+        // candidates.
         for last_block_only in [true, false] {
             let mut ends = EndStates { symbols: symbols.clone(), states: Vec::new() };
             if !last_block_only {

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Abstraction formulas, as decision diagrams or as terms, and the order on them.
+//! Abstraction formulas and their entailment order (Beyer, Dangl and Wendler, 2018, section 3.1.1).
 //!
-//! Follows *A Unifying View*, section 3.1.1. Decision diagrams over the predicates make implication cheap, but know nothing
-//! of what the predicates mean; terms leave implication to the solver. An implication that the solver does not prove, for
-//! whatever reason, does not hold.
+//! Entailment of BDDs is cheap but purely propositional; entailment of terms is decided by the
+//! solver. An entailment that is not proved is treated as false.
 
 use cpa_core::{Cx, Stop};
 use rustc_hash::FxHashMap;
@@ -34,19 +33,19 @@ pub enum Representation {
     Smt,
 }
 
-/// Counterexamples to implications that are kept to refute others without the solver.
+/// The number of cached countermodels.
 const SAMPLES: usize = 24;
 
-/// What is known of implications between terms.
+/// Caches for entailment checks between terms.
 #[derive(Default)]
 pub(crate) struct Implications {
     known: FxHashMap<(TermId, TermId), bool>,
-    /// States in which some implication does not hold, the newest first.
+    /// Countermodels of earlier checks.
     samples: ModelCache<SAMPLES>,
 }
 
 impl Implications {
-    /// Whether a kept state satisfies one term but not the other; that state is kept longer.
+    /// Whether a cached model satisfies `f` but not `g`.
     fn refuted(&mut self, terms: &Terms, f: TermId, g: TermId) -> bool {
         let mut evaluator = Evaluator::new(terms, &[f, g]);
         self.samples.any(|sample| {
@@ -89,8 +88,11 @@ impl Manager {
         }
     }
 
-    /// The formula with a term over the program variables as a further conjunct; false if they contradict each other, as far
-    /// as that is seen.
+    /// Conjoins a term over the program variables; a detected contradiction yields the constant
+    /// false.
+    ///
+    /// # Errors
+    /// If `cx` stops the run or the BDD library runs out of nodes.
     pub fn conjoin(
         &mut self,
         cx: &mut Cx,
@@ -110,7 +112,10 @@ impl Manager {
         }
     }
 
-    /// Whether one formula is known to imply another.
+    /// Whether `f` provably implies `g`.
+    ///
+    /// # Errors
+    /// If `cx` stops the run or the BDD library runs out of nodes.
     pub fn implies(&mut self, cx: &mut Cx, f: Formula, g: Formula) -> Result<bool, Stop> {
         self.stats.coverage_checks += 1;
         let start = cx.elapsed();
@@ -250,7 +255,7 @@ mod tests {
             let equal = manager.conjoin(&mut cx, top, equal).expect("there is no limit");
             let small = manager.conjoin(&mut cx, top, small).expect("there is no limit");
             assert_eq!(manager.implies(&mut cx, equal, small), Ok(semantic));
-            // The second time the kept counterexample answers.
+            // The second check may be answered from the model cache.
             assert_eq!(manager.implies(&mut cx, small, equal), Ok(false));
             assert_eq!(manager.implies(&mut cx, top, equal), Ok(false));
             let none = manager.conjoin(&mut cx, small, large).expect("there is no limit");

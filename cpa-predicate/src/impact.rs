@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! IMPACT: states that become stronger in place, and forced covering.
+//! IMPACT: lazy abstraction with interpolants (McMillan, 2006; Beyer, Dangl and Wendler, 2018,
+//! section 3.2.4).
 //!
-//! Follows *A Unifying View*, sections 3.2.4 and 3.3 (McMillan, *Lazy Abstraction with Interpolants*, CAV 2006). Why it is
-//! sound: along every block from e to e' of the graph, ψ(e) and the block imply ψ(e'). An inductive sequence of interpolants
-//! keeps that: if ψ and τ at the start of a block and τ' at its end have it, so have ψ ∧ τ and ψ' ∧ τ'. Covering needs that
-//! ψ of the covered state implies ψ of the covering one, which the solver must prove. When a covering state becomes
-//! stronger, what it covers waits again (`cpa-core` does that).
+//! The ARG is well-labelled: for every block from e to e', ψ(e) and the block imply ψ(e').
+//! Conjoining an inductive interpolant sequence preserves this. When a covering state is
+//! strengthened, `cpa-core` returns the states it covered to the waitlist.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,7 +16,8 @@ use smt::{PathFormula, SymId, TermId, Terms, Value};
 use crate::abstract_path::ArgView;
 use crate::manager::{Manager, limits};
 
-/// Collects stronger states. The states inside a block carry the formula of its start, so they change with it.
+/// Collects strengthened states. Intermediate states carry their block's abstraction formula and
+/// are updated with it.
 pub(crate) struct Strengthener<'a> {
     view: ArgView<'a>,
     nodes: Vec<Strengthening>,
@@ -28,7 +28,8 @@ impl<'a> Strengthener<'a> {
         Self { view, nodes: Vec::new() }
     }
 
-    /// Conjoins a term to the formula of an abstraction state, unless that implies it. Says whether the state is false now.
+    /// Conjoins `term` to an abstraction state unless it is implied. Returns whether the state is
+    /// now false.
     pub(crate) fn strengthen(
         &mut self,
         cx: &mut Cx,
@@ -59,7 +60,7 @@ impl<'a> Strengthener<'a> {
     }
 }
 
-/// States at the end of a path, which refute what does not hold in them.
+/// Concrete states at the end of a path, used to refute goals without the solver.
 #[derive(Default)]
 pub(crate) struct EndStates {
     /// The variables whose values are of interest.
@@ -79,7 +80,7 @@ impl EndStates {
         self.states.iter().any(is_false)
     }
 
-    /// Adds the state at the end of a formula that a model gives.
+    /// Records the values of the symbols under `model`.
     fn add(&mut self, terms: &Terms, values: &[(SymId, TermId)], model: &smt::solver::Model<'_>) {
         let roots: Vec<TermId> = values.iter().map(|&(_, value)| value).collect();
         if let Some(found) = model.values(terms, &roots) {
@@ -88,8 +89,8 @@ impl EndStates {
     }
 }
 
-/// Whether `wanted` is known to hold behind the blocks of `path`, from all states of its first node. If not, `ends` takes a
-/// state where it does not.
+/// Whether `goal` provably holds after `path`, assuming its first abstraction formula. A
+/// countermodel is added to `ends`.
 pub(crate) fn holds(
     cx: &mut Cx,
     manager: &mut Manager,
@@ -121,9 +122,8 @@ pub(crate) fn holds(
     Ok(!manager.cache_feasibility(query, answer))
 }
 
-/// The position of a node of `path`, late but not always the last possible one, from whose states on `wanted` is known to
-/// hold at the end of the path. What comes before needs no stronger states then. Not more than half of the path is left out
-/// between two attempts, so they cost about as much as the last one.
+/// The start index of a proper suffix of `path` that establishes `goal`; earlier states then need
+/// no strengthening. Suffix lengths grow geometrically, so the result need not be the shortest.
 pub(crate) fn sufficient_suffix(
     cx: &mut Cx,
     manager: &mut Manager,
@@ -142,5 +142,5 @@ pub(crate) fn sufficient_suffix(
     Ok(None)
 }
 
-/// The time for one attempt to cover a state by force.
+/// The timeout of one entailment or interpolation query.
 pub(crate) const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Iterations of loops inside one block.
+//! Partitioning by loop iteration within a block.
 //!
-//! A block operator that does not end blocks at every loop head makes blocks with several iterations of a loop (Wendler's
-//! thesis, section 3.2). The thesis merges the states of all iterations at a location, so that graph and path formula
-//! contain the loop. Here the states of different iterations are kept apart until the loop is left: the blocks stay
-//! acyclic, so that their paths exclude each other and interpolation can walk through them; the abstractions are computed
-//! at the same places, because lengths are those of longest paths.
+//! If blocks do not end at every loop head, they span several iterations (Wendler, 2010, section
+//! 3.2). Wendler merges all iterations at a location. Here they are partitioned until the loop
+//! exits, which keeps blocks acyclic for merging and interpolation. The abstraction locations are
+//! the same, because block length is that of the longest path.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -15,11 +14,11 @@ use cfa::ids::{FuncId, NodeId};
 use cfa::ir::Op;
 use cpa_core::Step;
 
-/// How often the heads of the loops around a location were visited since the block began.
+/// Visit counts of the enclosing loop heads since the start of the block.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(crate) struct Iterations(Option<Rc<BTreeMap<NodeId, u32>>>);
 
-/// Counts laps in one program.
+/// Counts loop iterations in one program.
 pub(crate) struct IterationCounter {
     /// The locations of each loop, by head.
     bodies: BTreeMap<NodeId, BTreeSet<NodeId>>,
@@ -36,7 +35,7 @@ impl IterationCounter {
         Self { bodies }
     }
 
-    /// The laps after a step. The counter of a loop is dropped where the loop is left.
+    /// The counts after a step; leaving a loop drops its counter.
     pub(crate) fn after(&self, counts: &Iterations, program: &Program, step: Step) -> Iterations {
         let node = step.destination(program);
         let here = program.node(node).func;

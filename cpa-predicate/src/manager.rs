@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What the Predicate CPA and its refiner share: terms, predicates, regions, the solver and the statistics.
+//! State shared by the Predicate CPA and its refiner: terms, predicates, BDDs, solvers and caches.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -26,24 +26,24 @@ use cfa_smt::{Encoder, Encoding, Inexact};
 pub enum Computation {
     /// The strongest conjunction of predicates and their negations.
     Cartesian,
-    /// The strongest Boolean combination of predicates, by models of all of them.
+    /// The strongest Boolean combination of predicates, by All-SAT.
     Boolean,
-    /// The same; models range over those predicates only that have no fixed value (the Cartesian part).
+    /// The Boolean abstraction, with All-SAT only over predicates that Cartesian abstraction leaves
+    /// undetermined.
     #[default]
     Combined,
 }
 
-/// What the options say about abstractions.
+/// Options for abstraction and coverage.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Settings {
     /// How abstractions are computed.
     pub computation: Computation,
     /// How abstraction formulas are stored.
     pub representation: Representation,
-    /// Whether abstractions and the models found for them are kept for equal blocks.
+    /// Whether abstractions and models are cached.
     pub cache: bool,
-    /// The time for one query of an abstraction or a coverage check; one that takes longer makes the abstraction weaker, or
-    /// the state not covered. None means no limit.
+    /// The timeout of one abstraction or coverage query; expiry only loses precision.
     pub query_timeout: Option<Duration>,
 }
 
@@ -58,21 +58,21 @@ impl Default for Settings {
     }
 }
 
-/// A block from an abstraction state, with the numbers and values of the predicates behind it.
+/// A block formula with the number and instance of each predicate.
 pub(crate) type BlockKey = (TermId, Vec<(u32, TermId)>);
 
 fn abstraction_solver(encoder: &Encoder) -> Z3Config {
     Z3Config { logic: encoder.logic(), eliminate_arrays: true, ..Z3Config::default() }
 }
 
-/// Makes, for a kind of queries, the place where a script of them goes.
+/// Opens a sink for the SMT-LIB script of a named kind of query.
 pub type Scripts = Rc<dyn Fn(&str) -> Box<dyn FnMut(&str)>>;
 
-/// The shared part of one predicate analysis.
+/// The shared state of one predicate analysis.
 pub struct Manager {
     /// All terms of the run.
     pub terms: Terms,
-    /// Operations to terms.
+    /// The encoder of the program.
     pub encoder: Encoder,
     /// The predicates found so far.
     pub predicates: Predicates,
@@ -81,25 +81,28 @@ pub struct Manager {
     pub(crate) regions: Box<dyn Regions>,
     pub(crate) solver: Timed<Box<dyn Solver>>,
     scripts: Option<Scripts>,
-    /// Abstractions computed so far; none where the block cannot be passed.
+    /// Cached abstractions; `None` for infeasible blocks.
     pub(crate) abstractions: FxHashMap<BlockKey, Option<RegionId>>,
     /// Models of blocks by path condition.
     pub(crate) models: FxHashMap<TermId, Vec<Valuation>>,
     pub(crate) feasible: FxHashMap<TermId, bool>,
-    /// For paths that are explored one by one.
+    /// Created on first use by symbolic execution.
     pub(crate) branches: Option<IncrementalSolver>,
-    /// Unanswered questions about single predicates.
+    /// The number of unknown answers per predicate.
     pub(crate) hard: FxHashMap<u32, u32>,
     pub(crate) settings: Settings,
     pub(crate) implications: Implications,
-    /// Predicates that are tracked whatever the precision of a state says, see [`crate::precision::Sharing`].
+    /// Predicates tracked in addition to each state's precision; see [`crate::Sharing`].
     pub(crate) shared: Precision,
     region_terms: FxHashMap<RegionId, TermId>,
     pub(crate) term_regions: FxHashMap<TermId, RegionId>,
 }
 
 impl Manager {
-    /// A manager for `program`; fails when the encoding cannot represent the program exactly.
+    /// Creates a manager for `program`.
+    ///
+    /// # Errors
+    /// If `encoding` cannot represent the program exactly.
     pub fn new(
         program: &Arc<Program>,
         encoding: Encoding,
@@ -130,30 +133,29 @@ impl Manager {
         })
     }
 
-    /// Writes the queries down from now on; before the first one.
+    /// Logs queries as SMT-LIB. Must be called before the first query.
     pub fn record(&mut self, scripts: Scripts) {
         let solver = Z3Solver::new(&abstraction_solver(&self.encoder));
         self.solver = Timed::new(Box::new(Recorded::new(solver, scripts("abstraction"))));
         self.scripts = Some(scripts);
     }
 
-    /// A solver for paths that share their beginnings.
+    /// An incremental solver for paths with common prefixes.
     pub(crate) fn branch_solver(&self) -> Box<dyn Solver> {
         self.solver_of(&abstraction_solver(&self.encoder))
     }
 
-    /// A solver for one question about whole paths.
+    /// A solver for a one-shot path query.
     pub fn path_solver(&self) -> Box<dyn Solver> {
         self.solver_of(&self.encoder.whole_paths())
     }
 
-    /// A solver for one question about all paths from the start up to a bound, where what a variable is after many steps is a
-    /// long sum: it gets the sums as they are.
+    /// A solver for a one-shot BMC query. It does not flatten sums, which grow long in unrollings.
     pub fn unrolling_solver(&self) -> Box<dyn Solver> {
         self.solver_of(&Z3Config { keep_sums: true, ..self.encoder.whole_paths() })
     }
 
-    /// A solver for one question about integers, whatever the encoding is.
+    /// A solver for a one-shot integer query, regardless of the encoding.
     pub fn integer_solver(&self) -> Box<dyn Solver> {
         // Cuts by Hermite normal forms cost more than they save here.
         let params = vec![("arith.enable_hnf".into(), "false".into())];
@@ -168,7 +170,7 @@ impl Manager {
         }
     }
 
-    /// Sets how abstractions are computed; before the first one.
+    /// Sets the options. Must be called before the first abstraction.
     pub fn configure(&mut self, settings: Settings) {
         self.settings = settings;
     }
@@ -183,15 +185,18 @@ impl Manager {
         self.regions.library()
     }
 
-    /// The time in the solvers behind the abstractions.
+    /// The time spent in the incremental solvers.
     pub fn solver_time(&self) -> Duration {
         let branches =
             self.branches.as_ref().map_or(Duration::ZERO, |branches| branches.stats().time);
         self.solver.stats().time + branches
     }
 
-    /// The formula of the paths of `path` followed by a step. A step that enters or leaves a function has the number of
-    /// other activations of that function below.
+    /// The strongest postcondition of `path` under `step`. `activation` is the recursion depth of a
+    /// call or return.
+    ///
+    /// # Errors
+    /// [`Stop::Internal`] if the step cannot be encoded, which [`Manager::new`] rules out.
     pub fn follow(
         &mut self,
         path: &PathFormula,
@@ -261,9 +266,9 @@ impl Manager {
     }
 }
 
-/// Limits for one solver query: whoever watches the budget cancels the run, and that interrupts the solver. What is left of
-/// the budget is no limit for the query, because it may count CPU time and the solver counts wall time; but what is left of a
-/// share of the budget is, because nobody watches that.
+/// Limits for one solver query. The overall budget is enforced through cancellation, since it may
+/// count CPU time while the solver counts wall time. A share of the budget has no watchdog and
+/// becomes a solver limit.
 pub fn limits(cx: &Cx) -> Limits {
     Limits {
         timeout: None,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Decides single abstract counterexamples exactly, for analyses that only know values: one solver query about the whole
-//! path (document 001, section 2.3.4, where a second analysis checks the path program).
+//! A bit-precise counterexample check for value and numeric analyses, by one SMT query per path
+//! (compare Stieglmaier, 2014, section 2.3.4).
 //!
-//! It refutes a path without making anybody more precise, so it comes last in a chain of refiners.
+//! It refines no precision, so it belongs last in a chain of refiners.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -18,7 +18,7 @@ use smt::{TermId, Terms, Value};
 use crate::activations::Activations;
 use crate::manager::{Manager, limits};
 
-/// The exact check of a path.
+/// A refiner that only decides path feasibility.
 pub struct PathCheck {
     program: Arc<Program>,
     manager: Rc<RefCell<Manager>>,
@@ -60,7 +60,7 @@ impl Refiner for PathCheck {
         let model = match result {
             CheckResult::Sat(model) => model,
             CheckResult::Unsat(_) => {
-                // The same path is found again unless somebody else becomes more precise; the loop notices that.
+                // Unless another precision changes, the path recurs; the CEGAR loop detects that.
                 return Ok(Refinement::Spurious {
                     cuts: vec![Cut { pivot: target, precisions: Vec::new() }],
                 });

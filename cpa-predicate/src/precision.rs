@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Predicates and precisions.
+//! Predicates and precisions (Wendler, 2010, section 2.2).
 //!
-//! A precision says which predicates are tracked at which location (Wendler's thesis, section 2.2), in which function or
-//! everywhere. It is attached to the abstract states and inherited along the ARG, so a refinement changes what is tracked
-//! behind the pivot only (chapter 4, "precision per path"); what is shared beyond that is kept beside, see [`Sharing`].
+//! A precision assigns predicates to locations, functions or the whole program. States inherit it
+//! along the ARG, so refinement affects only the subtree of the pivot (lazy abstraction; Henzinger
+//! et al., 2002), unless [`Sharing`] extends its scope.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -45,10 +45,10 @@ impl Predicates {
     }
 }
 
-/// Where a predicate is tracked that a refinement found at some location.
+/// The scope of a predicate that refinement discovers at a location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Sharing {
-    /// At that location, on paths behind the pivot of the refinement.
+    /// That location, in the subtree of the pivot.
     #[default]
     Path,
     /// At that location.
@@ -59,7 +59,7 @@ pub enum Sharing {
     Global,
 }
 
-/// Where a set of predicates is tracked. Locations come last, for they are looked up most.
+/// Where a set of predicates is tracked.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Scope {
     /// Everywhere.
@@ -77,7 +77,7 @@ pub struct Precision {
 }
 
 impl Precision {
-    /// The predicates of this and another precision that are to be tracked at `location`, which is in `func`; ascending.
+    /// The predicates that `self` or `other` tracks at `location` in `func`, in ascending order.
     pub fn tracked(&self, other: &Self, func: FuncId, location: NodeId) -> Rc<[PredId]> {
         let scopes = [Scope::Global, Scope::Function(func), Scope::Location(location)];
         let sets = scopes
@@ -101,7 +101,7 @@ impl Precision {
         Self { scopes: Rc::new(scopes) }
     }
 
-    /// What is left of this precision in some scopes and of some predicates.
+    /// Keeps the scopes and predicates that pass the filters.
     pub fn restrict(
         &self,
         scope: impl Fn(Scope) -> bool,

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Blocks and predicates: a block sees the predicates about what it accesses (block-abstraction memoization; Wonisch,
-//! Wehrheim, *Predicate Analysis with Block-Abstraction Memoization*, sections 3.2 and 3.3).
+//! Reduce and expand operators for block-abstraction memoization (Wonisch and Wehrheim, 2012,
+//! sections 3.2 and 3.3).
 //!
-//! Blocks begin and end at abstraction states. What a block does is the formula at its end. Behind the block it is one more
-//! statement on the caller's path: everything that the block writes takes any value, then the formula is assumed. So what the
-//! block does not touch is what it was, and so are its relations to what the block only reads; the next abstraction is
-//! computed over both. A call is entered and left as in an unrolling: if the function is already active, the caller's
-//! variables are kept in symbols of their own meanwhile.
+//! BAM blocks begin and end at abstraction states. Reduction projects onto the predicates that
+//! mention something the block accesses. Expansion applies the exit formula as a summary on the
+//! caller's path: it havocs everything the block writes and assumes the formula, which preserves
+//! the frame. Recursive calls save the caller's locals as in an unrolling.
 //!
-//! A predicate that a block cannot see, but that is wanted inside, is tracked where the block is entered: its truth does not
-//! change inside.
+//! A predicate that is needed inside a block but irrelevant to it cannot change there, so it is
+//! tracked at the block's entry instead.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -29,35 +28,38 @@ use crate::manager::Manager;
 use crate::precision::{Precision, PredId, Scope};
 use crate::region::{RegionId, RegionNode};
 
-/// What the steps of a function do to symbols that are no variables: memory, and where the next object begins.
+/// The memory arrays and heap pointer accessed by a piece of code.
 #[derive(Clone, Default)]
 struct Footprint {
     touched: BTreeSet<SymId>,
     written: BTreeSet<SymId>,
 }
 
-/// What a predicate is to a block.
+/// The relevance of a predicate to a block.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Relevance {
-    /// It is about something that the block accesses.
+    /// Mentions something the block accesses.
     Relevant,
-    /// It is not.
+    /// Mentions nothing the block accesses.
     Irrelevant,
-    /// It is about variables that do not exist inside the block.
+    /// Mentions variables that do not exist inside the block.
     OutOfScope,
 }
 
-/// Which predicates matter in which blocks.
+/// Determines the relevant predicates of each BAM block.
 pub struct BlockPredicates {
     blocks: Rc<Blocks>,
-    /// For each block what it does to memory.
+    /// The footprint of each block.
     memory: Vec<Footprint>,
-    /// What a predicate is to a block at the locations of a function.
+    /// Memoises [`Self::relevance`].
     known: RefCell<FxHashMap<(BlockId, FuncId, PredId), Relevance>>,
 }
 
 impl BlockPredicates {
-    /// Prepares the blocks of the program that the manager is for.
+    /// Computes the footprints of `blocks`, which must belong to the manager's program.
+    ///
+    /// # Errors
+    /// [`Stop::Internal`] if an edge cannot be encoded.
     pub fn new(manager: &mut Manager, blocks: Rc<Blocks>) -> Result<Self, Stop> {
         let program = std::sync::Arc::clone(manager.encoder.program());
         let mut functions = vec![Footprint::default(); program.funcs.len()];
@@ -93,8 +95,8 @@ impl BlockPredicates {
         Ok(Self { blocks, memory, known: RefCell::default() })
     }
 
-    /// What a predicate is to a block at the locations of a function. Those about variables of other activations of recursive
-    /// functions are foreign.
+    /// The relevance of a predicate at the locations of function `at`. Locals of other activations
+    /// of recursive functions are out of scope.
     fn relevance(
         &self,
         manager: &Manager,
@@ -123,7 +125,7 @@ impl BlockPredicates {
                 None if self.memory.iter().any(|memory| memory.touched.contains(&symbol)) => {
                     seen |= self.memory[id.index()].touched.contains(&symbol);
                 }
-                // What the encoder made to keep the variables of another activation.
+                // A saved local of another activation.
                 None => out_of_scope = true,
             }
         }
@@ -136,12 +138,12 @@ impl BlockPredicates {
         relevance
     }
 
-    /// Whether a block sees a predicate at its entry and its end.
+    /// Whether a predicate is relevant at the entry and exits of a block.
     fn is_relevant(&self, manager: &Manager, id: BlockId, predicate: PredId) -> bool {
         self.relevance(manager, id, self.blocks.get(id).func, predicate) == Relevance::Relevant
     }
 
-    /// Whether the truth of a predicate may be another one behind the block.
+    /// Whether a block may change the value of a predicate.
     fn may_change(&self, manager: &Manager, id: BlockId, predicate: PredId) -> bool {
         let block = self.blocks.get(id);
         let symbols = manager.terms.symbols(manager.predicates.atom(predicate));
@@ -153,7 +155,7 @@ impl BlockPredicates {
         })
     }
 
-    /// What takes any value behind a block before its formula is assumed, ascending.
+    /// The symbols to havoc before assuming a block's summary.
     fn written(&self, manager: &mut Manager, id: BlockId) -> BTreeSet<SymId> {
         let vars = self.blocks.get(id).writes.iter();
         let mut symbols: BTreeSet<SymId> =
@@ -162,8 +164,8 @@ impl BlockPredicates {
         symbols
     }
 
-    /// The predicates to track behind a call in addition to those of the precision: those that are wanted at the end of the
-    /// called block, said about the result. Otherwise each call would need a refinement to learn what the one before did.
+    /// Additional predicates after a return: those of the callee's exit, with the return variable
+    /// renamed to the result. This saves one refinement per call site.
     pub(crate) fn returned(
         &self,
         manager: &mut Manager,
@@ -215,8 +217,7 @@ impl BlockPredicates {
         self.blocks.of_head(node).or_else(of_function)
     }
 
-    /// The predicates to track at a location in addition to those of the precision: those that are wanted in the blocks that
-    /// begin there and that they do not see.
+    /// Additional predicates at a block entry: those needed inside the block but irrelevant to it.
     pub(crate) fn lifted(
         &self,
         manager: &Manager,
@@ -268,12 +269,13 @@ fn add_footprint(manager: &mut Manager, step: Step, memory: &mut Footprint) -> R
 pub struct PredicateReducer {
     manager: Rc<RefCell<Manager>>,
     predicates: Rc<BlockPredicates>,
-    /// Names for the first blocks of paths in the graphs of blocks, descending; the analysis counts upwards.
+    /// Block numbers for reduced states. They count down, while those of the CPA count up.
     next: u64,
 }
 
 impl PredicateReducer {
-    /// The reducer for these blocks; the analysis has to know them too.
+    /// Creates the reducer. The CPA must get the same `predicates` via
+    /// [`PredicateCpa::over_blocks`].
     pub fn new(manager: Rc<RefCell<Manager>>, predicates: Rc<BlockPredicates>) -> Self {
         Self { manager, predicates, next: u64::MAX }
     }
@@ -310,7 +312,7 @@ impl Reducer for PredicateReducer {
         let region = manager.project(region, &keep, &mut FxHashMap::default())?;
         self.next -= 1;
         let block = self.predicates.blocks.get(block);
-        // Whoever is active already may be called again inside.
+        // Any function of the call-graph cycle may already be active.
         let calls = Activations::of(
             block.cycle.iter().copied().filter(|&func| func != block.func).chain([block.func]),
         );
@@ -393,7 +395,7 @@ impl Reducer for PredicateReducer {
         _caller: &PredicateState,
         returned: &PredicateState,
     ) -> PredicateState {
-        // Leaving the call did it: the caller's variables were kept in symbols of their own.
+        // The return step has already restored the caller's locals.
         returned.clone()
     }
 
@@ -406,7 +408,7 @@ impl Reducer for PredicateReducer {
 }
 
 impl Manager {
-    /// The strongest region over some of the predicates that contains a region.
+    /// Existentially quantifies the predicates that fail `keep`.
     fn project(
         &mut self,
         region: RegionId,

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Refinement: by new predicates, by stronger states (IMPACT), or by both (as in UFO).
+//! Interpolation-based refinement (Henzinger et al., 2004; Beyer, Dangl and Wendler, 2018, section
+//! 3.2).
 //!
-//! Follows *A Unifying View*, sections 3.2 and 3.2.4: the abstract path from the root to the target is cut at its
-//! abstraction states; one query decides whether the sequence of blocks is feasible, and if not, an inductive sequence of
-//! interpolants says why. The strategies differ in what they do with it. Predicate refinement tracks its atoms at the
-//! locations of the cuts; the pivot is the first abstraction state for which there are new ones (lazy refinement). IMPACT
-//! conjoins the interpolants to the states, see [`crate::impact`]. Both do both: the states of the path become stronger,
-//! and those that are computed later have the atoms among their predicates (section 4.5.1).
+//! The abstract counterexample is cut at its abstraction states. If it is infeasible, an inductive
+//! interpolant sequence is used in one of three [`Strategy`] variants. Lazy predicate abstraction
+//! adds the atoms to the precision and restarts from the first state that lacks one.
+//! [`crate::impact`] conjoins the interpolants to the states. The combination does both, as in UFO
+//! (Albarghouthi, Gurfinkel and Chechik, 2012).
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -26,26 +26,26 @@ use crate::manager::{Manager, limits};
 use crate::precision::{Precision, PredId, Scope, Sharing};
 use crate::stats::Times;
 
-/// What is done with interpolants.
+/// How interpolants are used.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Strategy {
     /// Their atoms become predicates.
     #[default]
     Predicate,
-    /// The states of the path become stronger.
+    /// They strengthen the states of the path.
     Impact,
     /// Both.
     Both,
 }
 
-/// What the refiner does with interpolants.
+/// Options of a [`PredicateRefiner`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct RefinerOptions {
-    /// What interpolants are for.
+    /// How interpolants are used.
     pub strategy: Strategy,
     /// Where new predicates are tracked.
     pub sharing: Sharing,
-    /// Whether states are strengthened only on the end of a path that the formulas before it exclude, if there is one.
+    /// Strengthen only an infeasible suffix of the path, if there is one.
     pub suffix: bool,
     /// Whether atoms become predicates; otherwise whole interpolants do.
     pub split_atoms: bool,
@@ -65,12 +65,12 @@ impl Default for RefinerOptions {
     }
 }
 
-/// What a refinement tracks along a path.
+/// A refined precision with its pivot candidates.
 struct RefinedPrecision {
     precision: Precision,
     /// The first abstraction state of the path that gets predicates.
     first: Option<ArgId>,
-    /// The first one that gets some which it did not track.
+    /// The first state that gets a predicate it did not track.
     first_new: Option<ArgId>,
 }
 
@@ -84,7 +84,8 @@ pub struct PredicateRefiner {
 }
 
 impl PredicateRefiner {
-    /// A refiner for the Predicate CPA that `handle` names. The portfolio is shared, so that its statistics can be read.
+    /// A refiner for the Predicate CPA that `handle` names. The portfolio is shared, so that its
+    /// statistics can be read.
     pub fn new(
         program: Arc<Program>,
         manager: Rc<RefCell<Manager>>,
@@ -136,7 +137,8 @@ impl PredicateRefiner {
         Ok(result)
     }
 
-    /// Strengthens states on a short end of the path, if what is known at its beginning excludes it.
+    /// Strengthens a short suffix of the path that is infeasible from its first abstraction
+    /// formula.
     fn refute_suffix(
         &self,
         cx: &mut Cx,
@@ -153,7 +155,7 @@ impl PredicateRefiner {
         let hints = self.hints(manager, arg, &path[..path.len() - 1]);
         Ok(match self.solve(cx, manager, &PathQuery { blocks }, &hints)? {
             PathResult::Infeasible(sequence) => {
-                // The first cut lies behind the assumption.
+                // Skip the cut point directly after the assumption.
                 Some(self.spurious(cx, manager, arg, path, &sequence.interpolants[1..])?)
             }
             PathResult::Feasible(_) | PathResult::Unknown(_) => None,
@@ -184,7 +186,8 @@ impl PredicateRefiner {
         manager.encoder.counterexample(&mut manager.terms, steps, &inputs, &initial)
     }
 
-    /// The predicates of an interpolant: its atoms, or itself if it is not to be split or has too many.
+    /// The predicates of an interpolant: its atoms, or itself if it is not to be split or has too
+    /// many.
     fn predicates(&self, manager: &mut Manager, interpolant: TermId, split: bool) -> Vec<PredId> {
         if interpolant == Terms::fls() {
             return vec![manager.predicates.intern(interpolant)];
@@ -203,8 +206,8 @@ impl PredicateRefiner {
         }
     }
 
-    /// Tracks the atoms of the interpolants from the pivot on. Where all of them are tracked already, because a Cartesian
-    /// abstraction loses what only a disjunction of them says, the interpolants as a whole become predicates.
+    /// Adds the atoms of the interpolants to the precision. If none is new, as when Cartesian
+    /// abstraction loses a disjunction, adds the whole interpolants.
     fn new_predicates(
         &self,
         manager: &mut Manager,
@@ -216,8 +219,7 @@ impl PredicateRefiner {
         if tracked.first_new.is_none() {
             tracked = self.track(manager, arg, cuts, interpolants, false);
         }
-        // Without a new predicate the same states are computed again and the CEGAR loop notices the repetition; without
-        // any predicate the target itself is asked again.
+        // Without a new predicate the counterexample recurs, which the CEGAR loop detects.
         let pivot = tracked.first_new.or(tracked.first).or(cuts.first().copied());
         let precisions = vec![self.handle.precision(tracked.precision)];
         let cuts = pivot.map(|pivot| Cut { pivot, precisions });
@@ -246,7 +248,7 @@ impl PredicateRefiner {
         let is_new = |node: ArgId, predicates: &[PredId]| {
             let known = arg.state(node).get(self.handle).tracked();
             match self.options.sharing {
-                // What is needed at a later visit of the location does not make this one worth computing again.
+                // Predicates needed only at a later visit do not justify recomputing this state.
                 Sharing::Path => predicates.iter().any(|p| !known.contains(p)),
                 Sharing::Location | Sharing::Function | Sharing::Global => {
                     let location = arg.location(node);
@@ -297,7 +299,7 @@ impl PredicateRefiner {
         let mut strengthener = Strengthener::new(self.view(arg));
         for (&node, &interpolant) in cuts.iter().zip(interpolants) {
             if strengthener.strengthen(cx, manager, node, interpolant)? {
-                // Nothing is reachable from a false state: not the target either.
+                // The whole subtree of a false state is unreachable.
                 let remove = arg.children(node).iter().map(|&(child, _)| child).collect();
                 return Ok(Refinement::Strengthened { nodes: strengthener.finish(), remove });
             }
@@ -345,7 +347,7 @@ impl Refiner for PredicateRefiner {
             }
             PathResult::Infeasible(sequence) => {
                 if cuts.is_empty() {
-                    // One block from the root to the target: the query at its end was not answered then, but is now.
+                    // A single block, whose earlier feasibility check returned unknown.
                     let cut = Cut { pivot: target, precisions: Vec::new() };
                     return Ok(Refinement::Spurious { cuts: vec![cut] });
                 }

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Iterations of loops that change something.
+//! Simple-path constraints (Sheeran, Singh and Stålmarck, 2000), limited to recent loop-head
+//! visits.
 //!
-//! An execution that comes back to a loop head with the same call stack and the same values of everything that is still
-//! read can be shortened by what lies between, so a reachable error is reached by an execution without such iterations.
-//! Path formulas that leave them out have fewer models, and loops that wait for others, which go round any number of times
-//! without an effect, have only finitely many paths. This is the idea of the loop-free paths of Sheeran, Singh and
-//! Stålmarck, *Checking Safety Properties Using Induction and a SAT-Solver* (2000), for a visit of a loop head and the few
-//! before it.
+//! An execution that revisits a loop head with the same call stack and the same live values can be
+//! shortened, so a shortest counterexample has no such cycle. Excluding these cycles gives
+//! busy-wait loops finitely many paths.
 //!
-//! The entries of [`Heads`] belong to the activations on the call stack: an entry begins where the head is left, and ends
-//! where the body is.
+//! Entries of [`HeadVisits`] belong to one activation and last from entering the loop body until
+//! leaving the loop.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -25,21 +23,20 @@ use smt::{BvBin, Sort, SymId, Term, TermId, Terms};
 
 use cfa_smt::Encoder;
 
-/// More places than this are not compared.
+/// Constraints with more comparisons are dropped.
 const MAX_COMPARISONS: usize = 64;
 
-/// How many visits before are compared: cycles of so many iterations are left out.
+/// The number of earlier visits compared, hence the longest excluded cycle in iterations.
 const VISITS: usize = 3;
 
-/// More terms or indices than this are not looked at for the places of one array.
+/// The limit on subterms and indices inspected per array.
 const MAX_TERMS: usize = 200;
 
-/// For the heads of the loops around a location the path formulas with which they were left, the last time first.
+/// The recent visits of each enclosing loop head.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct HeadVisits(Option<Rc<BTreeMap<NodeId, Visits>>>);
 
-/// The path formulas with which a loop head was left since the loop was entered, the last one first; no more than
-/// [`VISITS`].
+/// The path formulas at the last [`VISITS`] visits since loop entry, most recent first.
 #[derive(Clone, Debug)]
 struct Visits(Rc<[Rc<PathFormula>]>);
 
@@ -56,7 +53,7 @@ impl HeadVisits {
         self.0.as_ref()?.get(&head)
     }
 
-    /// What holds on the paths of both.
+    /// The entries on which both agree.
     pub(crate) fn common(&self, other: &Self) -> Self {
         if self == other {
             return self.clone();
@@ -80,7 +77,7 @@ impl PartialEq for HeadVisits {
     }
 }
 
-/// The loops of one program.
+/// Generates simple-path constraints for one program.
 pub(crate) struct SimplePath {
     /// The locations of each loop, by head.
     bodies: BTreeMap<NodeId, FxHashSet<NodeId>>,
@@ -99,7 +96,7 @@ impl SimplePath {
         Self { bodies, current }
     }
 
-    /// The heads after a step from a state with the given heads and path formula.
+    /// Updates the visits for a step from a state with formula `path`.
     pub(crate) fn after(
         &self,
         heads: &HeadVisits,
@@ -115,7 +112,7 @@ impl SimplePath {
             Step::Enter(_) => program.node(from).func != here,
             Step::Leave(_) => false,
         });
-        // The loops of a function that is entered are those of another activation.
+        // On a recursive call, the recorded visits belong to an outer activation.
         let ends = |head: NodeId| {
             program.node(head).func == here && (enters || !self.bodies[&head].contains(&to))
         };
@@ -133,8 +130,8 @@ impl SimplePath {
         HeadVisits::new(known)
     }
 
-    /// That something changed since the loop head behind a step was left, over the values of both times; none if the step
-    /// leads to no loop head, or if what may have changed is too much to be compared.
+    /// The constraint that the state after `step` differs from earlier visits; `None` if the step
+    /// does not reach a loop head or the constraint is trivial or too large.
     pub(crate) fn condition(
         &self,
         terms: &mut Terms,
@@ -143,7 +140,7 @@ impl SimplePath {
         path: &PathFormula,
         step: Step,
     ) -> Option<TermId> {
-        // A function that is entered has no loop yet.
+        // A new activation has no earlier visits.
         let head = match step {
             Step::Edge(_) | Step::Leave(_) => step.destination(encoder.program()),
             Step::Enter(_) => return None,
@@ -156,7 +153,7 @@ impl SimplePath {
         (!conditions.is_empty()).then(|| terms.and_all(&conditions))
     }
 
-    /// That something differs at a loop head between two path formulas that is read behind it.
+    /// The constraint that some value live at `head` differs between two path formulas.
     fn differs(
         &self,
         terms: &mut Terms,
@@ -176,7 +173,7 @@ impl SimplePath {
                 continue;
             }
             match terms.ne(old, new) {
-                // Something counts; arrays need not be looked at.
+                // Trivially different, as with a loop counter.
                 TermId::TRUE => return None,
                 difference => differences.push(difference),
             }
@@ -189,8 +186,8 @@ impl SimplePath {
         (differences.len() <= MAX_COMPARISONS).then(|| terms.or_all(&differences))
     }
 
-    /// Whether the value of a symbol matters behind a loop head. Local variables of other functions are those of calls
-    /// that are over, or of callers, which change them only after the return.
+    /// Whether a symbol must be compared at a loop head. Locals of other functions are dead or
+    /// belong to callers, which cannot change them during the loop.
     fn is_live(&self, encoder: &Encoder, symbol: SymId, head: NodeId) -> bool {
         let Some(var) = encoder.variable(symbol) else { return encoder.is_state(symbol) };
         match encoder.program().var(var).scope {
@@ -202,9 +199,9 @@ impl SimplePath {
     }
 }
 
-/// Pairs of elements of two arrays of which one differs exactly if the arrays do; none if they are too many.
+/// Pairs of cells such that the arrays differ iff some pair does; `None` if there are too many.
 fn written_cells(terms: &mut Terms, old: TermId, new: TermId) -> Option<Vec<(TermId, TermId)>> {
-    // Where none of the stores on the way from one array writes, both agree.
+    // Arrays derived from one base array agree at all indices that no store writes.
     let mut seen = FxHashSet::default();
     let (mut origins, mut indices) = (FxHashSet::default(), BTreeSet::new());
     let mut worklist = vec![old, new];

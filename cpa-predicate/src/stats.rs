@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Counters of the Predicate CPA, with the labels that CPAchecker's users know.
+//! Statistics of the Predicate CPA, with CPAchecker's labels.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -27,7 +27,7 @@ pub struct Statistics {
     pub checks: u64,
     /// Models found by the solver.
     pub models: u64,
-    /// Kept models of a block that were models again.
+    /// Hits in the model caches.
     pub recalled: u64,
     /// Abstractions that enumerated models.
     pub enumerations: u64,
@@ -35,9 +35,9 @@ pub struct Statistics {
     pub unanswered: u64,
     /// Implication checks between regions.
     pub coverage_checks: u64,
-    /// States that a refinement or a forced covering made stronger.
+    /// States strengthened by refinement or forced covering.
     pub strengthened: u64,
-    /// Attempts to cover a state by force.
+    /// Attempted forced coverings.
     pub forced_attempts: u64,
     /// Attempts that succeeded.
     pub forced: u64,
@@ -51,18 +51,18 @@ pub struct Statistics {
     pub refinements: u64,
     /// Longest abstract counterexample, in blocks.
     pub max_path: usize,
-    /// Where the time went.
+    /// Time per phase.
     pub times: Times,
 }
 
-/// Times as the budget of the run measures them.
+/// Time per phase, on the clock of the run's budget.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Times {
     /// Abstractions, the checks of targets included.
     pub abstraction: Duration,
-    /// Of that, finding predicates with one value in all models.
+    /// Backbone computation; part of `abstraction`.
     pub cartesian: Duration,
-    /// Of that, enumerating models.
+    /// Model enumeration; part of `abstraction`.
     pub enumeration: Duration,
     /// Coverage checks.
     pub coverage: Duration,
@@ -73,7 +73,7 @@ pub struct Times {
 }
 
 impl Times {
-    /// Adds what passed since `start`.
+    /// Adds the time elapsed since `start`.
     pub(crate) fn add(total: &mut Duration, cx: &Cx, start: Duration) {
         *total += cx.elapsed().saturating_sub(start);
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Whether paths that are explored one by one can be taken, as in King, *Symbolic Execution and Program Testing* (1976).
+//! Incremental feasibility checks for symbolic execution (King, 1976).
 //!
-//! A path differs from the one before in its last conditions, so a solver keeps the conditions that both have; and what was a
-//! model of the path so far is often one with the next condition, as in Cadar, Dunbar, Engler, *KLEE* (OSDI 2008), section 3.4.
+//! Consecutive paths share a prefix, whose conditions stay on the solver's assertion stack. Cached
+//! models often satisfy the extended path without a solver call.
 
 use cpa_core::{Cx, Stop};
 use rustc_hash::FxHashSet;
@@ -14,15 +14,15 @@ use crate::manager::{Manager, limits};
 use crate::model_cache::{ModelCache, Valuation};
 use smt::path::PathFormula;
 
-/// How many models are kept.
+/// The capacity of the model cache.
 const MODELS: usize = 12;
 
-/// What is kept from one path to the next.
+/// Solver state shared by consecutive paths.
 pub(crate) struct IncrementalSolver {
     solver: Timed<Box<dyn Solver>>,
-    /// The conditions that the solver has, by scope.
+    /// The asserted conditions, by scope.
     scopes: Vec<Vec<TermId>>,
-    /// Models of paths, the last one first.
+    /// Models of recent paths.
     models: ModelCache<MODELS>,
 }
 
@@ -35,13 +35,13 @@ impl IncrementalSolver {
         self.solver.stats()
     }
 
-    /// Whether a kept model satisfies a path; it becomes the first one.
+    /// Whether a cached model satisfies `path`.
     fn has_cached_model(&mut self, terms: &Terms, path: TermId) -> bool {
         self.models
             .any(|model| terms.try_eval(path, &mut model.lookup(terms)) == Some(Value::Bool(true)))
     }
 
-    /// Gives the solver the conditions of a path: those that it has already stay.
+    /// Makes the assertion stack equivalent to `path`, retaining the common prefix.
     fn set(&mut self, terms: &Terms, path: TermId) {
         let conditions = terms.conjuncts(path);
         let wanted: FxHashSet<TermId> = conditions.iter().copied().collect();
@@ -75,7 +75,7 @@ impl IncrementalSolver {
             CheckResult::Unknown(_) => None,
         };
         if answer != Some(true) {
-            // The next path has not the last condition.
+            // The next path will not contain the last condition.
             self.solver.pop();
             self.scopes.pop();
         }
@@ -84,7 +84,7 @@ impl IncrementalSolver {
 }
 
 impl Manager {
-    /// As [`Manager::feasible`], for paths that are explored one by one.
+    /// Like [`Manager::feasible`], but incremental across paths.
     pub(crate) fn branch_feasible(
         &mut self,
         cx: &mut Cx,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast a result is told: the way to an error in words, graphs drawn in layers and in rows, and the whole page. The
-//! size is the number of steps, or of nodes.
+//! Rendering of error traces, graph layouts and the HTML report. The size is the number of steps or
+//! nodes.
 
 use std::fmt::Write;
 use std::hint::black_box;
@@ -16,7 +16,7 @@ use report::path::steps;
 use report::summary::{Summary, Violation};
 use report::verdict::VerdictLine;
 
-/// Functions with loops, and an error behind all of them.
+/// Functions with loops, followed by an error.
 fn program(functions: usize, iterations: usize) -> Program {
     let mut text = String::from("void reach_error(void); int v[8];\n");
     for at in 0..functions {
@@ -47,7 +47,7 @@ fn run(program: &Program) -> Counterexample {
     Counterexample { steps: steps.collect(), ..Counterexample::default() }
 }
 
-/// Branches that meet again.
+/// A chain of if-then-else diamonds.
 fn diamonds(count: usize) -> Graph {
     let mut graph = Graph::default();
     for at in 0..count {

@@ -9,7 +9,7 @@ use cpa_core::Counterexample;
 
 use crate::inputs::{self, Input, Origin};
 
-/// A value as the program sees it: a floating-point number in decimal and exact notation.
+/// Formats a value; floats appear in decimal and hexadecimal notation.
 fn shown(var: &Var, value: i128) -> String {
     match var.float {
         Some(ty) => format!("{} ({})", floats::decimal(ty, value), floats::hexadecimal(ty, value)),
@@ -17,8 +17,8 @@ fn shown(var: &Var, value: i128) -> String {
     }
 }
 
-/// The values that the calls of nondeterministic functions return, in the order of execution, as lines
-/// `file:line:column: __VERIFIER_nondet_int() = 5`, and what was in memory that the program reads but never wrote.
+/// One line per input in execution order, such as `file:line:column: __VERIFIER_nondet_int() = 5`,
+/// followed by the non-zero uninitialised bytes read.
 pub fn inputs(program: &Program, counterexample: &Counterexample) -> Vec<String> {
     let bytes = counterexample.memory.iter().filter(|(_, byte)| **byte != 0);
     // Headers declare many variables that a program does not use.
@@ -37,7 +37,7 @@ pub fn inputs(program: &Program, counterexample: &Counterexample) -> Vec<String>
         .collect()
 }
 
-/// One input as a line; none for variables that the source does not name.
+/// Formats one input; `None` for temporaries and default library choices.
 pub fn line(program: &Program, input: &Input) -> Option<String> {
     let var = program.var(input.var);
     let place = program.location(program.edge(input.edge).span);

@@ -11,8 +11,8 @@ use cfa::{Choice, Program, plain_name};
 
 use crate::inputs::{Input, Origin, called};
 
-/// The allocating functions: name, parameters, arguments, and the condition under which a call makes
-/// a [`Choice::AllocationFailure`].
+/// The allocating functions: name, parameters, arguments, and the condition under which a call
+/// makes a [`Choice::AllocationFailure`].
 const ALLOCATORS: [(&str, &str, &str, &str); 9] = [
     ("malloc", "size_t n", "n", "1"),
     ("calloc", "size_t k, size_t n", "k, n", "1"),

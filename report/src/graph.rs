@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Drawings of graphs whose nodes have a natural order. Chains without branches are collapsed to blocks; graphs of blocks
-//! are drawn in layers (Sugiyama's method, by the library `dagre`). What is too large for that, where the method becomes
-//! slow and its pictures become too wide, is drawn with one row a block and edges as arcs at the side (Wattenberg, *Arc
-//! Diagrams*, 2002), in linear time.
+//! Graph layout as SVG.
+//!
+//! Chains are collapsed into basic blocks and laid out in layers by `dagre` (Sugiyama, Tagawa and
+//! Toda, 1981). Larger graphs become arc diagrams (Wattenberg, 2002), in linear time.
 
 use std::fmt::Write;
 use std::panic::{self, AssertUnwindSafe};
@@ -13,40 +13,41 @@ use quick_xml::escape::escape;
 
 /// Graphs with more blocks are not drawn in layers.
 const MAX_BLOCKS: usize = 250;
-/// Nor those whose edges together pass more layers.
+/// The limit on the total edge span of a layered layout.
 const MAX_SPAN: usize = 1200;
-/// A block shows at most so many lines.
+/// The limit on lines shown per block.
 const MAX_LINES: usize = 6;
-/// And so many characters of each.
+/// The limit on characters shown per line.
 const MAX_LINE: usize = 48;
-/// Height of a row, and of a line of a block.
+/// The line height in pixels.
 const ROW: usize = 18;
-/// The greatest width of the arcs.
+/// The maximum arc width in pixels.
 const ARCS: usize = 260;
 
 /// A graph to be drawn, its nodes in the order from top to bottom.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Graph {
-    /// The text of each node, and whether it is to be seen at once.
+    /// The label of each node and whether it is highlighted.
     pub nodes: Vec<(String, bool)>,
-    /// The edges by positions of nodes; dashed ones say something else than control flow.
+    /// Source index, target index, and whether the edge is dashed (coverage rather than control
+    /// flow).
     pub edges: Vec<(usize, usize, bool)>,
-    /// How many nodes are left out because there are too many.
+    /// The number of nodes omitted for size.
     pub omitted: usize,
 }
 
 /// A drawing.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Drawing {
-    /// The picture.
+    /// The `<svg>` element.
     pub svg: String,
     /// How many blocks it shows.
     pub blocks: usize,
-    /// Whether it is in layers.
+    /// Whether the layout is layered rather than an arc diagram.
     pub layered: bool,
 }
 
-/// Nodes of which each has only the next one as successor.
+/// A chain of nodes without branches or joins.
 struct Block {
     lines: Vec<String>,
     marked: bool,
@@ -56,7 +57,7 @@ struct Block {
 pub fn draw(graph: &Graph) -> Drawing {
     let (blocks, edges) = collapse(graph);
     let layered = if blocks.len() <= MAX_BLOCKS && span(blocks.len(), &edges) <= MAX_SPAN {
-        // A picture is not worth the loss of a verdict, should the library fail.
+        // A panic in the layout library must not lose the verdict.
         panic::catch_unwind(AssertUnwindSafe(|| sugiyama(&blocks, &edges))).ok()
     } else {
         None
@@ -69,7 +70,7 @@ pub fn draw(graph: &Graph) -> Drawing {
     }
 }
 
-/// Puts chains together. A block never reaches behind a node that is to be seen.
+/// Collapses chains into blocks. A highlighted node always starts a block.
 fn collapse(graph: &Graph) -> (Vec<Block>, Vec<(usize, usize, bool)>) {
     let count = graph.nodes.len();
     let (mut entering, mut leaving) = (vec![0; count], vec![0; count]);
@@ -115,7 +116,7 @@ fn collapse(graph: &Graph) -> (Vec<Block>, Vec<(usize, usize, bool)>) {
     (blocks, edges)
 }
 
-/// How many layers the edges pass together, about.
+/// Estimates the total number of layers that edges span.
 fn span(count: usize, edges: &[(usize, usize, bool)]) -> usize {
     let mut layer = vec![0usize; count];
     for &(from, to, _) in edges.iter().filter(|(from, to, _)| from < to) {
@@ -137,7 +138,7 @@ fn label_lines(block: &Block) -> Vec<String> {
     lines
 }
 
-/// In layers.
+/// Draws a layered layout.
 fn sugiyama(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
     let options = GraphOptions { directed: true, multigraph: true, compound: false };
     let mut graph = dagre::graph::Graph::with_options(options);
@@ -199,7 +200,7 @@ fn sugiyama(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
     svg(right.ceil() as usize + 10, bottom.ceil() as usize + 10, &body)
 }
 
-/// One row a block.
+/// Draws one row per block, with edges as arcs.
 fn arc_diagram(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
     let mut body = String::new();
     let y = |at: usize| at * ROW + ROW;
@@ -246,7 +247,7 @@ fn class(from: usize, to: usize, dashed: bool) -> &'static str {
     }
 }
 
-/// The whole text of a block, for when the pointer rests on it.
+/// The tooltip: the full text of a block.
 fn title(block: &Block) -> String {
     format!("<title>{}</title>", escape(block.lines.join("\n")))
 }

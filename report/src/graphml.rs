@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Witnesses in the older exchange format, GraphML 1.0: an automaton that observes the program. A violation is a chain of the
-//! values that functions return; a proof has a state for each loop with an invariant.
+//! Witness automata in the GraphML format 1.0 (Beyer et al., 2015 and 2016).
+//!
+//! A violation witness is a chain of return values; a correctness witness has one state per loop
+//! invariant.
 
 use std::io;
 
@@ -11,7 +13,7 @@ use quick_xml::events::{BytesDecl, BytesText, Event};
 use crate::inputs::{decimal, inputs};
 use crate::witness::{Metadata, loop_invariants, target};
 
-/// The keys: name, type and what they belong to.
+/// The name, type and domain of each key.
 const KEYS: [(&str, &str, &str); 18] = [
     ("witness-type", "string", "graph"),
     ("sourcecodelang", "string", "graph"),
@@ -55,7 +57,7 @@ pub fn correctness(program: &Program, invariants: &Invariants, metadata: &Metada
     document("correctness_witness", program, metadata, chain)
 }
 
-/// A violation witness; none if it is not known where the run ends.
+/// A violation witness; `None` if the violation has no source location.
 pub fn violation(
     program: &Program,
     property: &Property,
@@ -133,7 +135,7 @@ fn document(
         }
         element(xml, "graph", &[("edgedefault", "directed")], graph)
     };
-    let mut xml = Writer::new_with_indent(Vec::new(), b' ', 1);
+    let mut xml = Writer::new_with_indent(Vec::new(), ' ', 1);
     let namespace = [("xmlns", "http://graphml.graphdrawing.org/xmlns")];
     xml.write_event(Event::Decl(BytesDecl::new("1.0", Some("UTF-8"), None)))
         .and_then(|()| element(&mut xml, "graphml", &namespace, root))

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Executable counterexamples: a C file that is compiled together with the program and makes it run into the error.
+//! Test harnesses: C files that reproduce a counterexample when linked with the program (Beyer et
+//! al., *Tests from Witnesses*, 2018).
 //!
-//! It defines the functions that give the program its inputs, so that they return the recorded values in the order of the
-//! calls, and the functions whose call is the error, so that they end the process with exit code 107. Values of
-//! uninitialised variables cannot be set from outside; where a counterexample needs such a value other than 0, that is
-//! noted. What is needed to compile and run it is written in its first lines.
+//! Input functions return the recorded values in order, and error functions exit with [`REACHED`].
+//! Uninitialised variables cannot be controlled, so non-zero values are listed as caveats. The
+//! header comment gives the compiler command.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -22,7 +22,7 @@ use crate::{fault_injection, stdio_stubs};
 pub const REACHED: i32 = 107;
 /// The exit code of a run that asks for more inputs than there are.
 pub const EXHAUSTED: i32 = 108;
-/// What a program calls where a label that it must not reach was made visible.
+/// The function that an instrumented error label calls.
 pub const LABEL_REACHED: &str = "__cpa_label_reached";
 
 /// An executable counterexample.
@@ -82,7 +82,7 @@ fn head(program: &Program, caveats: &[String], arguments: usize, linker_flag: &s
     text
 }
 
-/// What the program gets before its first step: the number of arguments; and what cannot be given to it.
+/// The number of command-line arguments, and caveats for initial values that cannot be set.
 fn initial_environment(program: &Program, inputs: &[Input]) -> (usize, Vec<String>) {
     let params = &program.func(program.main).params;
     let mut arguments = 0;
@@ -117,7 +117,7 @@ fn error_functions(program: &Program, property: &Property, text: &mut String) {
     }
 }
 
-/// Functions whose values are inputs.
+/// Defines the nondeterministic functions.
 fn input_functions(program: &Program, inputs: &[Input], text: &mut String) {
     let mut functions: BTreeMap<&str, (VarId, Vec<&Input>)> = nondet_functions(program)
         .into_iter()
@@ -166,7 +166,7 @@ fn input_function(program: &Program, name: &str, var: VarId, values: &[&Input], 
     }
 }
 
-/// Functions that are called, have no body, and give no input.
+/// Defines stubs for the remaining undefined functions.
 fn other_functions(program: &Program, property: &Property, text: &mut String) {
     let called = called(program);
     let missing = |name: &str| called.contains(name) && !has_body(program, name);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The report of a run: one HTML file without references to anything outside of it. It shows the source with the way to the
-//! error to step through, invariants beside their loops, the automata and the explored graph, and what the run was.
+//! A self-contained HTML report: source with error trace and invariants, CFAs, ARG, statistics, log
+//! and options.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -12,28 +12,28 @@ use serde_json::{Value, json};
 use crate::graph::{Graph, draw};
 use crate::summary::Summary;
 
-/// All automata together are drawn with at most so many locations.
+/// The limit on locations drawn across all CFAs.
 const MAX_NODES: usize = 6000;
-/// A text of a location in a drawing is not longer.
+/// The limit on characters per node label.
 const MAX_TEXT: usize = 160;
-/// The heads of arrows; not hidden, because browsers do not use what is.
+/// The arrowhead marker. It has size zero because browsers ignore markers in hidden elements.
 const ARROW: &str = "<svg width=\"0\" height=\"0\" style=\"position:absolute\"><defs><marker id=\"arrow\" viewBox=\"0 0 8 8\" \
     refX=\"7\" refY=\"4\" markerWidth=\"7\" markerHeight=\"7\" orient=\"auto\"><path d=\"M0 0L8 4L0 8z\"/></marker></defs></svg>";
-/// More steps than these are not shown.
+/// The limit on trace steps shown.
 const MAX_STEPS: usize = 5000;
 
-/// What the report shows beside the result.
+/// Report contents in addition to the [`Summary`].
 #[derive(Clone, Debug, Default)]
 pub struct Extras {
     /// The options of the run.
     pub options: Vec<(String, String)>,
-    /// The explored graph of the stage that has the answer.
+    /// The ARG of the deciding stage.
     pub explored: Option<Graph>,
-    /// What happened when.
+    /// The log lines.
     pub log: Vec<String>,
 }
 
-/// The report.
+/// Renders the HTML document.
 pub fn report(program: &Program, summary: &Summary, extras: &Extras) -> String {
     let title = format!(
         "cpa-verify: {}",
@@ -133,7 +133,7 @@ fn drawing(graph: &Graph) -> String {
     format!("<p class=\"about\">{about}</p><div class=\"graph\">{}</div>", drawing.svg)
 }
 
-/// The automata, those of the functions on the way to the error first.
+/// Draws the CFAs, starting with the functions on the error trace.
 fn automata(program: &Program, summary: &Summary) -> String {
     let steps = summary.violation.iter().flat_map(|violation| &violation.steps);
     let passed: BTreeSet<&str> = steps.map(|step| step.function.as_str()).collect();
@@ -166,7 +166,8 @@ fn automata(program: &Program, summary: &Summary) -> String {
     out + &list("Too large to be drawn", &omitted)
 }
 
-/// The locations of a function, which are in reverse post-order, with the operations that leave them.
+/// The locations of a function, which are in reverse post-order, with the operations that leave
+/// them.
 fn automaton(program: &Program, nodes: &[NodeId]) -> Graph {
     let mut graph = Graph::default();
     let first = nodes.first().map_or(0, |node| node.index());
@@ -192,7 +193,7 @@ fn automaton(program: &Program, nodes: &[NodeId]) -> Graph {
     graph
 }
 
-/// What the script shows.
+/// The data for `report.js`.
 fn data(program: &Program, summary: &Summary) -> Value {
     let own = || program.sources.iter().filter(|source| !source.name.starts_with('<'));
     let files: Vec<Value> =

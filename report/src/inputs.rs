@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The inputs of a counterexample as the program sees them: what everything that shows or repeats a counterexample is made
-//! from.
+//! The test vector of a counterexample and the program's input functions, shared by all output
+//! formats.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,21 +23,21 @@ pub enum Origin {
 /// One input of a run.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Input {
-    /// The edge that takes it.
+    /// The edge that consumes it.
     pub edge: EdgeId,
-    /// The position of the step that takes it; none behind the listed steps of a very long run.
+    /// The index of that step; `None` beyond the recorded prefix of a long execution.
     pub step: Option<usize>,
     /// Where it comes from.
     pub origin: Origin,
-    /// The variable that takes it.
+    /// The assigned variable.
     pub var: VarId,
     /// The value; a truth value is 0 or 1, a floating-point number its bits.
     pub value: i128,
 }
 
 impl Input {
-    /// The function whose result the input is, if the user's text shows the call. What a function of the library reads, such as
-    /// a number for `scanf`, is no result.
+    /// The function that returns this input, if user code calls it directly. Inputs read inside
+    /// library models, such as `scanf`, have none.
     pub fn called(&self, program: &Program) -> Option<&str> {
         let Origin::Function(function) = &self.origin else { return None };
         let span = program.edge(self.edge).span;
@@ -87,7 +87,7 @@ pub(crate) fn has_body(program: &Program, name: &str) -> bool {
     program.find_func(name).is_some_and(|func| program.func(func).body.is_some())
 }
 
-/// The functions whose values are inputs, each with a variable that gets one.
+/// The nondeterministic functions, each with a variable of its result type.
 pub(crate) fn nondet_functions(program: &Program) -> BTreeMap<&str, VarId> {
     let mut functions = BTreeMap::new();
     for edge in &program.edges {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Programs in which invariants are checked where they are claimed: from `while (c) body` to
-//! `while (1) { if (!(invariant)) violated(); if (!(c)) break; body }`, and likewise for `for`; in front of statements.
+//! Instrumentation of witness invariants as assertions, for witness validation.
 //!
-//! What is added stands within the lines of the program. The program with the checks has no execution that calls the error
-//! function or the one for invariants exactly if the program has no error and its invariants hold; and a check is
-//! what one step of induction needs to assume.
+//! `while (c) body` becomes `while (1) { if (!(invariant)) violated(); if (!(c)) break; body }`,
+//! and likewise `for`. Location invariants are checked before their statement. Line numbers are
+//! preserved. The result is safe iff the program is safe and the invariants hold, and the
+//! assertions strengthen the induction hypothesis of k-induction.
 
 use cfa::names::LoopStatement;
 use cfa::{Program, Source};
@@ -14,14 +14,17 @@ use crate::lint::{Claim, WitnessLocation};
 /// The function that is called where an invariant does not hold.
 pub const VIOLATED: &str = "__cpa_invariant_violated";
 
-/// A change of a text: what is inserted, and how many bytes it replaces.
+/// Replaces `replaced` bytes at offset `at` with `text`.
 struct Edit {
     at: usize,
     replaced: usize,
     text: String,
 }
 
-/// The sources with checks; fails if an invariant has no place that is understood.
+/// The user's sources with an assertion for each claim.
+///
+/// # Errors
+/// If a claim's location matches no supported loop or statement.
 pub fn with_checks(program: &Program, claims: &[Claim]) -> Result<Vec<Source>, String> {
     let mut edits: Vec<Vec<Edit>> = program.sources.iter().map(|_| Vec::new()).collect();
     let mut loops: Vec<(&LoopStatement, Vec<&str>)> = Vec::new();
@@ -68,7 +71,7 @@ pub fn with_checks(program: &Program, claims: &[Claim]) -> Result<Vec<Source>, S
             text: applied(&source.text, edits),
         })
         .collect();
-    // With a body, so that no analysis has to know what it does.
+    // A definition avoids the treatment of undefined functions.
     if let Some(last) = sources.last_mut() {
         last.text.push_str(&format!("\nvoid {VIOLATED}() {{ }}\n"));
     }
@@ -91,7 +94,7 @@ fn applied(text: &str, mut edits: Vec<Edit>) -> String {
     result + &text[done..]
 }
 
-/// The loop whose keyword stands at a place, the leftmost one of the line if there is no column.
+/// The loop whose keyword is at a location; the leftmost on the line if no column is given.
 fn find_loop<'a>(program: &'a Program, at: &WitnessLocation) -> Option<&'a LoopStatement> {
     let candidates = program.loop_statements.iter().filter(|l| starts_at(program, l.span, at));
     candidates.min_by_key(|statement| program.location(statement.span).column)
@@ -104,14 +107,14 @@ fn starts_at(program: &Program, span: cfa::Span, at: &WitnessLocation) -> bool {
         && at.column.is_none_or(|column| column == start.column)
 }
 
-/// Whether two names can mean one file: witnesses may name it without its folder.
+/// Whether two paths have the same file name; witnesses may omit the directory.
 pub fn same_file(one: &str, other: &str) -> bool {
     let last = |name: &str| name.rsplit('/').next().unwrap_or(name).to_string();
     one == other || last(one) == last(other)
 }
 
-/// The source and offset of a statement: the first statement of a loop's body that stands there, or the text itself where
-/// the source is the user's file.
+/// The source index and byte offset of a statement. Without a matching loop body, line numbers must
+/// be unaffected by preprocessing.
 fn find_statement(program: &Program, at: &WitnessLocation) -> Option<(usize, usize)> {
     for statement in program.loop_statements.iter().filter(|statement| statement.block) {
         if starts_at(program, statement.body, at) {
@@ -135,11 +138,11 @@ fn find_statement(program: &Program, at: &WitnessLocation) -> Option<(usize, usi
     (column < whole.len() && program.location(span).line == at.line).then_some((source, offset))
 }
 
-/// Where the parts of a loop are.
+/// Byte offsets of the parts of a loop.
 struct LoopForm {
     /// The condition.
     condition: (usize, usize),
-    /// Behind the closing parenthesis.
+    /// The offset after the closing parenthesis.
     body: usize,
 }
 
@@ -174,7 +177,7 @@ fn loop_form(text: &str, statement: &LoopStatement) -> Option<LoopForm> {
     None
 }
 
-/// The bytes of a text that are neither in comments nor in constants, with their offsets.
+/// The bytes outside comments and literals, with their offsets.
 fn code(text: &str, start: usize, end: usize) -> Vec<(usize, u8)> {
     let bytes = text.as_bytes();
     let mut found = Vec::new();

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Reads witnesses in the format 2.0 to 2.2 and says everything that is wrong with their form.
+//! Parser and linter for YAML witnesses, formats 2.0 to 2.2.
 
 use yaml_serde::Value;
 
 /// A witness.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Witness {
-    /// What a correctness witness says.
+    /// The invariants of a correctness witness.
     pub invariants: Vec<Claim>,
     /// The waypoints of a violation witness, in order; none in a correctness witness.
     pub waypoints: Vec<Waypoint>,
@@ -16,7 +16,7 @@ pub struct Witness {
     pub hashes: Vec<(String, String)>,
 }
 
-/// A place in a source file.
+/// A source location in a witness.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct WitnessLocation {
     /// The file.
@@ -30,9 +30,9 @@ pub struct WitnessLocation {
 /// An invariant.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Claim {
-    /// Whether it belongs to a loop, not to a statement.
+    /// Whether it is a loop invariant rather than a location invariant.
     pub of_loop: bool,
-    /// Where.
+    /// The source location.
     pub at: WitnessLocation,
     /// The C expression.
     pub value: String,
@@ -45,7 +45,7 @@ pub struct Waypoint {
     pub kind: String,
     /// `follow`, `avoid` or `cycle`.
     pub action: String,
-    /// Where.
+    /// The source location.
     pub at: WitnessLocation,
     /// The constraint.
     pub value: Option<String>,
@@ -56,7 +56,10 @@ struct Linter {
     version: String,
 }
 
-/// Reads a witness; fails with all that is wrong with it.
+/// Parses a witness.
+///
+/// # Errors
+/// Lists all format violations found.
 pub fn read(text: &str) -> Result<Witness, Vec<String>> {
     let value: Value =
         yaml_serde::from_str(text).map_err(|error| vec![format!("it is not YAML: {error}")])?;

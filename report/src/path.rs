@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The way to the error, step by step with values, and which of the steps matter.
+//! Error traces with concrete values, reduced by dynamic slicing (Korel and Laski, 1988).
 //!
-//! The values are computed along the run of a counterexample that was replayed before. A step matters if the values in the
-//! last branch depend on it, found by a dynamic backward slice over variables and bytes of memory (Korel, Laski, 1988); of the
-//! branches that guard such a step the nearest one is taken in, so the choice is a help for readers and not an explanation
-//! that is complete.
+//! The slicing criterion is the last branch condition. Data dependences are tracked over variables
+//! and bytes. Control dependence is approximated by the nearest preceding branch, so the slice is a
+//! reading aid and may be incomplete.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,10 +16,10 @@ use itertools::Itertools;
 use crate::inputs::{decimal, inputs};
 use crate::witness::target;
 
-/// Objects larger than this are not followed byte by byte.
+/// Zeroing of larger objects is not tracked.
 const MAX_BYTES: i128 = 1 << 16;
 
-/// What happens in a step.
+/// The kind of a trace step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum StepKind {
     /// A branch is taken.
@@ -40,7 +39,7 @@ pub enum StepKind {
 }
 
 impl StepKind {
-    /// A word for it.
+    /// The name used in JSON output.
     pub fn name(self) -> &'static str {
         match self {
             StepKind::Branch => "branch",
@@ -54,20 +53,20 @@ impl StepKind {
     }
 }
 
-/// A step as people read it.
+/// A step of an error trace at source level.
 #[derive(Clone, Debug)]
 pub struct PathStep {
-    /// Where it is; none for what has no place in the user's files.
+    /// The source location; `None` inside library models.
     pub place: Option<Location>,
     /// The function.
     pub function: String,
-    /// What happens.
+    /// The kind of step.
     pub kind: StepKind,
-    /// What happens, in words of C.
+    /// A description in C syntax.
     pub text: String,
-    /// Names and values: those read by a branch or call, that written otherwise.
+    /// Names and values of the variables that a branch or call reads, or that another step writes.
     pub values: Vec<(String, String)>,
-    /// Whether the error depends on it.
+    /// Whether the step is in the dynamic slice.
     pub matters: bool,
     /// The edge; none for the error itself.
     edge: Option<EdgeId>,
@@ -91,7 +90,7 @@ enum Slot {
     Byte(u64),
 }
 
-/// All steps of the run that are listed, the error last.
+/// The recorded steps of a replayed counterexample, followed by the error.
 pub fn steps(program: &Program, property: &Property, run: &Counterexample) -> Vec<PathStep> {
     let mut tracer = Tracer::new(program, run);
     let mut found = Vec::new();
@@ -116,7 +115,7 @@ pub fn steps(program: &Program, property: &Property, run: &Counterexample) -> Ve
     found
 }
 
-/// The steps that matter, as lines; what is repeated many times is shown at its beginning and its end.
+/// Formats a trace. Unless `all` is set, shows only the slice and elides repeated steps.
 pub fn lines(steps: &[PathStep], all: bool) -> Vec<String> {
     let shown: Vec<&PathStep> = steps.iter().filter(|step| all || step.matters).collect();
     let counts = shown.iter().counts_by(|step| step.edge);
@@ -146,7 +145,7 @@ fn place(program: &Program, span: cfa::Span) -> Option<Location> {
     (!place.file.starts_with('<')).then_some(place)
 }
 
-/// Marks what the last branch depends on, backwards.
+/// Marks the backward slice of the last branch.
 fn dynamic_slice(steps: &mut [PathStep], flow: &[(Vec<Slot>, Vec<Slot>, usize)]) {
     let Some(last) = steps.iter().rposition(|step| step.kind == StepKind::Branch) else {
         steps
@@ -156,7 +155,7 @@ fn dynamic_slice(steps: &mut [PathStep], flow: &[(Vec<Slot>, Vec<Slot>, usize)])
     };
     let mut needed: BTreeSet<Slot> = flow[last].1.iter().copied().collect();
     steps[last].matters = true;
-    // The depths of calls at which the guard of a step is looked for.
+    // The call depths at which a controlling branch is still needed.
     let mut guards: BTreeSet<usize> = BTreeSet::new();
     for at in (0..last).rev() {
         let (defined, used, depth) = &flow[at];
@@ -174,7 +173,7 @@ fn dynamic_slice(steps: &mut [PathStep], flow: &[(Vec<Slot>, Vec<Slot>, usize)])
     }
 }
 
-/// The run, with the values of everything.
+/// Recomputes the concrete state along a counterexample.
 struct Tracer<'a> {
     program: &'a Program,
     run: &'a Counterexample,
@@ -182,12 +181,12 @@ struct Tracer<'a> {
     inputs: BTreeMap<usize, i128>,
     vars: BTreeMap<VarId, i128>,
     bytes: BTreeMap<u64, u8>,
-    /// Where the next object begins.
+    /// The address of the next allocation.
     next: u64,
     /// Variables of outer activations of recursive functions.
     saved: Vec<Vec<(VarId, i128)>>,
 
-    /// What temporary variables stand for in the source, the longest names first.
+    /// The source text of each temporary, ordered so that a name precedes its prefixes.
     source_texts: BTreeMap<std::cmp::Reverse<String>, String>,
 }
 
@@ -214,7 +213,7 @@ impl<'a> Tracer<'a> {
 
     fn eval(&self, expr: ExprId) -> i128 {
         let mut value = |var| self.vars.get(&var).copied().unwrap_or(0);
-        // The replay has found nothing undefined.
+        // Replay has ruled out undefined behaviour.
         cfa::eval(&self.program.exprs, expr, &mut value).unwrap_or(0)
     }
 
@@ -239,7 +238,7 @@ impl<'a> Tracer<'a> {
         exprs.iter().flat_map(|&expr| self.program.exprs.vars(expr)).map(Slot::Var).collect()
     }
 
-    /// Executes a step. Answers what it writes and what it reads.
+    /// Executes a step; returns its description, definitions and uses.
     fn step(&mut self, index: usize, step: Step) -> (PathStep, Vec<Slot>, Vec<Slot>) {
         let program = self.program;
         let edge = program.edge(step.edge());
@@ -375,7 +374,7 @@ impl<'a> Tracer<'a> {
         (shown, defined, used)
     }
 
-    /// Notes what a temporary variable stands for.
+    /// Records the source text of a temporary.
     fn record_source(&mut self, var: VarId, text: String) {
         let data = self.program.var(var);
         if data.temporary {
@@ -383,7 +382,7 @@ impl<'a> Tracer<'a> {
         }
     }
 
-    /// A text with the names of a function's variables as they are in the source.
+    /// Replaces qualified names and temporaries by their source text.
     fn in_source_names(&self, text: &str, function: &str) -> String {
         let mut text = text.replace(&format!("{function}::"), "");
         if text.contains("__tmp") {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Functions of the standard library that read: in the executable counterexample they give the program what it read there, from
-//! the same functions that give its other inputs and in the same order.
+//! Harness stubs for the C library's input functions. They consume the test vector in the same
+//! order as the library models.
 
 use std::fmt::Write;
 
@@ -8,7 +8,7 @@ use cfa::{Program, VERSIONS, plain_name};
 
 use crate::inputs::{called, has_body, nondet_functions, type_name};
 
-/// What the library's definitions use.
+/// Declarations needed by the library models.
 const HEAD: &str = "
 typedef __SIZE_TYPE__ size_t;
 typedef __PTRDIFF_TYPE__ ssize_t;
@@ -18,7 +18,7 @@ void __VERIFIER_assume(int);
 #define __clobber_errno()
 ";
 
-/// Reads the format of `scanf` and stores inputs as long as others say that conversions succeed.
+/// A `scanf` format interpreter, split where the stores are inserted.
 const SCAN: (&str, &str) = (
     "
 static int __cpa_scan(const char *at, __builtin_va_list list) {
@@ -60,8 +60,8 @@ static int __cpa_scan(const char *at, __builtin_va_list list) {
 ",
 );
 
-/// What conversions of `scanf` store: the suffix of the function that gives the input, the conversions, and the size as steps
-/// from that without letters in front.
+/// For each target type: the nondet function's suffix, the conversion specifiers, and the length
+/// modifier (-1 per `h`, +1 per `l`).
 const STORED: [(&str, &str, i32); 13] = [
     ("char", "di", -2),
     ("short", "di", -1),
@@ -78,20 +78,20 @@ const STORED: [(&str, &str, i32); 13] = [
     ("char", "c", 0),
 ];
 
-/// The functions that read.
+/// Appends the stubs that the program needs.
 pub(crate) fn functions(program: &Program, text: &mut String) {
     let own = cfa_c::reading_functions(program);
     if !own.is_empty() {
         let _ = write!(text, "{HEAD}\n{own}");
     }
     let called = called(program);
-    // Headers may give the functions other names by labels that only the compiler sees.
+    // Headers may rename these functions with asm labels.
     let scanning = |plain: &&str| {
         called.iter().any(|name| plain_name(name) == *plain && !has_body(program, name))
     };
     let scanning: Vec<&str> = ["scanf", "fscanf"].into_iter().filter(scanning).collect();
     let inputs = nondet_functions(program);
-    // Without inputs no format was understood.
+    // Without this input function, no format string was modelled.
     if scanning.is_empty() || !inputs.contains_key("__VERIFIER_nondet_bool") {
         return;
     }

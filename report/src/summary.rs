@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The result of a run as one typed value, and how it is told: as text, as JSON, as SARIF.
+//! The result of a run and its rendering as text, JSON and SARIF.
 
 use cfa::MachineModel;
 use cfa::location::Location;
@@ -8,12 +8,12 @@ use serde_json::{Value, json};
 use crate::path::{PathStep, StepKind};
 use crate::verdict::VerdictLine;
 
-/// More steps than these are not put into JSON and SARIF.
+/// The limit on trace steps in JSON and SARIF.
 const MAX_STEPS: usize = 10_000;
-/// More lines than these of the steps that matter are not printed.
+/// The limit on printed lines of a sliced trace.
 const MAX_LINES: usize = 40;
 
-/// What came out of a run.
+/// The result of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Summary {
     /// The version of the tool.
@@ -26,41 +26,41 @@ pub struct Summary {
     pub data_model: Option<MachineModel>,
     /// Why the verdict may mean less than the user expects.
     pub warnings: Vec<String>,
-    /// Why there is no answer.
+    /// The reason for UNKNOWN.
     pub reason: Option<String>,
-    /// What could be done about it.
+    /// Suggestions for obtaining a verdict.
     pub advice: Vec<String>,
-    /// The stage of the plan that found the answer.
+    /// The portfolio stage that found the verdict.
     pub found_by: Option<String>,
-    /// What the user should know about how the configuration was used.
+    /// Notes on how the configuration was applied.
     pub notes: Vec<String>,
-    /// What was assumed.
+    /// The assumptions under which the verdict holds.
     pub assumptions: Vec<String>,
-    /// What was asked for beside the result.
+    /// Requested dumps, printed first.
     pub dump: Vec<String>,
     /// Labels and values of the statistics.
     pub statistics: Vec<(String, String)>,
-    /// The run to the error.
+    /// The counterexample.
     pub violation: Option<Violation>,
-    /// Invariants at loops, where they were asked for.
+    /// Loop invariants, if requested.
     pub invariants: Vec<(Location, String)>,
 }
 
-/// A run to the error.
+/// A counterexample prepared for output.
 #[derive(Clone, Debug, Default)]
 pub struct Violation {
     /// The inputs as lines.
     pub inputs: Vec<String>,
     /// The steps.
     pub steps: Vec<PathStep>,
-    /// How many further steps the run has.
+    /// The number of steps beyond the recorded prefix.
     pub further: u64,
-    /// Whether the run was executed, and how or why not.
+    /// The result of native execution, if attempted: the method, or the reason for failure.
     pub confirmation: Option<Result<String, String>>,
 }
 
 impl Summary {
-    /// A run without an answer.
+    /// An UNKNOWN result.
     pub fn unknown(version: &str, property: &str, reason: &str) -> Self {
         Self {
             version: version.to_string(),

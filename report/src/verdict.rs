@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The verdict line, in CPAchecker's words, so that scripts and BenchExec modules written for it keep working.
+//! The verdict line, in CPAchecker's words, so that scripts and BenchExec modules written for it
+//! keep working.
 
 use std::fmt;
 

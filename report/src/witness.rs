@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Witnesses in the exchange format of the competition on software verification, versions 2.0 and 2.1: invariants of loops
-//! for a proof, a sequence of waypoints for a violation.
+//! SV-COMP witnesses in YAML, formats 2.0 and 2.1 (Ayaziová et al., 2024).
 //!
-//! Invariants of `for` and `while` stand at their keyword, those of `do` at the first statement of the body, where they
-//! hold too. Heads of loops made by `goto` have no place in the format and are left out. A violation is told by the values
-//! that functions return, in their order, and the place of the error; that determines the run up to uninitialised
-//! variables.
+//! Invariants of `for` and `while` loops are located at the keyword, those of `do` loops at the
+//! first statement of the body. Loops formed by `goto` are omitted. A violation witness lists the
+//! return values of input functions and the target, which determines the execution up to
+//! uninitialised variables.
 
 use std::collections::BTreeMap;
 use std::time::SystemTime;
@@ -22,7 +21,7 @@ use uuid::Uuid;
 
 use crate::inputs::{Input, Origin, inputs};
 
-/// More values of functions than this are not listed.
+/// The limit on inputs listed in a witness.
 const MAX_WAYPOINTS: usize = 1_000_000;
 
 /// A version of the format.
@@ -43,7 +42,7 @@ impl Version {
     }
 }
 
-/// Whom a witness comes from and what it is about.
+/// The producer and task of a witness.
 #[derive(Clone, Debug)]
 pub struct Metadata {
     /// The version of the format.
@@ -52,9 +51,9 @@ pub struct Metadata {
     pub producer: String,
     /// The configuration that the producer used.
     pub configuration: String,
-    /// When it was made, in ISO 8601 with zone.
+    /// The creation time; must not precede 1970.
     pub created: SystemTime,
-    /// The input files with their contents' SHA-256.
+    /// The input files with their [`file_hash`].
     pub files: Vec<(String, String)>,
     /// The property, as in a property file.
     pub specification: String,
@@ -92,7 +91,7 @@ pub struct LoopInvariant {
     pub text: String,
 }
 
-/// What can be said about the loops of the program, in their order in the text.
+/// The loop invariants expressible in C, in source order.
 pub fn loop_invariants(program: &Program, invariants: &Invariants) -> Vec<LoopInvariant> {
     let mut found = Vec::new();
     let heads: Vec<NodeId> = invariants.locations().collect();
@@ -103,7 +102,7 @@ pub fn loop_invariants(program: &Program, invariants: &Invariants) -> Vec<LoopIn
         if !at_loop && !statement.block {
             continue;
         }
-        // In front of the body exactly the names are visible that are at the head.
+        // The start of the body has the same scope as the loop head.
         let names = program.names_at(statement.body.file, statement.body.start);
         if let Some(text) =
             invariant(program, &invariants.exprs, invariants.at(statement.head), &names)
@@ -116,7 +115,7 @@ pub fn loop_invariants(program: &Program, invariants: &Invariants) -> Vec<LoopIn
     found
 }
 
-/// A violation witness; none if no place in the text stands for where the run ends.
+/// A violation witness; `None` if the violation has no source location.
 pub fn violation(
     program: &Program,
     property: &Property,
@@ -130,7 +129,7 @@ pub fn violation(
         input.origin == Origin::Library(cfa::Choice::AllocationFailure)
             && program.is_users(program.edge(input.edge).span)
     };
-    // If one allocation fails, all are listed, so that the calls at one location can be told apart.
+    // If one allocation fails, all are listed, to distinguish the calls at one location.
     let lists_allocations = inputs.iter().any(|input| allocates(input) && input.value != 0);
     let returns = inputs.iter().take(MAX_WAYPOINTS).filter_map(|input| {
         if input.called(program).is_none() && !(lists_allocations && allocates(input)) {
@@ -139,7 +138,7 @@ pub fn violation(
         let edge = program.edge(input.edge);
         let var = program.var(input.var);
         let value = match var.float {
-            // Numbers are mathematical ones in these expressions.
+            // ACSL integers are unbounded and need no suffix.
             None => input.value.to_string(),
             Some(format) => match floats::hexadecimal(format, input.value) {
                 text if text.contains("nan") || text.contains("inf") => return None,

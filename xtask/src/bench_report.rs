@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Runs the benchmarks of all crates and puts what criterion measured on one page, `bench-report/page.md` in the target folder.
+//! Runs the criterion benchmarks and collects the results in `target/bench-report/page.md`.
 //!
-//! What is measured goes to a folder for each crate and file of benchmarks, so that a page can be put together crate by crate,
-//! and a benchmark that exists no more leaves no row behind.
+//! Each suite has its own directory, so the page can be updated crate by crate without stale rows.
 
 use std::path::{Path, PathBuf};
 use std::{cmp::Ordering, collections::BTreeSet, fs};
@@ -11,32 +10,32 @@ use serde_json::Value;
 
 use crate::system;
 
-/// The folder of the page and of what criterion leaves behind.
+/// The output directory, relative to the target directory.
 const FOLDER: &str = "bench-report";
 const PAGE: &str = "page.md";
 /// Few samples and wide intervals, as criterion's option of this name.
 const QUICK: &str = "--quick";
 
-/// A file of benchmarks.
+/// A benchmark file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Suite {
     of: String,
     name: String,
-    /// What the file says about itself.
+    /// Its module documentation.
     about: String,
 }
 
-/// What one benchmark needs, in nanoseconds.
+/// The time of one benchmark, in nanoseconds.
 #[derive(Clone, Debug, PartialEq)]
 struct Measurement {
     group: String,
     name: String,
-    /// What it was run with.
+    /// The benchmark parameter.
     size: String,
     median: f64,
     low: f64,
     high: f64,
-    /// Bytes an iteration, if it says so.
+    /// Bytes per iteration, if declared.
     bytes: Option<f64>,
 }
 
@@ -75,7 +74,7 @@ pub(crate) fn write(root: &Path, arguments: &[&str]) -> Result<String, String> {
     Ok(format!("{page}\nbench-report: wrote {}", path.display()))
 }
 
-/// All files of benchmarks, by crate and name.
+/// All benchmark files, sorted by crate and name.
 fn suites(root: &Path) -> Result<Vec<Suite>, String> {
     let mut suites = Vec::new();
     for of in system::list(root)?.into_iter().filter(|path| path.join("benches").is_dir()) {
@@ -119,7 +118,7 @@ fn run(root: &Path, target: &Path, suite: &Suite, options: &[&str]) -> Result<()
             .map_err(|e| format!("cannot remove {}: {e}", folder.display()))?;
     }
 
-    // Not `--package`, which means other features of foreign crates for each crate, and builds of all of them.
+    // `--package` would change feature unification and rebuild dependencies for each crate.
     let status = system::cargo(root, "bench --locked --workspace --bench")
         .args([&suite.name, "--", "--noplot"])
         .args(options)
@@ -133,7 +132,7 @@ fn run(root: &Path, target: &Path, suite: &Suite, options: &[&str]) -> Result<()
     }
 }
 
-/// What is below the folder: criterion leaves `new/estimates.json` and `new/benchmark.json` for each benchmark.
+/// Recursively reads criterion's `new/estimates.json` and `new/benchmark.json`.
 fn collect(folder: &Path, measured: &mut Vec<Measurement>) -> Result<(), String> {
     let Ok(entries) = fs::read_dir(folder) else { return Ok(()) };
     for path in entries.flatten().map(|entry| entry.path()).filter(|path| path.is_dir()) {
@@ -166,7 +165,7 @@ fn parse_measurement(benchmark: &Value, estimates: &Value) -> Option<Measurement
     })
 }
 
-/// A section for each file of benchmarks.
+/// Renders one section per suite.
 fn page(sections: Vec<(Suite, Vec<Measurement>)>) -> String {
     let mut text = String::from(
         "# Benchmarks\n\nBy `cargo xtask bench-report`: wall times of one iteration, the median of all samples with its 95 % \
@@ -203,7 +202,7 @@ fn page(sections: Vec<(Suite, Vec<Measurement>)>) -> String {
     text
 }
 
-/// Numbers by their value, in front of everything else.
+/// Orders numbers by value and before other strings.
 fn by_size(one: &str, other: &str) -> Ordering {
     match (one.parse::<f64>(), other.parse::<f64>()) {
         (Ok(a), Ok(b)) => a.total_cmp(&b),
@@ -215,7 +214,7 @@ fn by_size(one: &str, other: &str) -> Ordering {
 fn time(nanoseconds: f64) -> String {
     let mut value = nanoseconds;
     for unit in ["ns", "µs", "ms"] {
-        // What would be rounded to 1000 is 1.00 of the next unit.
+        // Values that round to 1000 use the next unit.
         if value < 999.5 {
             return format!("{} {unit}", three_digits(value));
         }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Pages that are generated, so that they cannot tell anything but the truth: docs/options.md from the options that
-//! `cpa-verify` itself prints.
+//! Generates docs/options.md from `cpa-verify --print-options`.
 
 use std::path::Path;
 

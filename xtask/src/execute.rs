@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Compares the concrete machine with compiled programs: every task of a set that asks for no input is run by both, and
-//! either both call `reach_error` or none does.
+//! Differential testing of the interpreter against gcc on input-free tasks: both must agree on
+//! whether `reach_error` is called.
 //!
-//! Programs for 32-bit machines are linked with a small C library of our own, because few machines have another one. A
-//! program that cannot be compiled or linked, or takes too long, is counted and left out.
+//! 32-bit programs are linked with a minimal C library, since few hosts have one. Programs that
+//! fail to build or time out are counted and skipped.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -17,7 +17,7 @@ const LIMIT: Duration = Duration::from_secs(2);
 const ERROR: i32 = 99;
 const LIBRARY: &str = include_str!("execute/library.c");
 
-/// What one side says about a program.
+/// Whether an execution reaches the error.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum RunResult {
     Error,
@@ -58,7 +58,7 @@ pub(crate) fn compare(root: &Path, set: &Path) -> Result<String, String> {
     }
 }
 
-/// Builds a program of the workspace; its path, which is `path` in the folder for results.
+/// Builds a workspace binary and returns its location; `path` is relative to the profile directory.
 pub(crate) fn built(
     root: &Path,
     what: &[&str],
@@ -89,7 +89,7 @@ fn task(definition: &Path) -> Option<(PathBuf, bool)> {
     Some((definition.parent()?.join(input), is_64))
 }
 
-/// What the machine says, if the program needs no input and ends in time.
+/// The interpreter's result; `None` if the program needs input or times out.
 fn interpreted(runner: &Path, input: &Path, is_64: bool) -> Option<RunResult> {
     let mut command = Command::new(runner);
     command.arg("--plain").args(is_64.then_some("--64")).arg(input);
@@ -101,7 +101,7 @@ fn interpreted(runner: &Path, input: &Path, is_64: bool) -> Option<RunResult> {
     }
 }
 
-/// What the compiled program says, if there is one and it ends in time.
+/// The native result; `None` if the program fails to build or times out.
 pub(crate) fn compiled(
     scratch: &Path,
     input: &Path,
@@ -158,7 +158,7 @@ fn instrumented(text: &str) -> String {
         let (before, found) = rest.split_at(at + "reach_error".len());
         result.push_str(before);
         rest = found;
-        // A definition is a list of parameters with a body behind it.
+        // In a definition, a body follows the parameter list.
         let Some(close) = found.trim_start().strip_prefix('(').and_then(|_| found.find(')')) else {
             continue;
         };
@@ -174,7 +174,7 @@ fn instrumented(text: &str) -> String {
     result
 }
 
-/// Runs a program to its end; none if it takes too long. The code of an ending by a signal is none.
+/// Returns the exit code (`None` after a signal) and standard output; `None` on timeout.
 pub(crate) fn run_with_timeout(
     command: &mut Command,
     limit: Duration,
@@ -191,7 +191,7 @@ pub(crate) fn run_with_timeout(
                 return Some((status.code(), output));
             }
             None if start.elapsed() > limit => {
-                // It may have ended in between.
+                // The child may have exited meanwhile.
                 let _ = child.kill();
                 let _ = child.wait();
                 return None;

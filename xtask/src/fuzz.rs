@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random programs, run by the concrete machine and by gcc: both must compute the same checksum. If presets are named, the
-//! verifier must prove with them the assertion that the checksum is this one, and refute that it is another one.
+//! Differential fuzzing in the style of Csmith (Yang et al., 2011): the interpreter and gcc must
+//! compute the same checksum. The verifier must prove the checksum and refute its negation.
 
 use std::env;
 use std::path::{Path, PathBuf};
@@ -15,29 +15,29 @@ const LIMIT: Duration = Duration::from_secs(60);
 /// The preset that must not give up.
 const DECIDING: &str = "default";
 
-/// What is run.
+/// The binaries under test.
 struct Tools {
     interpreter: PathBuf,
     verifier: PathBuf,
-    /// Presets of the verifier. Those but [`DECIDING`] may give up, but must not be wrong; they get the programs with inputs.
+    /// Verifier presets. All but [`DECIDING`] get programs with inputs and may answer UNKNOWN.
     presets: Vec<String>,
     scratch: tempfile::TempDir,
 }
 
-/// How often which thing happened, and what was wrong.
+/// Counts and mismatches of a campaign.
 #[derive(Default)]
 struct Outcome {
     agreed: u32,
     timeouts: u32,
-    /// Programs that compute with what C leaves open, such as the order of objects in memory: they have no certain result.
+    /// Programs whose result depends on unspecified behaviour, such as object placement.
     unspecified: u32,
     not_compiled: u32,
-    /// Answers of the other presets, and how often they gave up.
+    /// The numbers of verdicts and of UNKNOWN answers of the other presets.
     answers: [u32; 2],
     different: Vec<String>,
 }
 
-/// Compares `count` programs, the first of which is made from the number `first`.
+/// Tests `count` programs with consecutive seeds from `first`.
 pub(crate) fn compare(
     root: &Path,
     count: u64,
@@ -95,7 +95,7 @@ impl Tools {
         match checksum.filter(|_| words.first() == Some(&"RETURN")) {
             None => problem = Some(format!("the interpreter reports {}", output.trim())),
             Some(checksum) => {
-                // Both ask for the checksum, so gcc has to end with an error in one of them only.
+                // Exactly one of the two variants reaches the error.
                 let wrong = format!("if (observed == {checksum}u) reach_error();");
                 let right = format!("if (observed != {checksum}u) reach_error();");
                 write(&program.ending(&right))?;
@@ -152,7 +152,7 @@ impl Tools {
     }
 }
 
-/// Keeps a program for who wants to look at it.
+/// Saves a failing program for inspection; the file outlives the run.
 fn keep(seed: u64, text: &str) -> Result<(), String> {
     let path = env::temp_dir().join(format!("fuzz-{seed}.c"));
     system::write(&path, text)
@@ -160,7 +160,7 @@ fn keep(seed: u64, text: &str) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
-    /// Programs that others than `cargo xtask fuzz` begin with.
+    /// Uses other seeds than a default run of `cargo xtask fuzz`.
     #[test]
     fn interpreter_gcc_and_verifier_agree() {
         match super::compare(&crate::root(), 24, 1_000_000, &["default"]) {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Who may know whom: arrows point downwards only, domains and algorithms do not know each other, and each foreign
-//! library that could be exchanged is known to one crate.
+//! Who may know whom: arrows point downwards only, domains and algorithms do not know each other,
+//! and each foreign library that could be exchanged is known to one crate.
 
 use std::collections::BTreeSet;
 
 use crate::{Finding, manifests::Workspace};
 
-/// Every crate of the workspace, present or planned, and the crates it may depend on. A new crate or arrow is a design
-/// decision: it is made here and in docs/ARCHITECTURE.md.
+/// Every crate of the workspace, present or planned, and the crates it may depend on. A new crate
+/// or arrow is a design decision: it is made here and in docs/ARCHITECTURE.md.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("cfa", &[]),
     ("smt", &[]),

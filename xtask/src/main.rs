@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Chores of the repository: `cargo xtask tidy` checks the rules of docs/ARCHITECTURE.md, `cargo xtask docs` writes the
-//! generated pages, `cargo xtask bench-report` measures, `cargo xtask execute` and `cargo xtask fuzz` compare the concrete machine with compiled programs.
+//! Repository tasks: architecture lints, generated documentation, benchmark reports and
+//! differential testing. See [`USAGE`].
 
 mod bench_report;
 mod docs;
@@ -38,7 +38,7 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
                                   the same on N random programs; the verifier proves
                                   and refutes their checksums with each preset";
 
-/// A rule that is broken somewhere.
+/// A lint violation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Finding {
     /// A file, `file:line` or crate.
@@ -97,7 +97,7 @@ fn fuzz(count: &str, first: &str, presets: &[&str]) -> Result<String, String> {
     fuzz::compare(&root(), number(count)?, number(first)?, presets)
 }
 
-/// The folder of the workspace: this crate lies in it.
+/// The workspace root.
 fn root() -> PathBuf {
     let own = env::var_os("CARGO_MANIFEST_DIR")
         .map_or_else(|| PathBuf::from(env!("CARGO_MANIFEST_DIR")), PathBuf::from);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The crates of the workspace as `cargo metadata` describes them, and the rules for their manifests.
+//! The crates of the workspace as `cargo metadata` describes them, and the rules for their
+//! manifests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -25,7 +26,7 @@ pub(crate) struct Crate {
     pub(crate) name: String,
     /// Relative to the root.
     pub(crate) folder: String,
-    /// Of every kind: for the library, for tests, for the build script.
+    /// Normal, development and build dependencies.
     pub(crate) dependencies: Vec<Dependency>,
     /// Relative to the root.
     pub(crate) build_script: Option<String>,
@@ -35,11 +36,11 @@ pub(crate) struct Crate {
 #[derive(Debug)]
 pub(crate) struct Dependency {
     pub(crate) name: String,
-    /// In this repository.
+    /// Whether it is a workspace member.
     pub(crate) local: bool,
 }
 
-/// Asks cargo.
+/// Runs `cargo metadata`.
 pub(crate) fn load(root: &Path) -> Result<Workspace, String> {
     let json =
         system::output(system::cargo(root, "metadata --format-version=1 --no-deps --locked"))?;
@@ -96,7 +97,7 @@ pub(crate) fn check(root: &Path, workspace: &Workspace) -> Result<Vec<Finding>, 
     Ok(findings)
 }
 
-/// Crates that are linked with Z3, directly or not, need its place in their programs and tests.
+/// Crates that transitively link Z3 need the build script that sets the rpath.
 fn z3_users(workspace: &Workspace) -> Vec<Finding> {
     let by_name: BTreeMap<&str, &Crate> =
         workspace.crates.iter().map(|c| (c.name.as_str(), c)).collect();
@@ -120,7 +121,7 @@ fn z3_users(workspace: &Workspace) -> Vec<Finding> {
         .collect()
 }
 
-/// Every foreign crate has a row in the table of the section "Dependencies", and every row is about one.
+/// The table under "Dependencies" must list exactly the third-party crates in use.
 fn reasons(workspace: &Workspace, architecture: &str) -> Vec<Finding> {
     let mut explained = BTreeMap::new();
     let mut inside = false;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Rules for source files: how they begin, how long they are, and that printing, clocks and files stay out of the
-//! analyses.
+//! Source lints: file headers, file length, and no I/O or clocks in analysis crates.
 
 use std::path::{Path, PathBuf};
 
@@ -10,10 +9,10 @@ use crate::system;
 const LICENCE: &str = "// SPDX-License-Identifier: Apache-2.0";
 const MAX_LINES: usize = 700;
 
-/// Crates of layers 5 and 6 and the chores; all others compute and leave the world alone.
+/// Crates that may perform I/O.
 const IO_CRATES: &[&str] = &["report", "verifier", "cli", "bench-harness", "xtask", "scripts"];
 
-/// What the others must not name.
+/// Names forbidden in all other crates.
 const IO_NAMES: &[&str] = &[
     "print!",
     "println!",
@@ -32,9 +31,9 @@ const IO_NAMES: &[&str] = &[
 
 /// Exceptions, each with its reason.
 const EXCEPTIONS: &[(&str, &str)] = &[
-    // The decorator that measures solvers is there to look at the clock.
+    // The timing decorator.
     ("smt/src/solver/timed.rs", "Instant"),
-    // Limits of calls into the solvers, where the system does not measure the time of a thread.
+    // Solver limits on systems without per-thread CPU clocks.
     ("smt/src/solver/clock.rs", "Instant"),
 ];
 
@@ -54,7 +53,7 @@ pub(crate) fn load(root: &Path) -> Result<Vec<Source>, String> {
         for path in system::list(&folder)? {
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             if path.is_dir() {
-                // What git ignores, and git itself.
+                // Hidden and generated directories.
                 let ignored = name.starts_with('.')
                     || name == "target"
                     || (folder == root && name == "third_party");
@@ -115,7 +114,7 @@ fn forbidden_io(file: &Source) -> Vec<Finding> {
     }
     let mut findings = Vec::new();
     for (number, line) in file.text.lines().enumerate() {
-        // Tests stand at the end of a file and may do what they like.
+        // Inline tests come last and are exempt.
         if line == "#[cfg(test)]" {
             break;
         }

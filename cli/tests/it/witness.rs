@@ -122,7 +122,7 @@ fn wrong_witnesses_are_rejected() {
     .unwrap();
     let printed = folder.verify(&["--validate-witness", "w.yml"]);
     assert!(
-        printed.contains("'line' is no positive number")
+        printed.contains("'line' is not a positive number")
             && printed.contains("'data_model' is 'LP65'"),
         "{printed}"
     );
@@ -169,7 +169,7 @@ fn scanned_values_are_not_return_values() {
     assert!(printed.contains("result: FALSE"), "{printed}");
     let witness = folder.witness();
     assert_eq!(witness.matches("function_return").count(), 1, "{witness}");
-    assert!(witness.contains("\\\\result == 9"), "{witness}");
+    assert!(witness.contains("\\result == 9"), "{witness}");
 }
 
 #[test]

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Regions over CUDD, an alternative BDD library behind the cargo feature `cudd`.
+//! The CUDD back end, enabled by the cargo feature `cudd`.
 //!
-//! Every function that is handed out keeps one reference until the manager ends: regions live as long as the analysis, so
-//! there is nothing to release earlier.
+//! Regions live as long as the analysis, so references are released only with the manager.
 #![allow(unsafe_code, reason = "CUDD is a C library")]
 
 use std::ptr::{self, NonNull};
@@ -16,8 +15,7 @@ use cudd_sys::{DdManager, DdNode};
 
 use super::{BddLibrary, OutOfNodes};
 
-// The crate cudd-sys declares the functions but, without its download, links nothing. The linker looks for libcudd in the
-// system's folders and in those of LIBRARY_PATH.
+// Without its download feature, cudd-sys links nothing; libcudd must be on the linker's path.
 // SAFETY: the block declares nothing; it only names the library.
 #[link(name = "cudd")]
 unsafe extern "C" {}
@@ -46,7 +44,7 @@ impl Cudd {
         self.manager.as_ptr()
     }
 
-    /// Takes over a result of CUDD, which is null when memory ran out.
+    /// References a result of CUDD, which is null if memory ran out.
     fn keep(&self, node: *mut DdNode) -> Result<Node, OutOfNodes> {
         let node = NonNull::new(node).ok_or(OutOfNodes)?;
         // SAFETY: the node was just returned by an operation of this manager.
@@ -57,7 +55,7 @@ impl Cudd {
 
 impl Drop for Cudd {
     fn drop(&mut self) {
-        // SAFETY: the manager was made by Cudd_Init and nobody uses it or its nodes any more.
+        // SAFETY: the manager comes from Cudd_Init; neither it nor its nodes are used afterwards.
         unsafe { Cudd_Quit(self.raw()) };
     }
 }
@@ -108,7 +106,7 @@ impl BddLibrary for Cudd {
     }
 
     fn decision(&self, f: &Node) -> Option<(u32, Node, Node)> {
-        // SAFETY: the node is alive, so its cofactors are; a complemented edge hands its mark on to both cofactors.
+        // SAFETY: the node is referenced, so its cofactors are alive.
         unsafe {
             let regular = Cudd_Regular(f.0.as_ptr());
             if Cudd_IsConstant(regular) == 1 {

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Regions: sets of valuations of the predicates, stored as binary decision diagrams.
+//! Regions: Boolean combinations of predicates as binary decision diagrams (Bryant, 1986).
 //!
-//! An abstraction formula of Boolean predicate abstraction is a Boolean combination of predicates (Beyer, Dangl, Wendler,
-//! *A Unifying View on SMT-Based Software Verification*, section 3.1); as a BDD over one variable for each predicate it is
-//! canonical, so equality and implication are cheap. The library is exchangeable: [`oxidd`] builds everywhere, the cargo
-//! feature `cudd` adds CUDD. Regions are named by ids and live as long as their manager.
+//! BDDs are canonical, so equality and entailment are cheap. The default back end is OxiDD; the
+//! cargo feature `cudd` adds CUDD. Regions live as long as their manager.
 
 use std::hash::Hash;
 
@@ -47,7 +45,7 @@ impl From<OutOfNodes> for cpa_core::Stop {
     }
 }
 
-/// What a BDD library must offer; every function value is canonical: equal functions compare equal.
+/// A BDD back end. Handles must be canonical: equal functions compare equal.
 trait BddLibrary {
     /// A handle of a function.
     type Bdd: Clone + Eq + Hash;
@@ -55,7 +53,7 @@ trait BddLibrary {
     fn name(&self) -> &'static str;
     /// The constant function.
     fn constant(&self, value: bool) -> Self::Bdd;
-    /// The projection to variable `var`; variables come into being on first use, ordered by number.
+    /// The projection onto `var`. Variables are created on first use and ordered by number.
     fn var(&mut self, var: u32) -> Result<Self::Bdd, OutOfNodes>;
     /// Negation.
     fn not(&self, f: &Self::Bdd) -> Result<Self::Bdd, OutOfNodes>;
@@ -69,7 +67,10 @@ trait BddLibrary {
     fn decision(&self, f: &Self::Bdd) -> Option<(u32, Self::Bdd, Self::Bdd)>;
 }
 
-/// Regions over some BDD library, see [`new_manager`].
+/// A region manager; see [`new_manager`].
+///
+/// # Errors
+/// Operations fail with [`OutOfNodes`] when the node table is full.
 pub trait Regions {
     /// The name of the BDD library.
     fn library(&self) -> &'static str;
@@ -121,7 +122,7 @@ pub fn new_manager(library: Library) -> Box<dyn Regions> {
     }
 }
 
-/// Gives ids to the functions of a library.
+/// Interns the functions of a back end.
 struct Interned<L: BddLibrary> {
     library: L,
     functions: IndexSet<L::Bdd>,

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Regions over OxiDD, the default BDD library: pure Rust, builds everywhere.
-//!
-//! OxiDD fixes the number of nodes when the manager is made; the table is only touched as far as it is used.
+//! The OxiDD back end. Its node table has a fixed capacity, but unused pages are never touched.
 
 use oxidd::bdd::{BDDFunction, BDDManagerRef};
 use oxidd::util::OutOfMemory;

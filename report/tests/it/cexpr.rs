@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What is written as C means the same when it is read as C: random expressions are written, read by the front end, and
-//! both are evaluated.
+//! Round-trip tests: random expressions keep their values when printed as C and parsed again.
 
 use std::collections::BTreeMap;
 
 use cfa::{BinOp, CmpOp, ExprId, Exprs, IntTy, Op, Options, Program, Source, UnOp, VarId};
-use cpa_core::Invariants; use rand::{RngExt, SeedableRng}; use rand_pcg::Pcg64;
+use cpa_core::Invariants;
+use rand::{RngExt, SeedableRng};
+use rand_pcg::Pcg64;
 
 const HEAD: &str = "signed char a; unsigned char b; short c; unsigned short d; int e; unsigned f; long long g;\n\
                     unsigned long long h; int *p;\n";
@@ -14,7 +15,7 @@ fn load(text: String) -> Program {
     cfa_c::load(&[Source { name: "t.c".into(), text }], &Options::default()).unwrap()
 }
 
-/// A small generator of pseudo-random numbers.
+/// Generates random expressions and boundary values.
 struct ExprGenerator(Pcg64);
 
 impl ExprGenerator {
@@ -119,7 +120,7 @@ impl ExprGenerator {
 }
 
 #[test]
-fn expressions_mean_in_c_what_they_mean_in_the_automaton() {
+fn expressions_round_trip_through_c() {
     let base = load(format!("{HEAD}int main(void) {{ while (e) e--; }}"));
     let statement = base.loop_statements[0];
     let names = base.names_at(0, statement.body.start);
@@ -160,7 +161,7 @@ fn expressions_mean_in_c_what_they_mean_in_the_automaton() {
 }
 
 #[test]
-fn what_has_no_name_is_left_out() {
+fn unnamed_variables_are_omitted() {
     let program =
         load("int g; int main(void) { int x = 1; { int g = 2; while (x < g) x++; } }".into());
     let statement = program.loop_statements[0];

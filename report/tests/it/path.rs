@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The way to the error in words: values are those of the run, and what the error does not depend on is left out.
+//! Error traces show concrete values and omit steps outside the dynamic slice.
 
 use cfa::{Options, Property, Source};
 use cfa_interp::{Code, Interpreter, NoInputs, Setup, Storage};
@@ -21,7 +21,7 @@ fn run(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn what_matters_is_shown_with_values() {
+fn the_slice_is_shown_with_values() {
     let lines = run("void reach_error(void); int half(int x) { return x / 2; }\n\
                      int main(void) {\n\
                      int noise = 3; int v[2];\n\
@@ -43,7 +43,7 @@ fn what_matters_is_shown_with_values() {
 }
 
 #[test]
-fn loops_are_shown_at_their_ends() {
+fn repeated_iterations_are_elided() {
     let lines = run(
         "void reach_error(void);\nint main(void) {\nint s = 0;\nfor (int i = 0; i < 1000; i++) s += i;\n\
                      if (s == 499500) reach_error();\n}",

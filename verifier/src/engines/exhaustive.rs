@@ -2,7 +2,7 @@
 //! Input enumeration: BMC of the acyclic prefix bounds the inputs, and the interpreter runs the
 //! program on each combination.
 
-use algo_bmc::{Unrolling, before_cycles, input_ranges};
+use algo_bmc::{Unrolling, acyclic_prefix, bound_inputs};
 use algo_exec::InputEnumeration;
 use cpa_core::{Cx, Engine, Outcome, Reason, Statistics, Stop};
 
@@ -22,12 +22,12 @@ pub(super) struct BoundedInputs {
 
 impl BoundedInputs {
     pub(super) fn new(task: &Task, max_bytes: usize) -> Result<Self, Error> {
-        let prefix = before_cycles(&task.program, &task.targets, &task.manager()?);
+        let prefix = acyclic_prefix(&task.program, &task.targets, &task.manager()?);
         Ok(Self { task: task.clone(), prefix, max_bytes, enumerator: None })
     }
 
     fn bound_inputs(&mut self, cx: &mut Cx) -> Result<InputEnumeration, Stop> {
-        let bounds = input_ranges(cx, &mut self.prefix, MAX_VALUES)?;
+        let bounds = bound_inputs(cx, &mut self.prefix, MAX_VALUES)?;
         let bounds = bounds.ok_or(Stop::GaveUp("the inputs could not be bounded".into()))?.of;
         let count = bounds.values().map(|(low, high)| high - low + 1).fold(1, i128::saturating_mul);
         if count > MAX_COMBINATIONS {

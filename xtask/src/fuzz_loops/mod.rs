@@ -99,7 +99,8 @@ impl Fuzzer {
         if !report.contains(" strategies: ") {
             self.fail("report", &report)?;
         }
-        // The least tested strategies come first. Where none can be emitted, some may still be grafted.
+        // The least tested strategies come first. Where none can be emitted, some may still be
+        // grafted.
         let mut strategies = STRATEGIES.to_vec();
         if strategies.iter().any(|strategy| is_listed(&report, strategy)) {
             strategies.retain(|strategy| is_listed(&report, strategy));

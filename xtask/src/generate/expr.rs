@@ -4,7 +4,7 @@
 use super::{Generator, Names, ObjectKind};
 
 impl Generator {
-    /// Something that can be assigned to.
+    /// A modifiable lvalue.
     pub(super) fn lvalue(&mut self, names: &Names) -> String {
         if self.below(2) == 0 {
             let at = self.below(names.plain.len());

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random programs without inputs and without undefined behaviour that compute a checksum in the global variable
-//! `observed`. Signed arithmetic may overflow: it wraps around. Functions with side effects are called only where the order
-//! of evaluation does not matter, and bits of floating-point numbers are looked at only where they are no NaN.
+//! A generator of closed, well-defined C programs that compute a checksum in the global `observed`.
+//!
+//! Signed overflow may occur and wraps around. Results depend on neither evaluation order nor NaN
+//! payloads.
 
 mod expr;
 mod stmt;
@@ -47,7 +48,7 @@ const CONSTANTS: [&str; 18] = [
     "0377",
     "0x80000000",
 ];
-/// What all programs begin with, behind the definition of `size_t`.
+/// Declarations common to all programs; they require `size_t`.
 const PRELUDE: &str = r#"void *malloc(size_t);
 void free(void *);
 void *memset(void *, int, size_t);
@@ -70,7 +71,7 @@ double d0 = 0.1;
 float f0 = 3;
 "#;
 
-/// The kinds of things that can be assigned to besides plain variables.
+/// The kind of an object from which lvalues are formed.
 #[derive(Clone, Copy)]
 enum ObjectKind {
     Array,
@@ -82,12 +83,12 @@ enum ObjectKind {
     Plain,
 }
 
-/// What is visible in a function.
+/// The identifiers in scope.
 struct Names {
     plain: Vec<String>,
     objects: Vec<(&'static str, ObjectKind)>,
     structs: Vec<&'static str>,
-    /// Loops around the statement that may be left.
+    /// The number of enclosing loops.
     loops: u32,
 }
 
@@ -99,20 +100,20 @@ struct Generator {
     counters: u32,
 }
 
-/// A program, but for the end of its last function, which is `main`.
+/// A program whose `main` lacks its final statement.
 pub(crate) struct Program {
     text: String,
     pub(crate) is_64: bool,
 }
 
 impl Program {
-    /// The program that ends so.
+    /// Completes the program with `statement`.
     pub(crate) fn ending(&self, statement: &str) -> String {
         format!("{}{statement}\nreturn 0;\n}}\n", self.text)
     }
 
-    /// The same program, but what its global variables hold at the beginning are inputs of which only one value is let
-    /// through, so that who reads the program cannot compute everything at once.
+    /// Like [`Self::ending`], but initialises the globals from inputs constrained to one value,
+    /// which defeats constant propagation.
     pub(crate) fn with_inputs(&self, statement: &str) -> String {
         let main = "int main(void) {\n";
         let inputs: String = (0..4)
@@ -125,7 +126,7 @@ impl Program {
     }
 }
 
-/// The program of a number; every fourth one is for 32-bit machines.
+/// Generates a program; every fourth seed targets ILP32.
 pub(crate) fn program(seed: u64) -> Program {
     let rng = Pcg64::seed_from_u64(seed);
     let is_64 = seed % 4 != 3;
@@ -148,7 +149,7 @@ impl Generator {
         self.rng.random_range(0..bound)
     }
 
-    fn one<T: Copy>(&mut self, of: &[T]) -> T {
+    fn pick<T: Copy>(&mut self, of: &[T]) -> T {
         of[self.below(of.len())]
     }
 
@@ -165,7 +166,7 @@ impl Generator {
         }
     }
 
-    /// A name that no other thing has.
+    /// A fresh identifier.
     fn fresh(&mut self, prefix: &str) -> String {
         self.counters += 1;
         format!("{prefix}{}", self.counters)
@@ -186,14 +187,13 @@ impl Generator {
              union U {{ unsigned u; unsigned char b[4]; struct {{ short lo, hi; }} h; float f; }};\n\
              E A[8] = {{ 1, {constant}, [5] = 9 }};\nF M[4][4] = {{ [2] = {{ 1, 2 }}, 3, 4 }};\n\
              struct S gs = {{ 1, 2, {{ 3, 4 }}, .in.y = 6 }};\nunion U gu;\n{}",
-            
             globals.concat()
         )
         .expect("writing to a string does not fail");
         self.small();
     }
 
-    /// A structure and a union that are one variable each, with initialisers for parts of them.
+    /// A structure and a union small enough for scalar replacement, with partial initialisers.
     fn small(&mut self) {
         let (x, width) = self.pick(&[
             ("int", 19),
@@ -261,7 +261,7 @@ impl Generator {
         );
     }
 
-    /// Functions that call themselves and each other.
+    /// Directly and mutually recursive functions.
     fn recursive(&mut self) {
         let mut names = self.names(&["x".into()]);
         names.objects.retain(|(name, _)| matches!(*name, "A" | "M" | "gs" | "gu"));

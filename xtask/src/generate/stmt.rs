@@ -12,7 +12,7 @@ impl Generator {
         (0..1 + self.below(3)).map(|_| self.statement(names, depth - 1)).collect()
     }
 
-    /// Statements that may be left by `break` and `continue`.
+    /// A loop body, which may contain `break` and `continue`.
     fn body(&mut self, names: &mut Names, depth: u32) -> String {
         names.loops += 1;
         let body = self.statements(names, depth);
@@ -75,7 +75,7 @@ impl Generator {
         }
     }
 
-    /// A condition, at times with side effects, which come in a certain order.
+    /// A condition, possibly with sequenced side effects.
     fn condition(&mut self, names: &Names) -> String {
         let (a, b, c) = (self.expr(names, 2), self.expr(names, 1), self.expr(names, 1));
         match self.below(6) {
