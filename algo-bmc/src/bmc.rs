@@ -111,7 +111,7 @@ pub struct Bmc {
     times: Times,
     /// The current bound.
     k: u32,
-    rounds: u32,
+    bounds_checked: u32,
     /// The first obstacle to a proof: an unknown answer, a failed replay or an unsupported
     /// construct.
     open: Option<Reason>,
@@ -135,7 +135,7 @@ impl Bmc {
             options.counting,
             predicate,
         );
-        Self { unrolling, options, times: Times::default(), k: 0, rounds: 0, open: None }
+        Self { unrolling, options, times: Times::default(), k: 0, bounds_checked: 0, open: None }
     }
 
     /// The unrolled program.
@@ -154,8 +154,8 @@ impl Bmc {
     }
 
     /// The number of bounds checked.
-    pub fn rounds(&self) -> u32 {
-        self.rounds
+    pub fn bounds_checked(&self) -> u32 {
+        self.bounds_checked
     }
 
     /// The unrolled program as a graph.
@@ -218,7 +218,7 @@ impl Bmc {
         {
             cx.report(&Progress::FinalQuery);
         }
-        self.rounds += 1;
+        self.bounds_checked += 1;
         let built = cx.elapsed();
         self.times.formula += built.saturating_sub(begin);
         let verdict = if self.options.check_targets { self.check_targets(cx)? } else { None };
@@ -386,7 +386,7 @@ impl Engine for Bmc {
         Statistics::default()
             .with("Size of reached set", self.unrolling().arg().len())
             .and(self.unrolling().exploration().statistics().report())
-            .with("Number of bounds checked", self.rounds())
+            .with("Number of bounds checked", self.bounds_checked())
             .with("Loop bound", self.bound())
             .with("Time for BMC formula creation", self.times().formula)
             .with("Time for final sat check", self.times().targets)

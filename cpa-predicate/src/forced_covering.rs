@@ -58,10 +58,10 @@ impl ImpactCovering {
             blocks.push(assumption(manager.terms.not(goal)));
             let mut cuts = Vec::with_capacity(path.len());
             for &node in path {
-                let place = u32::try_from(view.arg.location(node).index())
+                let location = u32::try_from(view.arg.location(node).index())
                     .expect("fewer than 2^32 locations");
                 let holds = view.term(manager, node);
-                cuts.push(CutHint { place, known: Vec::new(), relevant: None, holds });
+                cuts.push(CutHint { location, known: Vec::new(), holds });
             }
             let query = PathQuery { blocks };
             let limits = limits(cx).at_most(ATTEMPT_TIMEOUT);

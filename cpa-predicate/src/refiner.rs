@@ -112,9 +112,8 @@ impl PredicateRefiner {
                     Strategy::Impact | Strategy::Both => self.view(arg).term(manager, node),
                 };
                 CutHint {
-                    place: u32::try_from(location.index()).expect("fewer than 2^32 locations"),
+                    location: u32::try_from(location.index()).expect("fewer than 2^32 locations"),
                     known: known.iter().map(|&p| manager.predicates.atom(p)).collect(),
-                    relevant: None,
                     holds,
                 }
             })

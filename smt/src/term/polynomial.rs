@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Polynomial normal form of bit-vector equations.
 //!
-//! Both sides are read as polynomials modulo 2^width over the parts that are no sums, products, negations or constants
-//! (extensions, bitwise operations, divisions and if-then-else terms are such parts). Their difference decides the
-//! equation if it is constant; otherwise there is one atom for all ways to write an equation with this difference or
-//! an odd multiple of it. So an identity, and its precondition through an assignment, is recognised without a solver,
-//! for which products of 64 bits are hopeless.
+//! Both sides are read as polynomials modulo `2^width` whose indeterminates are the non-arithmetic
+//! subterms. A constant difference decides the equation; otherwise equations whose differences
+//! agree up to an odd factor share one atom. Polynomial identities thus need no solver, for which
+//! 64-bit multipliers are intractable.
 //!
-//! Left out: equations whose difference has more than [`MONOMIALS`] monomials or a degree above [`DEGREE`] (they stay as
-//! they are written), ideal membership, and division by even contents.
+//! Equations beyond a size or degree limit are not normalised, and even contents are not divided
+//! out.
 
+use numeric::ring::Modular;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -18,59 +18,38 @@ use super::node::{BvBin, BvUn, Term};
 use super::semantics::{inverse_odd, mask, signed_max};
 use super::store::Terms;
 
-/// Number of monomials of a polynomial.
-const MONOMIALS: usize = 60;
-/// Degree of a polynomial.
-const DEGREE: usize = 8;
+/// Maximum number of monomials.
+const MAX_MONOMIALS: usize = 60;
+/// Maximum degree.
+const MAX_DEGREE: usize = 8;
 
-/// A product of parts: sorted, with repetitions for powers. The empty one belongs to the constant.
+/// A sorted product of indeterminates, repeated for powers.
 pub type Monomial = Vec<TermId>;
 
-/// Coefficients by monomial, none zero.
-pub type Polynomial = Arc<BTreeMap<Monomial, u128>>;
+/// A polynomial over terms, modulo a power of two.
+pub type Polynomial = numeric::polynomial::Polynomial<TermId, u128>;
 
-fn add(to: &mut BTreeMap<Monomial, u128>, ones: u128, monomial: Monomial, c: u128) {
-    let slot = to.entry(monomial).or_insert(0);
-    *slot = slot.wrapping_add(c) & ones;
+/// `a + factor * b`; `None` if it is too large.
+pub fn plus(width: u32, a: &Polynomial, factor: u128, b: &Polynomial) -> Option<Polynomial> {
+    a.add_scaled(Modular(width), factor, b).filter(|sum| sum.len() <= MAX_MONOMIALS)
 }
 
-/// `a + factor * b`; None if it is too large.
-pub fn plus(ones: u128, a: &Polynomial, factor: u128, b: &Polynomial) -> Option<Polynomial> {
-    let mut sum = BTreeMap::clone(a);
-    for (monomial, &c) in b.iter() {
-        add(&mut sum, ones, monomial.clone(), factor.wrapping_mul(c));
-    }
-    sum.retain(|_, c| *c != 0);
-    (sum.len() <= MONOMIALS).then(|| Arc::new(sum))
-}
-
-/// The product of two monomials.
-pub fn product(left: &Monomial, right: &Monomial) -> Monomial {
-    let mut product = [left.as_slice(), right.as_slice()].concat();
-    product.sort_unstable();
-    product
-}
-
-/// The product of two polynomials; none if it is too large.
-pub fn times(ones: u128, a: &Polynomial, b: &Polynomial) -> Option<Polynomial> {
-    if a.len() * b.len() > MONOMIALS * MONOMIALS / 4 {
+/// The product of two polynomials; `None` if it is too large.
+pub fn times(width: u32, a: &Polynomial, b: &Polynomial) -> Option<Polynomial> {
+    if a.len() * b.len() > MAX_MONOMIALS * MAX_MONOMIALS / 4 || a.degree() + b.degree() > MAX_DEGREE
+    {
         return None;
     }
-    let mut result = BTreeMap::new();
-    for (x, &c) in a.iter() {
-        for (y, &d) in b.iter() {
-            if x.len() + y.len() > DEGREE {
-                return None;
-            }
-            add(&mut result, ones, product(x, y), c.wrapping_mul(d));
-        }
-    }
-    result.retain(|_, c| *c != 0);
-    (result.len() <= MONOMIALS).then(|| Arc::new(result))
+    a.mul(Modular(width), b).filter(|product| product.len() <= MAX_MONOMIALS)
+}
+
+/// `a - b`; `None` if the result is too large.
+pub fn minus(width: u32, a: &Polynomial, b: &Polynomial) -> Option<Polynomial> {
+    plus(width, a, u128::MAX, b)
 }
 
 impl Terms {
-    /// Whether a term is a sum, product or negation, which a polynomial takes apart.
+    /// Whether a term is a sum, difference, product, negation or complement.
     pub fn is_arithmetic(&self, t: TermId) -> bool {
         matches!(
             *self.get(t),
@@ -79,66 +58,50 @@ impl Terms {
         )
     }
 
-    /// A bit vector as a polynomial over its parts.
-    pub fn polynomial(&mut self, root: TermId) -> Polynomial {
+    /// A bit-vector term as a polynomial over its non-arithmetic subterms.
+    pub fn polynomial(&mut self, root: TermId) -> Arc<Polynomial> {
         let order = self.post_order(&[root], |t| {
             self.polynomials.contains_key(&t) || !(self.is_arithmetic(t) || self.as_bv(t).is_some())
         });
-        let ones = mask(self.width(root));
+
         for t in order {
-            // A part that is too large as a polynomial is one variable.
-            let polynomial =
-                self.expand(ones, t).unwrap_or_else(|| Arc::new(BTreeMap::from([(vec![t], 1)])));
-            self.polynomials.insert(t, polynomial);
+            // An oversized subterm becomes an indeterminate.
+            let polynomial = self.expand(self.width(t), t).unwrap_or_else(|| Polynomial::var(t));
+            self.polynomials.insert(t, Arc::new(polynomial));
         }
         self.known_polynomial(root)
     }
 
-    fn known_polynomial(&self, t: TermId) -> Polynomial {
-        match self.polynomials.get(&t) {
-            Some(polynomial) => Arc::clone(polynomial),
-            None => Arc::new(BTreeMap::from([(vec![t], 1)])),
-        }
+    fn known_polynomial(&self, t: TermId) -> Arc<Polynomial> {
+        self.polynomials.get(&t).cloned().unwrap_or_else(|| Arc::new(Polynomial::var(t)))
     }
 
-    fn expand(&self, ones: u128, t: TermId) -> Option<Polynomial> {
-        let empty = Polynomial::default();
+    fn expand(&self, width: u32, t: TermId) -> Option<Polynomial> {
+        let (of, minus_one) = (|x| self.known_polynomial(x), mask(width));
         match *self.get(t) {
-            Term::Bv { bits: 0, .. } => Some(empty),
-            Term::Bv { bits, .. } => Some(Arc::new(BTreeMap::from([(Vec::new(), bits)]))),
-            Term::BvUn(BvUn::Neg, x) => plus(ones, &empty, ones, &self.known_polynomial(x)),
-            Term::BvUn(BvUn::Not, x) => {
-                let minus_one = Arc::new(BTreeMap::from([(Vec::new(), ones)]));
-                plus(ones, &minus_one, ones, &self.known_polynomial(x))
-            }
-            Term::BvBin(op, x, y) => {
-                let (x, y) = (self.known_polynomial(x), self.known_polynomial(y));
-                match op {
-                    BvBin::Add => plus(ones, &x, 1, &y),
-                    BvBin::Sub => plus(ones, &x, ones, &y),
-                    BvBin::Mul => times(ones, &x, &y),
-                    _ => None,
-                }
-            }
+            Term::Bv { bits, .. } => Some(Polynomial::constant(bits)),
+            Term::BvUn(BvUn::Neg, x) => minus(width, &Polynomial::default(), &of(x)),
+            Term::BvUn(BvUn::Not, x) => minus(width, &Polynomial::constant(minus_one), &of(x)),
+            Term::BvBin(BvBin::Add, x, y) => plus(width, &of(x), 1, &of(y)),
+            Term::BvBin(BvBin::Sub, x, y) => minus(width, &of(x), &of(y)),
+            Term::BvBin(BvBin::Mul, x, y) => times(width, &of(x), &of(y)),
             _ => None,
         }
     }
 
-    /// `a - b`; None if that is too large.
+    /// `a - b`; `None` if that is too large.
     pub fn polynomial_difference(&mut self, a: TermId, b: TermId) -> Option<Polynomial> {
-        let (p, q) = (self.polynomial(a), self.polynomial(b));
-        let ones = mask(self.width(a));
-        plus(ones, &p, ones, &q)
+        minus(self.width(a), &self.polynomial(a), &self.polynomial(b))
     }
 
-    /// Whether a polynomial is zero.
+    /// The formula `polynomial = 0`.
     pub fn is_zero(&mut self, width: u32, polynomial: &Polynomial) -> TermId {
         let sum = self.polynomial_term(width, polynomial);
         let zero = self.bv(width, 0);
         self.eq(sum, zero)
     }
 
-    /// `a = b` in normal form. None if the equation is to be treated by its structure.
+    /// `a = b` in normal form; `None` if structural rewriting should handle it.
     pub(super) fn polynomial_eq(&mut self, a: TermId, b: TermId) -> Option<TermId> {
         if !self.is_arithmetic(a) && !self.is_arithmetic(b) {
             return None;
@@ -146,7 +109,7 @@ impl Terms {
         let width = self.width(a);
         let ones = mask(width);
         let difference = self.polynomial_difference(a, b)?;
-        let constant = difference.get(&Vec::new()).copied().unwrap_or(0);
+        let constant = difference.coefficient(&[]);
         let twos =
             difference.iter().filter(|(m, _)| !m.is_empty()).map(|(_, c)| c.trailing_zeros()).min();
         let Some(twos) = twos else { return Some(self.bool(constant == 0)) };
@@ -154,8 +117,8 @@ impl Terms {
             return Some(TermId::FALSE);
         }
         let leading = self.leading(width, &difference, twos);
-        // The odd part of the leading coefficient is divided out. Where the content is even, this is ambiguous only by
-        // multiples that change no coefficient.
+        // The odd part of the leading coefficient is divided out. Where the content is even, this
+        // is ambiguous only by multiples that change no coefficient.
         let odd = difference[&leading.monomial] >> twos;
         let inverse = inverse_odd(width, odd);
         let (mut left, mut right) = (BTreeMap::new(), BTreeMap::new());
@@ -179,7 +142,7 @@ impl Terms {
         if self.is_arithmetic(left) || self.is_arithmetic(right) {
             let equation = if left == right { TermId::TRUE } else { self.ordered_eq(left, right) };
             let linear = |p: &Polynomial| p.keys().all(|monomial| monomial.len() <= 1);
-            // A side that contains the equation would be no way to write it.
+            // Older terms cannot contain the equation, which keeps the translation acyclic.
             if a.max(b) < equation && [a, b].into_iter().all(|side| linear(&self.polynomial(side)))
             {
                 self.written.entry(equation).or_insert((a, b));
@@ -189,15 +152,15 @@ impl Terms {
         self.nested(|terms| terms.eq(left, right))
     }
 
-    /// The sides of an equation of bit vectors with the sums that were there before its normal form was made: `a + k = a + m`
-    /// instead of `k = m`, whose parts the rest of a formula has, too. They contain smaller terms only.
+    /// The sides of an equation of sums before normalisation, such as `a + k = a + m` for `k = m`.
+    /// They tend to share more with the rest of a formula, and never contain the equation itself.
     pub fn sides_as_written(&self, equation: TermId) -> Option<(TermId, TermId)> {
         let Term::Eq(a, b) = *self.get(equation) else { return None };
         let (a, b) = self.written.get(&equation).copied().unwrap_or((a, b));
         (self.is_arithmetic(a) || self.is_arithmetic(b)).then_some((a, b))
     }
 
-    /// An equation as it stands, the constant on the right.
+    /// An unsimplified equation with ordered operands.
     pub(super) fn ordered_eq(&mut self, a: TermId, b: TermId) -> TermId {
         match (self.as_bv(a), self.as_bv(b)) {
             (Some(x), Some(y)) => self.bool(x == y),
@@ -207,8 +170,7 @@ impl Terms {
         }
     }
 
-    /// The monomial of an equation of so many bits that gets a positive coefficient: if possible a variable that occurs nowhere
-    /// else and that the equation defines.
+    /// Selects the leading monomial, preferably a variable for which the equation can be solved.
     fn leading(&self, width: u32, difference: &Polynomial, twos: u32) -> Leading {
         let candidates =
             || difference.iter().filter(|(m, c)| !m.is_empty() && c.trailing_zeros() == twos);
@@ -217,8 +179,9 @@ impl Terms {
                 && m.len() == 1
                 && difference.keys().filter(|other| other.contains(&m[0])).count() == 1
         });
-        // What keeps the other coefficients small: x = 3k + 1 instead of k = (x - 1) / 3. That is the same for all multiples.
-        let few = isolated.clone().count() <= COMPARED;
+        // Prefer small coefficients: `x = 3k + 1` over `k = (x - 1) / 3`. The weight is invariant
+        // under scaling.
+        let few = isolated.clone().count() <= MAX_COMPARED;
         let weight = |c: u128| {
             let inverse = inverse_odd(width, c);
             let sizes = difference.values().map(|other| {
@@ -237,7 +200,7 @@ impl Terms {
         Leading { monomial: monomial.clone(), alone: false }
     }
 
-    /// The sum of products that a polynomial stands for.
+    /// The term of a polynomial.
     pub fn polynomial_term(&mut self, width: u32, polynomial: &BTreeMap<Monomial, u128>) -> TermId {
         let mut sum = self.bv(width, 0);
         for (monomial, &c) in polynomial {
@@ -253,11 +216,11 @@ impl Terms {
     }
 }
 
-/// Among how many monomials the one is looked for that keeps coefficients small.
-const COMPARED: usize = 8;
+/// Maximum number of candidates compared by coefficient size.
+const MAX_COMPARED: usize = 8;
 
 struct Leading {
     monomial: Monomial,
-    /// The monomial stands on the left side alone.
+    /// The equation is solved for this monomial.
     alone: bool,
 }

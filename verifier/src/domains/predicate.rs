@@ -44,7 +44,7 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
         logic: manager.borrow().encoder.interpolation_logic(),
         engines: config.engines.clone(),
         core_attempts: config.core_attempts as usize,
-        polish_attempts: config.simplify_attempts as usize,
+        simplify_attempts: config.simplify_attempts as usize,
         ..PortfolioConfig::default()
     };
     let itp = Rc::new(RefCell::new(match task.observer.query_log() {

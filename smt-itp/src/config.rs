@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Configuration of the interpolation portfolio.
+
+use std::time::Duration;
+
+use smt_z3::{Z3Config, Z3Logic};
+
+/// The engines.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum EngineKind {
+    /// Weakest preconditions of the violated assertion.
+    Assertion,
+    /// IC3/PDR along the path.
+    Ic3,
+    /// Weakest preconditions of a slice.
+    Newton,
+    /// Weakest preconditions of single blocks, generalised at every cut.
+    Stepwise,
+    /// Conjunctions of candidate atoms that hold at every visit of a location.
+    Uniform,
+    /// Z3's Horn solver on the sliced path.
+    Spacer,
+    /// Conjunctions and Boolean combinations of candidate atoms.
+    Candidates,
+    /// Constants and equalities from the symbolic store.
+    Strongest,
+}
+
+impl EngineKind {
+    /// All engines in their default order. [`EngineKind::Ic3`] is disabled by default.
+    pub const ALL: [EngineKind; 8] = [
+        EngineKind::Assertion,
+        EngineKind::Ic3,
+        EngineKind::Stepwise,
+        EngineKind::Uniform,
+        EngineKind::Spacer,
+        EngineKind::Newton,
+        EngineKind::Candidates,
+        EngineKind::Strongest,
+    ];
+
+    /// The name in statistics and configurations.
+    pub fn name(self) -> &'static str {
+        match self {
+            EngineKind::Assertion => "assertion",
+            EngineKind::Ic3 => "ic3",
+            EngineKind::Newton => "newton",
+            EngineKind::Stepwise => "stepwise",
+            EngineKind::Uniform => "uniform",
+            EngineKind::Spacer => "spacer",
+            EngineKind::Candidates => "candidates",
+            EngineKind::Strongest => "sp",
+        }
+    }
+
+    /// The inverse of [`EngineKind::name`].
+    pub fn by_name(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|kind| kind.name() == name)
+    }
+}
+
+/// The configuration of a [`Portfolio`](crate::Portfolio).
+#[derive(Clone, Debug)]
+pub struct PortfolioConfig {
+    /// The engines, in the order in which they run.
+    pub engines: Vec<EngineKind>,
+    /// Solver calls for minimising the unsatisfiable core of a path.
+    pub core_attempts: usize,
+    /// Solver calls for simplifying one interpolant, in each of two passes.
+    pub simplify_attempts: usize,
+    /// This many atoms at a location that differ only in constants indicate divergence.
+    pub family: usize,
+    /// How many more engines run after a diverging sequence.
+    pub alternatives: usize,
+    /// The logic of all formulas; `None` selects the general solver.
+    pub logic: Option<Z3Logic>,
+    /// CPU time per solver call that an engine depends on.
+    pub engine_timeout: Duration,
+    /// CPU time per call of Spacer.
+    pub spacer_timeout: Duration,
+    /// CPU time per solver call that only improves a result.
+    pub attempt_timeout: Duration,
+}
+
+impl Default for PortfolioConfig {
+    fn default() -> Self {
+        PortfolioConfig {
+            engines: EngineKind::ALL.into_iter().filter(|&kind| kind != EngineKind::Ic3).collect(),
+            core_attempts: 8,
+            simplify_attempts: 12,
+            family: 3,
+            alternatives: 3,
+            logic: None,
+            engine_timeout: Duration::from_secs(10),
+            spacer_timeout: Duration::from_secs(3),
+            attempt_timeout: Duration::from_millis(500),
+        }
+    }
+}
+
+impl PortfolioConfig {
+    pub(crate) fn solver(&self) -> Z3Config {
+        Z3Config { logic: self.logic, eliminate_arrays: true, ..Z3Config::default() }
+    }
+}

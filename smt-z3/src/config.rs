@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Solver configuration.
+
+/// An SMT-LIB logic for which Z3 has a specialised solver.
+#[derive(Copy, Clone, Eq, PartialEq, Debug)]
+pub enum Z3Logic {
+    /// Quantifier-free bit-vectors.
+    QfBv,
+    /// Quantifier-free linear integer arithmetic.
+    QfLia,
+}
+
+/// Settings of a [`Z3Solver`](crate::Z3Solver).
+#[derive(Clone, Debug, Default)]
+pub struct Z3Config {
+    /// The logic of all formulas; `None` selects the general solver.
+    pub logic: Option<Z3Logic>,
+    /// Without a logic, use the bare SMT core. Its preprocessing would dominate on small formulas.
+    pub simple: bool,
+    /// Eliminate arrays by Ackermann's reduction. Equations between arrays then yield unknown.
+    pub eliminate_arrays: bool,
+    /// Pass equations between bit-vector sums in their original form, hidden from Z3's
+    /// normalisation. Unrolled programs share partial sums between steps; normalising gives each
+    /// equation its own adder, which slowed some queries down thirtyfold.
+    pub keep_sums: bool,
+    /// Decide each check from scratch by bit-blasting to CaDiCaL. Cores then contain all
+    /// assumptions. Formulas that cannot be bit-blasted fall back to Z3.
+    pub eager: bool,
+    /// Further solver parameters, such as `("arith.solver", "2")`.
+    pub params: Vec<(String, String)>,
+}
