@@ -79,7 +79,8 @@ pub(crate) enum WitnessFormat {
 #[command(name = "cpa-verify", version, max_term_width = 100)]
 pub(crate) struct Args {
     /// The C files of the program to verify.
-    #[arg(value_name = "PROGRAM.c", required_unless_present_any = ["print_options", "print_presets", "completions", "man"])]
+    #[arg(value_name = "PROGRAM.c")]
+    #[arg(required_unless_present_any = ["print_options", "print_presets", "completions", "man"])]
     pub(crate) programs: Vec<PathBuf>,
 
     #[command(flatten)]

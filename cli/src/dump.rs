@@ -26,11 +26,17 @@ fn json(program: &Program) -> Value {
     };
     let variables = program.vars.iter().map(|var| {
         let (name, ty, function) = (&*var.name, var.ty.to_string(), scope(&var.scope));
-        json!({ "name": name, "type": ty, "float": var.float.is_some(), "function": function, "temporary": var.temporary })
+        json!({
+            "name": name, "type": ty, "float": var.float.is_some(),
+            "function": function, "temporary": var.temporary,
+        })
     });
     let objects = program.objects.iter().map(|object| {
         let (name, function, region) = (&*object.name, scope(&object.scope), object.region.index());
-        json!({ "name": name, "address": object.addr, "size": object.size, "function": function, "region": region })
+        json!({
+            "name": name, "address": object.addr, "size": object.size,
+            "function": function, "region": region,
+        })
     });
     let functions = program.funcs.iter().map(|function| {
         json!({

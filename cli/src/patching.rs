@@ -246,9 +246,7 @@ impl<'a> Job<'a> {
             None => self.proving()?,
         };
         let Some((strategies, loops)) = found else {
-            print(
-                "No program is written: no strategies were found that lead to a proof; --strategies asks for some",
-            )?;
+            print("No program is written: no abstraction leads to a proof; see --strategies")?;
             return Ok(false);
         };
         let emit = |chosen: &BTreeMap<usize, Strategy>| {

@@ -38,7 +38,8 @@ pub(crate) fn run(path: &Path, lp64: bool) -> Result<String, String> {
         return Err(format!("Parsing failed: {compiler} -E {width}: {first}{advice}"));
     }
     Err(format!(
-        "Parsing failed: {} has preprocessor directives, and there is no C compiler (cc, gcc or clang) to expand them",
+        "Parsing failed: {} has preprocessor directives, and there is no C compiler \
+         (cc, gcc or clang) to expand them",
         path.display()
     ))
 }
@@ -71,7 +72,9 @@ pub(crate) fn run_on_text(
             .stdin(input)
             .output()
     };
-    let installed = |result: &io::Result<_>| !matches!(result, Err(error) if error.kind() == ErrorKind::NotFound);
+    let installed = |result: &io::Result<_>| {
+        result.as_ref().err().is_none_or(|error| error.kind() != ErrorKind::NotFound)
+    };
     let output = COMPILERS.into_iter().map(run).find(installed).ok_or("there is no C compiler")?;
     let output = output.map_err(|error| format!("cannot run the C compiler: {error}"))?;
     if output.status.success() {

@@ -42,7 +42,8 @@ pub(crate) struct Session {
 
 impl Session {
     pub(crate) fn new(args: &Args, config: Config) -> Result<Self, Failure> {
-        let mut query_directory = config.query_folder.as_ref().map(Into::into);
+        let mut query_directory =
+            config.query_folder.as_ref().filter(|path| !path.is_empty()).map(Into::into);
         if args.dump == Some(Dump::Queries) {
             let missing = "--dump queries requires --output-path".to_owned();
             query_directory = Some(args.output_path.clone().ok_or(missing)?);

@@ -184,14 +184,15 @@ impl Reducers {
         reducers
     }
 
-    /// Adds the reducer of the next component. Panics if `handle` belongs to another one.
+    /// Adds the reducer of the next component. If one is skipped, [`Self::cover`] is false.
     pub fn add<C: Cpa + 'static>(
         &mut self,
         handle: Handle<C>,
         reducer: impl Reducer<Cpa = C> + 'static,
     ) {
-        assert_eq!(handle.index(), self.parts.len(), "reducers are added in component order");
-        self.parts.push(Box::new(Typed(reducer)));
+        if handle.index() == self.parts.len() {
+            self.parts.push(Box::new(Typed(reducer)));
+        }
     }
 
     /// Whether every component has a reducer, as all other methods require.

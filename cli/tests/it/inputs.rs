@@ -90,7 +90,7 @@ fn malformed_input_gets_one_clear_error() {
     }
     let wide = folder
         .file("wide.c", "#ifndef __LP64__\n#include \"missing.h\"\n#endif\nint main(void) { }");
-    let errors = String::from_utf8(verify(&[], &[&wide]).stderr).unwrap();
+    let errors = String::from_utf8(verify(&["--32"], &[&wide]).stderr).unwrap();
     assert!(
         errors.contains("wide.c:2:") && errors.contains("pass --64"),
         "headers for 64 bits only: {errors}"

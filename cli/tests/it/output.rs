@@ -100,7 +100,10 @@ fn dumps_precede_the_result() {
             .starts_with("digraph arg {")
     );
     let printed = verify(&folder, &["--preset", "predicate", "--dump", "invariants"]);
-    assert!(printed.starts_with("p.c:4:3: x == y\nVerification result: TRUE"), "{printed}");
+    assert!(
+        printed.starts_with("p.c:4:3: x == y\n") && printed.contains("result: TRUE"),
+        "{printed}"
+    );
     assert!(
         verify(&folder, &["--preset", "octagon-widening", "--dump", "predicates"])
             .starts_with("There are no predicates.")

@@ -13,7 +13,9 @@ fn run(name: &str, text: &str, options: &[&str]) -> (String, String, PathBuf) {
     std::fs::create_dir_all(&folder).unwrap();
     std::fs::write(folder.join("p.c"), format!("{HEAD}{text}")).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-    command.args(["--timelimit", "60s", "--cores", "1", "--output-path", "out"]).args(options);
+    command
+        .args(["--option", "limits.time.cpu=60s", "--cores", "1", "--output-path", "out"])
+        .args(options);
     let output = command.arg("p.c").current_dir(&folder).output().unwrap();
     let log = std::fs::read_to_string(folder.join("out/CPALog.txt")).unwrap();
     (String::from_utf8(output.stdout).unwrap(), log, folder)
@@ -40,9 +42,9 @@ fn sliced_inputs_do_not_shift_the_others() {
 
 #[test]
 fn an_error_after_an_infinite_loop_is_unreachable() {
-    // The slice passes the loop.
+    // The slice drops the loop. The limit only shortens the failing concretisation.
     let text = "int main(void) {\n  unsigned x = 1;\n  while (x) { x = x * 3 | 1; }\n  reach_error();\n  return 0; }\n";
-    let (printed, log, _) = run("endless", text, &[]);
+    let (printed, log, _) = run("endless", text, &["--timelimit", "8s"]);
     assert!(log.contains("Counterexample not reproduced"), "{log}");
     assert!(printed.contains("Verification result: TRUE"), "{printed}\n{log}");
 }

@@ -53,7 +53,7 @@ fn memory_pressure_evicts_one_stage() {
           while (1) { i++; even += 2; if (even & 1) reach_error(); }\n}\n";
     let stages = [("values", "value-nocegar", "1000s"), ("induction", "kinduction", "1000s")];
     let (printed, log) =
-        run("memory", &stages, text, &["--timelimit", "100s", "--memlimit", "200MB"]);
+        run("memory", &stages, text, &["--option", "cfa.slice=false", "--memlimit", "200MB"]);
     assert!(log.contains("Memory pressure: evicting stage values"), "{log}");
     assert!(
         printed.contains("Verification result: TRUE") && printed.contains("Found by: induction"),

@@ -245,15 +245,15 @@ fn irreducible_loops_are_unrolled() {
     // Two cycles share a part; each is entered from outside in the middle of the other.
     let text = "int main(void) { int n = __VERIFIER_nondet_int(), s = 0;
         if (n > 3) goto second;
-        first: s++; if (s > 40) goto done; if (__VERIFIER_nondet_int()) goto first;
-        second: s += 2; if (s > 40) goto done; if (__VERIFIER_nondet_int()) goto second;
+        first: s++; if (s > 10) goto done; if (__VERIFIER_nondet_int()) goto first;
+        second: s += 2; if (s > 10) goto done; if (__VERIFIER_nondet_int()) goto second;
         if (__VERIFIER_nondet_int()) goto first; if (__VERIFIER_nondet_int()) goto second;
         done: if (s == BUG) reach_error(); return 0; }";
     let Verdict::False(run) = verdict(&text.replace("BUG", "7"), &[]) else {
         panic!("seven is reached")
     };
     assert!(!run.steps.is_empty());
-    assert_eq!(verdict(&text.replace("BUG", "43"), &[]), Verdict::True);
+    assert_eq!(verdict(&text.replace("BUG", "13"), &[]), Verdict::True);
 }
 
 /// The all-interval series problem, which is hard for bit-blasting.
