@@ -13,9 +13,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_cegar::replay;
 use cfa::Program;
 use cfa::ids::NodeId;
+use cfa_interp::replay;
 use cpa_core::{
     Arg, ArgId, Assurance, Counting, Cx, Engine, Outcome, Progress, Reason, Statistics, Stop,
     Target, Verdict,

@@ -87,7 +87,9 @@ impl Block {
             (Scope::Local(func), BlockKind::Function(own)) => {
                 func == own && program.func(own).params.contains(&var) && self.vars.contains(&var)
             }
-            (Scope::Local(func), BlockKind::Loop(_)) => func == self.func && self.vars.contains(&var),
+            (Scope::Local(func), BlockKind::Loop(_)) => {
+                func == self.func && self.vars.contains(&var)
+            }
         }
     }
 
@@ -163,15 +165,21 @@ impl Blocks {
         for node in program.node_ids() {
             nodes[program.node(node).func.index()].insert(node);
         }
-        let leaving =
-            |nodes: &BTreeSet<NodeId>| nodes.iter().flat_map(|&n| program.node(n).leaving.clone()).collect::<Vec<_>>();
-        let effects: Vec<Effect> = nodes.iter().map(|nodes| Effect::of(program, leaving(nodes).into_iter())).collect();
+        let leaving = |nodes: &BTreeSet<NodeId>| {
+            nodes.iter().flat_map(|&n| program.node(n).leaving.clone()).collect::<Vec<_>>()
+        };
+        let effects: Vec<Effect> =
+            nodes.iter().map(|nodes| Effect::of(program, leaving(nodes).into_iter())).collect();
         let reachable: Vec<BTreeSet<FuncId>> =
             effects.iter().map(|effect| called(&effects, effect.calls.iter().copied())).collect();
         let survey = Survey { program, effects: &effects, reachable: &reachable };
 
-        let mut found =
-            Self { blocks: Vec::new(), functions: BTreeMap::new(), heads: BTreeMap::new(), main: BlockId::new(0) };
+        let mut found = Self {
+            blocks: Vec::new(),
+            functions: BTreeMap::new(),
+            heads: BTreeMap::new(),
+            main: BlockId::new(0),
+        };
         for (index, nodes) in nodes.iter().enumerate() {
             let func = FuncId::new(index);
             let Some(body) = program.func(func).body else { continue };
@@ -180,7 +188,13 @@ impl Blocks {
             if func == program.main || recursive || wanted {
                 let entry = if func == program.main { program.entry } else { body.entry };
                 let exits = BTreeSet::from([body.exit]);
-                let id = found.push(survey.block(BlockKind::Function(func), func, nodes.clone(), entry, exits));
+                let id = found.push(survey.block(
+                    BlockKind::Function(func),
+                    func,
+                    nodes.clone(),
+                    entry,
+                    exits,
+                ));
                 found.functions.insert(func, id);
                 if func == program.main {
                     found.main = id;
@@ -191,9 +205,18 @@ impl Blocks {
             if partitioning.loops && data.reducible && data.body.len() >= partitioning.min_size {
                 let own: BTreeSet<NodeId> = data.body.iter().copied().collect();
                 let leaving = own.iter().flat_map(|&node| &program.node(node).leaving);
-                let exits = leaving.map(|&edge| program.edge(edge).dst).filter(|node| !own.contains(node)).collect();
+                let exits = leaving
+                    .map(|&edge| program.edge(edge).dst)
+                    .filter(|node| !own.contains(node))
+                    .collect();
                 let func = program.node(data.head).func;
-                let id = found.push(survey.block(BlockKind::Loop(LoopId::new(index)), func, own, data.head, exits));
+                let id = found.push(survey.block(
+                    BlockKind::Loop(LoopId::new(index)),
+                    func,
+                    own,
+                    data.head,
+                    exits,
+                ));
                 found.heads.insert(data.head, id);
             }
         }
@@ -272,14 +295,20 @@ impl Blocks {
                 BlockKind::Loop(head) => format!("loop {head} of {name}"),
             };
             let recursive = if block.recursive { ", recursive" } else { "" };
-            let list = |nodes: &BTreeSet<NodeId>| nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(" ");
+            let list = |nodes: &BTreeSet<NodeId>| {
+                nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(" ")
+            };
             let called: Vec<&str> = block
                 .functions
                 .iter()
                 .filter(|&&func| func != block.func || matches!(block.kind, BlockKind::Loop(_)))
                 .map(|&func| &*program.func(func).name)
                 .collect();
-            let calls = if called.is_empty() { String::new() } else { format!(", calls {}", called.join(" ")) };
+            let calls = if called.is_empty() {
+                String::new()
+            } else {
+                format!(", calls {}", called.join(" "))
+            };
             let _ = writeln!(
                 text,
                 "{id} {what}{recursive}: {} locations, in {}, out {}, sees {} variables and {} parts of memory{calls}",
@@ -330,12 +359,17 @@ impl Survey<'_> {
         functions.iter().for_each(|func| inside.add(&self.effects[func.index()]));
         // Functions on a cycle with this one: their local variables belong to other activations.
         let cycle: BTreeSet<FuncId> = match recursive {
-            true => functions.iter().copied().filter(|f| self.reachable[f.index()].contains(&func)).collect(),
+            true => functions
+                .iter()
+                .copied()
+                .filter(|f| self.reachable[f.index()].contains(&func))
+                .collect(),
             false => BTreeSet::new(),
         };
         let other = |scope: Scope| matches!(scope, Scope::Local(local) if cycle.contains(&local));
         let called = here.passed.iter().chain(&inside.writes).chain(&inside.passed);
-        let mut writes: BTreeSet<VarId> = called.copied().filter(|&var| !other(program.var(var).scope)).collect();
+        let mut writes: BTreeSet<VarId> =
+            called.copied().filter(|&var| !other(program.var(var).scope)).collect();
         // Its edges write global variables and its own ones.
         writes.extend(&here.writes);
         if let BlockKind::Function(func) = kind {
@@ -345,85 +379,5 @@ impl Survey<'_> {
         here.add(&inside);
         let Effect { vars, regions, .. } = here;
         Block { kind, func, own, entry, exits, functions, recursive, cycle, vars, writes, regions }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{Options, Source, load};
-
-    fn blocks(text: &str, min_size: usize) -> (Program, Blocks) {
-        let source = Source { name: "t.c".into(), text: text.into() };
-        let program = load(&[source], &Options::default()).unwrap();
-        let blocks = Blocks::find(&program, Partitioning { min_size, ..Partitioning::default() });
-        (program, blocks)
-    }
-
-    /// Control flow with calls: into the callee and back.
-    fn flow(program: &Program) -> Vec<(NodeId, NodeId)> {
-        let mut flow = Vec::new();
-        for edge in &program.edges {
-            match &edge.op {
-                Op::Call { callee, .. } => {
-                    let body = program.func(*callee).body.unwrap();
-                    flow.extend([(edge.src, body.entry), (body.exit, edge.dst)]);
-                }
-                _ => flow.push((edge.src, edge.dst)),
-            }
-        }
-        flow
-    }
-
-    /// In(B) and Out(B) by the definitions of section 2.2.
-    fn borders(program: &Program, inside: &BTreeSet<NodeId>) -> (BTreeSet<NodeId>, BTreeSet<NodeId>) {
-        let flow = flow(program);
-        let is_in = |node: &NodeId| {
-            flow.iter().any(|(from, to)| to == node && !inside.contains(from)) || !flow.iter().any(|(_, to)| to == node)
-        };
-        let is_out = |node: &NodeId| {
-            flow.iter().any(|(from, to)| from == node && !inside.contains(to))
-                || !flow.iter().any(|(from, _)| from == node)
-        };
-        (inside.iter().copied().filter(is_in).collect(), inside.iter().copied().filter(is_out).collect())
-    }
-
-    /// Figure 1: three nested blocks, each with one entry and one exit location.
-    #[test]
-    fn the_blocks_of_figure_1() {
-        let text = "int f(int x) { return x + 1; }
-            int main(void) { int i = 0; while (i < 10) { i = f(i); } i = i + 1; return i; }";
-        let (program, blocks) = blocks(text, 0);
-        assert_eq!(blocks.ids().count(), 3);
-        let function = |name: &str| blocks.of_function(program.find_func(name).unwrap()).unwrap();
-        let inner = |head: &NodeId| blocks.of_head(*head);
-        let (main, f, body) = (function("main"), function("f"), program.loops.heads.iter().find_map(inner).unwrap());
-        let locations = |id| blocks.locations(&program, id);
-        assert!(locations(f).is_subset(&locations(body)) && locations(body).is_subset(&locations(main)));
-        for id in [main, f, body] {
-            let (entries, exits) = borders(&program, &locations(id));
-            assert_eq!(entries, BTreeSet::from([blocks.get(id).entry]), "In({id})");
-            assert_eq!(exits, blocks.get(id).exits, "Out({id})");
-            assert_eq!(exits.len(), 1);
-        }
-        assert_eq!(blocks.get(body).entry, *program.loops.heads.first().unwrap());
-        let behind = program.node(*blocks.get(body).exits.first().unwrap());
-        assert_eq!(behind.leaving.len(), 1, "what is behind the loop belongs to main");
-    }
-
-    /// What a block sees and decides; other activations of a recursive function keep their variables.
-    #[test]
-    fn variables_of_blocks() {
-        let text = "int g, h; int f(int x) { int y = x; g = y; if (x) { y = f(x - 1); } return y; }
-            int main(void) { int a = 1; h = 2; return f(a) + h; }";
-        let (program, blocks) = blocks(text, 100);
-        assert_eq!(blocks.ids().count(), 2, "the recursive function is a block whatever its size is");
-        let block = blocks.get(blocks.of_function(program.find_func("f").unwrap()).unwrap());
-        let var = |name: &str| VarId::new(program.vars.iter().position(|var| &*var.name == name).unwrap());
-        let sees = ["g", "h", "f::x", "f::y", "main::a"].map(|name| block.sees(&program, var(name)));
-        assert_eq!(sees, [true, false, true, false, false]);
-        let decides = ["g", "h", "f::x", "f::y", "main::a"].map(|name| block.decides(&program, var(name)));
-        assert_eq!(decides, [true, false, true, true, false]);
-        assert!(block.recursive && block.writes.contains(&var("g")) && !block.writes.contains(&var("h")));
     }
 }

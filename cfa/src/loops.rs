@@ -110,7 +110,12 @@ impl Loops {
     }
 }
 
-fn body(program: &Program, head: NodeId, back_edges: &[EdgeId], components: &[u32]) -> (Vec<NodeId>, bool) {
+fn body(
+    program: &Program,
+    head: NodeId,
+    back_edges: &[EdgeId],
+    components: &[u32],
+) -> (Vec<NodeId>, bool) {
     let component = components[head.index()];
     let mut body: BTreeSet<NodeId> = BTreeSet::from([head]);
     let mut todo: Vec<NodeId> = back_edges.iter().map(|edge| program.edge(*edge).src).collect();
@@ -137,7 +142,11 @@ fn body(program: &Program, head: NodeId, back_edges: &[EdgeId], components: &[u3
 
 /// The nodes that are reachable from `entry` in reverse post-order; `exit` is appended if it is not reachable. Where a
 /// node of a loop has two successors, the one that stays in the loop gets the smaller number.
-pub(crate) fn reverse_postorder(entry: usize, exit: usize, successors: impl Fn(usize) -> Vec<usize>) -> Vec<usize> {
+pub(crate) fn reverse_postorder(
+    entry: usize,
+    exit: usize,
+    successors: impl Fn(usize) -> Vec<usize>,
+) -> Vec<usize> {
     let mut number: FxHashMap<usize, usize> = FxHashMap::default();
     let mut names = vec![entry];
     number.insert(entry, 0);
@@ -157,11 +166,13 @@ pub(crate) fn reverse_postorder(entry: usize, exit: usize, successors: impl Fn(u
     let first = postorder(&lists);
     let innermost = innermost_heads(&lists, &first);
     for (node, list) in lists.iter_mut().enumerate() {
-        if list.len() == 2 && leaves(&innermost, node, list[0]) <= leaves(&innermost, node, list[1]) {
+        if list.len() == 2 && leaves(&innermost, node, list[0]) <= leaves(&innermost, node, list[1])
+        {
             list.swap(0, 1);
         }
     }
-    let mut order: Vec<usize> = postorder(&lists).into_iter().rev().map(|node| names[node]).collect();
+    let mut order: Vec<usize> =
+        postorder(&lists).into_iter().rev().map(|node| names[node]).collect();
     if !number.contains_key(&exit) {
         order.push(exit);
     }

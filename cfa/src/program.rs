@@ -8,9 +8,9 @@ use crate::ids::{EdgeId, ExprId, FuncId, NodeId, RegionId, VarId};
 use crate::ir::{Edge, Function, HavocOrigin, Linkage, Node, Object, Op, Region, Scope, Span, Var};
 use crate::location::{LineTable, Location};
 use crate::loops::Loops;
+use crate::machine_model::MachineModel;
 use crate::names::{Declaration, LoopStatement};
 use crate::sites::LoopSites;
-use crate::types::MachineModel;
 
 /// A source file.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -89,7 +89,7 @@ pub struct Program {
     /// How many source files the user gave.
     pub user_sources: usize,
     /// Where the lines of the sources start.
-    pub(crate) lines: Vec<LineTable>,
+    pub lines: Vec<LineTable>,
     /// All variables.
     pub vars: Vec<Var>,
     /// The objects with fixed addresses, in ascending order of their addresses. New objects lie above all of them.
@@ -114,7 +114,7 @@ pub struct Program {
     /// happens next, its arguments being evaluated.
     pub calls: Vec<(Arc<str>, NodeId, Span)>,
     /// The called functions and the labels in the source of each function, reachable or not.
-    pub(crate) mentions: Vec<(Arc<str>, FuncId)>,
+    pub mentions: Vec<(Arc<str>, FuncId)>,
     /// All reachable labels.
     pub labels: Vec<(Arc<str>, NodeId)>,
     /// The loop statements as they stand in the text; only if [`Options::loop_sites`] asks for them.
@@ -137,14 +137,18 @@ pub const MOST_ARGUMENTS: usize = 1000;
 impl Program {
     /// Whether the program can look at the bits of a floating-point result that is not a number.
     pub fn sees_nans(&self) -> bool {
-        self.edges.iter().any(|edge| matches!(edge.op, Op::Havoc { origin: HavocOrigin::NanBits, .. }))
+        self.edges
+            .iter()
+            .any(|edge| matches!(edge.op, Op::Havoc { origin: HavocOrigin::NanBits, .. }))
     }
 
     /// What a verdict assumes about allocation, if the program allocates and some failures are excluded.
     pub fn allocation_assumption(&self) -> Option<&'static str> {
         let is_allocator = |name: &str| {
-            matches!(crate::plain_name(name), "malloc" | "calloc" | "realloc" | "aligned_alloc" | "memalign")
-                && self.find_func(name).is_none_or(|func| self.func(func).body.is_none())
+            matches!(
+                crate::plain_name(name),
+                "malloc" | "calloc" | "realloc" | "aligned_alloc" | "memalign"
+            ) && self.find_func(name).is_none_or(|func| self.func(func).body.is_none())
         };
         let text = match self.options.allocation {
             Allocation::NeverFails => "allocation never fails",
@@ -210,7 +214,9 @@ impl Program {
     pub fn assigned(&self) -> impl Iterator<Item = (VarId, ExprId)> {
         self.edges.iter().flat_map(|edge| {
             let (vars, values) = match &edge.op {
-                Op::Assign { var, value } => (std::slice::from_ref(var), std::slice::from_ref(value)),
+                Op::Assign { var, value } => {
+                    (std::slice::from_ref(var), std::slice::from_ref(value))
+                }
                 Op::Call { callee, args, .. } => (&self.func(*callee).params[..], &args[..]),
                 _ => (&[][..], &[][..]),
             };
@@ -220,7 +226,8 @@ impl Program {
 
     /// The external function of the given name, or else the first internal one.
     pub fn find_func(&self, name: &str) -> Option<FuncId> {
-        let find = |linkage| self.funcs.iter().position(|f| &*f.name == name && f.linkage == linkage);
+        let find =
+            |linkage| self.funcs.iter().position(|f| &*f.name == name && f.linkage == linkage);
         find(Linkage::External).or_else(|| find(Linkage::Internal)).map(FuncId::new)
     }
 

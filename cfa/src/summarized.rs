@@ -18,14 +18,14 @@ use rustc_hash::FxHashMap;
 
 use crate::ids::NodeId;
 use crate::ir::Op;
-use crate::machine::Move;
 use crate::program::Program;
+use crate::step::Step;
 
 /// The operation of a summarised edge.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum LargeBlock {
     /// What happens on one edge of the original automaton.
-    Single(Move),
+    Single(Step),
     /// One after the other.
     Sequence(Arc<LargeBlock>, Arc<LargeBlock>),
     /// One or the other.
@@ -60,8 +60,12 @@ impl SummarizedCfa {
     /// The edges, one a line: a sequence with `;`, a choice in parentheses with `||`. What stands in several places has a
     /// name and a line of its own above.
     pub fn dump(&self, program: &Program) -> String {
-        let mut notation =
-            Notation { program, uses: FxHashMap::default(), names: FxHashMap::default(), out: String::new() };
+        let mut notation = Notation {
+            program,
+            uses: FxHashMap::default(),
+            names: FxHashMap::default(),
+            out: String::new(),
+        };
         let blocks = || self.leaving.values().flat_map(BTreeMap::values);
         blocks().for_each(|block| notation.count(block));
         blocks().for_each(|block| notation.define(block));
@@ -116,7 +120,9 @@ impl Notation<'_> {
             LargeBlock::Sequence(first, second) => {
                 format!("{}; {}", self.text(first, false), self.text(second, false))
             }
-            LargeBlock::Choice(one, other) => format!("({} || {})", self.text(one, false), self.text(other, false)),
+            LargeBlock::Choice(one, other) => {
+                format!("({} || {})", self.text(one, false), self.text(other, false))
+            }
         }
     }
 }
@@ -133,10 +139,10 @@ impl LargeBlock {
     }
 }
 
-fn display(program: &Program, taken: Move) -> String {
+fn display(program: &Program, taken: Step) -> String {
     match taken {
-        Move::Edge(edge) | Move::Enter(edge) => program.display_op(&program.edge(edge).op),
-        Move::Leave(edge) => match &program.edge(edge).op {
+        Step::Edge(edge) | Step::Enter(edge) => program.display_op(&program.edge(edge).op),
+        Step::Leave(edge) => match &program.edge(edge).op {
             Op::Call { callee, .. } => format!("return from {}", program.func(*callee).name),
             other => program.display_op(other),
         },
@@ -155,19 +161,20 @@ struct Rules {
 impl Rules {
     /// The reachable edges of a program, after rule 0.
     fn of(program: &Program, targets: &BTreeSet<NodeId>) -> Self {
-        let mut from: Vec<Vec<(NodeId, Move)>> = vec![Vec::new(); program.nodes.len()];
+        let mut from: Vec<Vec<(NodeId, Step)>> = vec![Vec::new(); program.nodes.len()];
         for id in program.edge_ids() {
             let edge = program.edge(id);
             match edge.op {
                 Op::Call { callee, .. } => {
                     let body = program.func(callee).body.expect("called functions have bodies");
-                    from[edge.src.index()].push((body.entry, Move::Enter(id)));
-                    from[body.exit.index()].push((edge.dst, Move::Leave(id)));
+                    from[edge.src.index()].push((body.entry, Step::Enter(id)));
+                    from[body.exit.index()].push((edge.dst, Step::Leave(id)));
                 }
-                _ => from[edge.src.index()].push((edge.dst, Move::Edge(id))),
+                _ => from[edge.src.index()].push((edge.dst, Step::Edge(id))),
             }
         }
-        let mut rules = Self { leaving: BTreeMap::new(), sources: BTreeMap::new(), fixed: targets.clone() };
+        let mut rules =
+            Self { leaving: BTreeMap::new(), sources: BTreeMap::new(), fixed: targets.clone() };
         rules.fixed.insert(program.entry);
         let mut open = vec![program.entry];
         let mut seen = BTreeSet::from([program.entry]);
@@ -176,7 +183,7 @@ impl Rules {
                 continue;
             }
             for &(to, taken) in &from[node.index()] {
-                if !matches!(taken, Move::Edge(_)) {
+                if !matches!(taken, Step::Edge(_)) {
                     rules.fixed.insert(to);
                 }
                 rules.connect(node, to, Arc::new(LargeBlock::Single(taken)));
@@ -195,7 +202,9 @@ impl Rules {
             .entry(from)
             .or_default()
             .entry(to)
-            .and_modify(|before| *before = Arc::new(LargeBlock::Choice(Arc::clone(before), Arc::clone(&block))))
+            .and_modify(|before| {
+                *before = Arc::new(LargeBlock::Choice(Arc::clone(before), Arc::clone(&block)))
+            })
             .or_insert(block);
     }
 
@@ -219,7 +228,11 @@ impl Rules {
                 if let Some(sources) = self.sources.get_mut(&to) {
                     sources.remove(&node);
                 }
-                self.connect(source, to, Arc::new(LargeBlock::Sequence(Arc::clone(&first), second)));
+                self.connect(
+                    source,
+                    to,
+                    Arc::new(LargeBlock::Sequence(Arc::clone(&first), second)),
+                );
                 open.insert(to);
             }
         }

@@ -50,7 +50,7 @@ impl Input {
         let mut sources = Vec::new();
         for path in paths {
             let mut text = read(path)?;
-            let needed = args.preprocess == Preprocess::Auto && cfa::needs_preprocessor(&text);
+            let needed = args.preprocess == Preprocess::Auto && cfa_c::needs_preprocessor(&text);
             if needed || args.preprocess == Preprocess::Always {
                 text = preprocess::run(path, options.machine == MachineModel::Lp64)?;
                 options.line_markers = true;
@@ -68,7 +68,7 @@ impl Input {
 }
 
 pub(crate) fn load(sources: &[Source], options: &Options) -> Result<Arc<Program>, Failure> {
-    let program = cfa::load(sources, options).map(Arc::new);
+    let program = cfa_c::load(sources, options).map(Arc::new);
     program.map_err(|error| Failure::Input(format!("Parsing failed: {error}")))
 }
 

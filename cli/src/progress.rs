@@ -117,7 +117,7 @@ mod tests {
             name: "some/where/p.c".into(),
             text: format!("int n(void);\nint main(void) {{\n{loops}}}"),
         };
-        let program = cfa::load(&[source], &Options::default()).unwrap();
+        let program = cfa_c::load(&[source], &Options::default()).unwrap();
         let heads: Vec<NodeId> = program.loops.heads.iter().copied().collect();
         let mut reported = StageProgress::default();
         reported.update(&Progress::Unrolled { bound: 9 });

@@ -16,8 +16,8 @@ use crate::cx::{Cx, Stop};
 use crate::erased::{ComponentPrecision, ComponentState};
 use crate::reached::Reached;
 use crate::refine::{Cut, Strengthening};
-use crate::step::Step;
 use crate::waitlist::Waitlist;
+use cfa::Step;
 
 /// The treatment of a node's descendants after a merge enlarges its state. They are always kept if
 /// the node under expansion is among them.

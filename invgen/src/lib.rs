@@ -9,7 +9,7 @@
 //! let text = "int input(void); void reach_error(void);
 //!     int main(void) { unsigned x = 0; while (input()) x += 2; if (x == 7) reach_error(); }";
 //! let source = cfa::Source { name: "example.c".into(), text: text.into() };
-//! let program = Arc::new(cfa::load(&[source], &Default::default()).unwrap());
+//! let program = Arc::new(cfa_c::load(&[source], &Default::default()).unwrap());
 //! let targets = program.targets(&cfa::Property::default_errors());
 //! let manager = Manager::new(&program, Encoding::Bitvector, Default::default()).unwrap();
 //! let manager = Rc::new(RefCell::new(manager));

@@ -13,7 +13,7 @@
 //!         if (x > 5 && x < 3) reach_error();
 //!     }";
 //! let source = cfa::Source { name: "a.c".into(), text: text.into() };
-//! let program = Arc::new(cfa::load(&[source], &Default::default())?);
+//! let program = Arc::new(cfa_c::load(&[source], &Default::default())?);
 //! let checks = Check::all(&program, &cfa::Property::default_errors());
 //!
 //! let verifier = Verifier::new(Config::preset("default")?);

@@ -9,7 +9,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use algo_contracts::Contracts;
-use cfa::{Options, Property, Source, load};
+use cfa::{Options, Property, Source};
+use cfa_c::load;
 use cfa_smt::Encoding;
 use cpa_core::{Cx, Engine, Verdict};
 use cpa_predicate::Manager;

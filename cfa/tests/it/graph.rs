@@ -110,9 +110,15 @@ fn endless() {
 
 #[test]
 fn loop_bodies_come_before_what_follows() {
-    let program = load("int x, y; int main(void) { while (!x) { y++; if (y > 3) break; x--; } y = 7; return y; }");
+    let program = load(
+        "int x, y; int main(void) { while (!x) { y++; if (y > 3) break; x--; } y = 7; return y; }",
+    );
     let position = |text: &str| {
-        let edge = program.edges.iter().find(|edge| program.display_op(&edge.op) == text).expect("the edge is there");
+        let edge = program
+            .edges
+            .iter()
+            .find(|edge| program.display_op(&edge.op) == text)
+            .expect("the edge is there");
         program.node(edge.src).rpo
     };
     assert!(position("x = x - 1") < position("y = 7"));
@@ -125,7 +131,8 @@ fn targets_are_call_sites_and_labels() {
         "void reach_error(void); int f(int a) { return a; } void __VERIFIER_assert(int c) { if (!c) { ERROR: reach_error(); } }
          int main(void) { int x; if (x) { reach_error(); } __VERIFIER_assert(f(x)); return 0; reach_error(); }",
     );
-    let property = Property::parse("CHECK( init(main()), LTL(G ! call(reach_error())) )").expect("it is a property");
+    let property = Property::parse("CHECK( init(main()), LTL(G ! call(reach_error())) )")
+        .expect("it is a property");
     let targets: Vec<String> = program.targets(&property).iter().map(ToString::to_string).collect();
     expect!["n4 n7"].assert_eq(&targets.join(" "));
     let defaults = program.targets(&Property::default_errors());

@@ -6,16 +6,18 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write;
 use std::rc::Rc;
 
-use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
 use cfa::{EdgeId, IntTy, MachineModel, Program, Property, Slice};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
 use expect_test::{Expect, expect};
 
 use crate::try_load;
 
-const HEAD: &str = "extern void reach_error(void); extern void abort(void); extern unsigned nondet(void);\n";
+const HEAD: &str =
+    "extern void reach_error(void); extern void abort(void); extern unsigned nondet(void);\n";
 
 fn sliced(text: &str) -> (Program, Slice) {
-    let program = try_load(text, MachineModel::Ilp32).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let program =
+        try_load(text, MachineModel::Ilp32).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let slice = program.slice(&program.targets(&Property::default_errors()));
     if let Err(problem) = cfa::verify::verify(&slice.program) {
         panic!("{problem}\n{text}\n{}", slice.program.dump());
@@ -27,7 +29,9 @@ fn sliced(text: &str) -> (Program, Slice) {
 fn check(text: &str, expect: Expect) {
     let (_, slice) = sliced(&format!("{HEAD}{text}"));
     let mut left = format!("left out: {} branches, {} steps\n", slice.branches, slice.steps);
-    for line in slice.program.dump().lines().filter(|line| line.contains(" -> ") && line.contains(": ")) {
+    for line in
+        slice.program.dump().lines().filter(|line| line.contains(" -> ") && line.contains(": "))
+    {
         let step = line.split("   //").next().unwrap_or(line);
         let (_, step) = step.split_once(": ").expect("there is a step");
         writeln!(left, "{step}").unwrap();
@@ -191,14 +195,20 @@ struct Writer {
 
 impl Writer {
     fn program(seed: u64) -> String {
-        let mut writer =
-            Writer { random: Random::new(seed), text: HEAD.into(), counters: 0, errors: 0, in_loop: false };
+        let mut writer = Writer {
+            random: Random::new(seed),
+            text: HEAD.into(),
+            counters: 0,
+            errors: 0,
+            in_loop: false,
+        };
         writer.text += "unsigned g, h, k, seen, a[4], b[4]; unsigned *p = &k;\n";
         writer.text += "unsigned f(unsigned x, unsigned y) { unsigned v = 1, w = 2;\n";
         writer.block(3, 1);
         writer.text += "return v; }\nvoid q(unsigned x) { unsigned y = 3, v = 1, w = 2;\n";
         writer.block(3, 2);
-        writer.text += "}\nint main(void) { unsigned x = nondet() % 8, y = nondet() % 8, v = 0, w = 0;\n";
+        writer.text +=
+            "}\nint main(void) { unsigned x = nondet() % 8, y = nondet() % 8, v = 0, w = 0;\n";
         writer.block(6, 3);
         let error = writer.condition();
         let _ = write!(writer.text, "if ({error}) reach_error();\n return 0; }}\n");
@@ -235,7 +245,9 @@ impl Writer {
                 let what = ["reach_error();", "abort();"][self.random.below(2)];
                 format!("if ({condition}) {what}\n")
             }
-            10 if self.in_loop => format!("if ({condition}) {}\n", ["break;", "continue;"][self.random.below(2)]),
+            10 if self.in_loop => {
+                format!("if ({condition}) {}\n", ["break;", "continue;"][self.random.below(2)])
+            }
             11 | 12 => {
                 let _ = write!(self.text, "if ({condition}) ");
                 self.nested(depth);
@@ -296,7 +308,7 @@ struct Tape {
 }
 
 impl Inputs for Tape {
-    fn value(&mut self, asked: Asked, ty: IntTy) -> Option<i128> {
+    fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128> {
         let queue = self.kept.entry(asked.edge).or_default();
         match &mut self.random {
             Some(random) => {
@@ -308,7 +320,7 @@ impl Inputs for Tape {
         }
     }
 
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         None
     }
 }
@@ -316,22 +328,28 @@ impl Inputs for Tape {
 fn run(program: &Program, tape: &mut Tape) -> Option<End> {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);
-    let mut machine = Machine::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
+    let mut machine = Interpreter::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
     machine.run(tape, 2000)
 }
 
 #[test]
 fn slices_reach_errors_where_programs_do() {
-    let rounds = std::env::var("CPA_RANDOM_PROGRAMS").ok().and_then(|number| number.parse().ok()).unwrap_or(300);
+    let rounds = std::env::var("CPA_RANDOM_PROGRAMS")
+        .ok()
+        .and_then(|number| number.parse().ok())
+        .unwrap_or(300);
     let (mut errors, mut ends, mut left_out) = (0, 0, 0);
     for seed in 0..rounds {
         let text = Writer::program(seed);
         let (program, slice) = sliced(&text);
         left_out += usize::from(slice.branches > 0);
         for inputs in 0..8 {
-            let mut tape = Tape { random: Some(Random::new(seed * 8 + inputs)), kept: BTreeMap::new() };
+            let mut tape =
+                Tape { random: Some(Random::new(seed * 8 + inputs)), kept: BTreeMap::new() };
             // A run without an end may have one in the slice.
-            let Some(end) = run(&program, &mut tape).filter(|end| *end != End::Diverges) else { continue };
+            let Some(end) = run(&program, &mut tape).filter(|end| *end != End::Diverges) else {
+                continue;
+            };
             tape.random = None;
             let other = run(&slice.program, &mut tape);
             match end {
@@ -342,11 +360,18 @@ fn slices_reach_errors_where_programs_do() {
                 End::Returned | End::Halted(_) => {
                     ends += 1;
                     let without = matches!(other, Some(End::Returned | End::Halted(_)));
-                    assert!(without, "seed {seed}: {end:?}, {other:?}\n{text}\n{}", slice.program.dump());
+                    assert!(
+                        without,
+                        "seed {seed}: {end:?}, {other:?}\n{text}\n{}",
+                        slice.program.dump()
+                    );
                 }
                 end => panic!("seed {seed}: {end:?}\n{text}"),
             }
         }
     }
-    assert!(errors > rounds && ends > rounds && left_out * 3 > rounds as usize, "{errors} {ends} {left_out}");
+    assert!(
+        errors > rounds && ends > rounds && left_out * 3 > rounds as usize,
+        "{errors} {ends} {left_out}"
+    );
 }

@@ -81,6 +81,7 @@ impl Builder {
         self.nodes.extend(rpo.map(|rpo| Node { func, rpo, leaving: vec![], entering: vec![] }));
         let body = Some(Body { entry: n(first), exit: n(first + nodes - 1) });
         self.funcs.push(Function {
+            linkage: cfa::Linkage::External,
             name: name.into(),
             params: vec![],
             ret: None,
@@ -122,7 +123,7 @@ impl Builder {
         // Replaces the tables of a loaded program; all spans point to its first character.
         let source =
             Source { name: "toy.c".to_owned(), text: "int main(void) { return 0; }".to_owned() };
-        let mut program = cfa::load(&[source], &Options::default()).unwrap();
+        let mut program = cfa_c::load(&[source], &Options::default()).unwrap();
         (program.nodes, program.edges, program.funcs) = (self.nodes, self.edges, self.funcs);
         (program.entry, program.main) = (n(0), FuncId::new(0));
         Toys { program: Arc::new(program), ops: Rc::new(self.ops) }

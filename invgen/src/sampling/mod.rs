@@ -11,7 +11,7 @@ use std::rc::Rc;
 
 use cfa::Program;
 use cfa::ids::NodeId;
-use cfa::machine::{Code, Machine, Setup, Storage};
+use cfa_interp::{Code, Interpreter, Setup, Storage};
 use cpa_core::{Cx, Stop};
 
 use crate::sampling::inputs::RandomInputs;
@@ -23,7 +23,7 @@ const REPLAY_STEPS: u32 = 200_000;
 
 /// Runs the interpreter on random inputs and reports the visits of breakpoints.
 struct Sampler {
-    machine: Machine,
+    machine: Interpreter,
     inputs: RandomInputs,
     /// Back edges and breakpoints passed in all executions.
     steps: u32,
@@ -39,7 +39,7 @@ impl Sampler {
         memory: usize,
     ) -> Option<Self> {
         let setup = Setup { pauses, ..Setup::new(targets, Storage::Inputs) };
-        let machine = Machine::new(Rc::new(Code::new(program, &setup).ok()?), memory);
+        let machine = Interpreter::new(Rc::new(Code::new(program, &setup).ok()?), memory);
         Some(Self {
             machine,
             inputs: RandomInputs::new(program),
@@ -55,7 +55,7 @@ impl Sampler {
         cx: &Cx,
         limit: u32,
         mut retries: u32,
-        mut visit: impl FnMut(&Machine, NodeId),
+        mut visit: impl FnMut(&Interpreter, NodeId),
     ) -> Result<u32, Stop> {
         let Self { machine, inputs, .. } = self;
         machine.reset();

@@ -8,8 +8,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::ids::VarId;
-use cfa::machine::{Asked, Code, End, Inputs, Machine, Random, Setup, Storage};
 use cfa::{IntTy, Program, Property, Source};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
 use cfa_smt::Encoding;
 use cpa_core::Cx;
 use cpa_predicate::Manager;
@@ -27,14 +27,14 @@ const STAGES: [usize; 4] = [1, 1, 1, 5];
 struct Numbers<'r>(&'r mut Random);
 
 impl Inputs for Numbers<'_> {
-    fn value(&mut self, _asked: Asked, ty: IntTy) -> Option<i128> {
+    fn value(&mut self, _asked: InputRequest, ty: IntTy) -> Option<i128> {
         let shift = self.0.below(128).min(62);
         let value = i128::from(self.0.next().cast_signed() >> shift);
         let edge = if self.0.below(2) == 0 { ty.min() } else { ty.max() };
         Some(if self.0.below(12) == 0 { edge } else { ty.wrap(value) })
     }
 
-    fn byte(&mut self, _asked: Asked, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         Some(0)
     }
 }
@@ -111,7 +111,7 @@ fn runs(program: &Program, random: &mut Random) -> (Visits, bool) {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { pauses: &program.loops.heads, ..Setup::new(&targets, Storage::Inputs) };
     let mut machine =
-        Machine::new(Rc::new(Code::new(program, &setup).expect("few variables")), 1 << 20);
+        Interpreter::new(Rc::new(Code::new(program, &setup).expect("few variables")), 1 << 20);
     let (mut visits, mut violated) = (Visits::new(), false);
     for _ in 0..RUNS {
         machine.reset();
@@ -198,7 +198,7 @@ fn load(text: &str) -> Arc<Program> {
         void assume(int c) { if (!c) abort(); } void check(int c) { if (!c) reach_error(); } ";
     let source = Source { name: "t.c".into(), text: format!("{head}{text}") };
     Arc::new(
-        cfa::load(&[source], &cfa::Options::default())
+        cfa_c::load(&[source], &cfa::Options::default())
             .unwrap_or_else(|error| panic!("{error}: {text}")),
     )
 }

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Equality and bit-vector comparison.
 //!
-//! Canonical atoms: `=`, `<=u` and `<=s` with a constant on the right, so that a condition and its negation share one
-//! atom. Comparisons are carried out at the smallest width that extensions leave, and with a constant they move
-//! through invertible operations.
+//! The canonical atoms are `=`, `<=u` and `<=s` with any constant on the right, so a condition and
+//! its negation share an atom. Extensions are cancelled, and invertible operations move to the
+//! constant side.
 
 use super::ids::{Sort, TermId};
-use super::leaves::{Comparison, LeafOp};
+use super::ite_lifting::{Comparison, LeafOp};
 use super::node::{BvBin, BvCmp, Term};
 use super::semantics::{bv_cmp, from_signed, mask, sext, signed_max, signed_min, to_signed};
 use super::store::Terms;
 
-/// An extension: the operand, its width, whether by sign.
+/// The operand of a sign or zero extension, with its width.
 #[derive(Copy, Clone)]
 struct Extension {
     arg: TermId,
@@ -40,11 +40,6 @@ impl Terms {
         self.not(equal)
     }
 
-    /// Disequality; another name of [`Terms::ne`].
-    pub fn distinct(&mut self, a: TermId, b: TermId) -> TermId {
-        self.ne(a, b)
-    }
-
     fn bv_eq(&mut self, a: TermId, b: TermId) -> TermId {
         match (self.as_bv(a), self.as_bv(b)) {
             (Some(x), Some(y)) => return self.bool(x == y),
@@ -71,30 +66,19 @@ impl Terms {
             }
             _ => {}
         }
-        if let Some(t) = self.polynomial_eq(a, b) {
-            return t;
-        }
-        self.ordered_eq(a, b)
+        self.polynomial_eq(a, b).unwrap_or_else(|| self.ordered_eq(a, b))
     }
 
     fn as_extension(&self, t: TermId) -> Option<Extension> {
-        match *self.get(t) {
-            Term::Zext { arg, .. } => {
-                Some(Extension { arg, width: self.width(arg), signed: false })
-            }
-            Term::Sext { arg, .. } => Some(Extension { arg, width: self.width(arg), signed: true }),
-            _ => None,
-        }
+        let (Term::Zext { arg, .. } | Term::Sext { arg, .. }) = *self.get(t) else { return None };
+        let signed = matches!(self.get(t), Term::Sext { .. });
+        Some(Extension { arg, width: self.width(arg), signed })
     }
 
     /// Two extensions of one kind at the larger of the operands' widths.
     fn common_width(&mut self, x: Extension, y: Extension) -> (TermId, TermId) {
         let width = x.width.max(y.width);
-        if x.signed {
-            (self.sext(width, x.arg), self.sext(width, y.arg))
-        } else {
-            (self.zext(width, x.arg), self.zext(width, y.arg))
-        }
+        (self.extend(width, x.arg, x.signed), self.extend(width, y.arg, y.signed))
     }
 
     /// `a = b` where `b` is constant and `a` is not.
@@ -145,16 +129,11 @@ impl Terms {
             }
             _ => None,
         };
-        match moved {
-            Some((x, k)) => {
-                let k = self.bv(self.width(x), k);
-                match self.nested(|terms| terms.eq(x, k)) {
-                    Some(t) => t,
-                    None => self.intern(Term::Eq(a, b)),
-                }
-            }
-            None => self.intern(Term::Eq(a, b)),
-        }
+        let solved = moved.and_then(|(x, k)| {
+            let k = self.bv(self.width(x), k);
+            self.nested(|terms| terms.eq(x, k))
+        });
+        solved.unwrap_or_else(|| self.intern(Term::Eq(a, b)))
     }
 
     /// `ite(c, x, l) = k` for constants l and k: `c & x = k` or `!c | x = k`.
@@ -215,8 +194,8 @@ impl Terms {
         }
         match (self.as_extension(a), self.as_extension(b)) {
             (Some(x), Some(y)) if x.signed == y.signed => {
-                // Extension by zeros keeps the unsigned order and makes the signed one equal to it; extension by the
-                // sign keeps both orders.
+                // After zero extension, both orders agree with the unsigned order of the operands.
+                // Sign extension preserves both orders.
                 let op = if x.signed { op } else { BvCmp::Ule };
                 let (x, y) = self.common_width(x, y);
                 return self.at_most(op, x, y);
@@ -254,12 +233,12 @@ impl Terms {
             };
         }
         let (least, greatest) = (self.ones(a), self.upper_bound(a));
-        // Those that are not negative are above.
+        // Every non-negative value of `a` exceeds `k`, so this is a sign test.
         if signed && k < least && least <= signed_max(width) && greatest > signed_max(width) {
             let negative = self.bv(width, mask(width));
             return self.at_most(op, a, negative);
         }
-        // Values without the sign bit are ordered alike.
+        // Both orders agree on non-negative values.
         if !signed || greatest <= signed_max(width) {
             let negative = signed && to_signed(width, k) < 0;
             if negative || least > k {

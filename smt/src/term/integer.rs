@@ -1,105 +1,74 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Constructors of integer terms.
 //!
-//! Sums are kept in linear normal form, and comparisons as `sum <= constant` or `sum = constant` with coprime
-//! coefficients of which the first is positive (constants are rounded as in a Gomory cut), so that equivalent linear
-//! constraints and their negations share one atom. Products of sums are multiplied out, so the same holds for
-//! polynomial constraints, whose products count as variables. Where 128 bits do not hold a coefficient, or a sum has more than
-//! [`MONOMIALS`] summands, the term is left as it was written.
+//! Sums are kept in linear normal form. Atoms are `sum <= constant` or `sum = constant`, with
+//! coprime coefficients, the first positive, and a tightened constant, so equivalent constraints
+//! and their negations share an atom. Products are expanded, and nonlinear monomials act as
+//! variables. On 128-bit overflow, or beyond [`MAX_MONOMIALS`] summands, terms are not normalised.
 
 use super::ids::TermId;
-use super::leaves::{Comparison, LeafOp};
+use super::ite_lifting::{Comparison, LeafOp};
 use super::node::Term;
-use super::semantics::{gcd, int_div, int_mod};
+use super::semantics::{int_div, int_mod};
 use super::store::Terms;
+use num_integer::gcd;
+use numeric::affine::Affine;
+use numeric::ring::Integers;
 
 /// Number of monomials up to which sums are merged.
-const MONOMIALS: usize = 64;
+const MAX_MONOMIALS: usize = 64;
 /// Number of products up to which a product of sums is multiplied out.
-const PRODUCTS: usize = 36;
+const MAX_PRODUCTS: usize = 36;
 /// Degree up to which products are sorted.
-const DEGREE: usize = 8;
+const MAX_DEGREE: usize = 8;
 
-/// `sum of coefficient * base + constant`, sorted by base, no coefficient zero.
-struct Linear {
-    monomials: Vec<(TermId, i128)>,
-    constant: i128,
-}
+/// A linear form over non-sum terms.
+type Linear = Affine<TermId, i128>;
 
-impl Linear {
-    /// `self + factor * other`; None if a number or the sum gets too large.
-    fn plus(&self, factor: i128, other: &Linear) -> Option<Linear> {
-        if self.monomials.len() + other.monomials.len() > MONOMIALS {
-            return None;
-        }
-        let mut monomials = Vec::with_capacity(self.monomials.len() + other.monomials.len());
-        let (mut i, mut j) = (0, 0);
-        while i < self.monomials.len() || j < other.monomials.len() {
-            let mine = self.monomials.get(i).copied();
-            let theirs = other.monomials.get(j).copied();
-            let (base, coefficient) = match (mine, theirs) {
-                (Some((x, c)), Some((y, d))) if x == y => {
-                    (i, j) = (i + 1, j + 1);
-                    (x, c.checked_add(factor.checked_mul(d)?)?)
-                }
-                (Some((x, c)), theirs) if theirs.is_none_or(|(y, _)| x < y) => {
-                    i += 1;
-                    (x, c)
-                }
-                (_, theirs) => {
-                    let (y, d) = theirs?;
-                    j += 1;
-                    (y, factor.checked_mul(d)?)
-                }
-            };
-            if coefficient != 0 {
-                monomials.push((base, coefficient));
-            }
-        }
-        let constant = self.constant.checked_add(factor.checked_mul(other.constant)?)?;
-        Some(Linear { monomials, constant })
-    }
+/// `a + factor * b`; `None` on overflow or if there are too many summands.
+fn plus(a: &Linear, factor: i128, b: &Linear) -> Option<Linear> {
+    (a.terms.len() + b.terms.len() <= MAX_MONOMIALS).then(|| a.add_scaled(Integers, factor, b))?
 }
 
 impl Terms {
     fn linear(&self, t: TermId) -> Linear {
-        let mut linear = Linear { monomials: Vec::new(), constant: 0 };
+        let mut linear = Linear::constant(0);
         match self.get(t) {
             Term::IntAdd(xs) if self.is_normal_sum(xs) => {
                 for &x in xs {
                     match *self.get(x) {
                         Term::Int(k) => linear.constant = k,
-                        Term::IntMulConst(c, base) => linear.monomials.push((base, c)),
-                        _ => linear.monomials.push((x, 1)),
+                        Term::IntMulConst(c, base) => linear.terms.push((base, c)),
+                        _ => linear.terms.push((x, 1)),
                     }
                 }
             }
             &Term::Int(k) => linear.constant = k,
             &Term::IntMulConst(c, base) if !matches!(self.get(base), Term::IntAdd(_)) => {
-                linear.monomials.push((base, c));
+                linear.terms.push((base, c));
             }
-            _ => linear.monomials.push((t, 1)),
+            _ => linear.terms.push((t, 1)),
         }
         linear
     }
 
-    /// Sums that grew too large are not in normal form: they hold other sums.
+    /// Whether a sum is in normal form; oversized and overflowing ones are not.
     fn is_normal_sum(&self, xs: &[TermId]) -> bool {
         let base = |x: TermId| match *self.get(x) {
             Term::IntMulConst(_, b) => b,
             _ => x,
         };
-        xs.len() <= MONOMIALS + 1
+        xs.len() <= MAX_MONOMIALS + 1
             && xs.iter().all(|&x| !matches!(self.get(base(x)), Term::IntAdd(_)))
             && xs.windows(2).all(|w| {
-                self.as_int(w[1]).is_some()
-                    || (self.as_int(w[0]).is_none() && base(w[0]) < base(w[1]))
+                self.as_int(w[0]).is_none()
+                    && (self.as_int(w[1]).is_some() || base(w[0]) < base(w[1]))
             })
     }
 
     fn linear_term(&mut self, linear: &Linear) -> TermId {
-        let mut operands = Vec::with_capacity(linear.monomials.len() + 1);
-        for &(base, c) in &linear.monomials {
+        let mut operands = Vec::with_capacity(linear.terms.len() + 1);
+        for &(base, c) in &linear.terms {
             operands.push(if c == 1 { base } else { self.intern(Term::IntMulConst(c, base)) });
         }
         if linear.constant != 0 || operands.is_empty() {
@@ -149,7 +118,7 @@ impl Terms {
         if let Some(t) = pushed {
             return t;
         }
-        if let Some(sum) = self.linear(a).plus(factor, &self.linear(b)) {
+        if let Some(sum) = plus(&self.linear(a), factor, &self.linear(b)) {
             return self.linear_term(&sum);
         }
         let b = match (factor, self.as_int(b)) {
@@ -167,11 +136,11 @@ impl Terms {
         if let Some(t) = self.on_leaves(LeafOp::IntMulConst(k), a, false) {
             return t;
         }
-        let zero = Linear { monomials: Vec::new(), constant: 0 };
+        let zero = Linear::constant(0);
         if k == 0 {
             return self.linear_term(&zero);
         }
-        match zero.plus(k, &self.linear(a)) {
+        match plus(&zero, k, &self.linear(a)) {
             Some(product) => self.linear_term(&product),
             None => self.intern(Term::IntMulConst(k, a)),
         }
@@ -186,39 +155,36 @@ impl Terms {
                 if let Some(t) = self.on_const_choices(a, b, |terms, x, y| terms.int_mul(x, y)) {
                     return t;
                 }
-                match self.product(a, b) {
-                    Some(t) => t,
-                    None => self.intern(Term::IntMul(a.min(b), a.max(b))),
-                }
+                self.product(a, b).unwrap_or_else(|| self.intern(Term::IntMul(a.min(b), a.max(b))))
             }
         }
     }
 
-    /// The product of two sums as a sum of products; None if that would be large.
+    /// The product of two sums as a sum of products; `None` if that would be large.
     fn product(&mut self, a: TermId, b: TermId) -> Option<TermId> {
         let (left, right) = (self.linear(a), self.linear(b));
-        if left.monomials.len() * right.monomials.len() > PRODUCTS {
+        if left.terms.len() * right.terms.len() > MAX_PRODUCTS {
             return None;
         }
-        let zero = Linear { monomials: Vec::new(), constant: 0 };
-        let mut sum = zero.plus(right.constant, &left)?;
-        sum =
-            sum.plus(left.constant, &Linear { monomials: right.monomials.clone(), constant: 0 })?;
-        for &(x, c) in &left.monomials {
-            for &(y, d) in &right.monomials {
+        let zero = Linear::constant(0);
+        let mut sum = plus(&zero, right.constant, &left)?;
+        sum = plus(&sum, left.constant, &Linear { terms: right.terms.clone(), constant: 0 })?;
+        for &(x, c) in &left.terms {
+            for &(y, d) in &right.terms {
                 let base = self.base_product(x, y)?;
-                let monomials = vec![(base, c.checked_mul(d)?)];
-                sum = sum.plus(1, &Linear { monomials, constant: 0 })?;
+                let terms = vec![(base, c.checked_mul(d)?)];
+                sum = plus(&sum, 1, &Linear { terms, constant: 0 })?;
             }
         }
         Some(self.linear_term(&sum))
     }
 
-    /// The product of two products without coefficients, its factors sorted; None if the degree is large.
+    /// The product of two products without coefficients, its factors sorted; `None` if the degree
+    /// is large.
     fn base_product(&mut self, x: TermId, y: TermId) -> Option<TermId> {
         let mut factors = self.factors(x);
         factors.extend(self.factors(y));
-        if factors.len() > DEGREE {
+        if factors.len() > MAX_DEGREE {
             return None;
         }
         factors.sort_unstable();
@@ -232,7 +198,7 @@ impl Terms {
         while let Term::IntMul(x, y) = *self.get(rest) {
             factors.push(y);
             rest = x;
-            if factors.len() > DEGREE {
+            if factors.len() > MAX_DEGREE {
                 return vec![t];
             }
         }
@@ -240,10 +206,11 @@ impl Terms {
         factors
     }
 
-    /// SMT-LIB `div` by a constant: the remainder is never negative, so it rounds down for a positive constant.
+    /// SMT-LIB `div` (Euclidean division) by a constant.
     ///
     /// # Panics
-    /// The caller guarantees that the constant is not 0.
+    ///
+    /// If `k` is zero.
     pub fn int_div(&mut self, a: TermId, k: i128) -> TermId {
         assert_ne!(k, 0, "division by the constant 0 has no meaning");
         if let Some(q) = self.as_int(a).and_then(|a| int_div(a, k)) {
@@ -259,10 +226,11 @@ impl Terms {
         }
     }
 
-    /// SMT-LIB `mod` by a constant: never negative.
+    /// SMT-LIB `mod` by a constant; never negative.
     ///
     /// # Panics
-    /// The caller guarantees that the constant is not 0.
+    ///
+    /// If `k` is zero.
     pub fn int_mod(&mut self, a: TermId, k: i128) -> TermId {
         assert_ne!(k, 0, "division by the constant 0 has no meaning");
         if let Some(r) = self.as_int(a).and_then(|a| int_mod(a, k)) {
@@ -280,7 +248,7 @@ impl Terms {
         }
     }
 
-    /// At most.
+    /// Less than or equal.
     pub fn int_le(&mut self, a: TermId, b: TermId) -> TermId {
         if a == b {
             return TermId::TRUE;
@@ -288,14 +256,8 @@ impl Terms {
         if let (Some(x), Some(y)) = (self.as_int(a), self.as_int(b)) {
             return self.bool(x <= y);
         }
-        match self
-            .linear(a)
-            .plus(-1, &self.linear(b))
-            .and_then(|difference| self.le_zero(&difference))
-        {
-            Some(t) => t,
-            None => self.intern(Term::IntLe(a, b)),
-        }
+        let normal = plus(&self.linear(a), -1, &self.linear(b)).and_then(|d| self.le_zero(&d));
+        normal.unwrap_or_else(|| self.intern(Term::IntLe(a, b)))
     }
 
     /// Less than.
@@ -304,7 +266,7 @@ impl Terms {
         self.not(t)
     }
 
-    /// At least.
+    /// Greater than or equal.
     pub fn int_ge(&mut self, a: TermId, b: TermId) -> TermId {
         self.int_le(b, a)
     }
@@ -316,27 +278,25 @@ impl Terms {
 
     /// The greatest common divisor of the coefficients with the sign of the first one.
     fn content(linear: &Linear) -> Option<i128> {
-        let (_, first) = *linear.monomials.first()?;
-        let g = linear.monomials.iter().fold(0, |g, &(_, c)| gcd(g, c.unsigned_abs()));
+        let (_, first) = *linear.terms.first()?;
+        let g = linear.terms.iter().fold(0, |g, &(_, c)| gcd(g, c.unsigned_abs()));
         let g = i128::try_from(g).ok()?;
         Some(if first < 0 { -g } else { g })
     }
 
     fn divided(linear: &Linear, g: i128) -> Option<Linear> {
-        let monomials = linear
-            .monomials
-            .iter()
-            .map(|&(x, c)| Some((x, c.checked_div(g)?)))
-            .collect::<Option<Vec<_>>>()?;
-        Some(Linear { monomials, constant: 0 })
+        let terms = linear.terms.iter().map(|&(x, c)| Some((x, c.checked_div(g)?)));
+        Some(Linear { terms: terms.collect::<Option<_>>()?, constant: 0 })
     }
 
     /// `linear <= 0`.
     fn le_zero(&mut self, linear: &Linear) -> Option<TermId> {
-        let Some(g) = Self::content(linear) else { return Some(self.bool(linear.constant <= 0)) };
+        let Some(g) = Self::content(linear) else {
+            return linear.as_constant().map(|k| self.bool(k <= 0));
+        };
         let sum = Self::divided(linear, g)?;
-        // g * sum + constant <= 0. For g > 0: sum <= floor(-constant / g). For g < 0: sum >= constant / -g, rounded
-        // up, which is the negation of sum <= ceil(constant / -g) - 1.
+        // g * sum + constant <= 0. For g > 0: sum <= floor(-constant / g). For g < 0: sum >=
+        // constant / -g, rounded up, which is the negation of sum <= ceil(constant / -g) - 1.
         let (bound, negated) = if g > 0 {
             (linear.constant.checked_neg()?.div_euclid(g), false)
         } else {
@@ -364,19 +324,15 @@ impl Terms {
         if let Some(t) = self.on_same_condition(Comparison::Eq, a, b) {
             return t;
         }
-        match self
-            .linear(a)
-            .plus(-1, &self.linear(b))
-            .and_then(|difference| self.eq_zero(&difference))
-        {
-            Some(t) => t,
-            None => self.intern(Term::Eq(a, b)),
-        }
+        let normal = plus(&self.linear(a), -1, &self.linear(b)).and_then(|d| self.eq_zero(&d));
+        normal.unwrap_or_else(|| self.intern(Term::Eq(a, b)))
     }
 
     /// `linear = 0`.
     fn eq_zero(&mut self, linear: &Linear) -> Option<TermId> {
-        let Some(g) = Self::content(linear) else { return Some(self.bool(linear.constant == 0)) };
+        let Some(g) = Self::content(linear) else {
+            return linear.as_constant().map(|k| self.bool(k == 0));
+        };
         let sum = Self::divided(linear, g)?;
         if linear.constant.checked_rem(g)? != 0 {
             return Some(TermId::FALSE);

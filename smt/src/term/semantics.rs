@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Operators on concrete bit-vectors, as SMT-LIB's theory FixedSizeBitVectors defines them, and on integers.
+//! Operators on concrete bit-vectors, as SMT-LIB's theory FixedSizeBitVectors defines them, and on
+//! integers.
 
 use super::node::{BvBin, BvCmp, BvUn};
 
@@ -14,7 +15,7 @@ pub fn to_signed(width: u32, bits: u128) -> i128 {
     ((bits << unused) as i128) >> unused
 }
 
-/// The bits of a signed number, cut to the width.
+/// The two's complement bits of a number, truncated to the width.
 pub fn from_signed(width: u32, v: i128) -> u128 {
     v as u128 & mask(width)
 }
@@ -47,13 +48,8 @@ pub(crate) fn bv_bin(op: BvBin, width: u32, a: u128, b: u128) -> u128 {
         BvBin::Udiv => a.checked_div(b).unwrap_or(ones),
         BvBin::Urem => a.checked_rem(b).unwrap_or(a),
         // SMT-LIB defines the signed operators by the unsigned ones on absolute values.
-        BvBin::Sdiv if b == 0 => {
-            if sa < 0 {
-                1
-            } else {
-                ones
-            }
-        }
+        BvBin::Sdiv if b == 0 && sa < 0 => 1,
+        BvBin::Sdiv if b == 0 => ones,
         BvBin::Sdiv => sa.wrapping_div(sb) as u128,
         BvBin::Srem if b == 0 => a,
         BvBin::Srem => sa.wrapping_rem(sb) as u128,
@@ -87,30 +83,21 @@ pub(crate) fn sext(from: u32, to: u32, a: u128) -> u128 {
     from_signed(to, to_signed(from, a))
 }
 
-/// SMT-LIB `div`. None for a zero divisor or where 128 bits do not hold the result.
+/// SMT-LIB `div`. `None` for a zero divisor or where 128 bits do not hold the result.
 pub(crate) fn int_div(a: i128, k: i128) -> Option<i128> {
     a.checked_div_euclid(k)
 }
 
-/// SMT-LIB `mod`. None for a zero divisor.
+/// SMT-LIB `mod`. `None` for a zero divisor.
 pub(crate) fn int_mod(a: i128, k: i128) -> Option<i128> {
     if k == -1 { Some(0) } else { a.checked_rem_euclid(k) }
 }
 
-/// The inverse of an odd number modulo 2^width (Newton's iteration doubles the number of right bits).
+/// The inverse of an odd number modulo `2^width`, by Newton's iteration.
 pub fn inverse_odd(width: u32, a: u128) -> u128 {
     let mut x = a;
     for _ in 0..7 {
         x = x.wrapping_mul(2u128.wrapping_sub(a.wrapping_mul(x)));
     }
     x & mask(width)
-}
-
-/// The greatest common divisor of the absolute values; 0 for two zeros.
-pub fn gcd(a: u128, b: u128) -> u128 {
-    let (mut a, mut b) = (a, b);
-    while b != 0 {
-        (a, b) = (b, a % b);
-    }
-    a
 }

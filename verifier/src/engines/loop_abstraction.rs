@@ -101,7 +101,7 @@ impl LoopAbstraction {
         }
         config.loop_strategies.push(Strategy::Base);
         let options = cfa::Options { loop_sites: true, ..program.options.clone() };
-        let source = cfa::load(&program.sources[..program.user_sources], &options);
+        let source = cfa_c::load(&program.sources[..program.user_sources], &options);
         let source = Arc::new(source.map_err(|error| Stop::Internal(error.to_string()))?);
         let loops = Loops::new(&source, &source.targets(&property), purpose);
         let enabled = |strategy: &Strategy| config.loop_strategies.contains(strategy);

@@ -261,7 +261,7 @@ fn emitted_programs_agree_on_tasks() {
         };
         let options = Options { machine, loop_sites: true, ..Options::default() };
         let source = Source { name: task.into(), text };
-        agree(&cfa::load(&[source], &options).unwrap(), &Invariants::new());
+        agree(&cfa_c::load(&[source], &options).unwrap(), &Invariants::new());
     }
 }
 
@@ -280,7 +280,7 @@ fn agree(program: &Program, known: &Invariants) {
         };
         let emitted = emit(program, &loops, of);
         let source = Source { name: "emitted.c".into(), text: emitted.clone() };
-        let of_emitted = bounded(cfa::load(&[source], &program.options).unwrap());
+        let of_emitted = bounded(cfa_c::load(&[source], &program.options).unwrap());
         let of_automaton =
             bounded(Arc::unwrap_or_clone(Augmented::fixed(program, &loops, of).program));
         assert_eq!(of_emitted, of_automaton, "{strategy}\n{emitted}");

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Front-end errors.
+
+use cfa::Source;
+use cfa::location::{LineTable, Location};
+use thiserror::Error;
+
+/// An error that prevents a program from being loaded.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+pub enum LoadError {
+    /// The source is malformed or uses unsupported syntax.
+    #[error("{at}: {construct}; {advice}")]
+    Syntax {
+        /// The source location.
+        at: Location,
+        /// The offending construct.
+        construct: String,
+        /// A suggested fix.
+        advice: String,
+    },
+    /// Two declarations of a symbol conflict.
+    #[error("{at}: {problem}; {advice}")]
+    Annotation {
+        /// The location of the second declaration.
+        at: Location,
+        /// The conflict, with the location of the first declaration.
+        problem: String,
+        /// A suggested fix.
+        advice: &'static str,
+    },
+    /// The entry function is not defined.
+    #[error("there is no function '{0}' with a body; pass all source files of the program")]
+    NoEntry(String),
+    /// A source file is too long.
+    #[error("{0}: the file has 2 GiB or more")]
+    TooLong(String),
+}
+
+/// A syntax error whose byte offset is not yet resolved to a source location.
+#[derive(Debug)]
+pub(crate) struct ParseError {
+    at: u32,
+    pub(crate) construct: String,
+    advice: String,
+}
+
+impl ParseError {
+    pub(crate) fn new(at: u32, construct: impl Into<String>, advice: impl Into<String>) -> Self {
+        Self { at, construct: construct.into(), advice: advice.into() }
+    }
+
+    /// Resolves the offset in `source`, optionally honouring line markers.
+    pub(crate) fn locate(self, source: &Source, line_markers: bool) -> LoadError {
+        let at = LineTable::new(&source.text, line_markers).location(&source.name, self.at);
+        LoadError::Syntax { at, construct: self.construct, advice: self.advice }
+    }
+}

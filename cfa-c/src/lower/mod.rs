@@ -1,0 +1,590 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Lowering of C to control-flow automata: the driver and its shared state.
+//!
+//! Floating-point values are represented by their bits (`float`) and pointers by addresses. Objects
+//! that need no address live in variables, all others in memory (`lvalue`, `object`). A value of an
+//! unmodelled type such as `long double` is *opaque*: it may be declared and copied, but any other
+//! use becomes an [`Op::Unsupported`] edge.
+
+mod assertion;
+mod assign;
+mod assumptions;
+mod atomic;
+mod builtin;
+mod call;
+mod context;
+mod control;
+mod copy;
+mod decl;
+mod enums;
+mod expr;
+mod float;
+mod format;
+mod function;
+mod globals;
+mod havoc;
+mod heap;
+mod init;
+mod intrinsic;
+mod labels;
+pub(crate) mod libc;
+mod linkage;
+mod loop_sites;
+mod lvalue;
+mod math;
+mod nans;
+mod object;
+mod ops;
+mod orders;
+mod overflow;
+mod placement;
+mod preanalysis;
+mod printf;
+mod qualifiers;
+mod regions;
+mod scanf;
+mod scope;
+mod sorting;
+mod special_symbols;
+mod startup;
+mod stmt;
+mod tail_recursion;
+mod unsequenced;
+mod variables;
+mod variadic;
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use cfa::MachineModel;
+use cfa::builder::RawGraph;
+use cfa::exprs::Exprs;
+use cfa::ids::{ExprId, FuncId, NodeId, VarId};
+use cfa::ir::{Function, Op, Span, Var};
+use cfa::location::LineTable;
+use cfa::loops::Loops;
+use cfa::names::{Declaration, LoopStatement};
+use cfa::{Options, Program, Source, UndefinedFunctions};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef};
+use crate::error::{LoadError, ParseError};
+use crate::layout::Record;
+use crate::qualifiers::Qualification;
+use crate::symbols::{SymbolKey, Symbols};
+use crate::types::{FunctionType, Type};
+
+use context::{Alive, Cx, Feedback, Label, Switch};
+use decl::params_of;
+use linkage::Extents;
+use lvalue::{Place, Slot};
+use object::Memory;
+use preanalysis::Preanalysis;
+use scope::Scope;
+use special_symbols::Links;
+
+/// Deeper expressions are spilled to temporaries, so that recursive traversals are safe.
+const DEPTH_LIMIT: u32 = 200;
+
+/// The entity that an identifier denotes.
+#[derive(Clone, Debug)]
+enum Binding {
+    Typedef(Type),
+    /// A variable of scalar type.
+    Var(VarId, Type),
+    /// An object that is in memory or in several variables.
+    Place(Place, Type),
+    /// A variable of an unmodelled type.
+    Opaque(Type),
+    Func(FuncId),
+    /// An enumeration constant.
+    Const(i128, Type),
+}
+
+#[derive(Clone, Debug)]
+enum Tag {
+    Record(usize),
+    Enum(Type),
+    /// An enumeration that is used before its definition, with the address of its first tag token.
+    ForwardEnum(*const u8),
+}
+
+/// The result of lowering an expression.
+#[derive(Clone, Debug)]
+enum Val {
+    /// A value of scalar type: an integer, `bool`, pointer or floating-point number; the expression
+    /// has the type's storage.
+    Int(ExprId, Type),
+    /// A structure or union, represented by its storage.
+    Aggregate(Place, Type),
+    /// An unmodelled value, with the diagnostic for a use of it.
+    Opaque(Type, Rc<str>),
+    Void,
+}
+
+/// The C-level information that supplements a [`Function`].
+#[derive(Clone)]
+struct Signature {
+    ret: Type,
+    params: Vec<Type>,
+    /// The variables of each parameter: one per scalar leaf, none for an opaque parameter.
+    vars: Vec<Rc<[Slot]>>,
+    /// The global variables that pass the parts of a returned structure.
+    ret_parts: Option<Rc<[Slot]>>,
+    variadic: bool,
+    /// The hidden parameter of a definition that reads its variadic arguments.
+    arguments: Option<VarId>,
+    unspecified: bool,
+    /// Whether the definition has an empty parameter list, and so ignores its arguments.
+    empty_list: bool,
+    /// Whether the function has been declared.
+    declared: bool,
+}
+
+impl Signature {
+    fn function_type(&self) -> FunctionType {
+        FunctionType {
+            ret: self.ret.clone(),
+            params: self.params.clone(),
+            unspecified: self.unspecified,
+            variadic: self.variadic,
+        }
+    }
+}
+
+/// A function body that is still to be lowered.
+struct Pending<'a> {
+    func: FuncId,
+    file: usize,
+    params: &'a [Param<'a>],
+    body: StmtRef,
+    range: Range,
+}
+
+/// The initialisation of an object with static storage duration.
+struct Init {
+    ops: Vec<Op>,
+    rank: Rank,
+    span: Span,
+}
+
+/// The precedence of an object's declarations; the greatest determines its initial value.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    /// `extern` without a definition.
+    Declared,
+    /// A definition without initialiser.
+    Tentative,
+    Explicit,
+}
+
+struct Lower<'a> {
+    machine: MachineModel,
+    sources: &'a [Source],
+    asts: &'a [Ast<'a>],
+    file: usize,
+    exprs: Exprs,
+    vars: Vec<Var>,
+    funcs: Vec<Function>,
+    signatures: Vec<Signature>,
+    records: Vec<Record>,
+    /// Records completed ahead of their definitions, keyed by the address of their AST member list.
+    completed: FxHashMap<usize, usize>,
+    /// The scope stack, starting with file scope.
+    scopes: Vec<Scope<'a>>,
+    /// The scopes of parameter lists that declare tags or constants.
+    prototypes: FxHashMap<*const Param<'a>, Scope<'a>>,
+    /// Objects and functions with external linkage.
+    externals: FxHashMap<&'a str, Binding>,
+    /// Objects and functions with internal linkage.
+    internals: FxHashMap<SymbolKey<'a>, Binding>,
+    symbols: &'a Symbols<'a>,
+    extents: Extents<'a>,
+    /// The result types of functions as each unit declares them.
+    result_types: Vec<Vec<(FuncId, Type)>>,
+    /// Whether each file mentions `volatile` or `_Atomic`.
+    has_qualifiers: Vec<bool>,
+    /// The qualifiers of member accesses and pointer values, by file and expression.
+    qualifications: FxHashMap<(usize, u32), Qualification>,
+    /// The expressions of each file whose type is irrelevant; computed on demand.
+    converted: FxHashMap<usize, FxHashSet<u32>>,
+    reliances: Vec<assumptions::Reliance>,
+    /// Within an unevaluated operand, the node of the enclosing evaluated code.
+    unevaluated_at: Option<NodeId>,
+    graph: RawGraph,
+    cur: NodeId,
+    cx: Cx<'a>,
+    preanalysis: Preanalysis<'a>,
+    links: Links<'a>,
+    /// Whether the code being lowered runs before the entry function.
+    before_start: bool,
+    memory: Memory,
+    inits: Vec<Init>,
+    /// The initialiser of each static object, keyed by its first variable or its address.
+    init_of: FxHashMap<ExprId, usize>,
+    var_names: FxHashMap<String, u32>,
+    calls: Vec<(Arc<str>, NodeId, Span)>,
+    labels: Vec<(Arc<str>, NodeId)>,
+    assumptions: Vec<String>,
+    evaluation_order: Option<Span>,
+    unsequenced: Vec<unsequenced::Unsequenced>,
+    /// The `qsort` and `bsearch` models that are called.
+    sorts: BTreeSet<FuncId>,
+    /// The number of operand groups so far.
+    groups: usize,
+    /// The feedback of earlier passes and of this one.
+    feedback: Feedback,
+    wanted: Feedback,
+    /// For each file, the offsets of the functions that read variadic arguments.
+    variadic_readers: Vec<Vec<u32>>,
+    /// The addresses of the arrays that pass variadic arguments.
+    argument_objects: FxHashSet<u64>,
+    /// The edge count after each `va_arg`.
+    lists_read: Vec<usize>,
+    /// The edge count after each atomic access.
+    atomic_writes: Vec<usize>,
+    /// The edges of `scanf` calls.
+    scans: Vec<std::ops::Range<usize>>,
+    /// The first file that defines library functions.
+    library: usize,
+    /// Whether heap objects have size headers.
+    size_headers: bool,
+    libc: libc::Libc,
+    undefined_functions: UndefinedFunctions,
+    line_markers: bool,
+    sites: loop_sites::Sites,
+    /// The bodyless functions whose behaviour is assumed.
+    undefined: BTreeSet<String>,
+    declarations: Vec<Declaration>,
+    loop_statements: Vec<LoopStatement>,
+    /// Whether there is a bit-field with more than 32 bits.
+    wide_fields: bool,
+}
+
+/// Lowers all translation units. Those from index `library` on contain library models, over which
+/// the program's declarations take precedence.
+pub(crate) fn lower<'a>(
+    sources: &'a [Source],
+    asts: &'a [Ast<'a>],
+    symbols: &'a Symbols<'a>,
+    library: usize,
+    options: &Options,
+) -> Result<Program, LoadError> {
+    let new = || lowering(sources, asts, symbols, library, options);
+    // An object is allocated at its first declaration, but a later unit may determine its size.
+    let mut extents = Extents::default();
+    if library > 1 && symbols.externals().any(|(_, symbol)| !symbol.is_function) {
+        let mut probe = new();
+        probe.file_scopes()?;
+        extents = probe.extents;
+    }
+    let mut feedback = Feedback::default();
+    loop {
+        let (program, wanted) =
+            Lower { extents: extents.clone(), feedback: feedback.clone(), ..new() }
+                .program(options)?;
+        if !feedback.adopt(wanted) {
+            return Ok(program);
+        }
+    }
+}
+
+/// The initial state of a lowering.
+fn lowering<'a>(
+    sources: &'a [Source],
+    asts: &'a [Ast<'a>],
+    symbols: &'a Symbols<'a>,
+    library: usize,
+    options: &Options,
+) -> Lower<'a> {
+    let mut graph = RawGraph::default();
+    // An unreachable node for file-scope expressions: array sizes and initialisers.
+    let nowhere = graph.node(FuncId::new(0), false);
+    let cx = Cx::new(FuncId::new(0), "".into(), Type::Void, None, nowhere);
+    Lower {
+        machine: options.machine,
+        sources,
+        asts,
+        file: 0,
+        exprs: Exprs::new(),
+        vars: Vec::new(),
+        funcs: Vec::new(),
+        signatures: Vec::new(),
+        records: Vec::new(),
+        completed: FxHashMap::default(),
+        scopes: Vec::new(),
+        prototypes: FxHashMap::default(),
+        externals: FxHashMap::default(),
+        internals: FxHashMap::default(),
+        symbols,
+        extents: Extents::default(),
+        result_types: vec![Vec::new(); asts.len()],
+        has_qualifiers: sources
+            .iter()
+            .map(|s| s.text.contains("volatile") || s.text.contains("_Atomic"))
+            .collect(),
+        qualifications: FxHashMap::default(),
+        converted: FxHashMap::default(),
+        reliances: Vec::new(),
+        unevaluated_at: None,
+        graph,
+        cur: nowhere,
+        cx,
+        preanalysis: Preanalysis::new(asts, symbols, &options.entry),
+        links: Links(symbols),
+        before_start: false,
+        memory: Memory::default(),
+        inits: Vec::new(),
+        init_of: FxHashMap::default(),
+        var_names: FxHashMap::default(),
+        calls: Vec::new(),
+        labels: Vec::new(),
+        assumptions: Vec::new(),
+        evaluation_order: None,
+        unsequenced: Vec::new(),
+        sorts: BTreeSet::new(),
+        groups: 0,
+        feedback: Feedback::default(),
+        wanted: Feedback::default(),
+        variadic_readers: asts.iter().map(variadic::readers).collect(),
+        argument_objects: FxHashSet::default(),
+        lists_read: Vec::new(),
+        atomic_writes: Vec::new(),
+        scans: Vec::new(),
+        library,
+        size_headers: heap::reallocates(asts),
+        libc: libc::Libc::new(asts, options),
+        undefined_functions: options.undefined_functions,
+        line_markers: options.line_markers,
+        sites: loop_sites::Sites::new(options.loop_sites),
+        undefined: BTreeSet::new(),
+        declarations: Vec::new(),
+        loop_statements: Vec::new(),
+        wide_fields: false,
+    }
+}
+
+impl<'a> Lower<'a> {
+    /// Lowers the file-scope declarations; returns the function bodies and the scopes of each file.
+    fn file_scopes(&mut self) -> Result<(Vec<Pending<'a>>, Vec<Vec<Scope<'a>>>), LoadError> {
+        let mut pending = Vec::new();
+        let mut file_scopes = Vec::new();
+        for file in 0..self.asts.len() {
+            self.file = file;
+            self.scopes = vec![Scope::of((0, u32::MAX))];
+            let found = self.collect().map_err(|error| self.locate(error))?;
+            pending.extend(found);
+            self.record_file();
+            file_scopes.push(std::mem::take(&mut self.scopes));
+        }
+        Ok((pending, file_scopes))
+    }
+
+    /// One pass of the lowering.
+    fn program(mut self, options: &Options) -> Result<(Program, Feedback), LoadError> {
+        let (pending, mut file_scopes) = self.file_scopes()?;
+        let entry = self.symbols.entry();
+        let is_entry = |f: &&Pending<'_>| {
+            f.file == entry.file as usize && (f.range.0..f.range.1).contains(&entry.start)
+        };
+        let main = pending
+            .iter()
+            .find(is_entry)
+            .ok_or_else(|| LoadError::NoEntry(options.entry.clone()))?
+            .func;
+        self.define_errno();
+        for function in &pending {
+            self.file = function.file;
+            self.view_results();
+            self.scopes = std::mem::take(&mut file_scopes[function.file]);
+            self.function(function, function.func == main).map_err(|error| self.locate(error))?;
+            file_scopes[function.file] = std::mem::take(&mut self.scopes);
+        }
+        let start = self.initialisation(main);
+        Ok(self.finish(start, main, options))
+    }
+
+    fn locate(&self, error: ParseError) -> LoadError {
+        error.locate(&self.sources[self.file], self.line_markers)
+    }
+
+    fn finish(mut self, start: NodeId, main: FuncId, options: &Options) -> (Program, Feedback) {
+        let relied_on = self.reachable_assumptions(start);
+        self.sites.seal(self.graph.len());
+        self.tail_calls(main);
+        let regions = self.partition_memory(start, main);
+        self.havoc_observed_nans(&regions, start, main);
+        let wanted = std::mem::take(&mut self.wanted);
+        let Lower {
+            machine,
+            sources,
+            exprs,
+            vars,
+            mut funcs,
+            graph,
+            calls,
+            labels,
+            mut assumptions,
+            sites,
+            ..
+        } = self;
+        let lines: Vec<LineTable> =
+            sources.iter().map(|source| LineTable::new(&source.text, self.line_markers)).collect();
+        let location = |span: Span| {
+            lines[span.file as usize].location(&sources[span.file as usize].name, span.start)
+        };
+        assumptions.extend(
+            relied_on.iter().map(|(what, span)| format!("{what} (first at {})", location(*span))),
+        );
+        if let Some(first) = self.evaluation_order.map(location) {
+            assumptions.push(format!(
+                "operands with side effects are evaluated from left to right (first at {first})"
+            ));
+        }
+        assumptions.extend(self.undefined.iter().map(|name| {
+            format!(
+                "'{name}', which has no body, returns any value, modifies no program state, \
+                 and does not call back"
+            )
+        }));
+        let named =
+            calls.iter().map(|(name, node, _)| (name.clone(), *node)).chain(labels.iter().cloned());
+        let mentions = named.map(|(name, node)| (name, graph.func(node))).collect();
+        let finished = graph.finish(start, &mut funcs, !sites.wanted());
+        let map = |node: NodeId| finished.map[node.index()];
+        let calls = calls
+            .into_iter()
+            .filter_map(|(name, node, span)| Some((name, map(node)?, span)))
+            .collect();
+        let labels =
+            labels.into_iter().filter_map(|(name, node)| Some((name, map(node)?))).collect();
+        let statement =
+            |found: LoopStatement| Some(LoopStatement { head: map(found.head)?, ..found });
+        let loop_statements = self.loop_statements.into_iter().filter_map(statement).collect();
+        let mut program = Program {
+            machine,
+            options: options.clone(),
+            sources: sources.to_vec(),
+            user_sources: self.library,
+            lines,
+            vars,
+            objects: self.memory.objects,
+            regions,
+            exprs,
+            funcs,
+            entry: map(start).expect("the entry is reachable"),
+            main,
+            loop_sites: sites.finish(&finished),
+            nodes: finished.nodes,
+            edges: finished.edges,
+            loops: Loops::default(),
+            calls,
+            labels,
+            mentions,
+            assumptions,
+            undefined: self.undefined.into_iter().map(Arc::from).collect(),
+            declarations: self.declarations,
+            loop_statements,
+        };
+        program.loops = Loops::find(&program);
+        (program, wanted)
+    }
+
+    fn ast(&self) -> &'a Ast<'a> {
+        &self.asts[self.file]
+    }
+
+    fn span(&self, range: Range) -> Span {
+        let file = u32::try_from(self.file).expect("few files");
+        Span { file, start: range.0, end: range.1 }
+    }
+
+    /// Lowers the declarations of the current file; returns its function bodies.
+    fn collect(&mut self) -> Result<Vec<Pending<'a>>, ParseError> {
+        let mut pending = Vec::new();
+        for item in &self.ast().items {
+            match item {
+                Item::Decl(decl) => self.file_declaration(decl),
+                Item::Function { storage, spec, declarator, body, range } => {
+                    let base = self.spec_type(spec);
+                    let Some((name, name_range)) = declarator.name() else {
+                        return Err(ParseError::new(
+                            range.0,
+                            "a function without a name",
+                            "name it",
+                        ));
+                    };
+                    let ty = self.declarator_type(base, declarator);
+                    let (Type::Function(ty), Some(params)) = (ty, params_of(declarator)) else {
+                        return Err(ParseError::new(
+                            range.0,
+                            format!("'{name}' is not a function"),
+                            "add its parameters",
+                        ));
+                    };
+                    if self.file >= self.library && !self.can_define(name, &ty) {
+                        continue;
+                    }
+                    let func = self.declare_function(name, &ty, *storage, name_range);
+                    self.qualify(spec, declarator, None);
+                    let prevailing =
+                        self.symbols.definition(self.file, name).map(|definition| definition.span);
+                    if self.file < self.library && prevailing != Some(self.span(name_range)) {
+                        continue;
+                    }
+                    self.define_function(func, &ty, params, (range.0, range.1));
+                    pending.push(Pending {
+                        func,
+                        file: self.file,
+                        params,
+                        body: *body,
+                        range: *range,
+                    });
+                }
+            }
+        }
+        Ok(pending)
+    }
+
+    /// Whether the current scope is file scope.
+    fn at_file_scope(&self) -> bool {
+        self.cx.name.is_empty()
+    }
+
+    fn edge(&mut self, src: NodeId, dst: NodeId, op: Op, range: Range) {
+        let span = self.span(range);
+        self.graph.edge(src, dst, op, span);
+    }
+
+    fn fresh(&mut self) -> NodeId {
+        self.graph.node(self.cx.func, false)
+    }
+
+    /// Appends an operation at the current node.
+    fn emit(&mut self, op: Op, range: Range) {
+        let next = self.fresh();
+        self.edge(self.cur, next, op, range);
+        self.cur = next;
+    }
+
+    /// Continues at `node`.
+    fn flow_to(&mut self, node: NodeId, range: Range) {
+        self.edge(self.cur, node, Op::Skip, range);
+        self.cur = node;
+    }
+
+    /// Jumps to `node`, without falling through to the following code.
+    fn jump(&mut self, node: NodeId, range: Range) {
+        self.edge(self.cur, node, Op::Skip, range);
+        self.cur = self.fresh();
+    }
+
+    fn unsupported(&mut self, construct: impl Into<Arc<str>>, range: Range) {
+        self.emit(Op::Unsupported { construct: construct.into() }, range);
+    }
+
+    fn expr_range(&self, at: ExprRef) -> Range {
+        self.ast().expr_range(at)
+    }
+}

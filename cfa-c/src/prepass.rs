@@ -1,0 +1,510 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A lexical pre-pass that rewrites GNU and legacy C into the subset that tree-sitter-c parses.
+//!
+//! Blanked in place, preserving offsets: comments, line markers and pragmas, `__attribute__((..))`,
+//! `__extension__`, qualifiers in GNU spelling, `_Complex`, asm labels of declarations, static
+//! assertions. Rewritten: `typeof(..)` to `int`, `_Bool` to `bool`, `(T)` to `(int)`,
+//! `case 1 ... 5` to `case 1 || 5`; the syntax tree reads the original text from the source.
+//! Inserted: an empty statement between a label and `}`, names of unnamed bit-fields, `int` in
+//! declarations without a type, `sizeof` around types that are arguments, braces around bodies of
+//! `switch` and around case labels that are branches.
+
+mod keywords;
+mod labels;
+mod switches;
+
+use rustc_hash::FxHashSet;
+
+use crate::annotations::{self, Annotation};
+use crate::attributes::LayoutAttribute;
+use crate::error::ParseError;
+use crate::text::Edits;
+
+pub(crate) use labels::LocalLabels;
+
+/// The result of the pre-pass.
+pub(crate) struct Prepass {
+    /// The text with the same offsets as the source.
+    pub(crate) base: Vec<u8>,
+    /// Insertions.
+    pub(crate) edits: Edits,
+    /// Attributes that change the size or layout of types, by their offsets.
+    pub(crate) layout_attributes: Vec<(u32, LayoutAttribute)>,
+    /// The alignment limits of `#pragma pack` in bytes, by offset; 0 for an unparsable pragma.
+    pub(crate) packs: Vec<(u32, Option<u64>)>,
+    /// The offsets of each rewritten `typeof` and of its parentheses.
+    pub(crate) typeofs: Vec<(usize, usize, usize)>,
+    /// The symbol annotations, by offset.
+    pub(crate) links: Vec<(u32, Annotation)>,
+    /// The source ranges of static assertions.
+    pub(crate) static_asserts: Vec<(u32, u32)>,
+    /// The `__label__` declarations.
+    pub(crate) labels: Vec<LocalLabels>,
+}
+
+pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
+    let mut scanner = Scanner {
+        src: source.as_bytes(),
+        base: source.as_bytes().to_vec(),
+        edits: Edits::default(),
+        layout_attributes: Vec::new(),
+        packs: Vec::new(),
+        pushed: Vec::new(),
+        static_asserts: Vec::new(),
+        typeofs: Vec::new(),
+        attributes: Vec::new(),
+        labels: Vec::new(),
+        with_body: Vec::new(),
+        typedefs: FxHashSet::default(),
+        typedef_at: None,
+        at: 0,
+        open: Vec::new(),
+        before: [Token::Start; 2],
+        previous: Token::Start,
+    };
+    scanner.run()?;
+    switches::put_braces(&scanner.base, &scanner.with_body, &mut scanner.edits);
+    let Scanner {
+        base,
+        edits,
+        layout_attributes,
+        packs,
+        typeofs,
+        attributes,
+        labels,
+        static_asserts,
+        ..
+    } = scanner;
+    let links = annotations::read(source, &attributes);
+    Ok(Prepass { base, edits, layout_attributes, packs, typeofs, links, labels, static_asserts })
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Token {
+    /// The start of a file-scope declaration.
+    Start,
+    Word(usize, usize),
+    Other(u8, usize),
+}
+
+/// An unclosed bracket.
+#[derive(Clone, Copy)]
+struct OpenBracket {
+    bracket: u8,
+    at: usize,
+    what: BracketContext,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum BracketContext {
+    Body,
+    Record,
+    Other,
+}
+
+struct Scanner<'s> {
+    src: &'s [u8],
+    base: Vec<u8>,
+    edits: Edits,
+    layout_attributes: Vec<(u32, LayoutAttribute)>,
+    packs: Vec<(u32, Option<u64>)>,
+    /// The stack of `#pragma pack(push)`.
+    pushed: Vec<Option<u64>>,
+    static_asserts: Vec<(u32, u32)>,
+    at: usize,
+    typeofs: Vec<(usize, usize, usize)>,
+    /// The ranges of attributes, assembler labels and pragmas.
+    attributes: Vec<(usize, usize)>,
+    labels: Vec<LocalLabels>,
+    /// The offsets of statements that have a substatement.
+    with_body: Vec<usize>,
+    /// The names that plain typedefs have declared so far, anywhere.
+    typedefs: FxHashSet<Vec<u8>>,
+    /// The bracket depth of the current `typedef`.
+    typedef_at: Option<usize>,
+    /// The stack of unclosed brackets.
+    open: Vec<OpenBracket>,
+    /// The lookbehind of three tokens, most recent first.
+    previous: Token,
+    before: [Token; 2],
+}
+
+fn directive_name(text: &str) -> &str {
+    text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').next().unwrap_or("")
+}
+
+/// Whether a directive, given without its `#`, needs no preprocessor: a pragma, line marker or
+/// no-op.
+pub(crate) fn is_passive_directive(text: &str) -> bool {
+    let name = directive_name(text);
+    matches!(name, "line" | "pragma" | "ident" | "sccs")
+        || name.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// The end of the string or character literal at `start`; `None` if it is unterminated on its line.
+pub(crate) fn literal_end(text: &[u8], start: usize) -> Option<usize> {
+    let quote = text[start];
+    let mut at = start + 1;
+    loop {
+        match text.get(at)? {
+            b'\\' => at += 2,
+            b'\n' => return None,
+            byte if *byte == quote => return Some(at + 1),
+            _ => at += 1,
+        }
+    }
+}
+
+fn is_word(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || byte == b'_' || byte == b'$'
+}
+
+impl Scanner<'_> {
+    fn peek(&self, ahead: usize) -> u8 {
+        self.src.get(self.at + ahead).copied().unwrap_or(0)
+    }
+
+    fn blank(&mut self, start: usize, end: usize) {
+        for byte in &mut self.base[start..end] {
+            if *byte != b'\n' {
+                *byte = b' ';
+            }
+        }
+    }
+
+    fn overwrite(&mut self, start: usize, end: usize, text: &[u8]) {
+        self.blank(start, end);
+        self.base[start..start + text.len()].copy_from_slice(text);
+    }
+
+    fn reject<T>(at: usize, construct: &str, advice: &str) -> Result<T, ParseError> {
+        Err(ParseError::new(Self::offset(at), construct, advice))
+    }
+
+    fn run(&mut self) -> Result<(), ParseError> {
+        let mut line_start = true;
+        while self.at < self.src.len() {
+            let byte = self.src[self.at];
+            match byte {
+                b'\n' => {
+                    line_start = true;
+                    self.at += 1;
+                    continue;
+                }
+                b' ' | b'\t' | b'\r' | 0x0b | 0x0c => {
+                    if byte >= 0x0b && byte != b'\r' {
+                        self.base[self.at] = b' ';
+                    }
+                    self.at += 1;
+                    continue;
+                }
+                b'\\'
+                    if self.peek(1) == b'\n'
+                        || (self.peek(1) == b'\r' && self.peek(2) == b'\n') =>
+                {
+                    self.blank(self.at, self.at + 1);
+                    self.at += 1;
+                    continue;
+                }
+                0 => return Self::reject(self.at, "a zero byte", "this is not a C source text"),
+                b'/' if matches!(self.peek(1), b'/' | b'*') => {
+                    self.comment()?;
+                    continue;
+                }
+                b'#' if line_start => {
+                    self.directive()?;
+                    continue;
+                }
+                b'"' | b'\'' => self.literal(byte)?,
+                _ if byte.is_ascii_digit() || (byte == b'.' && self.peek(1).is_ascii_digit()) => {
+                    self.number()
+                }
+                _ if is_word(byte) => self.word()?,
+                _ => self.punctuation(byte)?,
+            }
+            line_start = false;
+        }
+        match self.open.last() {
+            Some(open) => {
+                let construct = format!("'{}' is never closed", char::from(open.bracket));
+                Self::reject(open.at, &construct, "is the file complete?")
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn comment(&mut self) -> Result<(), ParseError> {
+        let start = self.at;
+        if self.peek(1) == b'/' {
+            while self.at < self.src.len() && self.src[self.at] != b'\n' {
+                let continued = self.src[self.at] == b'\\'
+                    && (self.peek(1) == b'\n' || (self.peek(1) == b'\r' && self.peek(2) == b'\n'));
+                self.at += if !continued {
+                    1
+                } else if self.peek(1) == b'\n' {
+                    2
+                } else {
+                    3
+                };
+            }
+        } else {
+            self.at += 2;
+            while !(self.peek(0) == b'*' && self.peek(1) == b'/') {
+                if self.at >= self.src.len() {
+                    return Self::reject(start, "an unterminated comment", "is the file complete?");
+                }
+                self.at += 1;
+            }
+            self.at += 2;
+        }
+        self.blank(start, self.at.min(self.src.len()));
+        Ok(())
+    }
+
+    fn directive(&mut self) -> Result<(), ParseError> {
+        let start = self.at;
+        let mut end = start;
+        while end < self.src.len() && self.src[end] != b'\n' {
+            end +=
+                if self.src[end] == b'\\' && self.src.get(end + 1) == Some(&b'\n') { 2 } else { 1 };
+        }
+        let end = end.min(self.src.len());
+        let text = String::from_utf8_lossy(&self.src[start + 1..end]);
+        let name = directive_name(text.trim_start());
+        if !is_passive_directive(text.trim_start()) {
+            return Self::reject(
+                start,
+                &format!("the preprocessor directive '#{name}'"),
+                "preprocess the program first, for example with 'gcc -E -P'",
+            );
+        }
+        if name == "pragma" {
+            self.attributes.push((start, end));
+            if text.contains("pack") {
+                let text = text.into_owned();
+                let limit = self.pack(&text);
+                self.packs.push((Self::offset(start), limit));
+            }
+        }
+        self.blank(start, end);
+        self.at = end;
+        Ok(())
+    }
+
+    /// The limit after a `#pragma pack`.
+    fn pack(&mut self, text: &str) -> Option<u64> {
+        let site = Some(0);
+        let now = self.packs.last().and_then(|(_, limit)| *limit);
+        let Some((_, inside)) = text.split_once("pack") else { return site };
+        let Some(inside) = inside.trim().strip_prefix('(').and_then(|rest| rest.split(')').next())
+        else {
+            return site;
+        };
+        let mut limit = now;
+        for word in inside.split(',').map(str::trim) {
+            limit = match (word, word.parse::<u64>()) {
+                ("" | "0", _) => None,
+                ("push", _) => {
+                    self.pushed.push(now);
+                    limit
+                }
+                ("pop", _) => self.pushed.pop().unwrap_or(now),
+                (_, Ok(number @ (1 | 2 | 4 | 8 | 16))) => Some(number),
+                _ => return site,
+            };
+        }
+        limit
+    }
+
+    fn literal(&mut self, quote: u8) -> Result<(), ParseError> {
+        let start = self.at;
+        self.at = self.end_of_literal(start, quote)?;
+        self.push(Token::Other(quote, start));
+        Ok(())
+    }
+
+    fn end_of_literal(&self, start: usize, quote: u8) -> Result<usize, ParseError> {
+        let what = if quote == b'"' { "a string" } else { "a character constant" };
+        let error =
+            || Self::reject(start, &format!("{what} that does not end"), "is the file complete?");
+        literal_end(self.src, start).map_or_else(error, Ok)
+    }
+
+    fn number(&mut self) {
+        let start = self.at;
+        // tree-sitter-c makes an adjacent sign part of the literal, and reads `-1[p]` as `(-1)[p]`.
+        if matches!(self.previous, Token::Other(b'+' | b'-', sign) if sign + 1 == start) {
+            self.edits.replace(Self::offset(start), Self::offset(start), " ");
+        }
+        while is_word(self.peek(0))
+            || self.peek(0) == b'.'
+            || (matches!(self.peek(0), b'+' | b'-')
+                && matches!(self.src[self.at - 1], b'e' | b'E' | b'p' | b'P')
+                && !(self.src[start] == b'0'
+                    && matches!(self.src.get(start + 1), Some(b'x' | b'X'))
+                    && matches!(self.src[self.at - 1], b'e' | b'E')))
+        {
+            self.at += 1;
+        }
+        self.push(Token::Other(b'0', start));
+    }
+
+    fn push(&mut self, token: Token) {
+        self.before = [self.previous, self.before[0]];
+        self.previous = token;
+    }
+
+    fn is_word(&self, token: Token, words: &[&[u8]]) -> bool {
+        matches!(token, Token::Word(start, end) if words.contains(&&self.src[start..end]) || words.contains(&self.base[start..end].trim_ascii_end()))
+    }
+
+    fn punctuation(&mut self, byte: u8) -> Result<(), ParseError> {
+        let mut token = Token::Other(byte, self.at);
+        match byte {
+            b'(' | b'[' | b'{' => {
+                let what = if byte == b'{' { self.inside() } else { BracketContext::Other };
+                self.open.push(OpenBracket { bracket: byte, at: self.at, what });
+            }
+            b')' | b']' | b'}' => {
+                let wanted = match byte {
+                    b')' => b'(',
+                    b']' => b'[',
+                    _ => b'{',
+                };
+                let closed = self.open.pop();
+                if closed.map(|open| open.bracket) != Some(wanted) {
+                    let construct =
+                        format!("'{}' without a matching opening bracket", char::from(byte));
+                    return Self::reject(self.at, &construct, "this is not complete C");
+                }
+                if byte == b')' {
+                    self.type_in_parentheses();
+                }
+                if byte == b'}' && !self.labels.is_empty() {
+                    self.block_ends(closed.map_or(0, |open| open.at));
+                }
+                if self.open.is_empty()
+                    && closed.is_some_and(|open| open.what == BracketContext::Body)
+                {
+                    token = Token::Start;
+                }
+            }
+            b';' => {
+                self.end_of_typedef();
+                if self.open.is_empty() {
+                    token = Token::Start;
+                }
+            }
+            b',' => self.typedef_name(),
+            b'&' if self.is_label_address() => {
+                self.overwrite(self.at, self.at + 2, b"&");
+                self.at += 1;
+            }
+            b':' if self.is_unnamed_bit_field() => {
+                let at = Self::offset(self.at);
+                self.edits.replace(at, at, " unnamed ");
+            }
+            b'.' if self.src[self.at..].starts_with(b"...") => {
+                if self.open.last().is_some_and(|open| open.bracket == b'{') {
+                    // Directly within braces, `...` can only be a case range.
+                    self.overwrite(self.at, self.at + 3, b"||");
+                }
+                self.at += 2;
+            }
+            b'+' | b'-' | b'*' | b'/' | b'%' | b'=' | b'<' | b'>' | b'!' | b'&' | b'|' | b'^'
+            | b'~' | b'?' | b':' | b'.' => {}
+            _ => {
+                return Self::reject(self.at, "a stray character", "this is not C source text");
+            }
+        }
+        if byte == b'}'
+            && let Token::Other(b':', colon) = self.previous
+        {
+            let at = Self::offset(colon + 1);
+            self.edits.replace(at, at, ";");
+        }
+        self.push(token);
+        self.at += 1;
+        Ok(())
+    }
+
+    /// Classifies the opening brace at the cursor.
+    fn inside(&self) -> BracketContext {
+        let record: [&[u8]; 2] = [b"struct", b"union"];
+        match self.previous {
+            Token::Other(b')', _) | Token::Start => BracketContext::Body,
+            word @ Token::Word(..)
+                if self.is_word(word, &record) || self.is_word(self.before[0], &record) =>
+            {
+                BracketContext::Record
+            }
+            _ => BracketContext::Other,
+        }
+    }
+
+    /// Whether the colon at the cursor starts an unnamed bit-field, which the grammar lacks.
+    fn is_unnamed_bit_field(&self) -> bool {
+        if self.open.last().is_none_or(|open| open.what != BracketContext::Record) {
+            return false;
+        }
+        let words: [&[u8]; 10] = [
+            b"int",
+            b"unsigned",
+            b"signed",
+            b"__signed__",
+            b"long",
+            b"short",
+            b"char",
+            b"_Bool",
+            b"const",
+            b"volatile",
+        ];
+        match self.previous {
+            Token::Other(b',' | b'}', _) => true,
+            word @ Token::Word(..) if self.is_word(word, &words) => true,
+            // The only word is the type.
+            Token::Word(..) => match self.before[0] {
+                Token::Other(b';' | b'{', _) => true,
+                before => {
+                    self.is_word(before, &[b"struct", b"union", b"enum", b"const", b"volatile"])
+                }
+            },
+            _ => false,
+        }
+    }
+
+    /// Records the name declared by a typedef, at a comma or semicolon.
+    fn typedef_name(&mut self) {
+        if self.typedef_at == Some(self.open.len())
+            && let Token::Word(start, end) = self.previous
+        {
+            self.typedefs.insert(self.src[start..end].to_owned());
+        }
+    }
+
+    fn end_of_typedef(&mut self) {
+        self.typedef_name();
+        if self.typedef_at == Some(self.open.len()) {
+            self.typedef_at = None;
+        }
+    }
+
+    /// Rewrites `(T)` to `(int)` for a typedef name, so that it cannot parse as an expression.
+    /// `repair` retracts the edit where the name is shadowed.
+    fn type_in_parentheses(&mut self) {
+        let [Token::Other(b'(', _), before] = self.before else { return };
+        let Token::Word(start, end) = self.previous else { return };
+        let may_precede = match before {
+            Token::Word(..) => self.is_word(before, &[b"sizeof", b"return", b"case"]),
+            Token::Other(byte, _) => !matches!(byte, b'"' | b'\'' | b'0'),
+            Token::Start => false,
+        };
+        if may_precede && self.typedefs.contains(&self.src[start..end]) {
+            self.edits.replace(Self::offset(start), Self::offset(end), "int");
+        }
+    }
+
+    fn offset(at: usize) -> u32 {
+        u32::try_from(at).expect("checked by the caller")
+    }
+}

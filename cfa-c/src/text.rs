@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Source edits, and the mapping from edited offsets back to source offsets.
+
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashSet;
+
+/// A set of non-overlapping replacements.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Edits {
+    by_start: BTreeMap<(u32, u32), (u32, String)>,
+    /// The offsets of retracted replacements.
+    retracted: FxHashSet<u32>,
+}
+
+impl Edits {
+    /// Replaces `start..end`, which may be empty. Returns `false` if the edit was made before.
+    pub(crate) fn replace(&mut self, start: u32, end: u32, text: &str) -> bool {
+        // An insertion precedes a replacement at the same offset.
+        let key = (start, u32::from(end > start));
+        if self.by_start.contains_key(&key) || (key.1 == 1 && self.retracted.contains(&start)) {
+            return false;
+        }
+        self.by_start.insert(key, (end, text.to_owned()));
+        true
+    }
+
+    /// Inserts a closing brace at `at`, in addition to any already inserted there.
+    pub(crate) fn close_brace(&mut self, at: u32) {
+        self.by_start.entry((at, 0)).or_insert_with(|| (at, String::new())).1.insert_str(0, " }");
+    }
+
+    /// Permanently retracts the replacement at `start`; returns whether there was one.
+    pub(crate) fn retract(&mut self, start: u32) -> bool {
+        self.by_start.remove(&(start, 1)).is_some() && self.retracted.insert(start)
+    }
+
+    /// A counter that increases with every change.
+    pub(crate) fn changes(&self) -> usize {
+        self.by_start.len() + 2 * self.retracted.len()
+    }
+}
+
+/// The edited text.
+#[derive(Clone, Debug)]
+pub(crate) struct Text {
+    pub(crate) bytes: Vec<u8>,
+    /// The segments of the edited text: edited offset, source offset, source length.
+    pieces: Vec<(u32, u32, u32)>,
+    shifted: bool,
+}
+
+impl Text {
+    /// Applies the edits to `base`, which has the offsets of the source.
+    pub(crate) fn new(base: &[u8], edits: &Edits) -> Self {
+        let mut bytes = Vec::with_capacity(base.len() + 16);
+        let mut pieces = vec![(0, 0, u32::MAX)];
+        let mut shifted = false;
+        let mut done = 0u32;
+        for (&(start, _), (end, text)) in &edits.by_start {
+            if start < done {
+                continue;
+            }
+            bytes.extend_from_slice(&base[done as usize..start as usize]);
+            let old = (end - start) as usize;
+            let here = offset(bytes.len());
+            bytes.extend_from_slice(text.as_bytes());
+            if text.len() < old {
+                bytes.resize(bytes.len() + old - text.len(), b' ');
+            }
+            if text.len() > old {
+                shifted = true;
+                pieces.push((here, start, end - start));
+                pieces.push((offset(bytes.len()), *end, u32::MAX));
+            }
+            done = *end;
+        }
+        bytes.extend_from_slice(&base[done as usize..]);
+        Self { bytes, pieces, shifted }
+    }
+
+    /// Maps an edited offset to a source offset.
+    pub(crate) fn original(&self, at: usize) -> u32 {
+        let at = offset(at);
+        if !self.shifted {
+            return at;
+        }
+        let (start, source, length) =
+            self.pieces[self.pieces.partition_point(|piece| piece.0 <= at) - 1];
+        source + (at - start).min(length)
+    }
+}
+
+fn offset(at: usize) -> u32 {
+    u32::try_from(at).expect("sources are shorter than 4 GiB")
+}
+
+/// The identifier at offset `at`.
+pub(crate) fn identifier_at(text: &str, at: u32) -> &str {
+    let rest = &text.as_bytes()[at as usize..];
+    let length =
+        rest.iter().take_while(|b| b.is_ascii_alphanumeric() || **b == b'_' || **b == b'$').count();
+    &text[at as usize..at as usize + length]
+}
+
+/// A piece of source with blanks for comments, line splices and directives after its first line.
+pub(crate) fn without_comments(text: &[u8]) -> String {
+    let (mut bytes, mut at) = (text.to_vec(), 0);
+    while at < text.len() {
+        let find = |end: &[u8]| {
+            text[at + 2..].windows(end.len()).position(|w| w == end).map(|found| at + 2 + found)
+        };
+        let (end, blank) = match text[at..] {
+            [b'/', b'*', ..] => (find(b"*/").map(|end| end + 2), true),
+            [b'/', b'/', ..] | [b'\n', b'#', ..] => (find(b"\n"), true),
+            [b'"' | b'\'', ..] => (crate::prepass::literal_end(text, at), false),
+            _ => (Some(at + 1), text[at] == b'\\'),
+        };
+        let end = end.unwrap_or(text.len());
+        if blank {
+            bytes[at..end].fill(b' ');
+        }
+        at = end;
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
+}
