@@ -19,8 +19,6 @@ pub(crate) struct Seen {
     pub(crate) value: String,
     /// Script exceptions and console errors.
     pub(crate) errors: String,
-    /// Page load time in milliseconds, from the start of navigation.
-    pub(crate) loaded_ms: f64,
 }
 
 /// The browser given by `CPA_BROWSER`, or else the first known browser in `PATH`.
@@ -45,10 +43,10 @@ pub(crate) fn open(folder: &Path, page: &str, expression: &str) -> Option<Seen> 
     let first = "<script>window.failures = []; window.onerror = (m) => { window.failures.push(String(m)); };\n\
         console.error = console.warn = (m) => { window.failures.push(String(m)); };</script>";
     let last = format!(
-        "<script>window.addEventListener('load', () => {{ const loaded = performance.now(); let value = null;\n\
+        "<script>window.addEventListener('load', () => {{ let value = null;\n\
          try {{ value = ({expression}); }} catch (e) {{ window.failures.push(String(e)); }}\n\
          const seen = document.createElement('pre'); seen.id = 'seen-by-test';\n\
-         seen.textContent = [JSON.stringify(value), loaded, window.failures.join('; ')].join('\\n@@\\n');\n\
+         seen.textContent = [JSON.stringify(value), window.failures.join('; ')].join('\\n@@\\n');\n\
          document.body.append(seen); }});</script>"
     );
     let page = page.replacen("<head>", &format!("<head>{first}"), 1).replacen(
@@ -102,9 +100,6 @@ pub(crate) fn open(folder: &Path, page: &str, expression: &str) -> Option<Seen> 
         .next();
     let seen = plain(seen.unwrap_or_default());
     let parts: Vec<&str> = seen.split("\n@@\n").collect();
-    let [value, loaded, errors] = parts[..] else {
-        panic!("unexpected output of the script: {seen}")
-    };
-    let loaded_ms = loaded.parse().expect("a number of milliseconds");
-    Some(Seen { value: value.to_string(), errors: errors.to_string(), loaded_ms })
+    let [value, errors] = parts[..] else { panic!("unexpected output of the script: {seen}") };
+    Some(Seen { value: value.to_string(), errors: errors.to_string() })
 }
