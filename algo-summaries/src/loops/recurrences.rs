@@ -149,7 +149,7 @@ impl Executor<'_> {
 
     /// `value - now`, distributed over conditionals.
     fn increment(&mut self, value: &Poly, now: &Poly) -> Result<Poly> {
-        if let Some((cond, yes, no)) = self.terms.as_ite(&value) {
+        if let Some((cond, yes, no)) = self.terms.as_ite(value) {
             let (yes, no) = (self.increment(&yes, now)?, self.increment(&no, now)?);
             return Ok(self.terms.ite(cond, yes, no));
         }
