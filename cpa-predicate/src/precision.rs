@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Predicates and precisions.
+//! Predicates and precisions (Wendler, 2010, section 2.2).
 //!
-//! A precision says which predicates are tracked at which location (Wendler's thesis, section 2.2), in which function or
-//! everywhere. It is attached to the abstract states and inherited along the ARG, so a refinement changes what is tracked
-//! behind the pivot only (chapter 4, "precision per path"); what is shared beyond that is kept beside, see [`Sharing`].
+//! A precision assigns predicates to locations, functions or the whole program. States inherit it
+//! along the ARG, so refinement affects only the subtree of the pivot (lazy abstraction; Henzinger
+//! et al., 2002), unless [`Sharing`] extends its scope.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -14,18 +14,7 @@ use smt::TermId;
 
 /// A predicate; the number is also its BDD variable.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct PredId(u32);
-
-impl PredId {
-    pub(crate) fn of_number(number: u32) -> Self {
-        Self(number)
-    }
-
-    /// The number of the predicate, from 0.
-    pub fn number(self) -> u32 {
-        self.0
-    }
-}
+pub struct PredId(pub(crate) u32);
 
 /// All predicates of a run: atoms over the program variables, each once.
 #[derive(Default)]
@@ -45,11 +34,6 @@ impl Predicates {
         self.atoms[predicate.0 as usize]
     }
 
-    /// The atom of the predicate with the given number.
-    pub fn atom_of_number(&self, number: u32) -> TermId {
-        self.atoms[number as usize]
-    }
-
     /// The number of predicates found.
     pub fn len(&self) -> usize {
         self.atoms.len()
@@ -61,10 +45,10 @@ impl Predicates {
     }
 }
 
-/// Where a predicate is tracked that a refinement found at some location.
+/// The scope of a predicate that refinement discovers at a location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Sharing {
-    /// At that location, on paths behind the pivot of the refinement.
+    /// That location, in the subtree of the pivot.
     #[default]
     Path,
     /// At that location.
@@ -75,7 +59,7 @@ pub enum Sharing {
     Global,
 }
 
-/// Where a set of predicates is tracked. Locations come last, for they are looked up most.
+/// Where a set of predicates is tracked.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Scope {
     /// Everywhere.
@@ -93,7 +77,7 @@ pub struct Precision {
 }
 
 impl Precision {
-    /// The predicates of this and another precision that are to be tracked at `location`, which is in `func`; ascending.
+    /// The predicates that `self` or `other` tracks at `location` in `func`, in ascending order.
     pub fn tracked(&self, other: &Self, func: FuncId, location: NodeId) -> Rc<[PredId]> {
         let scopes = [Scope::Global, Scope::Function(func), Scope::Location(location)];
         let sets = scopes
@@ -117,7 +101,7 @@ impl Precision {
         Self { scopes: Rc::new(scopes) }
     }
 
-    /// What is left of this precision in some scopes and of some predicates.
+    /// Keeps the scopes and predicates that pass the filters.
     pub fn restrict(
         &self,
         scope: impl Fn(Scope) -> bool,

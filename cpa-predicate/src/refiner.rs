@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Refinement: by new predicates, by stronger states (IMPACT), or by both (as in UFO).
+//! Interpolation-based refinement (Henzinger et al., 2004; Beyer, Dangl and Wendler, 2018, section
+//! 3.2).
 //!
-//! Follows *A Unifying View*, sections 3.2 and 3.2.4: the abstract path from the root to the target is cut at its
-//! abstraction states; one query decides whether the sequence of blocks is feasible, and if not, an inductive sequence of
-//! interpolants says why. The strategies differ in what they do with it. Predicate refinement tracks its atoms at the
-//! locations of the cuts; the pivot is the first abstraction state for which there are new ones (lazy refinement). IMPACT
-//! conjoins the interpolants to the states, see [`crate::impact`]. Both do both: the states of the path become stronger,
-//! and those that are computed later have the atoms among their predicates (section 4.5.1).
+//! The abstract counterexample is cut at its abstraction states. If it is infeasible, an inductive
+//! interpolant sequence is used in one of three [`Strategy`] variants. Lazy predicate abstraction
+//! adds the atoms to the precision and restarts from the first state that lacks one.
+//! [`crate::impact`] conjoins the interpolants to the states. The combination does both, as in UFO
+//! (Albarghouthi, Gurfinkel and Chechik, 2012).
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -19,33 +19,33 @@ use cpa_core::{Arg, ArgId, Counterexample, Cut, Cx, Handle, Refinement, Refiner,
 use smt::{TermId, Terms};
 use smt_itp::{CutHint, Hints, PathQuery, PathResult, Portfolio, Witness};
 
-use crate::abstract_path::{Block, abstraction_path, block};
+use crate::abstract_path::{ArgView, Block};
 use crate::cpa::PredicateCpa;
-use crate::impact::{Strengthener, late_start};
+use crate::impact::{Strengthener, sufficient_suffix};
 use crate::manager::{Manager, limits};
 use crate::precision::{Precision, PredId, Scope, Sharing};
 use crate::stats::Times;
 
-/// What is done with interpolants.
+/// How interpolants are used.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Strategy {
     /// Their atoms become predicates.
     #[default]
     Predicate,
-    /// The states of the path become stronger.
+    /// They strengthen the states of the path.
     Impact,
     /// Both.
     Both,
 }
 
-/// What the refiner does with interpolants.
+/// Options of a [`PredicateRefiner`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct RefinerOptions {
-    /// What interpolants are for.
+    /// How interpolants are used.
     pub strategy: Strategy,
     /// Where new predicates are tracked.
     pub sharing: Sharing,
-    /// Whether states are strengthened only on the end of a path that the formulas before it exclude, if there is one.
+    /// Strengthen only an infeasible suffix of the path, if there is one.
     pub suffix: bool,
     /// Whether atoms become predicates; otherwise whole interpolants do.
     pub split_atoms: bool,
@@ -65,12 +65,12 @@ impl Default for RefinerOptions {
     }
 }
 
-/// What a refinement tracks along a path.
-struct Tracked {
+/// A refined precision with its pivot candidates.
+struct RefinedPrecision {
     precision: Precision,
     /// The first abstraction state of the path that gets predicates.
     first: Option<ArgId>,
-    /// The first one that gets some which it did not track.
+    /// The first state that gets a predicate it did not track.
     first_new: Option<ArgId>,
 }
 
@@ -84,7 +84,8 @@ pub struct PredicateRefiner {
 }
 
 impl PredicateRefiner {
-    /// A refiner for the Predicate CPA that `handle` names. The portfolio is shared, so that its statistics can be read.
+    /// A refiner for the Predicate CPA that `handle` names. The portfolio is shared, so that its
+    /// statistics can be read.
     pub fn new(
         program: Arc<Program>,
         manager: Rc<RefCell<Manager>>,
@@ -93,6 +94,10 @@ impl PredicateRefiner {
         options: RefinerOptions,
     ) -> Self {
         Self { program, manager, handle, portfolio, options }
+    }
+
+    fn view<'a>(&self, arg: &'a Arg) -> ArgView<'a> {
+        ArgView { arg, handle: self.handle }
     }
 
     fn hints(&self, manager: &mut Manager, arg: &Arg, cuts: &[ArgId]) -> Hints {
@@ -104,9 +109,7 @@ impl PredicateRefiner {
                 // Along the path the abstraction of a state and a block imply the next one.
                 let holds = match self.options.strategy {
                     Strategy::Predicate => Terms::tru(),
-                    Strategy::Impact | Strategy::Both => {
-                        manager.formula_term(arg.state(node).get(self.handle).formula())
-                    }
+                    Strategy::Impact | Strategy::Both => self.view(arg).term(manager, node),
                 };
                 CutHint {
                     location: u32::try_from(location.index()).expect("fewer than 2^32 locations"),
@@ -133,7 +136,8 @@ impl PredicateRefiner {
         Ok(result)
     }
 
-    /// Strengthens states on a short end of the path, if what is known at its beginning excludes it.
+    /// Strengthens a short suffix of the path that is infeasible from its first abstraction
+    /// formula.
     fn refute_suffix(
         &self,
         cx: &mut Cx,
@@ -142,19 +146,15 @@ impl PredicateRefiner {
         path: &[ArgId],
     ) -> Result<Option<Refinement>, Stop> {
         let start = cx.elapsed();
-        let first = late_start(cx, manager, (arg, self.handle), path, Terms::fls())?;
+        let first = sufficient_suffix(cx, manager, self.view(arg), path, Terms::fls())?;
         Times::add(&mut manager.stats.times.interpolation, cx, start);
         let Some(first) = first.filter(|first| first + 2 < path.len()) else { return Ok(None) };
         let path = &path[first..];
-        let assumed = manager.formula_term(arg.state(path[0]).get(self.handle).formula());
-        let mut blocks = vec![Block::assume(assumed)];
-        for pair in path.windows(2) {
-            blocks.push(block(manager, arg, self.handle, (pair[0], pair[1]))?.dag);
-        }
+        let blocks = self.view(arg).blocks_from(manager, path)?;
         let hints = self.hints(manager, arg, &path[..path.len() - 1]);
         Ok(match self.solve(cx, manager, &PathQuery { blocks }, &hints)? {
             PathResult::Infeasible(sequence) => {
-                // The first cut lies behind the assumption.
+                // Skip the cut point directly after the assumption.
                 Some(self.spurious(cx, manager, arg, path, &sequence.interpolants[1..])?)
             }
             PathResult::Feasible(_) | PathResult::Unknown(_) => None,
@@ -185,7 +185,8 @@ impl PredicateRefiner {
         manager.encoder.counterexample(&mut manager.terms, steps, &inputs, &initial)
     }
 
-    /// The predicates of an interpolant: its atoms, or itself if it is not to be split or has too many.
+    /// The predicates of an interpolant: its atoms, or itself if it is not to be split or has too
+    /// many.
     fn predicates(&self, manager: &mut Manager, interpolant: TermId, split: bool) -> Vec<PredId> {
         if interpolant == Terms::fls() {
             return vec![manager.predicates.intern(interpolant)];
@@ -204,8 +205,8 @@ impl PredicateRefiner {
         }
     }
 
-    /// Tracks the atoms of the interpolants from the pivot on. Where all of them are tracked already, because a Cartesian
-    /// abstraction loses what only a disjunction of them says, the interpolants as a whole become predicates.
+    /// Adds the atoms of the interpolants to the precision. If none is new, as when Cartesian
+    /// abstraction loses a disjunction, adds the whole interpolants.
     fn new_predicates(
         &self,
         manager: &mut Manager,
@@ -217,8 +218,7 @@ impl PredicateRefiner {
         if tracked.first_new.is_none() {
             tracked = self.track(manager, arg, cuts, interpolants, false);
         }
-        // Without a new predicate the same states are computed again and the CEGAR loop notices the repetition; without
-        // any predicate the target itself is asked again.
+        // Without a new predicate the counterexample recurs, which the CEGAR loop detects.
         let pivot = tracked.first_new.or(tracked.first).or(cuts.first().copied());
         let precisions = vec![self.handle.precision(tracked.precision)];
         let cuts = pivot.map(|pivot| Cut { pivot, precisions });
@@ -233,7 +233,7 @@ impl PredicateRefiner {
         cuts: &[ArgId],
         interpolants: &[TermId],
         split: bool,
-    ) -> Tracked {
+    ) -> RefinedPrecision {
         let mut precision = cuts
             .last()
             .map(|&node| arg.precision(node).get(self.handle).clone())
@@ -247,7 +247,7 @@ impl PredicateRefiner {
         let is_new = |node: ArgId, predicates: &[PredId]| {
             let known = arg.state(node).get(self.handle).tracked();
             match self.options.sharing {
-                // What is needed at a later visit of the location does not make this one worth computing again.
+                // Predicates needed only at a later visit do not justify recomputing this state.
                 Sharing::Path => predicates.iter().any(|p| !known.contains(p)),
                 Sharing::Location | Sharing::Function | Sharing::Global => {
                     let location = arg.location(node);
@@ -260,13 +260,10 @@ impl PredicateRefiner {
                 }
             }
         };
-        let with_predicates = || cuts.iter().copied().zip(&found);
-        let first =
-            with_predicates().find(|(_, predicates)| !predicates.is_empty()).map(|(node, _)| node);
-        let first_new = with_predicates()
-            .find(|(node, predicates)| is_new(*node, predicates))
-            .map(|(node, _)| node);
-        Tracked { precision, first, first_new }
+        let along_path = || cuts.iter().copied().zip(&found);
+        let first = along_path().find_map(|(node, found)| (!found.is_empty()).then_some(node));
+        let first_new = along_path().find_map(|(node, found)| is_new(node, found).then_some(node));
+        RefinedPrecision { precision, first, first_new }
     }
 
     /// Adds predicates to those that all later abstractions track.
@@ -298,10 +295,10 @@ impl PredicateRefiner {
                 interpolants.iter().map(|&term| self.predicates(manager, term, split)).collect();
             self.share(manager, arg, cuts, &found);
         }
-        let mut strengthener = Strengthener::new(arg, self.handle);
+        let mut strengthener = Strengthener::new(self.view(arg));
         for (&node, &interpolant) in cuts.iter().zip(interpolants) {
             if strengthener.strengthen(cx, manager, node, interpolant)? {
-                // Nothing is reachable from a false state: not the target either.
+                // The whole subtree of a false state is unreachable.
                 let remove = arg.children(node).iter().map(|&(child, _)| child).collect();
                 return Ok(Refinement::Strengthened { nodes: strengthener.finish(), remove });
             }
@@ -321,7 +318,7 @@ impl Refiner for PredicateRefiner {
     }
 
     fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop> {
-        let path = abstraction_path(arg, self.handle, target);
+        let path = self.view(arg).abstraction_path(target);
         let manager = &mut *self.manager.borrow_mut();
         manager.stats.refinements += 1;
         manager.stats.max_path = manager.stats.max_path.max(path.len() - 1);
@@ -337,7 +334,7 @@ impl Refiner for PredicateRefiner {
         }
         let mut blocks = Vec::with_capacity(path.len());
         for pair in path.windows(2) {
-            blocks.push(block(manager, arg, self.handle, (pair[0], pair[1]))?);
+            blocks.push(self.view(arg).block(manager, pair[0], pair[1])?);
         }
         let cuts = &path[1..path.len() - 1];
         let hints = self.hints(manager, arg, cuts);
@@ -349,16 +346,13 @@ impl Refiner for PredicateRefiner {
             }
             PathResult::Infeasible(sequence) => {
                 if cuts.is_empty() {
-                    // One block from the root to the target: the query at its end was not answered then, but is now.
+                    // A single block, whose earlier feasibility check returned unknown.
                     let cut = Cut { pivot: target, precisions: Vec::new() };
                     return Ok(Refinement::Spurious { cuts: vec![cut] });
                 }
                 self.spurious(cx, manager, arg, &path, &sequence.interpolants)
             }
-            PathResult::Unknown(reason) => {
-                cx.check()?;
-                Err(Stop::GaveUp(reason))
-            }
+            PathResult::Unknown(reason) => Err(Stop::GaveUp(reason)),
         }
     }
 }

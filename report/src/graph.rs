@@ -1,51 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Drawings of graphs whose nodes have a natural order. Chains without branches are collapsed to blocks; graphs of blocks
-//! are drawn in layers (Sugiyama's method, by the library `dagre`). What is too large for that, where the method becomes
-//! slow and its pictures become too wide, is drawn with one row a block and edges as arcs at the side (Wattenberg, *Arc
-//! Diagrams*, 2002), in linear time.
+//! Graph layout as SVG.
+//!
+//! Chains are collapsed into basic blocks and laid out in layers by `dagre` (Sugiyama, Tagawa and
+//! Toda, 1981). Larger graphs become arc diagrams (Wattenberg, 2002), in linear time.
 
 use std::fmt::Write;
 use std::panic::{self, AssertUnwindSafe};
 
 use dagre::graph::GraphOptions;
 use dagre::{EdgeLabel, LayoutOptions, NodeLabel, Ranker};
+use quick_xml::escape::escape;
 
 /// Graphs with more blocks are not drawn in layers.
 const MAX_BLOCKS: usize = 250;
-/// Nor those whose edges together pass more layers.
+/// The limit on the total edge span of a layered layout.
 const MAX_SPAN: usize = 1200;
-/// A block shows at most so many lines.
+/// The limit on lines shown per block.
 const MAX_LINES: usize = 6;
-/// And so many characters of each.
+/// The limit on characters shown per line.
 const MAX_LINE: usize = 48;
-/// Height of a row, and of a line of a block.
+/// The line height in pixels.
 const ROW: usize = 18;
-/// The greatest width of the arcs.
+/// The maximum arc width in pixels.
 const ARCS: usize = 260;
 
 /// A graph to be drawn, its nodes in the order from top to bottom.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Graph {
-    /// The text of each node, and whether it is to be seen at once.
+    /// The label of each node and whether it is highlighted.
     pub nodes: Vec<(String, bool)>,
-    /// The edges by positions of nodes; dashed ones say something else than control flow.
+    /// Source index, target index, and whether the edge is dashed (coverage rather than control
+    /// flow).
     pub edges: Vec<(usize, usize, bool)>,
-    /// How many nodes are left out because there are too many.
+    /// The number of nodes omitted for size.
     pub omitted: usize,
 }
 
 /// A drawing.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Drawing {
-    /// The picture.
+    /// The `<svg>` element.
     pub svg: String,
     /// How many blocks it shows.
     pub blocks: usize,
-    /// Whether it is in layers.
+    /// Whether the layout is layered rather than an arc diagram.
     pub layered: bool,
 }
 
-/// Nodes of which each has only the next one as successor.
+/// A chain of nodes without branches or joins.
 struct Block {
     lines: Vec<String>,
     marked: bool,
@@ -55,20 +57,20 @@ struct Block {
 pub fn draw(graph: &Graph) -> Drawing {
     let (blocks, edges) = collapse(graph);
     let layered = if blocks.len() <= MAX_BLOCKS && span(blocks.len(), &edges) <= MAX_SPAN {
-        // A picture is not worth the loss of a verdict, should the library fail.
-        panic::catch_unwind(AssertUnwindSafe(|| layers(&blocks, &edges))).ok()
+        // A panic in the layout library must not lose the verdict.
+        panic::catch_unwind(AssertUnwindSafe(|| sugiyama(&blocks, &edges))).ok()
     } else {
         None
     };
     let is_layered = layered.is_some();
     Drawing {
-        svg: layered.unwrap_or_else(|| rows(&blocks, &edges)),
+        svg: layered.unwrap_or_else(|| arc_diagram(&blocks, &edges)),
         blocks: blocks.len(),
         layered: is_layered,
     }
 }
 
-/// Puts chains together. A block never reaches behind a node that is to be seen.
+/// Collapses chains into blocks. A highlighted node always starts a block.
 fn collapse(graph: &Graph) -> (Vec<Block>, Vec<(usize, usize, bool)>) {
     let count = graph.nodes.len();
     let (mut entering, mut leaving) = (vec![0; count], vec![0; count]);
@@ -114,7 +116,7 @@ fn collapse(graph: &Graph) -> (Vec<Block>, Vec<(usize, usize, bool)>) {
     (blocks, edges)
 }
 
-/// How many layers the edges pass together, about.
+/// Estimates the total number of layers that edges span.
 fn span(count: usize, edges: &[(usize, usize, bool)]) -> usize {
     let mut layer = vec![0usize; count];
     for &(from, to, _) in edges.iter().filter(|(from, to, _)| from < to) {
@@ -124,7 +126,7 @@ fn span(count: usize, edges: &[(usize, usize, bool)]) -> usize {
 }
 
 /// The lines of a block that are shown.
-fn shown(block: &Block) -> Vec<String> {
+fn label_lines(block: &Block) -> Vec<String> {
     let cut = |line: &String| match line.char_indices().nth(MAX_LINE) {
         Some((end, _)) => format!("{}…", &line[..end]),
         None => line.clone(),
@@ -136,11 +138,11 @@ fn shown(block: &Block) -> Vec<String> {
     lines
 }
 
-/// In layers.
-fn layers(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
+/// Draws a layered layout.
+fn sugiyama(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
     let options = GraphOptions { directed: true, multigraph: true, compound: false };
     let mut graph = dagre::graph::Graph::with_options(options);
-    let texts: Vec<Vec<String>> = blocks.iter().map(shown).collect();
+    let texts: Vec<Vec<String>> = blocks.iter().map(label_lines).collect();
     for (at, lines) in texts.iter().enumerate() {
         let longest = lines.iter().map(|line| line.chars().count()).max().unwrap_or(0);
         let (width, height) = ((longest * 15 / 2 + 16) as f64, (lines.len() * ROW + 8) as f64);
@@ -195,11 +197,11 @@ fn layers(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
         }
         body.push_str("</g>");
     }
-    picture(right.ceil() as usize + 10, bottom.ceil() as usize + 10, &body)
+    svg(right.ceil() as usize + 10, bottom.ceil() as usize + 10, &body)
 }
 
-/// One row a block.
-fn rows(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
+/// Draws one row per block, with edges as arcs.
+fn arc_diagram(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
     let mut body = String::new();
     let y = |at: usize| at * ROW + ROW;
     let x = ARCS + 14;
@@ -234,7 +236,7 @@ fn rows(blocks: &[Block], edges: &[(usize, usize, bool)]) -> String {
             escape(&first)
         );
     }
-    picture(ARCS + 40 + longest * 7, (blocks.len() + 1) * ROW, &body)
+    svg(ARCS + 40 + longest * 7, (blocks.len() + 1) * ROW, &body)
 }
 
 fn class(from: usize, to: usize, dashed: bool) -> &'static str {
@@ -245,20 +247,15 @@ fn class(from: usize, to: usize, dashed: bool) -> &'static str {
     }
 }
 
-/// The whole text of a block, for when the pointer rests on it.
+/// The tooltip: the full text of a block.
 fn title(block: &Block) -> String {
-    format!("<title>{}</title>", escape(&block.lines.join("\n")))
+    format!("<title>{}</title>", escape(block.lines.join("\n")))
 }
 
-fn picture(width: usize, height: usize, body: &str) -> String {
+fn svg(width: usize, height: usize, body: &str) -> String {
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" width=\"{width}\" height=\"{height}\">{body}</svg>"
     )
-}
-
-/// A text as HTML and XML show it.
-pub fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
 #[cfg(test)]
@@ -292,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn large_graphs_are_rows() {
+    fn large_graphs_become_arc_diagrams() {
         let edges: Vec<(usize, usize)> =
             (0..3000).flat_map(|at| [(at, at + 1), (at, (at * 7 + 3) % 3000)]).collect();
         let drawing = draw(&graph(3001, &edges));
@@ -300,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn odd_graphs_are_drawn() {
+    fn degenerate_graphs_are_drawn() {
         for edges in [&[][..], &[(0, 0)], &[(0, 1), (1, 0)], &[(0, 1), (0, 1), (2, 2), (2, 0)]] {
             let drawing = draw(&graph(3, edges));
             assert!(drawing.layered && drawing.svg.starts_with("<svg "), "{edges:?}");

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Iterations of loops inside one block.
+//! Partitioning by loop iteration within a block.
 //!
-//! A block operator that does not end blocks at every loop head makes blocks with several iterations of a loop (Wendler's
-//! thesis, section 3.2). The thesis merges the states of all iterations at a location, so that graph and path formula
-//! contain the loop. Here the states of different iterations are kept apart until the loop is left: the blocks stay
-//! acyclic, so that their paths exclude each other and interpolation can walk through them; the abstractions are computed
-//! at the same places, because lengths are those of longest paths.
+//! If blocks do not end at every loop head, they span several iterations (Wendler, 2010, section
+//! 3.2). Wendler merges all iterations at a location. Here they are partitioned until the loop
+//! exits, which keeps blocks acyclic for merging and interpolation. The abstraction locations are
+//! the same, because block length is that of the longest path.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -15,17 +14,17 @@ use cfa::ids::{FuncId, NodeId};
 use cfa::ir::Op;
 use cpa_core::Step;
 
-/// How often the heads of the loops around a location were visited since the block began.
+/// Visit counts of the enclosing loop heads since the start of the block.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub(crate) struct Laps(Option<Rc<BTreeMap<NodeId, u32>>>);
+pub(crate) struct Iterations(Option<Rc<BTreeMap<NodeId, u32>>>);
 
-/// Counts laps in one program.
-pub(crate) struct LapCounter {
+/// Counts loop iterations in one program.
+pub(crate) struct IterationCounter {
     /// The locations of each loop, by head.
     bodies: BTreeMap<NodeId, BTreeSet<NodeId>>,
 }
 
-impl LapCounter {
+impl IterationCounter {
     pub(crate) fn new(program: &Program) -> Self {
         let bodies = program
             .loops
@@ -36,8 +35,8 @@ impl LapCounter {
         Self { bodies }
     }
 
-    /// The laps after a step. The counter of a loop is dropped where the loop is left.
-    pub(crate) fn after(&self, laps: &Laps, program: &Program, step: Step) -> Laps {
+    /// The counts after a step; leaving a loop drops its counter.
+    pub(crate) fn after(&self, counts: &Iterations, program: &Program, step: Step) -> Iterations {
         let node = step.destination(program);
         let here = program.node(node).func;
         let left: Option<FuncId> = match (step, &program.edge(step.edge()).op) {
@@ -49,15 +48,15 @@ impl LapCounter {
             left != Some(func) && (func != here || self.bodies[&head].contains(&node))
         };
         let visit = self.bodies.contains_key(&node);
-        let kept = laps.0.as_ref().is_none_or(|known| known.keys().all(|&head| stays(head)));
+        let kept = counts.0.as_ref().is_none_or(|known| known.keys().all(|&head| stays(head)));
         if kept && !visit {
-            return laps.clone();
+            return counts.clone();
         }
-        let mut known: BTreeMap<NodeId, u32> = laps.0.as_deref().cloned().unwrap_or_default();
+        let mut known: BTreeMap<NodeId, u32> = counts.0.as_deref().cloned().unwrap_or_default();
         known.retain(|&head, _| stays(head));
         if visit {
             *known.entry(node).or_default() += 1;
         }
-        Laps((!known.is_empty()).then(|| Rc::new(known)))
+        Iterations((!known.is_empty()).then(|| Rc::new(known)))
     }
 }

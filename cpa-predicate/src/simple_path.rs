@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Iterations of loops that change something.
+//! Simple-path constraints (Sheeran, Singh and Stålmarck, 2000), limited to recent loop-head
+//! visits.
 //!
-//! An execution that comes back to a loop head with the same call stack and the same values of everything that is still
-//! read can be shortened by what lies between, so a reachable error is reached by an execution without such iterations.
-//! Path formulas that leave them out have fewer models, and loops that wait for others, which go round any number of times
-//! without an effect, have only finitely many paths. This is the idea of the loop-free paths of Sheeran, Singh and
-//! Stålmarck, *Checking Safety Properties Using Induction and a SAT-Solver* (2000), for a visit of a loop head and the few
-//! before it.
+//! An execution that revisits a loop head with the same call stack and the same live values can be
+//! shortened, so a shortest counterexample has no such cycle. Excluding these cycles gives
+//! busy-wait loops finitely many paths.
 //!
-//! The entries of [`Heads`] belong to the activations on the call stack: an entry begins where the head is left, and ends
-//! where the body is.
+//! Entries of [`HeadVisits`] belong to one activation and last from entering the loop body until
+//! leaving the loop.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -25,21 +23,20 @@ use smt::{BvBin, Sort, SymId, Term, TermId, Terms};
 
 use cfa_smt::Encoder;
 
-/// More places than this are not compared.
-const PLACES: usize = 64;
+/// Constraints with more comparisons are dropped.
+const MAX_COMPARISONS: usize = 64;
 
-/// How many visits before are compared: cycles of so many iterations are left out.
+/// The number of earlier visits compared, hence the longest excluded cycle in iterations.
 const VISITS: usize = 3;
 
-/// More terms or indices than this are not looked at for the places of one array.
-const TERMS: usize = 200;
+/// The limit on subterms and indices inspected per array.
+const MAX_TERMS: usize = 200;
 
-/// For the heads of the loops around a location the path formulas with which they were left, the last time first.
+/// The recent visits of each enclosing loop head.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Heads(Option<Rc<BTreeMap<NodeId, Visits>>>);
+pub(crate) struct HeadVisits(Option<Rc<BTreeMap<NodeId, Visits>>>);
 
-/// The path formulas with which a loop head was left since the loop was entered, the last one first; no more than
-/// [`VISITS`].
+/// The path formulas at the last [`VISITS`] visits since loop entry, most recent first.
 #[derive(Clone, Debug)]
 struct Visits(Rc<[Rc<PathFormula>]>);
 
@@ -47,23 +44,22 @@ impl PartialEq for Visits {
     fn eq(&self, other: &Self) -> bool {
         let mut pairs = self.0.iter().zip(other.0.iter());
         Rc::ptr_eq(&self.0, &other.0)
-            || (self.0.len() == other.0.len()
-                && pairs.all(|(mine, theirs)| Rc::ptr_eq(mine, theirs)))
+            || (self.0.len() == other.0.len() && pairs.all(|(left, right)| Rc::ptr_eq(left, right)))
     }
 }
 
-impl Heads {
+impl HeadVisits {
     fn get(&self, head: NodeId) -> Option<&Visits> {
         self.0.as_ref()?.get(&head)
     }
 
-    /// What holds on the paths of both.
+    /// The entries on which both agree.
     pub(crate) fn common(&self, other: &Self) -> Self {
         if self == other {
             return self.clone();
         }
-        let mine = self.0.iter().flat_map(|heads| heads.iter());
-        let same = mine.filter(|&(head, visits)| other.get(*head) == Some(visits));
+        let left = self.0.iter().flat_map(|heads| heads.iter());
+        let same = left.filter(|&(head, visits)| other.get(*head) == Some(visits));
         Self::new(same.map(|(&head, visits)| (head, visits.clone())).collect())
     }
 
@@ -72,23 +68,23 @@ impl Heads {
     }
 }
 
-impl PartialEq for Heads {
+impl PartialEq for HeadVisits {
     fn eq(&self, other: &Self) -> bool {
         match (&self.0, &other.0) {
-            (Some(mine), Some(theirs)) => Rc::ptr_eq(mine, theirs) || mine == theirs,
-            (mine, theirs) => mine.is_none() && theirs.is_none(),
+            (Some(left), Some(right)) => Rc::ptr_eq(left, right) || left == right,
+            (left, right) => left.is_none() && right.is_none(),
         }
     }
 }
 
-/// The loops of one program.
-pub(crate) struct Changes {
+/// Generates simple-path constraints for one program.
+pub(crate) struct SimplePath {
     /// The locations of each loop, by head.
     bodies: BTreeMap<NodeId, FxHashSet<NodeId>>,
     current: Current,
 }
 
-impl Changes {
+impl SimplePath {
     pub(crate) fn new(program: &Program) -> Self {
         let bodies: BTreeMap<NodeId, FxHashSet<NodeId>> = program
             .loops
@@ -100,14 +96,14 @@ impl Changes {
         Self { bodies, current }
     }
 
-    /// The heads after a step from a state with the given heads and path formula.
+    /// Updates the visits for a step from a state with formula `path`.
     pub(crate) fn after(
         &self,
-        heads: &Heads,
+        heads: &HeadVisits,
         path: &Rc<PathFormula>,
         program: &Program,
         step: Step,
-    ) -> Heads {
+    ) -> HeadVisits {
         let (from, to) = (step.source(program), step.destination(program));
         let here = program.node(to).func;
         let enters = matches!(step, Step::Enter(_));
@@ -116,7 +112,7 @@ impl Changes {
             Step::Enter(_) => program.node(from).func != here,
             Step::Leave(_) => false,
         });
-        // The loops of a function that is entered are those of another activation.
+        // On a recursive call, the recorded visits belong to an outer activation.
         let ends = |head: NodeId| {
             program.node(head).func == here && (enters || !self.bodies[&head].contains(&to))
         };
@@ -131,20 +127,20 @@ impl Changes {
             let visits = std::iter::once(path).chain(before).cloned().collect();
             known.insert(from, Visits(visits));
         }
-        Heads::new(known)
+        HeadVisits::new(known)
     }
 
-    /// That something changed since the loop head behind a step was left, over the values of both times; none if the step
-    /// leads to no loop head, or if what may have changed is too much to be compared.
+    /// The constraint that the state after `step` differs from earlier visits; `None` if the step
+    /// does not reach a loop head or the constraint is trivial or too large.
     pub(crate) fn condition(
         &self,
         terms: &mut Terms,
         encoder: &Encoder,
-        heads: &Heads,
+        heads: &HeadVisits,
         path: &PathFormula,
         step: Step,
     ) -> Option<TermId> {
-        // A function that is entered has no loop yet.
+        // A new activation has no earlier visits.
         let head = match step {
             Step::Edge(_) | Step::Leave(_) => step.destination(encoder.program()),
             Step::Enter(_) => return None,
@@ -157,7 +153,7 @@ impl Changes {
         (!conditions.is_empty()).then(|| terms.and_all(&conditions))
     }
 
-    /// That something differs at a loop head between two path formulas that is read behind it.
+    /// The constraint that some value live at `head` differs between two path formulas.
     fn differs(
         &self,
         terms: &mut Terms,
@@ -168,7 +164,7 @@ impl Changes {
     ) -> Option<TermId> {
         let (mut differences, mut arrays) = (Vec::new(), Vec::new());
         for symbol in before.changed(path) {
-            if !self.is_read(encoder, symbol, head) {
+            if !self.is_live(encoder, symbol, head) {
                 continue;
             }
             let (old, new) = (before.value(terms, symbol), path.value(terms, symbol));
@@ -177,22 +173,22 @@ impl Changes {
                 continue;
             }
             match terms.ne(old, new) {
-                // Something counts; arrays need not be looked at.
+                // Trivially different, as with a loop counter.
                 TermId::TRUE => return None,
                 difference => differences.push(difference),
             }
         }
         for (old, new) in arrays {
-            for (old, new) in places(terms, old, new)? {
+            for (old, new) in written_cells(terms, old, new)? {
                 differences.push(terms.ne(old, new));
             }
         }
-        (differences.len() <= PLACES).then(|| terms.or_all(&differences))
+        (differences.len() <= MAX_COMPARISONS).then(|| terms.or_all(&differences))
     }
 
-    /// Whether the value of a symbol matters behind a loop head. Local variables of other functions are those of calls
-    /// that are over, or of callers, which change them only after the return.
-    fn is_read(&self, encoder: &Encoder, symbol: SymId, head: NodeId) -> bool {
+    /// Whether a symbol must be compared at a loop head. Locals of other functions are dead or
+    /// belong to callers, which cannot change them during the loop.
+    fn is_live(&self, encoder: &Encoder, symbol: SymId, head: NodeId) -> bool {
         let Some(var) = encoder.variable(symbol) else { return encoder.is_state(symbol) };
         match encoder.program().var(var).scope {
             Scope::Global => true,
@@ -203,23 +199,23 @@ impl Changes {
     }
 }
 
-/// Pairs of elements of two arrays of which one differs exactly if the arrays do; none if they are too many.
-fn places(terms: &mut Terms, old: TermId, new: TermId) -> Option<Vec<(TermId, TermId)>> {
-    // Where none of the stores on the way from one array writes, both agree.
+/// Pairs of cells such that the arrays differ iff some pair does; `None` if there are too many.
+fn written_cells(terms: &mut Terms, old: TermId, new: TermId) -> Option<Vec<(TermId, TermId)>> {
+    // Arrays derived from one base array agree at all indices that no store writes.
     let mut seen = FxHashSet::default();
     let (mut origins, mut indices) = (FxHashSet::default(), BTreeSet::new());
-    let mut waiting = vec![old, new];
-    while let Some(array) = waiting.pop() {
+    let mut worklist = vec![old, new];
+    while let Some(array) = worklist.pop() {
         if !seen.insert(array) {
             continue;
         }
-        if seen.len() > TERMS || indices.len() > TERMS {
+        if seen.len() > MAX_TERMS || indices.len() > MAX_TERMS {
             return None;
         }
         match *terms.get(array) {
-            Term::Ite(_, yes, no) => waiting.extend([yes, no]),
+            Term::Ite(_, yes, no) => worklist.extend([yes, no]),
             Term::Store { array, base, ref writes } => {
-                waiting.push(array);
+                worklist.push(array);
                 let mut offsets = Vec::new();
                 writes.for_each(|offset, _| offsets.push(offset));
                 let width = terms.width(base);

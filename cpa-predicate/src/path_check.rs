@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Decides single abstract counterexamples exactly, for analyses that only know values: one solver query about the whole
-//! path (document 001, section 2.3.4, where a second analysis checks the path program).
+//! A bit-precise counterexample check for value and numeric analyses, by one SMT query per path
+//! (compare Stieglmaier, 2014, section 2.3.4).
 //!
-//! It refutes a path without making anybody more precise, so it comes last in a chain of refiners.
+//! It refines no precision, so it belongs last in a chain of refiners.
 
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::Program;
-use cfa::ir::Op;
+
 use cpa_core::{Arg, ArgId, Cut, Cx, Refinement, Refiner, Stop};
 use smt::path::PathFormula;
 use smt::solver::CheckResult;
 use smt::{TermId, Terms, Value};
 
-use crate::calls::Calls;
+use crate::activations::Activations;
 use crate::manager::{Manager, limits};
 
-/// The exact check of a path.
+/// A refiner that only decides path feasibility.
 pub struct PathCheck {
     program: Arc<Program>,
     manager: Rc<RefCell<Manager>>,
@@ -40,17 +40,16 @@ impl Refiner for PathCheck {
         let path = arg.path_to(target);
         let manager = &mut *self.manager.borrow_mut();
         let mut formula = PathFormula::empty();
-        let mut calls = Calls::default();
-        let mut inputs: Vec<(usize, cfa::VarId)> = Vec::new();
+        let mut calls = Activations::default();
+        let mut inputs = Vec::new();
         // The path condition, then the inputs.
         let mut roots: Vec<TermId> = vec![formula.pc];
         for (index, &step) in path.steps.iter().enumerate() {
             formula = manager.follow(&formula, step, calls.activation(&self.program, step))?;
             calls = calls.after(&self.program, step);
-            if let Op::Havoc { var, .. } = &self.program.edge(step.edge()).op {
-                let symbol = manager.encoder.symbol(&mut manager.terms, *var);
-                inputs.push((index, *var));
-                roots.push(formula.value(&mut manager.terms, symbol));
+            if let Some((value, ty)) = manager.encoder.input(&mut manager.terms, &formula, step) {
+                inputs.push((index, ty));
+                roots.push(value);
             }
         }
         roots[0] = formula.pc;
@@ -61,7 +60,7 @@ impl Refiner for PathCheck {
         let model = match result {
             CheckResult::Sat(model) => model,
             CheckResult::Unsat(_) => {
-                // The same path is found again unless somebody else becomes more precise; the loop notices that.
+                // Unless another precision changes, the path recurs; the CEGAR loop detects that.
                 return Ok(Refinement::Spurious {
                     cuts: vec![Cut { pivot: target, precisions: Vec::new() }],
                 });
@@ -75,9 +74,7 @@ impl Refiner for PathCheck {
         let inputs: Vec<(usize, i128)> = inputs
             .into_iter()
             .zip(&values[1..])
-            .map(|((index, var), value)| {
-                (index, manager.encoder.integer(value.clone(), self.program.var(var).ty))
-            })
+            .map(|((index, ty), value)| (index, manager.encoder.integer(value.clone(), ty)))
             .collect();
         let initial = |terms: &Terms, symbol| model.value(terms, symbol, 0);
         let run = manager.encoder.counterexample(&mut manager.terms, path.steps, &inputs, &initial);
