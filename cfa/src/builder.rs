@@ -6,19 +6,25 @@
 use crate::ids::{EdgeId, FuncId, NodeId};
 use crate::ir::{Edge, Function, Node, Op, Span};
 use crate::loops::reverse_postorder;
+use petgraph::unionfind::UnionFind;
 use rustc_hash::FxHashMap;
 
+/// A graph under construction.
 #[derive(Default)]
 pub struct RawGraph {
     /// The function of each node, and whether the node must stay: labels, call sites, entries and exits.
     nodes: Vec<(FuncId, bool)>,
+    /// The edges.
     pub edges: Vec<Edge>,
     /// The positions of the calls among them.
     calls: Vec<usize>,
 }
 
+/// A finished graph.
 pub struct Finished {
+    /// The nodes.
     pub nodes: Vec<Node>,
+    /// The edges.
     pub edges: Vec<Edge>,
     /// Where the raw nodes are now; none for those that are not reachable.
     pub map: Vec<Option<NodeId>>,
@@ -27,6 +33,7 @@ pub struct Finished {
 }
 
 impl RawGraph {
+    /// Adds a node; `keep` pins it against skip contraction.
     pub fn node(&mut self, func: FuncId, keep: bool) -> NodeId {
         self.nodes.push((func, keep));
         NodeId::new(self.nodes.len() - 1)
@@ -39,6 +46,7 @@ impl RawGraph {
     }
 
     /// How many nodes there are.
+    #[expect(clippy::len_without_is_empty, reason = "it serves as the next node index")]
     pub fn len(&self) -> usize {
         self.nodes.len()
     }
@@ -53,6 +61,7 @@ impl RawGraph {
         Adjacency::new(self.nodes.len(), self.edges.iter().map(|edge| edge.src.index()))
     }
 
+    /// Adds an edge.
     pub fn edge(&mut self, src: NodeId, dst: NodeId, op: Op, span: Span) {
         if matches!(op, Op::Call { .. }) {
             self.calls.push(self.edges.len());
@@ -95,7 +104,7 @@ impl RawGraph {
             reached[node] |= exit;
         }
         let mut classes =
-            Classes { parent: (0..count).collect(), contracted: vec![false; self.edges.len()] };
+            Classes { nodes: UnionFind::new(count), contracted: vec![false; self.edges.len()] };
         if contract_skips {
             self.contract(&mut classes, &reached, &leaving, &exits, &roots);
         }
@@ -110,18 +119,18 @@ impl RawGraph {
         let ends: Vec<(usize, usize)> = (0..self.edges.len())
             .map(|at| {
                 let edge = &self.edges[at];
-                (classes.find(edge.src.index()), classes.find(edge.dst.index()))
+                (classes.nodes.find_mut(edge.src.index()), classes.nodes.find_mut(edge.dst.index()))
             })
             .collect();
         let out = Adjacency::with_items(count, live.iter().map(|at| (ends[*at].0, *at)));
         let mut new_of_class: Vec<Option<NodeId>> = vec![None; count];
         let mut nodes: Vec<Node> = Vec::new();
-        let start_class = classes.find(start.index());
+        let start_class = classes.nodes.find_mut(start.index());
         for (at, function) in funcs.iter_mut().enumerate() {
             let Some(body) = &mut function.body else { continue };
             let func = FuncId::new(at);
-            let entry = classes.find(body.entry.index());
-            let exit = classes.find(body.exit.index());
+            let entry = classes.nodes.find_mut(body.entry.index());
+            let exit = classes.nodes.find_mut(body.exit.index());
             let first = if self.nodes[start.index()].0 == func { start_class } else { entry };
             let order = reverse_postorder(first, exit, |node| {
                 out.of(node).iter().map(|edge| ends[*edge as usize].1).collect::<Vec<_>>()
@@ -163,7 +172,7 @@ impl RawGraph {
             }
         }
         let map = (0..count)
-            .map(|node| new_of_class[classes.find(node)].filter(|_| reached[node]))
+            .map(|node| new_of_class[classes.nodes.find_mut(node)].filter(|_| reached[node]))
             .collect();
         Finished { nodes, edges, map, edge_map }
     }
@@ -193,36 +202,23 @@ impl RawGraph {
             if edge.op != Op::Skip || !reached[src] || leaving.of(src).len() != 1 {
                 continue;
             }
-            let (a, b) = (classes.find(src), classes.find(dst));
+            let (a, b) = (classes.nodes.find_mut(src), classes.nodes.find_mut(dst));
             if a == b || (keep[a] && (indegree[b] != 1 || exits[dst])) {
                 continue;
             }
             classes.contracted[at] = true;
-            classes.parent[a] = b;
-            keep[b] |= keep[a];
-            indegree[b] += indegree[a] - 1;
+            classes.nodes.union(a, b);
+            let root = classes.nodes.find_mut(a);
+            keep[root] = keep[a] || keep[b];
+            indegree[root] = indegree[a] + indegree[b] - 1;
         }
     }
 }
 
 /// Sets of united nodes.
 struct Classes {
-    parent: Vec<usize>,
+    nodes: UnionFind<usize>,
     contracted: Vec<bool>,
-}
-
-impl Classes {
-    fn find(&mut self, node: usize) -> usize {
-        let mut root = node;
-        while self.parent[root] != root {
-            root = self.parent[root];
-        }
-        let mut at = node;
-        while self.parent[at] != root {
-            at = std::mem::replace(&mut self.parent[at], root);
-        }
-        root
-    }
 }
 
 /// Lists of items per node in one vector.
@@ -254,6 +250,7 @@ impl Adjacency {
         Self { first, items }
     }
 
+    /// The items of a node.
     pub fn of(&self, node: usize) -> &[u32] {
         &self.items[self.first[node] as usize..self.first[node + 1] as usize]
     }

@@ -149,12 +149,16 @@ pub struct Region {
 /// The byte offsets in `start..end` plus any multiple of `stride`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Offsets {
+    /// The first offset.
     pub start: i64,
+    /// The exclusive end.
     pub end: i64,
+    /// The period; 0 if the range does not repeat.
     pub stride: u64,
 }
 
 impl Offsets {
+    /// All offsets.
     pub const ALL: Offsets = Offsets { start: 0, end: 1, stride: 1 };
 
     /// Whether the set contains an offset.

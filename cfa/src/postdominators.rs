@@ -2,6 +2,8 @@
 //! Where runs of a function come together again, and which branches decide where they go until then: Cooper, Harvey, Kennedy, *A
 //! Simple, Fast Dominance Algorithm*, 2001, on the reversed graph, and control dependences from it.
 
+use petgraph::algo::dominators;
+use petgraph::graph::DiGraph;
 use rustc_hash::FxHashSet;
 
 use crate::ids::NodeId;
@@ -11,11 +13,11 @@ use crate::scc::components;
 /// For each node of a program where all runs of its function come next that go on from there.
 pub struct Postdominators {
     /// The immediate postdominator, none where the function ends or runs go on for ever.
-    pub next: Vec<Option<NodeId>>,
+    pub immediate: Vec<Option<NodeId>>,
     /// The branches that decide whether a node is visited.
-    pub deciding: Vec<Vec<NodeId>>,
+    pub control_dependences: Vec<Vec<NodeId>>,
     /// Nodes from which no other way leads on, but that of the function's end: one of each such cycle.
-    pub last: Vec<NodeId>,
+    pub sinks: Vec<NodeId>,
 }
 
 impl Postdominators {
@@ -37,91 +39,41 @@ impl Postdominators {
         let mut passed: FxHashSet<u32> = open.collect();
         let exits: FxHashSet<NodeId> =
             program.funcs.iter().filter_map(|func| Some(func.body?.exit)).collect();
-        let mut ends = vec![false; count];
-        let mut last = Vec::new();
+        let mut ends = Vec::new();
+        let mut sinks = Vec::new();
         // The first node of a cycle in reverse post-order is the head of its loop.
         let mut order: Vec<NodeId> = program.node_ids().collect();
         order.sort_by_key(|&node| program.node(node).rpo);
         for node in order {
             if passed.insert(component[node.index()]) {
-                ends[node.index()] = true;
+                ends.push(node.index());
                 if !exits.contains(&node) {
-                    last.push(node);
+                    sinks.push(node);
                 }
             }
         }
-        // Numbers in a post-order of the reversed graph; the one end of everything is `count`, the greatest of them.
-        let entering = |node: usize, at: usize| {
-            Some(program.edge(*program.nodes[node].entering.get(at)?).src.index())
+        // The reversed graph is rooted at a virtual exit, whose index is `count`.
+        let mut reversed = DiGraph::<(), (), usize>::default();
+        let edges = program.edges.iter().map(|edge| (edge.dst.index(), edge.src.index()));
+        reversed.extend_with_edges(edges.chain(ends.into_iter().map(|end| (count, end))));
+        let tree = dominators::simple_fast(&reversed, count.into());
+        let parent = |node: usize| {
+            tree.immediate_dominator(node.into()).expect("every node reaches a sink").index()
         };
-        let mut number = vec![usize::MAX; count + 1];
-        let mut postorder = Vec::with_capacity(count + 1);
-        let mut seen = vec![false; count];
-        for root in (0..count).filter(|&node| ends[node]) {
-            if std::mem::replace(&mut seen[root], true) {
-                continue;
-            }
-            let mut work = vec![(root, 0)];
-            while let Some((node, at)) = work.pop() {
-                if let Some(from) = entering(node, at) {
-                    work.push((node, at + 1));
-                    if !std::mem::replace(&mut seen[from], true) {
-                        work.push((from, 0));
-                    }
-                } else {
-                    number[node] = postorder.len();
-                    postorder.push(node);
-                }
-            }
-        }
-        number[count] = postorder.len();
-        let mut above = vec![usize::MAX; count + 1];
-        above[count] = count;
-        let mut changed = true;
-        while changed {
-            changed = false;
-            for &node in postorder.iter().rev() {
-                let mut common = if ends[node] { count } else { usize::MAX };
-                for &id in &program.nodes[node].leaving {
-                    let to = program.edge(id).dst.index();
-                    if above[to] == usize::MAX {
-                        continue;
-                    }
-                    common =
-                        if common == usize::MAX { to } else { meet(&number, &above, common, to) };
-                }
-                if above[node] != common {
-                    above[node] = common;
-                    changed = true;
-                }
-            }
-        }
-        let mut deciding = vec![Vec::new(); count];
+        let parents: Vec<usize> = (0..count).map(parent).collect();
+        let mut control_dependences = vec![Vec::new(); count];
         for node in program.node_ids().filter(|&node| program.node(node).leaving.len() == 2) {
             for &id in &program.node(node).leaving {
                 let mut at = program.edge(id).dst.index();
-                while at != above[node.index()] && at != count {
-                    if deciding[at].last() != Some(&node) {
-                        deciding[at].push(node);
+                while at != parents[node.index()] && at != count {
+                    if control_dependences[at].last() != Some(&node) {
+                        control_dependences[at].push(node);
                     }
-                    at = above[at];
+                    at = parents[at];
                 }
             }
         }
-        let next = above[..count].iter().map(|&at| (at < count).then(|| NodeId::new(at))).collect();
-        Postdominators { next, deciding, last }
+        let immediate = parents.iter().map(|&at| (at < count).then(|| NodeId::new(at))).collect();
+        Postdominators { immediate, control_dependences, sinks }
     }
-}
-
-/// The nearest node that is above both in the tree.
-fn meet(number: &[usize], above: &[usize], one: usize, other: usize) -> usize {
-    let (mut one, mut other) = (one, other);
-    while one != other {
-        if number[one] < number[other] {
-            one = above[one];
-        } else {
-            other = above[other];
-        }
-    }
-    one
 }

@@ -60,7 +60,7 @@ impl Program {
                     // One of the two can be taken.
                     branches += usize::from(truth);
                     let always = program.exprs.truth_const(true);
-                    let next = postdominators.next[src.index()];
+                    let next = postdominators.immediate[src.index()];
                     program.redirect(
                         id,
                         next.expect("who decides how a run goes on for good has influence"),
@@ -188,7 +188,7 @@ impl<'a> Relevance<'a> {
     /// Everything that the targets depend on. What ends runs has influence, and what is not supported.
     fn close(&mut self, targets: &BTreeSet<NodeId>) {
         self.open
-            .extend(targets.iter().chain(&self.postdominators.last).map(|&node| Item::Node(node)));
+            .extend(targets.iter().chain(&self.postdominators.sinks).map(|&node| Item::Node(node)));
         let program = self.program;
         let unsupported =
             program.edge_ids().filter(|&id| matches!(program.edge(id).op, Op::Unsupported { .. }));
@@ -207,7 +207,7 @@ impl<'a> Relevance<'a> {
         if std::mem::replace(&mut self.nodes[node.index()], true) {
             return;
         }
-        let branches = self.postdominators.deciding[node.index()].iter();
+        let branches = self.postdominators.control_dependences[node.index()].iter();
         self.open.extend(branches.map(|&branch| Item::Node(branch)));
         if let [first, _] = self.program.node(node).leaving[..] {
             self.operands(first);

@@ -6,7 +6,8 @@
 use std::collections::BTreeSet;
 
 use cfa::MachineModel;
-use cfa_interp::Random;
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 use crate::unsequenced::{places, program, results};
 
@@ -43,19 +44,23 @@ struct State {
     a: i64,
 }
 
-fn random_tree(random: &mut Random, depth: usize) -> Tree {
-    let below = |random: &mut Random| Box::new(random_tree(random, depth - 1));
-    match random.below(if depth == 0 { 4 } else { 9 }) {
-        0 => Tree::Read(random.pick(&["g", "h", "a[0]", "*p"])),
-        1 => Tree::Number(random.below(4) as i64),
-        2 | 3 => match random.pick(&["next", "get", "other", "set", "store", "load"]) {
-            "set" => Tree::Call("set", vec![Tree::Number(random.below(8) as i64)]),
+fn random_tree(random: &mut Pcg64Mcg, depth: usize) -> Tree {
+    let below = |random: &mut Pcg64Mcg| Box::new(random_tree(random, depth - 1));
+    match random.random_range(0..if depth == 0 { 4 } else { 9 }) {
+        0 => Tree::Read(*["g", "h", "a[0]", "*p"].choose(random).unwrap()),
+        1 => Tree::Number(random.random_range(0..4usize) as i64),
+        2 | 3 => match *["next", "get", "other", "set", "store", "load"].choose(random).unwrap() {
+            "set" => Tree::Call("set", vec![Tree::Number(random.random_range(0..8usize) as i64)]),
             name => Tree::Call(name, Vec::new()),
         },
         4 => Tree::Call("set", vec![*below(random)]),
         5 => Tree::Call("two", vec![*below(random), *below(random)]),
         6 => Tree::Comma(below(random), below(random)),
-        _ => Tree::Binary(random.pick(&["-", "+", "<", "=="]), below(random), below(random)),
+        _ => Tree::Binary(
+            *["-", "+", "<", "=="].choose(random).unwrap(),
+            below(random),
+            below(random),
+        ),
     }
 }
 
@@ -168,7 +173,7 @@ fn take_all(
 
 #[test]
 fn all_orders_of_random_expressions() {
-    let mut random = Random::new(8);
+    let mut random = Pcg64Mcg::seed_from_u64(8);
     let (mut compared, mut open) = (0, 0);
     for _ in 0..1000 {
         let (left, right) = (random_tree(&mut random, 1), random_tree(&mut random, 2));

@@ -24,7 +24,7 @@ fn branches_and_what_they_decide() {
         program.edge(edge.unwrap_or_else(|| panic!("{text}"))).src
     };
     let branches = |text: &str| {
-        let nodes = found.deciding[at(text).index()].iter();
+        let nodes = found.control_dependences[at(text).index()].iter();
         let texts =
             nodes.map(|&node| program.text(program.edge(program.node(node).leaving[0]).span));
         texts.collect::<Vec<_>>()
@@ -34,11 +34,13 @@ fn branches_and_what_they_decide() {
     assert_eq!(branches("x = 12"), ["nondet() == 2"]);
     assert_eq!(branches("x = 13"), ["nondet() == 3"]);
     // The two ways meet, and one of them ends with the loop.
-    assert_eq!(found.next[at("x = 10").index()], found.next[at("x = 11").index()]);
+    assert_eq!(found.immediate[at("x = 10").index()], found.immediate[at("x = 11").index()]);
     let abort = program.calls.iter().find(|(name, ..)| &**name == "abort").unwrap().1;
     assert!(
-        found.last.contains(&abort) && found.last.contains(&at("x = 14")) && found.last.len() == 2,
+        found.sinks.contains(&abort)
+            && found.sinks.contains(&at("x = 14"))
+            && found.sinks.len() == 2,
         "{:?}",
-        found.last
+        found.sinks
     );
 }

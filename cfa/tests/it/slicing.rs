@@ -7,8 +7,10 @@ use std::fmt::Write;
 use std::rc::Rc;
 
 use cfa::{EdgeId, IntTy, MachineModel, Program, Property, Slice};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use expect_test::{Expect, expect};
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 use crate::try_load;
 
@@ -186,7 +188,7 @@ fn variables_are_told_apart_by_their_places() {
 
 /// Writes programs in which much has no influence.
 struct Writer {
-    random: Random,
+    random: Pcg64Mcg,
     text: String,
     counters: u32,
     errors: u32,
@@ -196,7 +198,7 @@ struct Writer {
 impl Writer {
     fn program(seed: u64) -> String {
         let mut writer = Writer {
-            random: Random::new(seed),
+            random: Pcg64Mcg::seed_from_u64(seed),
             text: HEAD.into(),
             counters: 0,
             errors: 0,
@@ -216,7 +218,7 @@ impl Writer {
     }
 
     fn block(&mut self, length: usize, depth: u32) {
-        for _ in 0..=self.random.below(length) {
+        for _ in 0..=self.random.random_range(0..length) {
             self.statement(depth);
         }
     }
@@ -232,7 +234,7 @@ impl Writer {
         let (var, value) = (self.var(), self.value());
         let condition = self.condition();
         let kinds = if depth == 0 { 6 } else { 14 };
-        let statement = match self.random.below(kinds) {
+        let statement = match self.random.random_range(0..kinds) {
             0..=2 => format!("{var} = {value};\n"),
             3 => format!("a[{value} % 4] = {var};\n"),
             4 => format!("b[{value} % 4] = {var};\n"),
@@ -242,16 +244,19 @@ impl Writer {
             8 if depth > 2 => format!("q({value});\n"),
             9 if self.errors < 2 => {
                 self.errors += 1;
-                let what = ["reach_error();", "abort();"][self.random.below(2)];
+                let what = ["reach_error();", "abort();"][self.random.random_range(0..2usize)];
                 format!("if ({condition}) {what}\n")
             }
             10 if self.in_loop => {
-                format!("if ({condition}) {}\n", ["break;", "continue;"][self.random.below(2)])
+                format!(
+                    "if ({condition}) {}\n",
+                    ["break;", "continue;"][self.random.random_range(0..2usize)]
+                )
             }
             11 | 12 => {
                 let _ = write!(self.text, "if ({condition}) ");
                 self.nested(depth);
-                if self.random.below(2) == 0 {
+                if self.random.random_range(0..2) == 0 {
                     self.text += "else ";
                     self.nested(depth);
                 }
@@ -260,7 +265,7 @@ impl Writer {
             _ => {
                 self.counters += 1;
                 let i = self.counters;
-                let head = match self.random.below(3) {
+                let head = match self.random.random_range(0..3) {
                     0 => format!("while ({condition}) "),
                     1 => format!("for (unsigned i{i} = 0; i{i} < {value} % 4; i{i}++) "),
                     _ => format!("unsigned i{i} = 0; while (1) {{ if (i{i}++ > 2) break;\n"),
@@ -278,13 +283,13 @@ impl Writer {
     }
 
     fn var(&mut self) -> &'static str {
-        self.random.pick(&["g", "h", "v", "w", "x", "y", "seen"])
+        *["g", "h", "v", "w", "x", "y", "seen"].choose(&mut self.random).unwrap()
     }
 
     fn value(&mut self) -> String {
         let (var, other) = (self.var(), self.var());
-        match self.random.below(8) {
-            0 | 1 => self.random.below(5).to_string(),
+        match self.random.random_range(0..8) {
+            0 | 1 => self.random.random_range(0..5usize).to_string(),
             2 => format!("a[{var} % 4]"),
             3 => format!("b[{var} % 4]"),
             4 => format!("({var} + {other})"),
@@ -296,14 +301,14 @@ impl Writer {
 
     fn condition(&mut self) -> String {
         let (value, other) = (self.value(), self.value());
-        let op = self.random.pick(&["==", "!=", "<", ">"]);
+        let op = *["==", "!=", "<", ">"].choose(&mut self.random).unwrap();
         format!("{value} {op} {other}")
     }
 }
 
 /// Inputs by their edges: random ones, which are kept, or those that were kept.
 struct Tape {
-    random: Option<Random>,
+    random: Option<Pcg64Mcg>,
     kept: BTreeMap<EdgeId, VecDeque<i128>>,
 }
 
@@ -312,7 +317,7 @@ impl Inputs for Tape {
         let queue = self.kept.entry(asked.edge).or_default();
         match &mut self.random {
             Some(random) => {
-                let value = ty.wrap(i128::from(random.next()));
+                let value = ty.wrap(i128::from(random.next_u64()));
                 queue.push_back(value);
                 Some(value)
             }
@@ -344,8 +349,10 @@ fn slices_reach_errors_where_programs_do() {
         let (program, slice) = sliced(&text);
         left_out += usize::from(slice.branches > 0);
         for inputs in 0..8 {
-            let mut tape =
-                Tape { random: Some(Random::new(seed * 8 + inputs)), kept: BTreeMap::new() };
+            let mut tape = Tape {
+                random: Some(Pcg64Mcg::seed_from_u64(seed * 8 + inputs)),
+                kept: BTreeMap::new(),
+            };
             // A run without an end may have one in the slice.
             let Some(end) = run(&program, &mut tape).filter(|end| *end != End::Diverges) else {
                 continue;
