@@ -1,32 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A path prepared for the engines: adjacency of the useful edges of each block, and the block's path formula.
+//! A path prepared for the engines: adjacency lists and a path formula per block.
 //!
-//! An edge is useful when it lies on a way from the entry to the exit of its block. Everything here is linear in the number
-//! of edges, apart from the terms that path formulas build.
+//! Only useful edges are kept: those on some path from the entry to the exit of their block.
 
 use crate::query::{BlockDag, PathQuery};
+use itertools::Itertools;
 use smt::path::{PathFormula, Stmt};
 use smt::term::{Sort, SymId, TermId, Terms};
 
 /// The useful part of a block as a graph.
 #[derive(Debug)]
 pub(crate) struct Graph {
-    outs: Lists,
-    ins: Lists,
+    outs: Adjacency,
+    ins: Adjacency,
     /// Whether the branches of every node exclude each other syntactically.
     pub(crate) deterministic: bool,
-    /// Nodes that every way through the block passes.
-    bottleneck: Vec<bool>,
+    /// The dominators of the exit.
+    dominates_exit: Vec<bool>,
 }
 
-/// A list of edge numbers for each node, in one array.
+/// Adjacency lists in compressed sparse row form.
 #[derive(Debug)]
-struct Lists {
+struct Adjacency {
     start: Vec<u32>,
     items: Vec<u32>,
 }
 
-impl Lists {
+impl Adjacency {
     fn new(nodes: usize, entries: impl Iterator<Item = (u32, u32)> + Clone) -> Self {
         let mut start = vec![0u32; nodes + 1];
         for (node, _) in entries.clone() {
@@ -41,7 +41,7 @@ impl Lists {
             items[next[node as usize] as usize] = item;
             next[node as usize] += 1;
         }
-        Lists { start, items }
+        Adjacency { start, items }
     }
 
     fn of(&self, node: u32) -> &[u32] {
@@ -60,7 +60,7 @@ impl Graph {
                 "the edges of a block lead to later nodes"
             );
         }
-        let from_all = Lists::new(nodes, all().map(|(i, e)| (e.from, i as u32)));
+        let from_all = Adjacency::new(nodes, all().map(|(i, e)| (e.from, i as u32)));
         let mut reached = vec![false; nodes];
         reached[0] = true;
         for n in 0..nodes {
@@ -78,19 +78,22 @@ impl Graph {
         }
         let useful: Vec<bool> =
             dag.edges.iter().map(|e| reached[e.from as usize] && reaching[e.to as usize]).collect();
-        let outs =
-            Lists::new(nodes, all().filter(|&(i, _)| useful[i]).map(|(i, e)| (e.from, i as u32)));
+        let outs = Adjacency::new(
+            nodes,
+            all().filter(|&(i, _)| useful[i]).map(|(i, e)| (e.from, i as u32)),
+        );
         let ins =
-            Lists::new(nodes, all().filter(|&(i, _)| useful[i]).map(|(i, e)| (e.to, i as u32)));
-        let mut bottleneck = vec![false; nodes];
+            Adjacency::new(nodes, all().filter(|&(i, _)| useful[i]).map(|(i, e)| (e.to, i as u32)));
+        let mut dominates_exit = vec![false; nodes];
         let mut farthest = 0;
         for n in 0..dag.nodes {
-            bottleneck[n as usize] = reached[n as usize] && reaching[n as usize] && farthest <= n;
+            dominates_exit[n as usize] =
+                reached[n as usize] && reaching[n as usize] && farthest <= n;
             farthest =
                 outs.of(n).iter().map(|&e| dag.edges[e as usize].to).fold(farthest, u32::max);
         }
         let deterministic = (0..dag.nodes).all(|n| exclusive(terms, dag, outs.of(n)));
-        Graph { outs, ins, deterministic, bottleneck }
+        Graph { outs, ins, deterministic, dominates_exit }
     }
 
     /// The useful edges that leave `node`, in the order of the block.
@@ -103,18 +106,18 @@ impl Graph {
         self.ins.of(node)
     }
 
-    /// Whether every way from the entry to the exit passes `node`.
-    pub(crate) fn is_bottleneck(&self, node: u32) -> bool {
-        self.bottleneck[node as usize]
+    /// Whether `node` dominates the exit.
+    pub(crate) fn dominates_exit(&self, node: u32) -> bool {
+        self.dominates_exit[node as usize]
     }
 
     /// Whether the exit can be reached at all.
     pub(crate) fn is_connected(&self) -> bool {
-        self.bottleneck[0]
+        self.dominates_exit[0]
     }
 }
 
-/// Whether of these edges, which leave one node, at most one can be taken in any state, as far as is plain to see.
+/// Whether the outgoing edges of a node are syntactically mutually exclusive.
 fn exclusive(terms: &mut Terms, dag: &BlockDag, edges: &[u32]) -> bool {
     match edges {
         [] | [_] => true,
@@ -126,8 +129,8 @@ fn exclusive(terms: &mut Terms, dag: &BlockDag, edges: &[u32]) -> bool {
     }
 }
 
-/// Appends the block to `start`. `None` when no way through the block can be executed, as far as the simplifying builders
-/// see. `inputs` takes the number of each `Havoc` edge and the instance that it reads.
+/// Appends a block to `start`; `None` if it is syntactically infeasible. `inputs` receives each
+/// `Havoc` edge with its instance.
 pub(crate) fn extend(
     terms: &mut Terms,
     dag: &BlockDag,
@@ -140,8 +143,8 @@ pub(crate) fn extend(
     })
 }
 
-/// As [`extend`], with the statements given by the number of the edge; `exclusive` says that at most one of the edges that
-/// leave a node can be taken in any state.
+/// Like [`extend`], with `stmt` supplying each edge's statement. `exclusive` promises deterministic
+/// branching.
 pub(crate) fn extend_by(
     terms: &mut Terms,
     dag: &BlockDag,
@@ -155,10 +158,7 @@ pub(crate) fn extend_by(
     at[0] = Some(start);
     for node in 0..dag.nodes - 1 {
         let Some(here) = at[node as usize].take() else { continue };
-        let (last, others) = match graph.outs(node).split_last() {
-            Some(parts) => parts,
-            None => continue,
-        };
+        let Some((last, others)) = graph.outs(node).split_last() else { continue };
         let mut here = Some(here);
         for &e in others.iter().chain([last]) {
             let mut next = if e == *last { here.take() } else { here.clone() }
@@ -181,11 +181,11 @@ pub(crate) fn extend_by(
     at.pop().expect("a block has an exit")
 }
 
-/// A query with what the engines derive from it first.
+/// A preprocessed query.
 #[derive(Debug)]
-pub struct Path<'q> {
+pub(crate) struct Path<'q> {
     /// The query.
-    pub query: &'q PathQuery,
+    pub(crate) query: &'q PathQuery,
     pub(crate) graphs: Vec<Graph>,
     /// The formula of each block on its own; `None` when the block has no execution.
     pub(crate) formulas: Vec<Option<PathFormula>>,
@@ -195,7 +195,7 @@ pub struct Path<'q> {
 
 impl<'q> Path<'q> {
     /// Prepares a query.
-    pub fn new(terms: &mut Terms, query: &'q PathQuery) -> Self {
+    pub(crate) fn new(terms: &mut Terms, query: &'q PathQuery) -> Self {
         let graphs: Vec<Graph> = query.blocks.iter().map(|dag| Graph::new(terms, dag)).collect();
         let formulas = query
             .blocks
@@ -211,13 +211,8 @@ impl<'q> Path<'q> {
     }
 
     /// The number of blocks.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.graphs.len()
-    }
-
-    /// Whether the path has no block.
-    pub fn is_empty(&self) -> bool {
-        self.graphs.is_empty()
     }
 
     pub(crate) fn dag(&self, block: usize) -> &'q BlockDag {
@@ -236,33 +231,23 @@ impl<'q> Path<'q> {
 
     /// Whether floating-point operations occur in the statements.
     pub(crate) fn has_floats(&self, terms: &Terms) -> bool {
-        self.edges().any(|(_, _, stmt)| match stmt {
-            Stmt::Assume(t) | Stmt::Assign(_, t) => terms.has_float(t),
-            Stmt::Skip | Stmt::Havoc(_) => false,
-        })
+        self.edges().filter_map(|(_, _, stmt)| stmt.term()).any(|t| terms.has_float(t))
     }
 
     /// All program variables that occur in the statements, sorted.
     pub(crate) fn symbols(&self, terms: &Terms) -> Vec<SymId> {
-        let mut found = std::collections::BTreeSet::new();
-        let mut seen = std::collections::BTreeSet::new();
+        let (mut written, mut read) = (Vec::new(), Vec::new());
         for (_, _, stmt) in self.edges() {
-            let term = match stmt {
-                Stmt::Skip => continue,
-                Stmt::Havoc(sym) => {
-                    found.insert(sym);
-                    continue;
-                }
-                Stmt::Assume(t) => t,
-                Stmt::Assign(sym, t) => {
-                    found.insert(sym);
-                    t
-                }
-            };
-            if seen.insert(term) {
-                found.extend(terms.symbols(term).into_iter().map(|(sym, _)| sym));
-            }
+            written.extend(stmt.target());
+            read.extend(stmt.term());
         }
-        found.into_iter().collect()
+        terms
+            .symbols_of_all(&read)
+            .into_iter()
+            .map(|(sym, _)| sym)
+            .chain(written)
+            .sorted()
+            .dedup()
+            .collect()
     }
 }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Slices of a path, and which variables are live in them.
+//! Path slices and their live variables.
 //!
-//! A slice keeps some statements; a dropped assumption becomes `Skip` and a dropped assignment becomes `Havoc`, so a slice
-//! has all executions of the path and more (Dietsch et al., *Craig vs. Newton in Software Model Checking*, FSE 2017,
-//! section 4). Liveness is the usual backward data-flow problem, solved in one sweep because blocks are acyclic.
+//! A dropped assumption becomes `Skip` and a dropped assignment becomes `Havoc`, so a slice
+//! over-approximates its path (Dietsch et al., 2017). Blocks are acyclic, so liveness takes one
+//! backward sweep.
 
+use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
 
 use crate::graph::{Path, extend_by};
@@ -18,7 +19,7 @@ pub(crate) struct Slice {
 }
 
 impl Slice {
-    /// The slice that keeps everything or nothing, but for assignments to memory, which every slice keeps: an arbitrary memory
+    /// The full or the empty slice. Array assignments are always kept, since a havocked array
     /// cannot be eliminated.
     pub(crate) fn uniform(path: &Path<'_>, keep: bool) -> Self {
         let mut slice = Slice {
@@ -38,7 +39,7 @@ impl Slice {
         self.keep[block][edge as usize]
     }
 
-    /// What the edge does in the slice.
+    /// The statement of an edge in the slice.
     pub(crate) fn stmt(&self, path: &Path<'_>, block: usize, edge: u32) -> Stmt {
         match path.dag(block).edges[edge as usize].stmt {
             Stmt::Assume(_) if !self.keeps(block, edge) => Stmt::Skip,
@@ -47,7 +48,7 @@ impl Slice {
         }
     }
 
-    /// Appends a block of the slice to `start`; `None` when it cannot be passed, as far as the builders see.
+    /// Appends a sliced block to `start`; `None` if it is syntactically infeasible.
     pub(crate) fn extend(
         &self,
         terms: &mut Terms,
@@ -69,7 +70,7 @@ impl Slice {
     }
 }
 
-/// The symbols that occur in terms with index 0, remembered per term.
+/// A cache of the program variables in terms.
 #[derive(Default)]
 pub(crate) struct Reads {
     memo: FxHashMap<TermId, Box<[SymId]>>,
@@ -83,13 +84,12 @@ impl Reads {
     }
 }
 
-/// Which variables are live at the nodes of a slice: their value there may be read before it is overwritten.
+/// The live variables at each node of a slice.
 pub(crate) struct Liveness {
     syms: Vec<SymId>,
     position: FxHashMap<SymId, usize>,
-    words: usize,
-    /// Per block, `words` words for each node.
-    bits: Vec<Vec<u64>>,
+    /// Per block and node, a set of positions in `syms`.
+    bits: Vec<Vec<FixedBitSet>>,
 }
 
 impl Liveness {
@@ -97,60 +97,39 @@ impl Liveness {
         let syms = path.symbols(terms);
         let position: FxHashMap<SymId, usize> =
             syms.iter().enumerate().map(|(i, &s)| (s, i)).collect();
-        let words = syms.len().div_ceil(64).max(1);
         let mut reads = Reads::default();
-        let mut exit = vec![0u64; words];
-        let mut bits: Vec<Vec<u64>> = Vec::with_capacity(path.len());
+        let none = FixedBitSet::with_capacity(syms.len());
+        let mut bits: Vec<Vec<FixedBitSet>> = Vec::with_capacity(path.len());
         for b in (0..path.len()).rev() {
             let (dag, graph) = (path.dag(b), &path.graphs[b]);
-            let nodes = dag.nodes as usize;
-            let mut at = vec![0u64; nodes * words];
-            at[(nodes - 1) * words..].copy_from_slice(&exit);
+            let mut at = vec![none.clone(); dag.nodes as usize - 1];
+            at.push(bits.last().map_or(&none, |next| &next[0]).clone());
             for node in (0..dag.nodes - 1).rev() {
                 for &e in graph.outs(node) {
-                    let to = dag.edges[e as usize].to as usize * words;
-                    let mut live: Vec<u64> = at[to..to + words].to_vec();
-                    let read = match slice.stmt(path, b, e) {
-                        Stmt::Skip => None,
-                        Stmt::Assume(t) => Some(t),
-                        Stmt::Assign(sym, t) => {
-                            clear(&mut live, position[&sym]);
-                            Some(t)
-                        }
-                        Stmt::Havoc(sym) => {
-                            clear(&mut live, position[&sym]);
-                            None
-                        }
-                    };
-                    for sym in read.map_or(&[][..], |t| reads.of(terms, t)) {
-                        let i = position[sym];
-                        live[i / 64] |= 1 << (i % 64);
+                    let mut live = at[dag.edges[e as usize].to as usize].clone();
+                    let stmt = slice.stmt(path, b, e);
+                    if let Some(sym) = stmt.target() {
+                        live.remove(position[&sym]);
                     }
-                    let here = node as usize * words;
-                    for (mine, theirs) in at[here..here + words].iter_mut().zip(live) {
-                        *mine |= theirs;
+                    if let Some(t) = stmt.term() {
+                        live.extend(reads.of(terms, t).iter().map(|sym| position[sym]));
                     }
+                    at[node as usize].union_with(&live);
                 }
             }
-            exit.copy_from_slice(&at[..words]);
             bits.push(at);
         }
         bits.reverse();
-        Liveness { syms, position, words, bits }
+        Liveness { syms, position, bits }
     }
 
     /// Whether the variable is live at the node.
     pub(crate) fn is_live(&self, block: usize, node: u32, sym: SymId) -> bool {
-        let i = self.position[&sym];
-        self.bits[block][node as usize * self.words + i / 64] >> (i % 64) & 1 == 1
+        self.bits[block][node as usize].contains(self.position[&sym])
     }
 
     /// The variables that are live at the entry of a block, in the order of their ids.
     pub(crate) fn at_entry(&self, block: usize) -> Vec<SymId> {
         self.syms.iter().copied().filter(|&sym| self.is_live(block, 0, sym)).collect()
     }
-}
-
-fn clear(live: &mut [u64], i: usize) {
-    live[i / 64] &= !(1 << (i % 64));
 }

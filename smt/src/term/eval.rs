@@ -13,7 +13,7 @@ use super::store::Terms;
 /// Evaluates the same terms under many assignments: the order of evaluation is computed once.
 pub struct Evaluator {
     order: Vec<TermId>,
-    /// The place of each term in `order`, by its index; a hash table would take most of the time of an evaluation.
+    /// The position of each term in `order`, indexed by id. Hashing would dominate evaluation.
     positions: Vec<u32>,
     roots: Vec<TermId>,
     values: Vec<Value>,
@@ -30,8 +30,8 @@ impl Evaluator {
         Evaluator { order, positions, roots: roots.to_vec(), values: Vec::new() }
     }
 
-    /// The values of the terms where `f` gives the values of the instances, as in [`Terms::try_eval`]; None if some integer
-    /// result does not fit into 128 bits.
+    /// The values of the terms where `f` gives the values of the instances, as in
+    /// [`Terms::try_eval`]; `None` if some integer result does not fit into 128 bits.
     pub fn run(
         &mut self,
         terms: &Terms,
@@ -41,32 +41,24 @@ impl Evaluator {
         self.values.clear();
         for &t in &self.order {
             let (positions, values) = (&self.positions, &self.values);
-            let value = terms.eval_node(
-                t,
-                &|operand| &values[positions[operand.index()] as usize],
-                f,
-                &mut exact,
-            );
+            let operand = |t: TermId| &values[positions[t.index()] as usize];
+            let value = terms.eval_node(t, &operand, f, &mut exact);
             self.values.push(value);
         }
-        exact.then(|| {
-            self.roots
-                .iter()
-                .map(|root| self.values[self.positions[root.index()] as usize].clone())
-                .collect()
-        })
+        let value = |root: &TermId| self.values[self.positions[root.index()] as usize].clone();
+        exact.then(|| self.roots.iter().map(value).collect())
     }
 }
 
 impl Terms {
-    /// The value of a term where `f` gives the values of the instances. `f` must give values of the right sort.
+    /// Evaluates a term under the assignment `f`, which must be well-sorted.
     ///
-    /// Integer results that 128 bits do not hold are replaced by the nearest number; [`Terms::try_eval`] tells.
+    /// Integer arithmetic saturates at 128 bits; [`Terms::try_eval`] detects that.
     pub fn eval(&self, t: TermId, f: &mut dyn FnMut(SymId, u32) -> Value) -> Value {
         self.evaluate(t, f).0
     }
 
-    /// Like [`Terms::eval`]; None if some integer result does not fit into 128 bits.
+    /// Like [`Terms::eval`]; `None` if some integer result does not fit into 128 bits.
     pub fn try_eval(&self, t: TermId, f: &mut dyn FnMut(SymId, u32) -> Value) -> Option<Value> {
         let (value, exact) = self.evaluate(t, f);
         exact.then_some(value)
@@ -89,29 +81,16 @@ impl Terms {
         f: &mut dyn FnMut(SymId, u32) -> Value,
         exact: &mut bool,
     ) -> Value {
-        let truth = |t: &TermId| match memo(*t) {
-            Value::Bool(b) => *b,
-            Value::Bv { .. } | Value::Int(_) | Value::Array(_) => {
-                panic!("constructors guarantee a Boolean operand")
-            }
-        };
+        const ILL_SORTED: &str = "constructors guarantee the sorts of operands";
+        let truth = |t: &TermId| memo(*t).as_bool().expect(ILL_SORTED);
+        let int = |t: &TermId| memo(*t).as_signed().expect(ILL_SORTED);
         let bits = |t: &TermId| match memo(*t) {
             Value::Bv { bits, .. } => *bits,
-            Value::Bool(_) | Value::Int(_) | Value::Array(_) => {
-                panic!("constructors guarantee a bit-vector operand")
-            }
-        };
-        let int = |t: &TermId| match memo(*t) {
-            Value::Int(v) => *v,
-            Value::Bool(_) | Value::Bv { .. } | Value::Array(_) => {
-                panic!("constructors guarantee an integer operand")
-            }
+            _ => panic!("{ILL_SORTED}"),
         };
         let array = |t: &TermId| match memo(*t) {
             Value::Array(a) => a,
-            Value::Bool(_) | Value::Bv { .. } | Value::Int(_) => {
-                panic!("constructors guarantee an array operand")
-            }
+            _ => panic!("{ILL_SORTED}"),
         };
         let mut fit = |result: Option<i128>, nearest: i128| {
             *exact &= result.is_some();

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Attributes, assembler labels and pragmas that affect symbols or run code without a call.
+
+use crate::ast::Range;
+use crate::literals::end_of_string;
+use crate::text::{identifier_at, without_comments};
+
+/// An annotation. `syntax` attaches those of declarations to their declarators.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Annotation {
+    /// `int f(void) __attribute__((alias("g")));`, with the location of `g`.
+    Alias(Range),
+    /// `int f(void) __asm__("g");`, with the location of `g`.
+    Label(Range),
+    Weak,
+    Common,
+    Noreturn,
+    /// The function specifier `inline`.
+    Inline,
+    GnuInline,
+    AlwaysInline,
+    /// `#pragma weak name`
+    PragmaWeak(String),
+    /// A construct that changes execution or layout and is not modelled.
+    Unsupported(String),
+}
+
+/// Unsupported attributes that implicitly change the program's behaviour.
+const UNSUPPORTED: [&str; 7] =
+    ["constructor", "destructor", "cleanup", "ifunc", "weakref", "ms_struct", "symver"];
+
+/// Sections whose content is called at the start or end of a program.
+const SECTIONS: [&str; 7] =
+    [".init_array", ".preinit_array", ".fini_array", ".ctors", ".dtors", ".init", ".fini"];
+
+/// Pragmas that affect symbol resolution or structure layout.
+const PRAGMAS: [&str; 4] = ["weak", "redefine_extname", "scalar_storage_order", "ms_struct"];
+
+/// Parses the attributes, labels and pragmas at the given byte ranges; returns them by offset.
+pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotation)> {
+    let mut links = Vec::new();
+    for &(start, end) in found {
+        let text = without_comments(&source.as_bytes()[start..end]);
+        let (words, pieces) = parts(&text, end);
+        let string: String =
+            pieces.iter().map(|&(from, to)| &source[from as usize..to as usize]).collect();
+        let last = pieces.last().copied().unwrap_or_default();
+        let mut add =
+            |link| links.push((u32::try_from(start).expect("checked by the caller"), link));
+        match words[..] {
+            ["pragma", "weak", name] => add(Annotation::PragmaWeak(name.to_owned())),
+            ["pragma", word, ..] if PRAGMAS.contains(&word) => {
+                add(Annotation::Unsupported(format!("#pragma {word}")))
+            }
+            ["pragma", "GCC", "optimize"]
+                if string.contains("short-enums") || string.contains("pack-struct") =>
+            {
+                add(Annotation::Unsupported(format!("the compiler option '{string}'")));
+            }
+            ["pragma", ..] => {}
+            ["_Noreturn"] => add(Annotation::Noreturn),
+            ["asm" | "__asm" | "__asm__", ..] if pieces.len() == 1 => add(Annotation::Label(last)),
+            ["asm" | "__asm" | "__asm__", ..] => {
+                add(Annotation::Unsupported("an assembler label in several pieces".into()))
+            }
+            _ => words
+                .iter()
+                .filter_map(|word| attribute(word.trim_matches('_'), &string, last))
+                .for_each(add),
+        }
+    }
+    links
+}
+
+fn attribute(name: &str, string: &str, last: Range) -> Option<Annotation> {
+    Some(match name {
+        "alias" => Annotation::Alias(last),
+        "weak" | "weak_import" => Annotation::Weak,
+        "common" => Annotation::Common,
+        "noreturn" => Annotation::Noreturn,
+        "gnu_inline" => Annotation::GnuInline,
+        "always_inline" => Annotation::AlwaysInline,
+        "section" if SECTIONS.iter().any(|name| is_part(string, name)) => {
+            Annotation::Unsupported(format!("the section '{string}'"))
+        }
+        _ if UNSUPPORTED.contains(&name) => {
+            Annotation::Unsupported(format!("the attribute '{name}'"))
+        }
+        _ => return None,
+    })
+}
+
+/// The identifiers of an annotation outside attribute arguments, and the locations of its non-empty
+/// strings. `text` ends at the source offset `text_end`.
+fn parts(mut text: &str, text_end: usize) -> (Vec<&str>, Vec<Range>) {
+    let (mut words, mut strings, mut depth) = (Vec::new(), Vec::new(), 0);
+    while let Some(first) = text.chars().next() {
+        let (word, rest) = (identifier_at(text, 0), &text[first.len_utf8()..]);
+        text = match first {
+            '"' => {
+                let end = end_of_string(rest).unwrap_or(rest.len());
+                let from = text_end - rest.len();
+                strings.extend((end > 0).then_some((from as u32, (from + end) as u32)));
+                rest.get(end + 1..).unwrap_or("")
+            }
+            _ if word.is_empty() => {
+                depth += i32::from(first == '(') - i32::from(first == ')');
+                rest
+            }
+            _ => {
+                words.extend((depth <= 2).then_some(word));
+                &text[word.len()..]
+            }
+        };
+    }
+    (words, strings)
+}
+
+/// Whether `section` is `name`, optionally with a priority as in `.ctors.100`.
+fn is_part(section: &str, name: &str) -> bool {
+    let priority = section.strip_prefix(name).map(|rest| rest.trim_start_matches('.'));
+    priority.is_some_and(|rest| rest.chars().all(|c| c.is_ascii_digit()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn links(source: &str) -> Vec<Annotation> {
+        crate::prepass::scan(source).unwrap().links.into_iter().map(|(_, link)| link).collect()
+    }
+
+    #[test]
+    fn annotations_are_parsed() {
+        assert_eq!(
+            links("int f() __attribute__((weak, __alias__(\"h\")));"),
+            [Annotation::Weak, Annotation::Alias((40, 41))]
+        );
+        assert_eq!(
+            links("int f(void) __asm__(\"\" \"g\") __attribute__((pure));"),
+            [Annotation::Label((24, 25))]
+        );
+        assert_eq!(links("#pragma weak _f // optional\n"), [Annotation::PragmaWeak("_f".into())]);
+        assert_eq!(links("int x __attribute__((aligned(weak) /* weak */));"), []);
+        assert_eq!(
+            links("__attribute__((constructor(101))) void f(void) {}"),
+            [Annotation::Unsupported("the attribute 'constructor'".into())]
+        );
+        assert_eq!(
+            links("#pragma weak f = g\n#pragma omp weak\n"),
+            [Annotation::Unsupported("#pragma weak".into())]
+        );
+        assert_eq!(
+            links("void (*p)(void) __attribute__((used, section(\".ctors.10\"))) = f;"),
+            [Annotation::Unsupported("the section '.ctors.10'".into())]
+        );
+        assert_eq!(
+            links("int f(void) __attribute__((__section__(\".init.text\"))) { return 0; }"),
+            []
+        );
+        assert_eq!(
+            links("void f(void) __attribute__((section(\"weak\"), format(printf, 1, 2)));"),
+            []
+        );
+        assert_eq!(
+            links("extern void f(int) __attribute__((__noreturn__, cold));"),
+            [Annotation::Noreturn]
+        );
+        assert_eq!(links("extern _Noreturn void f(int), g(void);"), [Annotation::Noreturn]);
+    }
+}
