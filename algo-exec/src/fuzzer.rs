@@ -14,8 +14,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{EdgeId, NodeId, Program};
-use cfa_interp::{End, Interpreter, NoInputs, Random, Storage};
+use cfa_interp::{End, Interpreter, NoInputs, Storage};
 use cpa_core::{Cx, Engine, Outcome, Statistics, Stop, Verdict};
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 use self::dictionary::Dictionary;
 use self::mutation::InputGenerator;
@@ -74,7 +76,7 @@ pub struct FuzzerCounters {
 struct Campaign {
     machine: Interpreter,
     constants: Rc<Dictionary>,
-    random: Random,
+    random: Pcg64Mcg,
     lengths: RestartSchedule,
     corpus: Vec<Rc<[(EdgeId, i128)]>>,
     /// The total length of the corpus.
@@ -195,7 +197,7 @@ impl Campaign {
         Ok(Self {
             machine: problem.interpreter(Storage::Inputs, true)?,
             constants: Rc::new(Dictionary::of(&problem.program)),
-            random: Random::new(options.seed),
+            random: Pcg64Mcg::seed_from_u64(options.seed),
             lengths: RestartSchedule::new(options.max_length, InputGenerator::SEEDS),
             corpus: Vec::new(),
             kept: 0,
@@ -208,13 +210,15 @@ impl Campaign {
         let length = self.lengths.next();
         let number = self.lengths.retry_seed().unwrap_or(runs);
 
-        let seed = Random::new(self.random.next());
+        let seed = Pcg64Mcg::seed_from_u64(self.random.next_u64());
         let mut inputs = InputGenerator::new(program, &self.constants, number, seed);
         let parent = match self.corpus.len() {
             0 => None,
             // Newer corpus entries reach deeper into the program.
-            n if self.random.below(4) == 0 => Some(n - 1 - self.random.below(n.min(8))),
-            n if self.random.below(3) > 0 => Some(self.random.below(n)),
+            n if self.random.random_range(0..4) == 0 => {
+                Some(n - 1 - self.random.random_range(0..n.min(8)))
+            }
+            n if self.random.random_range(0..3) > 0 => Some(self.random.random_range(0..n)),
             _ => None,
         };
         if let Some(at) = parent

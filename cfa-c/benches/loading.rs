@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast programs are read: parsing alone (to the syntax tree and its notation), and loading, which is parsing, repair and
-//! lowering. The programs are generated, one flat and large as those that were made from automata, one with the structures,
-//! lists and casts of drivers. The size is the number of lines.
+//! Parsing and loading throughput on generated state machines and driver-like code, by line count.
 
 use std::fmt::Write;
 use std::hint::black_box;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Loads C files or task definitions (`.yml`) and prints for each whether it loads, whether the part that is reachable
-//! from the entry has unsupported edges, and how long it took. `--dump` prints the automata, `--dot` their graphs.
-//! `--slice` prints what a slice for the usual errors leaves out. `--quick` only loads, to measure how long that takes.
-//! `--set FILE` reads a list of task definitions, relative to the folder of the list.
+//! Loads C files or task definitions (`.yml`) and prints for each whether it loads, whether the
+//! part that is reachable from the entry has unsupported edges, and how long it took. `--dump`
+//! prints the automata, `--dot` their graphs. `--slice` prints what a slice for the usual errors
+//! leaves out. `--quick` only loads, to measure how long that takes. `--set FILE` reads a list of
+//! task definitions, relative to the folder of the list.
 
 use std::path::{Path, PathBuf};
 use std::time::Instant;
@@ -82,7 +83,7 @@ fn main() {
     println!("{loaded} loaded, {clean} without unsupported edges, {failed} failed, {total:.1}s");
 }
 
-/// What is left out by a slice, and how long it takes to find it.
+/// Describes what slicing removes and how long it takes.
 fn sliced(program: &Program) -> String {
     let begin = Instant::now();
     let slice = program.slice(&program.targets(&Property::default_errors()));
@@ -136,7 +137,7 @@ fn unsupported(program: &Program) -> Vec<String> {
         for edge in &program.node(node).leaving {
             let edge = program.edge(*edge);
             match &edge.op {
-                // Stands behind each chain of comparisons, where no pointer of a defined program leads.
+                // The default case of an indirect call, unreachable without undefined behaviour.
                 Op::Unsupported { construct }
                     if &**construct
                         == "call through an invalid or incompatible function pointer" => {}

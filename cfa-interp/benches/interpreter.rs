@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast the concrete machine runs programs: arithmetic with branches, checked accesses to an array, calls; and how fast
-//! programs become code for it. Its shortcut for simple loops applies to none of the loops. The size is that of
-//! the array, to which the other loops are proportional, or the number of lines.
+//! Interpreter throughput on arithmetic, array accesses and calls, and compilation time. No loop
+//! can be accelerated. Sizes are array lengths or line counts.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast counterexamples are replayed before anybody hears of them: runs of a loop with inputs. The size is
-//! the number of steps.
+//! Replay throughput on a loop with inputs, by number of steps.
 
 use std::hint::black_box;
 use std::rc::Rc;
@@ -15,7 +14,7 @@ const PROGRAM: &str = "extern int input(void); void reach_error(void); int sum[1
     void add(int x) { if (x > 0) sum[x % 16] += x; }
     int main(void) { for (int i = 0; i < N; i++) add(input()); reach_error(); }";
 
-/// Gives numbers, and notes where they went.
+/// Supplies inputs and records their steps.
 #[derive(Default)]
 struct Numbers(Vec<(usize, i128)>);
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Runs programs concretely with pseudo-random inputs, to compare the automaton with a compiled program.
+//! Runs programs concretely with pseudo-random inputs, to compare the automaton with a compiled
+//! program.
 //!
-//! `run [--64] FILE SEED..` prints for each seed how the run ends, the number of inputs, a hash of them, and the value
-//! of the global variable `observed` if there is one. Uninitialised storage is 0.
-//! `run --plain [--64] FILE` runs the program
-//! once and stops where it needs an input or the value of uninitialised storage; the only error is a call of `reach_error`.
+//! `run [--64] FILE SEED..` prints for each seed how the run ends, the number of inputs, a hash of
+//! them, and the value of the global variable `observed` if there is one. Uninitialised storage is
+//! 0. `run --plain [--64] FILE` runs the program once and stops where it needs an input or the
+//! value of uninitialised storage; the only error is a call of `reach_error`.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -14,7 +15,7 @@ use cfa::{
 };
 use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NoInputs, Setup, Storage};
 
-/// Jumps backwards and calls before a run is given up.
+/// The budget of back jumps and calls per run.
 const FUEL: u64 = 1 << 32;
 
 fn main() {

@@ -1,54 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Many iterations of a loop at once.
+//! Dynamic acceleration of loops with affine updates.
 //!
-//! A few passes through a loop are traced with a line for each register: its content in iteration t is `base + slope * t`.
-//! Each instruction on the way gives the line of its result exactly, and says up to which iteration that is so: as long as
-//! no value leaves the range of its type and no comparison turns out otherwise than in the first iteration. If all registers
-//! that an iteration takes over from the one before end where the next one is assumed to begin, then by induction all
-//! iterations up to the least of these numbers go the traced way with these contents, and the last of them can be reached
-//! at once. Loops with other effects than on registers are not traced.
+//! One iteration is traced symbolically, with each register an affine function `base + slope * t`
+//! of the iteration number. Each instruction bounds the `t` for which its result is exact: no value
+//! wraps around and no comparison changes. If the loop-carried registers end at their values for `t
+//! + 1`, then by induction all iterations below the least bound follow the traced path and can be
+//! skipped. Loops with effects outside registers are not accelerated.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::code::{Instr, Kind, Reg};
+use crate::code::{Instr, Reg, RegTy};
 use crate::interpreter::{Interpreter, divide, shift_amount};
 
-/// How many passes through the loop are taken as one iteration, so that conditions like `i % 3 == 0` repeat.
+/// Unrolling factors, which make conditions such as `i % 3 == 0` constant.
 const PASSES: [u32; 6] = [1, 2, 3, 4, 6, 12];
 /// The greatest number of instructions of an iteration.
 const MAX_INSTRS: u32 = 4096;
-/// With fewer iterations at once, plain execution is as fast.
+/// Below this many iterations, acceleration does not pay.
 const MIN_ITERATIONS: i128 = 16;
-/// A register that changes by more in an iteration leaves its 64 bits before there are so many. Keeps the arithmetic of lines
-/// in range.
+/// A steeper slope overflows within [`MIN_ITERATIONS`]. The bound keeps `i128` arithmetic exact.
 const MAX_SLOPE: i128 = (1 << 64) / MIN_ITERATIONS;
 
 /// The content of a register, as a signed number, in iteration t: `base + slope * t`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct Line {
+struct Affine {
     base: i128,
     slope: i128,
 }
 
-impl Line {
+impl Affine {
     fn constant(base: i128) -> Self {
-        Line { base, slope: 0 }
+        Affine { base, slope: 0 }
     }
 
     fn as_constant(self) -> Option<i128> {
         (self.slope == 0).then_some(self.base)
     }
 
-    fn plus(self, other: Line) -> Line {
-        Line { base: self.base + other.base, slope: self.slope + other.slope }
+    fn plus(self, other: Affine) -> Affine {
+        Affine { base: self.base + other.base, slope: self.slope + other.slope }
     }
 
-    fn times(self, factor: i128) -> Option<Line> {
-        Some(Line { base: self.base.checked_mul(factor)?, slope: self.slope.checked_mul(factor)? })
+    fn times(self, factor: i128) -> Option<Affine> {
+        Some(Affine {
+            base: self.base.checked_mul(factor)?,
+            slope: self.slope.checked_mul(factor)?,
+        })
     }
 
-    fn minus(self, other: Line) -> Line {
-        Line { base: self.base - other.base, slope: self.slope - other.slope }
+    fn minus(self, other: Affine) -> Affine {
+        Affine { base: self.base - other.base, slope: self.slope - other.slope }
     }
 
     /// The first iteration in which this is at least `limit`, which it is not in iteration 0.
@@ -59,35 +60,38 @@ impl Line {
 
     /// The first iteration in which this is less than `limit`, which it is not in iteration 0.
     fn falls_below(self, limit: i128) -> Option<i128> {
-        Line { base: -self.base, slope: -self.slope }.reaches(1 - limit)
+        Affine { base: -self.base, slope: -self.slope }.reaches(1 - limit)
     }
 }
 
-/// Follows the code through one iteration.
+/// Symbolic execution of one iteration.
 struct Trace<'m> {
-    machine: &'m Interpreter,
-    /// By how much the registers change in an iteration; others are assumed to stay as they are.
+    interpreter: &'m Interpreter,
+    /// The increment of each register per iteration; 0 if absent.
     slopes: &'m FxHashMap<Reg, i128>,
-    written: FxHashMap<Reg, Line>,
+    written: FxHashMap<Reg, Affine>,
     /// Registers that are read before they are written.
-    taken_over: FxHashSet<Reg>,
-    /// The first iteration for which the lines need not be right; none if they are for all.
+    loop_carried: FxHashSet<Reg>,
+    /// The first iteration for which the trace may be invalid, if any.
     end: Option<i128>,
     steps: u64,
 }
 
 impl<'m> Trace<'m> {
-    fn new(machine: &'m Interpreter, slopes: &'m FxHashMap<Reg, i128>) -> Self {
-        let (written, taken_over) = (FxHashMap::default(), FxHashSet::default());
-        Trace { machine, slopes, written, taken_over, end: None, steps: 0 }
+    fn new(interpreter: &'m Interpreter, slopes: &'m FxHashMap<Reg, i128>) -> Self {
+        let (written, loop_carried) = (FxHashMap::default(), FxHashSet::default());
+        Trace { interpreter, slopes, written, loop_carried, end: None, steps: 0 }
     }
 
-    fn read(&mut self, reg: Reg) -> Line {
-        if let Some(&line) = self.written.get(&reg) {
-            return line;
+    fn read(&mut self, reg: Reg) -> Affine {
+        if let Some(&affine) = self.written.get(&reg) {
+            return affine;
         }
-        self.taken_over.insert(reg);
-        Line { base: self.machine.content(reg), slope: self.slopes.get(&reg).copied().unwrap_or(0) }
+        self.loop_carried.insert(reg);
+        Affine {
+            base: self.interpreter.content(reg),
+            slope: self.slopes.get(&reg).copied().unwrap_or(0),
+        }
     }
 
     fn until(&mut self, iteration: Option<i128>) {
@@ -97,31 +101,31 @@ impl<'m> Trace<'m> {
         };
     }
 
-    /// The line modulo 2^bits between `low` and `low + 2^bits - 1`.
-    fn within(&mut self, line: Line, low: i128, bits: u32) -> Line {
-        let base = low + (line.base - low).rem_euclid(1 << bits);
-        let line = Line { base, slope: line.slope };
-        self.until(line.reaches(low + (1 << bits)));
-        self.until(line.falls_below(low));
-        line
+    /// Reduces a function modulo 2^bits into `low..low + 2^bits`.
+    fn within(&mut self, affine: Affine, low: i128, bits: u32) -> Affine {
+        let base = low + (affine.base - low).rem_euclid(1 << bits);
+        let affine = Affine { base, slope: affine.slope };
+        self.until(affine.reaches(low + (1 << bits)));
+        self.until(affine.falls_below(low));
+        affine
     }
 
-    /// What a register holds for the value of this type that is congruent to the line.
-    fn wrap(&mut self, kind: Kind, line: Line) -> Line {
+    /// Wraps a function into the register representation of a type.
+    fn wrap(&mut self, kind: RegTy, affine: Affine) -> Affine {
         match kind {
-            // Registers are looked at as signed numbers.
-            Kind::U64 => self.within(line, i128::from(i64::MIN), 64),
-            _ => self.within(line, kind.ty().min(), kind.ty().bits),
+            // Registers are read as signed numbers.
+            RegTy::U64 => self.within(affine, i128::from(i64::MIN), 64),
+            _ => self.within(affine, kind.ty().min(), kind.ty().bits),
         }
     }
 
-    /// The value that a register stands for.
-    fn value(&mut self, kind: Kind, reg: Reg) -> Line {
-        let line = self.read(reg);
-        if kind == Kind::U64 { self.within(line, 0, 64) } else { line }
+    /// The value of a register at the given type.
+    fn value(&mut self, kind: RegTy, reg: Reg) -> Affine {
+        let affine = self.read(reg);
+        if kind == RegTy::U64 { self.within(affine, 0, 64) } else { affine }
     }
 
-    fn is_less(&mut self, a: Line, b: Line, or_equal: bool) -> bool {
+    fn is_less(&mut self, a: Affine, b: Affine, or_equal: bool) -> bool {
         let gap = a.minus(b);
         let limit = i128::from(or_equal);
         let less = gap.base < limit;
@@ -129,7 +133,7 @@ impl<'m> Trace<'m> {
         less
     }
 
-    fn is_equal(&mut self, a: Line, b: Line) -> bool {
+    fn is_equal(&mut self, a: Affine, b: Affine) -> bool {
         let gap = a.minus(b);
         if gap.base == 0 {
             self.until((gap.slope != 0).then_some(1));
@@ -141,12 +145,12 @@ impl<'m> Trace<'m> {
     }
 
     fn is_zero(&mut self, reg: Reg) -> bool {
-        let line = self.read(reg);
-        self.is_equal(line, Line::constant(0))
+        let affine = self.read(reg);
+        self.is_equal(affine, Affine::constant(0))
     }
 
-    /// Quotient and remainder, if they are lines.
-    fn divide(&mut self, kind: Kind, a: Reg, b: Reg) -> Option<(Line, Line)> {
+    /// Quotient and remainder, if they are affine.
+    fn divide(&mut self, kind: RegTy, a: Reg, b: Reg) -> Option<(Affine, Affine)> {
         let (a, b) = (self.value(kind, a), self.value(kind, b).as_constant()?);
         if a.slope == 0 {
             let (quotient, rest) = divide(kind, a.base as u64, b as u64).ok()?;
@@ -156,26 +160,26 @@ impl<'m> Trace<'m> {
             return None;
         }
         self.until(a.falls_below(0));
-        let quotient = Line { base: a.base / b, slope: a.slope / b };
-        Some((self.wrap(kind, quotient), self.wrap(kind, Line::constant(a.base % b))))
+        let quotient = Affine { base: a.base / b, slope: a.slope / b };
+        Some((self.wrap(kind, quotient), self.wrap(kind, Affine::constant(a.base % b))))
     }
 
-    fn and(&mut self, a: Reg, b: Reg) -> Option<Line> {
+    fn and(&mut self, a: Reg, b: Reg) -> Option<Affine> {
         let (a, b) = (self.read(a), self.read(b));
-        let (line, mask) = if b.slope == 0 { (a, b.base) } else { (b, a.as_constant()?) };
+        let (affine, mask) = if b.slope == 0 { (a, b.base) } else { (b, a.as_constant()?) };
         // The bits below the highest one of the mask stay as they are.
         let period = (mask as u64).checked_add(1).and_then(u64::checked_next_power_of_two);
-        let same =
-            line.slope == 0 || period.is_some_and(|period| line.slope % i128::from(period) == 0);
-        same.then(|| constant(line.base as u64 & mask as u64))
+        let same = affine.slope == 0
+            || period.is_some_and(|period| affine.slope % i128::from(period) == 0);
+        same.then(|| constant(affine.base as u64 & mask as u64))
     }
 
-    fn both(&mut self, a: Reg, b: Reg, result: impl Fn(u64, u64) -> u64) -> Option<Line> {
+    fn both(&mut self, a: Reg, b: Reg, result: impl Fn(u64, u64) -> u64) -> Option<Affine> {
         let (a, b) = (self.read(a).as_constant()?, self.read(b).as_constant()?);
         Some(constant(result(a as u64, b as u64)))
     }
 
-    fn product(&mut self, kind: Kind, a: Reg, b: Reg) -> Option<Line> {
+    fn product(&mut self, kind: RegTy, a: Reg, b: Reg) -> Option<Affine> {
         let (a, b) = (self.read(a), self.read(b));
         let product = match (a.as_constant(), b.as_constant()) {
             (_, Some(factor)) => a.times(factor)?,
@@ -185,26 +189,26 @@ impl<'m> Trace<'m> {
         Some(self.wrap(kind, product))
     }
 
-    /// What an instruction without a jump does; none if it cannot be said as a line.
-    fn result(&mut self, instr: Instr) -> Option<(Reg, Line)> {
-        let truth = |truth: bool| Line::constant(i128::from(truth));
+    /// The result of a non-branching instruction, if it is affine.
+    fn result(&mut self, instr: Instr) -> Option<(Reg, Affine)> {
+        let truth = |truth: bool| Affine::constant(i128::from(truth));
         Some(match instr {
-            Instr::AddI32(d, a, b) => (d, self.sum(Kind::I32, a, b)),
-            Instr::AddU32(d, a, b) => (d, self.sum(Kind::U32, a, b)),
-            Instr::Add64(d, a, b) => (d, self.sum(Kind::I64, a, b)),
-            Instr::SubI32(d, a, b) => (d, self.difference(Kind::I32, a, b)),
-            Instr::SubU32(d, a, b) => (d, self.difference(Kind::U32, a, b)),
-            Instr::Sub64(d, a, b) => (d, self.difference(Kind::I64, a, b)),
-            Instr::MulI32(d, a, b) => (d, self.product(Kind::I32, a, b)?),
-            Instr::MulU32(d, a, b) => (d, self.product(Kind::U32, a, b)?),
-            Instr::Mul64(d, a, b) => (d, self.product(Kind::I64, a, b)?),
+            Instr::AddI32(d, a, b) => (d, self.sum(RegTy::I32, a, b)),
+            Instr::AddU32(d, a, b) => (d, self.sum(RegTy::U32, a, b)),
+            Instr::Add64(d, a, b) => (d, self.sum(RegTy::I64, a, b)),
+            Instr::SubI32(d, a, b) => (d, self.difference(RegTy::I32, a, b)),
+            Instr::SubU32(d, a, b) => (d, self.difference(RegTy::U32, a, b)),
+            Instr::Sub64(d, a, b) => (d, self.difference(RegTy::I64, a, b)),
+            Instr::MulI32(d, a, b) => (d, self.product(RegTy::I32, a, b)?),
+            Instr::MulU32(d, a, b) => (d, self.product(RegTy::U32, a, b)?),
+            Instr::Mul64(d, a, b) => (d, self.product(RegTy::I64, a, b)?),
             Instr::Copy(d, a) => (d, self.read(a)),
             Instr::Wrap(kind, d, a) => {
-                let line = self.read(a);
-                (d, self.wrap(kind, line))
+                let affine = self.read(a);
+                (d, self.wrap(kind, affine))
             }
             Instr::Complement(kind, d, a) => {
-                let complement = Line::constant(-1).minus(self.read(a));
+                let complement = Affine::constant(-1).minus(self.read(a));
                 (d, self.wrap(kind, complement))
             }
             Instr::And(d, a, b) => (d, self.and(a, b)?),
@@ -219,19 +223,19 @@ impl<'m> Trace<'m> {
             }
             Instr::Shr(kind, d, a, b) => {
                 let amount = shift_amount(kind, self.read(b).as_constant()? as u64).ok()?;
-                let (line, unit) = (self.value(kind, a), 1i128 << amount);
-                if line.slope % unit != 0 {
+                let (affine, unit) = (self.value(kind, a), 1i128 << amount);
+                if affine.slope % unit != 0 {
                     return None;
                 }
-                let shifted = Line { base: line.base >> amount, slope: line.slope / unit };
+                let shifted = Affine { base: affine.base >> amount, slope: affine.slope / unit };
                 (d, self.wrap(kind, shifted))
             }
             Instr::Eq(d, a, b) => (d, truth(self.compare(a, b, Trace::is_equal))),
             Instr::Ne(d, a, b) => (d, truth(!self.compare(a, b, Trace::is_equal))),
-            Instr::LtS(d, a, b) => (d, truth(self.less(Kind::I64, a, b, false))),
-            Instr::LeS(d, a, b) => (d, truth(self.less(Kind::I64, a, b, true))),
-            Instr::LtU(d, a, b) => (d, truth(self.less(Kind::U64, a, b, false))),
-            Instr::LeU(d, a, b) => (d, truth(self.less(Kind::U64, a, b, true))),
+            Instr::LtS(d, a, b) => (d, truth(self.less(RegTy::I64, a, b, false))),
+            Instr::LeS(d, a, b) => (d, truth(self.less(RegTy::I64, a, b, true))),
+            Instr::LtU(d, a, b) => (d, truth(self.less(RegTy::U64, a, b, false))),
+            Instr::LeU(d, a, b) => (d, truth(self.less(RegTy::U64, a, b, true))),
             Instr::Not(d, a) => (d, truth(self.is_zero(a))),
             Instr::BothTrue(d, a, b) => {
                 let (a, b) = (self.is_zero(a), self.is_zero(b));
@@ -249,34 +253,39 @@ impl<'m> Trace<'m> {
         })
     }
 
-    fn sum(&mut self, kind: Kind, a: Reg, b: Reg) -> Line {
+    fn sum(&mut self, kind: RegTy, a: Reg, b: Reg) -> Affine {
         let sum = self.read(a).plus(self.read(b));
         self.wrap(kind, sum)
     }
 
-    fn difference(&mut self, kind: Kind, a: Reg, b: Reg) -> Line {
+    fn difference(&mut self, kind: RegTy, a: Reg, b: Reg) -> Affine {
         let difference = self.read(a).minus(self.read(b));
         self.wrap(kind, difference)
     }
 
-    fn compare(&mut self, a: Reg, b: Reg, test: impl Fn(&mut Self, Line, Line) -> bool) -> bool {
+    fn compare(
+        &mut self,
+        a: Reg,
+        b: Reg,
+        test: impl Fn(&mut Self, Affine, Affine) -> bool,
+    ) -> bool {
         let (a, b) = (self.read(a), self.read(b));
         test(self, a, b)
     }
 
-    fn less(&mut self, kind: Kind, a: Reg, b: Reg, or_equal: bool) -> bool {
+    fn less(&mut self, kind: RegTy, a: Reg, b: Reg, or_equal: bool) -> bool {
         let (a, b) = (self.value(kind, a), self.value(kind, b));
         self.is_less(a, b, or_equal)
     }
 
-    /// Follows the code from where the machine is until it has come back there so many times; false if it does not, or
-    /// does on the way what cannot be repeated.
+    /// Traces `passes` iterations. Fails on a loop exit or an instruction that cannot be
+    /// accelerated.
     fn follow(&mut self, passes: u32) -> bool {
-        let (machine, start) = (self.machine, self.machine.pc);
+        let (interpreter, start) = (self.interpreter, self.interpreter.pc);
         let (mut pc, mut left) = (start, passes);
         let mut calls: Vec<u32> = Vec::new();
         for _ in 0..MAX_INSTRS {
-            let instr = machine.code.instrs[pc];
+            let instr = interpreter.code.instrs[pc];
             pc += 1;
             let jump = match instr {
                 Instr::Loop(to) if to as usize == start => {
@@ -291,11 +300,11 @@ impl<'m> Trace<'m> {
                 Instr::JumpNonzero(a, to) => (!self.is_zero(a)).then_some(to),
                 Instr::JumpEq(a, b, to) => self.compare(a, b, Trace::is_equal).then_some(to),
                 Instr::JumpNe(a, b, to) => (!self.compare(a, b, Trace::is_equal)).then_some(to),
-                Instr::JumpLtS(a, b, to) => self.less(Kind::I64, a, b, false).then_some(to),
-                Instr::JumpLeS(a, b, to) => self.less(Kind::I64, a, b, true).then_some(to),
-                Instr::JumpLtU(a, b, to) => self.less(Kind::U64, a, b, false).then_some(to),
-                Instr::JumpLeU(a, b, to) => self.less(Kind::U64, a, b, true).then_some(to),
-                Instr::Call(to) if machine.has_room_for_calls(calls.len()) => {
+                Instr::JumpLtS(a, b, to) => self.less(RegTy::I64, a, b, false).then_some(to),
+                Instr::JumpLeS(a, b, to) => self.less(RegTy::I64, a, b, true).then_some(to),
+                Instr::JumpLtU(a, b, to) => self.less(RegTy::U64, a, b, false).then_some(to),
+                Instr::JumpLeU(a, b, to) => self.less(RegTy::U64, a, b, true).then_some(to),
+                Instr::Call(to) if interpreter.has_room_for_calls(calls.len()) => {
                     calls.push(pc as u32);
                     Some(to)
                 }
@@ -304,14 +313,14 @@ impl<'m> Trace<'m> {
                     None => return false,
                 },
                 Instr::NeedValue(flag, _) if !self.is_zero(flag) => None,
-                Instr::Step(_) if !machine.keeps_steps() => {
+                Instr::Step(_) if !interpreter.keeps_steps() => {
                     self.steps += 1;
                     None
                 }
-                Instr::Cover(edge) if machine.is_covered(edge) => None,
+                Instr::Cover(edge) if interpreter.is_covered(edge) => None,
                 _ => {
-                    let Some((target, line)) = self.result(instr) else { return false };
-                    self.written.insert(target, line);
+                    let Some((target, affine)) = self.result(instr) else { return false };
+                    self.written.insert(target, affine);
                     None
                 }
             };
@@ -326,50 +335,51 @@ impl<'m> Trace<'m> {
     }
 }
 
-/// The content of a register as a line.
-fn constant(content: u64) -> Line {
-    Line::constant(i128::from(content as i64))
+/// A constant function.
+fn constant(content: u64) -> Affine {
+    Affine::constant(i128::from(content as i64))
 }
 
-/// What many iterations of the loop make of the registers, and how many steps they take.
-pub(crate) struct Skip {
+/// The registers after the accelerated iterations, and their number of steps.
+pub(crate) struct Acceleration {
     pub(crate) registers: Vec<(Reg, u64)>,
     pub(crate) steps: u64,
 }
 
-/// As many iterations of the loop whose head the machine is at as are known to go the same way.
-pub(crate) fn skip(machine: &Interpreter) -> Option<Skip> {
-    PASSES.iter().find_map(|&passes| iterations(machine, passes))
+/// Accelerates the loop at the program counter for as long as it follows one path.
+pub(crate) fn accelerate(interpreter: &Interpreter) -> Option<Acceleration> {
+    PASSES.iter().find_map(|&passes| iterations(interpreter, passes))
 }
 
-fn iterations(machine: &Interpreter, passes: u32) -> Option<Skip> {
-    // The first iteration shows by how much the registers change.
+fn iterations(interpreter: &Interpreter, passes: u32) -> Option<Acceleration> {
+    // The first iteration determines the slopes.
     let unknown = FxHashMap::default();
-    let mut first = Trace::new(machine, &unknown);
+    let mut first = Trace::new(interpreter, &unknown);
     if !first.follow(passes) {
         return None;
     }
-    let changes = first.taken_over.iter().filter_map(|reg| Some((*reg, first.written.get(reg)?)));
+    let changes = first.loop_carried.iter().filter_map(|reg| Some((*reg, first.written.get(reg)?)));
     let slopes: FxHashMap<Reg, i128> =
-        changes.map(|(reg, line)| (reg, line.base - machine.content(reg))).collect();
+        changes.map(|(reg, affine)| (reg, affine.base - interpreter.content(reg))).collect();
     if slopes.values().any(|slope| slope.abs() > MAX_SLOPE) {
         return None;
     }
-    let mut trace = Trace::new(machine, &slopes);
+    let mut trace = Trace::new(interpreter, &slopes);
     if !trace.follow(passes) {
         return None;
     }
     let follows = |(reg, slope): (&Reg, &i128)| {
-        trace.written.get(reg) == Some(&Line { base: machine.content(*reg) + slope, slope: *slope })
+        trace.written.get(reg)
+            == Some(&Affine { base: interpreter.content(*reg) + slope, slope: *slope })
     };
     if !slopes.iter().all(follows) {
         return None;
     }
     let count = trace.end.filter(|&end| end >= MIN_ITERATIONS)?;
     let steps = u64::try_from(count).ok()?.checked_mul(trace.steps)?;
-    let last = |line: &Line| {
-        u64::try_from((line.base + line.slope * (count - 1)).rem_euclid(1 << 64)).ok()
+    let last = |affine: &Affine| {
+        u64::try_from((affine.base + affine.slope * (count - 1)).rem_euclid(1 << 64)).ok()
     };
-    let registers = trace.written.iter().map(|(reg, line)| Some((*reg, last(line)?)));
-    Some(Skip { registers: registers.collect::<Option<_>>()?, steps })
+    let registers = trace.written.iter().map(|(reg, affine)| Some((*reg, last(affine)?)));
+    Some(Acceleration { registers: registers.collect::<Option<_>>()?, steps })
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The code that programs are compiled to: instructions over one file of 64-bit registers.
+//! Register bytecode and register allocation.
 //!
-//! A register holds a value of an integer type sign-extended or zero-extended as the type is, so comparisons and bitwise
-//! operators need not know the width, and a conversion looks only at the target. Every variable has a register of its own;
-//! the variables of a function that may be active twice are saved by its callers.
+//! Registers have 64 bits and hold sign- or zero-extended values, so comparisons and bitwise
+//! operators are width-independent. Each variable has its own register; those of recursive
+//! functions are caller-saved.
 
 use cfa::Program;
 use cfa::Step;
@@ -21,7 +21,7 @@ pub(crate) const REGISTERS: usize = 1 << 16;
 
 /// An integer type in one byte.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Kind {
+pub(crate) enum RegTy {
     I8,
     U8,
     I16,
@@ -32,31 +32,31 @@ pub(crate) enum Kind {
     U64,
 }
 
-impl Kind {
+impl RegTy {
     pub(crate) fn of(ty: IntTy) -> Self {
         match (ty.bits, ty.signed) {
-            (8, true) => Kind::I8,
-            (8, false) => Kind::U8,
-            (16, true) => Kind::I16,
-            (16, false) => Kind::U16,
-            (32, true) => Kind::I32,
-            (32, false) => Kind::U32,
-            (64, true) => Kind::I64,
-            (64, false) => Kind::U64,
+            (8, true) => RegTy::I8,
+            (8, false) => RegTy::U8,
+            (16, true) => RegTy::I16,
+            (16, false) => RegTy::U16,
+            (32, true) => RegTy::I32,
+            (32, false) => RegTy::U32,
+            (64, true) => RegTy::I64,
+            (64, false) => RegTy::U64,
             _ => unreachable!("the automaton has integers of 8, 16, 32 and 64 bits"),
         }
     }
 
     pub(crate) fn ty(self) -> IntTy {
         let (bits, signed) = match self {
-            Kind::I8 => (8, true),
-            Kind::U8 => (8, false),
-            Kind::I16 => (16, true),
-            Kind::U16 => (16, false),
-            Kind::I32 => (32, true),
-            Kind::U32 => (32, false),
-            Kind::I64 => (64, true),
-            Kind::U64 => (64, false),
+            RegTy::I8 => (8, true),
+            RegTy::U8 => (8, false),
+            RegTy::I16 => (16, true),
+            RegTy::U16 => (16, false),
+            RegTy::I32 => (32, true),
+            RegTy::U32 => (32, false),
+            RegTy::I64 => (64, true),
+            RegTy::U64 => (64, false),
         };
         IntTy { bits, signed }
     }
@@ -65,24 +65,24 @@ impl Kind {
         self.ty().bits as usize / 8
     }
 
-    /// The register contents that stand for the value of this type that is congruent to `value`.
+    /// Wraps `value` into this type and extends it to 64 bits.
     #[inline]
     pub(crate) fn wrap(self, value: u64) -> u64 {
         match self {
-            Kind::I8 => value as i8 as u64,
-            Kind::U8 => u64::from(value as u8),
-            Kind::I16 => value as i16 as u64,
-            Kind::U16 => u64::from(value as u16),
-            Kind::I32 => value as i32 as u64,
-            Kind::U32 => u64::from(value as u32),
-            Kind::I64 | Kind::U64 => value,
+            RegTy::I8 => value as i8 as u64,
+            RegTy::U8 => u64::from(value as u8),
+            RegTy::I16 => value as i16 as u64,
+            RegTy::U16 => u64::from(value as u16),
+            RegTy::I32 => value as i32 as u64,
+            RegTy::U32 => u64::from(value as u32),
+            RegTy::I64 | RegTy::U64 => value,
         }
     }
 
-    /// The value that a register stands for.
+    /// The integer that a register represents.
     #[inline]
     pub(crate) fn value(self, register: u64) -> i128 {
-        if matches!(self, Kind::I64 | Kind::I32 | Kind::I16 | Kind::I8) {
+        if matches!(self, RegTy::I64 | RegTy::I32 | RegTy::I16 | RegTy::I8) {
             i128::from(register as i64)
         } else {
             i128::from(register)
@@ -90,7 +90,8 @@ impl Kind {
     }
 }
 
-/// An instruction. The target register comes first, then the operands; jumps carry their destination.
+/// An instruction. The target register comes first, then the operands; jumps carry their
+/// destination.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) enum Instr {
     Copy(Reg, Reg),
@@ -106,12 +107,12 @@ pub(crate) enum Instr {
     And(Reg, Reg, Reg),
     Or(Reg, Reg, Reg),
     Xor(Reg, Reg, Reg),
-    Div(Kind, Reg, Reg, Reg),
-    Rem(Kind, Reg, Reg, Reg),
-    Shl(Kind, Reg, Reg, Reg),
-    Shr(Kind, Reg, Reg, Reg),
-    Complement(Kind, Reg, Reg),
-    Wrap(Kind, Reg, Reg),
+    Div(RegTy, Reg, Reg, Reg),
+    Rem(RegTy, Reg, Reg, Reg),
+    Shl(RegTy, Reg, Reg, Reg),
+    Shr(RegTy, Reg, Reg, Reg),
+    Complement(RegTy, Reg, Reg),
+    Wrap(RegTy, Reg, Reg),
     Eq(Reg, Reg, Reg),
     Ne(Reg, Reg, Reg),
     LtS(Reg, Reg, Reg),
@@ -130,11 +131,11 @@ pub(crate) enum Instr {
     FloatLt(FloatTy, Reg, Reg, Reg),
     FloatLe(FloatTy, Reg, Reg, Reg),
     /// From an integer of the given type.
-    FloatFromInt(FloatTy, Kind, Reg, Reg),
-    FloatToInt(FloatTy, Kind, Reg, Reg),
+    FloatFromInt(FloatTy, RegTy, Reg, Reg),
+    FloatToInt(FloatTy, RegTy, Reg, Reg),
     FloatToFloat(FloatTy, Reg, Reg),
     Jump(u32),
-    /// A jump backwards; it uses up fuel.
+    /// A back jump; consumes fuel.
     Loop(u32),
     JumpZero(Reg, u32),
     JumpNonzero(Reg, u32),
@@ -144,43 +145,43 @@ pub(crate) enum Instr {
     JumpLeS(Reg, Reg, u32),
     JumpLtU(Reg, Reg, u32),
     JumpLeU(Reg, Reg, u32),
-    /// Jumps if the inputs choose the edge among several without operation.
+    /// Jumps if the inputs choose this edge of a nondeterministic branch.
     JumpTaken(EdgeId, u32),
-    /// The run cannot go on if the address is not in the range with this number.
+    /// Faults unless the address is in the indexed range.
     Within(Reg, u32),
-    Load(Kind, Reg, Reg),
+    Load(RegTy, Reg, Reg),
     /// As `Load`, but bytes without a defined value make the flag in the third register 0.
-    LoadLazy(Kind, Reg, Reg, Reg),
+    LoadLazy(RegTy, Reg, Reg, Reg),
     /// Address, value.
-    Store(Kind, Reg, Reg),
-    /// The bytes at the address have no defined value any more.
-    StoreNothing(Kind, Reg),
+    Store(RegTy, Reg, Reg),
+    /// Marks the bytes at the address as uninitialised.
+    StorePoison(RegTy, Reg),
     Alloc(Reg, Reg),
-    /// What pointers are like, address and size of the new array of pointers to the arguments of the program.
-    Arguments(Kind, Reg, Reg),
+    /// Initialises `argv`: pointer type, address, size.
+    Arguments(RegTy, Reg, Reg),
     Free(Reg),
     /// Address, size.
     Zero(Reg, Reg),
     /// An input for a variable of the given type.
-    Input(Kind, Reg),
-    /// The run cannot go on if the register is 0: a variable is read that has no value.
+    Input(RegTy, Reg),
+    /// Ends the run if the variable's initialisation flag is 0.
     NeedValue(Reg, VarId),
-    /// The local objects of the function begin to live.
-    Birth(FuncId),
-    /// They end to live.
-    Death(FuncId),
-    /// From now on constant objects must not be written to.
+    /// Starts the lifetime of the function's local objects.
+    StorageLive(FuncId),
+    /// Ends their lifetime.
+    StorageDead(FuncId),
+    /// Write-protects constant objects.
     Seal,
-    /// Puts the registers of a function aside.
+    /// Saves the registers of a function.
     Save(FuncId),
-    /// Takes them back.
+    /// Restores them.
     Restore(FuncId),
-    /// The operand is the destination; execution comes back behind this instruction.
+    /// Calls the code at the operand.
     Call(u32),
     Return,
-    /// Tells whoever records the run.
+    /// Records a step.
     Step(Step),
-    /// Notes that a branch was taken.
+    /// Records branch coverage.
     Cover(EdgeId),
     Target(NodeId),
     Halt(NodeId),
@@ -196,12 +197,12 @@ pub(crate) struct Frame {
     pub(crate) end: usize,
 }
 
-/// Which register belongs to what.
+/// The register allocation.
 #[derive(Clone, Debug)]
 pub(crate) struct Registers {
     /// For each variable.
     vars: Vec<Option<Reg>>,
-    /// For each variable that may have no value when it is read, the flag that says whether it has one.
+    /// The initialisation flag of each variable that may be read uninitialised.
     flags: Vec<Option<Reg>>,
     /// For each function.
     pub(crate) frames: Vec<Frame>,
@@ -212,7 +213,7 @@ pub(crate) struct Registers {
 }
 
 impl Registers {
-    /// Gives registers to the variables that `used` holds for and flags to those that `flagged` holds for.
+    /// Allocates registers for the `used` variables and flags for the `flagged` ones.
     pub(crate) fn new(
         program: &Program,
         used: impl Fn(VarId) -> bool,
@@ -265,7 +266,7 @@ impl Registers {
         Ok(reg)
     }
 
-    /// A register for an intermediate result, the same for the same number.
+    /// The register of the temporary with this index.
     pub(crate) fn temporary(&mut self, number: usize) -> Result<Reg, TooLarge> {
         while self.temporaries.len() <= number {
             let reg = self.fresh(0)?;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The automaton as code: functions, locations, operations.
+//! Compilation of functions, locations and operations to bytecode.
 
 use cfa::Program;
 use cfa::Step;
@@ -8,8 +8,8 @@ use cfa::ir::{AllocKind, BinOp, ExprKind, HavocOrigin, Object, Op, Scope};
 use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::code::{Instr, Kind, Reg, Registers};
-use crate::definite_assignment::{Assigned, gives_value, lazy_value, stored_copy};
+use crate::code::{Instr, Reg, RegTy, Registers};
+use crate::definite_assignment::{DefiniteAssignment, gives_value, lazy_value, stored_copy};
 use crate::{NanSign, Setup, Storage, TooLarge};
 
 /// A compiled program.
@@ -31,12 +31,16 @@ pub struct Code {
     pub(crate) heap_start: u64,
     pub(crate) pointer_bits: u32,
     pub(crate) edges: usize,
-    /// The locations where a run can pause by where their code begins, in rising order.
+    /// The pause locations, sorted by code offset.
     pub(crate) pauses: Vec<(u32, NodeId)>,
 }
 
 impl Code {
     /// Compiles a program.
+    ///
+    /// # Errors
+    ///
+    /// If it needs more than 2^16 registers.
     pub fn new(program: &Program, setup: &Setup<'_>) -> Result<Code, TooLarge> {
         let mut compiler = Compiler::new(program, setup)?;
         compiler.program()?;
@@ -44,14 +48,14 @@ impl Code {
     }
 }
 
-/// A place in the code that may not be known yet.
+/// A jump target, possibly not yet bound.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Label(u32);
 
 pub(crate) struct Compiler<'p> {
     pub(crate) program: &'p Program,
     pub(crate) setup: &'p Setup<'p>,
-    assigned: Assigned,
+    assigned: DefiniteAssignment,
     pub(crate) registers: Registers,
     instrs: Vec<Instr>,
     places: Vec<EdgeId>,
@@ -65,8 +69,8 @@ pub(crate) struct Compiler<'p> {
     /// The edge into the body of `main` when the program starts.
     sealing: Option<EdgeId>,
     edge: EdgeId,
-    /// Variables that the edge reads that may have no value.
-    pub(crate) doubts: Vec<VarId>,
+    /// The possibly uninitialised variables that the current edge reads.
+    pub(crate) uninit_reads: Vec<VarId>,
     /// Values that were computed for the edge.
     pub(crate) memo: FxHashMap<ExprId, Reg>,
     pub(crate) journal: Vec<ExprId>,
@@ -77,7 +81,7 @@ pub(crate) struct Compiler<'p> {
 
 impl<'p> Compiler<'p> {
     fn new(program: &'p Program, setup: &'p Setup<'p>) -> Result<Self, TooLarge> {
-        let assigned = Assigned::new(program, setup.storage, setup.nans.is_some());
+        let assigned = DefiniteAssignment::new(program, setup.storage, setup.nans.is_some());
         let mut used: FxHashSet<VarId> =
             program.funcs.iter().flat_map(|f| f.params.iter().copied().chain(f.ret)).collect();
         for edge in &program.edges {
@@ -111,7 +115,7 @@ impl<'p> Compiler<'p> {
             local_objects,
             sealing: sealing(program),
             edge: EdgeId::new(0),
-            doubts: Vec::new(),
+            uninit_reads: Vec::new(),
             memo: FxHashMap::default(),
             journal: Vec::new(),
             conditions: 0,
@@ -148,9 +152,10 @@ impl<'p> Compiler<'p> {
     }
 
     /// Emits a conditional jump forwards.
-    pub(crate) fn jump_if(&mut self, instr: Instr, label: Label) {
+    pub(crate) fn jump_if(&mut self, mut instr: Instr, label: Label) {
         debug_assert!(!self.is_bound(label), "only unconditional jumps lead backwards");
-        self.emit(with_destination(instr, label.0));
+        *destination(&mut instr).expect("a jump") = label.0;
+        self.emit(instr);
     }
 
     fn of_node(&mut self, node: NodeId) -> Label {
@@ -185,7 +190,7 @@ impl<'p> Compiler<'p> {
         Ok(())
     }
 
-    /// A call of a function, one of the program itself if there is one.
+    /// A call site of the function, preferably in user code.
     fn call_of(&self, func: FuncId) -> EdgeId {
         let program = self.program;
         let is_call = |edge: &EdgeId| matches!(program.edge(*edge).op, Op::Call { callee, .. } if callee == func);
@@ -194,16 +199,16 @@ impl<'p> Compiler<'p> {
         calls.clone().find(is_own).or_else(|| calls.next()).unwrap_or(self.edge)
     }
 
-    /// What happens when a function is entered.
+    /// Emits the function prologue.
     fn prologue(&mut self, func: FuncId) -> Result<(), TooLarge> {
         let program = self.program;
         if !self.local_objects[func.index()].is_empty() {
             if self.recursive.contains(&func) {
-                // A second activation would take the objects of the first one.
+                // A second activation would share the objects of the first.
                 self.edge = self.call_of(func);
                 self.emit(Instr::Unsupported);
             }
-            self.emit(Instr::Birth(func));
+            self.emit(Instr::StorageLive(func));
         }
         let params = &program.func(func).params;
         let mut flags = Vec::new();
@@ -254,7 +259,7 @@ impl<'p> Compiler<'p> {
         }
     }
 
-    /// What a branch begins with; where it leads.
+    /// Emits the instrumentation of a branch and returns its destination.
     fn branch(&mut self, edge: EdgeId) -> NodeId {
         self.edge = edge;
         if self.setup.steps {
@@ -266,7 +271,7 @@ impl<'p> Compiler<'p> {
         self.program.edge(edge).dst
     }
 
-    /// The code of a location and of the leaving edge; where to go on.
+    /// Compiles a location and its leaving edges; returns the fall-through location.
     fn location(
         &mut self,
         node: NodeId,
@@ -282,7 +287,7 @@ impl<'p> Compiler<'p> {
                 let func = program.node(node).func;
                 if program.func(func).body.is_some_and(|body| body.exit == node) {
                     if !self.local_objects[func.index()].is_empty() {
-                        self.emit(Instr::Death(func));
+                        self.emit(Instr::StorageDead(func));
                     }
                     self.emit(Instr::Return);
                 } else {
@@ -333,18 +338,18 @@ impl<'p> Compiler<'p> {
         self.journal.clear();
         self.conditions = 0;
         self.temporaries = 0;
-        self.doubts.clear();
+        self.uninit_reads.clear();
         if self.assigned.is_complete(edge) {
             return;
         }
         let read = self.program.read_by(&self.program.edge(edge).op);
-        self.doubts = read
+        self.uninit_reads = read
             .into_iter()
-            .filter(|var| self.assigned.is_doubtful(self.program, edge, *var))
+            .filter(|var| self.assigned.is_maybe_uninit(self.program, edge, *var))
             .collect();
     }
 
-    /// Notes that a variable has a value now, or has none.
+    /// Sets the initialisation flag of a variable.
     fn mark(&mut self, var: VarId, has_value: bool) -> Result<(), TooLarge> {
         if let Some(flag) = self.registers.flag(var) {
             let value = self.registers.constant(u64::from(has_value))?;
@@ -358,18 +363,18 @@ impl<'p> Compiler<'p> {
         if self.setup.steps && !matches!(op, Op::Call { .. }) {
             self.emit(Instr::Step(Step::Edge(id)));
         }
-        let kind = |var: VarId| Kind::of(self.program.var(var).ty);
+        let kind = |var: VarId| RegTy::of(self.program.var(var).ty);
         match op {
             Op::Skip => Ok(()),
             Op::Assume { .. } => unreachable!("assumptions come in pairs"),
             Op::Assign { var, value } => {
                 let target = self.registers.var(*var);
-                let doubts = match lazy_value(self.program, op) {
-                    // The value is computed from what happens to be there, and counts as none.
-                    Some(_) => std::mem::take(&mut self.doubts),
+                let uninit_reads = match lazy_value(self.program, op) {
+                    // Compute without checks and propagate the poison.
+                    Some(_) => std::mem::take(&mut self.uninit_reads),
                     None => Vec::new(),
                 };
-                if doubts.is_empty() {
+                if uninit_reads.is_empty() {
                     self.value_into(*value, target)?;
                     return self.mark(*var, true);
                 }
@@ -377,8 +382,10 @@ impl<'p> Compiler<'p> {
                 let has_value = self.temporary()?;
                 let one = self.registers.constant(1)?;
                 self.emit(Instr::Copy(has_value, one));
-                for flag in
-                    doubts.iter().filter_map(|var| self.registers.flag(*var)).collect::<Vec<_>>()
+                for flag in uninit_reads
+                    .iter()
+                    .filter_map(|var| self.registers.flag(*var))
+                    .collect::<Vec<_>>()
                 {
                     self.emit(Instr::BothTrue(has_value, has_value, flag));
                 }
@@ -421,16 +428,16 @@ impl<'p> Compiler<'p> {
                 self.mark(*var, true)
             }
             Op::Store { addr, value, .. } => {
-                let kind = Kind::of(self.program.exprs.ty(*value));
+                let kind = RegTy::of(self.program.exprs.ty(*value));
                 let addr = self.address(*addr, kind)?;
                 if let Some(var) = stored_copy(self.program, op)
-                    && self.doubts.contains(&var)
+                    && self.uninit_reads.contains(&var)
                     && self.setup.storage == Storage::Poison
                 {
                     let flag = self.registers.flag(var).expect("doubtful variables have flags");
                     let (good, end) = (self.label(), self.label());
                     self.jump_if(Instr::JumpNonzero(flag, 0), good);
-                    self.emit(Instr::StoreNothing(kind, addr));
+                    self.emit(Instr::StorePoison(kind, addr));
                     self.jump(end);
                     self.bind(good);
                     self.emit(Instr::Store(kind, addr, self.registers.var(var)));
@@ -444,17 +451,17 @@ impl<'p> Compiler<'p> {
             Op::Alloc { var, .. }
                 if self.setup.storage == Storage::Poison && self.may_lack_value(*var) =>
             {
-                // An object of unknown size, as the arguments of `main`: nobody may use it.
+                // An object of unknown size must not be used.
                 if self.registers.flag(*var).is_none() {
                     return Ok(());
                 }
                 let flags: Vec<Reg> =
-                    self.doubts.iter().filter_map(|var| self.registers.flag(*var)).collect();
+                    self.uninit_reads.iter().filter_map(|var| self.registers.flag(*var)).collect();
                 let (unknown, end) = (self.label(), self.label());
                 for flag in flags {
                     self.jump_if(Instr::JumpZero(flag, 0), unknown);
                 }
-                self.doubts.clear();
+                self.uninit_reads.clear();
                 self.allocate(op)?;
                 self.jump(end);
                 self.bind(unknown);
@@ -481,9 +488,8 @@ impl<'p> Compiler<'p> {
         }
     }
 
-    /// The register with the address of an access, which is checked to stay in the object that it starts from where that
-    /// can be seen: a sum with the constant address of an object or a part of it.
-    fn address(&mut self, id: ExprId, kind: Kind) -> Result<Reg, TooLarge> {
+    /// Computes an address, with a bounds check if its base object is syntactically evident.
+    fn address(&mut self, id: ExprId, kind: RegTy) -> Result<Reg, TooLarge> {
         let reg = self.value(id)?;
         if let Some(object) = base_object(self.program, id) {
             let size = kind.bytes() as u64;
@@ -501,15 +507,15 @@ impl<'p> Compiler<'p> {
         let size = self.value(*size)?;
         self.emit(Instr::Alloc(self.registers.var(*var), size));
         if *kind == AllocKind::Arguments {
-            let pointer = Kind::of(self.program.var(*var).ty);
+            let pointer = RegTy::of(self.program.var(*var).ty);
             self.emit(Instr::Arguments(pointer, self.registers.var(*var), size));
         }
         self.mark(*var, true)
     }
 
-    /// Whether a variable is local, and what the edge writes to it depends on variables that may have no value.
+    /// Whether the current edge may assign poison to this local variable.
     fn may_lack_value(&self, var: VarId) -> bool {
-        matches!(self.program.var(var).scope, Scope::Local(_)) && !self.doubts.is_empty()
+        matches!(self.program.var(var).scope, Scope::Local(_)) && !self.uninit_reads.is_empty()
     }
 
     fn call(
@@ -590,15 +596,12 @@ impl<'p> Compiler<'p> {
     }
 
     fn finish(mut self) -> Code {
-        for at in 0..self.instrs.len() {
-            let instr = self.instrs[at];
-            if let Some(label) = destination(instr) {
-                let to = self.labels[label as usize].expect("all labels are bound");
-                self.instrs[at] = if instr == Instr::Loop(label) && to == at as u32 {
-                    Instr::Idle
-                } else {
-                    with_destination(instr, to)
-                };
+        for (at, instr) in self.instrs.iter_mut().enumerate() {
+            if let Some(to) = destination(instr) {
+                *to = self.labels[*to as usize].expect("all labels are bound");
+            }
+            if *instr == Instr::Loop(at as u32) {
+                *instr = Instr::Idle;
             }
         }
         let globals = || self.program.objects.iter().filter(|object| object.scope == Scope::Global);
@@ -623,8 +626,7 @@ impl<'p> Compiler<'p> {
     }
 }
 
-/// The object that an address is computed from by adding something to a constant address in it; none if there are
-/// several or the whole address is constant.
+/// The unique object that contains a constant summand of a non-constant address.
 fn base_object(program: &Program, address: ExprId) -> Option<&Object> {
     let mut found = None;
     let mut todo = vec![address];
@@ -648,7 +650,7 @@ fn base_object(program: &Program, address: ExprId) -> Option<&Object> {
 }
 
 /// Where a jump or call leads.
-fn destination(instr: Instr) -> Option<u32> {
+fn destination(instr: &mut Instr) -> Option<&mut u32> {
     match instr {
         Instr::Jump(to)
         | Instr::Loop(to)
@@ -666,26 +668,7 @@ fn destination(instr: Instr) -> Option<u32> {
     }
 }
 
-/// The same jump or call with another destination.
-fn with_destination(instr: Instr, to: u32) -> Instr {
-    match instr {
-        Instr::Jump(_) => Instr::Jump(to),
-        Instr::Loop(_) => Instr::Loop(to),
-        Instr::JumpZero(a, _) => Instr::JumpZero(a, to),
-        Instr::JumpNonzero(a, _) => Instr::JumpNonzero(a, to),
-        Instr::JumpEq(a, b, _) => Instr::JumpEq(a, b, to),
-        Instr::JumpNe(a, b, _) => Instr::JumpNe(a, b, to),
-        Instr::JumpLtS(a, b, _) => Instr::JumpLtS(a, b, to),
-        Instr::JumpLeS(a, b, _) => Instr::JumpLeS(a, b, to),
-        Instr::JumpLtU(a, b, _) => Instr::JumpLtU(a, b, to),
-        Instr::JumpLeU(a, b, _) => Instr::JumpLeU(a, b, to),
-        Instr::JumpTaken(edge, _) => Instr::JumpTaken(edge, to),
-        Instr::Call(_) => Instr::Call(to),
-        other => other,
-    }
-}
-
-/// The functions that may be called while they are active.
+/// The recursive functions.
 fn recursive(program: &Program) -> FxHashSet<FuncId> {
     let mut found: FxHashSet<FuncId> = program.recursive().into_iter().collect();
     // `main` is active from the start.

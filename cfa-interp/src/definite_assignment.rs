@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Which variables may have no value when they are read: a forward data-flow analysis over each function, so that the
-//! machine needs to look only where it matters.
+//! Definite-assignment analysis, which limits run-time initialisation checks to reads that need
+//! them.
 //!
-//! Assigning to a local variable needs no values: what is computed without them has none itself. Variables that are put
-//! together from parts (structures in one register) are known bit by bit.
+//! An intraprocedural forward data-flow analysis. Assignments to locals propagate poison. Variables
+//! assembled from parts (structures in one register) are tracked per bit.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::Storage;
 
-/// A set of the variables of one function, by their position in it; behind them the known bits of some variables.
+/// A bit set of a function's variables, followed by the masks of those tracked per bit.
 type Set = Vec<u64>;
 
 /// All bits are known. Bits above the width of a type are always known.
@@ -32,42 +32,42 @@ fn change(set: &mut Set, at: usize, member: bool) {
     }
 }
 
-/// What is known about the variables of a program.
-pub(crate) struct Assigned {
+/// The result of the analysis.
+pub(crate) struct DefiniteAssignment {
     storage: Storage,
     nans: bool,
-    /// Variables that may be read without a value, at least in a copy.
+    /// Variables that need an initialisation flag.
     pub(crate) flagged: FxHashSet<VarId>,
-    /// Local variables that only take bytes from memory to memory; a load may leave them without a value.
+    /// Locals that only copy bytes within memory; a load may poison them.
     pub(crate) carriers: FxHashSet<VarId>,
-    /// Edges and the variables that they read that may have no value there.
-    doubtful: FxHashSet<(EdgeId, VarId)>,
-    /// Edges that read such variables, but not the bits that are not known.
+    /// Reads of possibly uninitialised variables.
+    maybe_uninit: FxHashSet<(EdgeId, VarId)>,
+    /// Edges that use only the initialised bits of such variables.
     complete: FxHashSet<EdgeId>,
-    /// Functions whose result may have no value.
+    /// Functions that may return poison.
     pub(crate) no_result: FxHashSet<FuncId>,
 }
 
-impl Assigned {
+impl DefiniteAssignment {
     pub(crate) fn new(program: &Program, storage: Storage, nans: bool) -> Self {
-        let mut result = Assigned {
+        let mut result = DefiniteAssignment {
             storage,
             nans,
             flagged: FxHashSet::default(),
             carriers: FxHashSet::default(),
-            doubtful: FxHashSet::default(),
+            maybe_uninit: FxHashSet::default(),
             complete: FxHashSet::default(),
             no_result: FxHashSet::default(),
         };
         if storage == Storage::Poison {
             result.carriers = carriers(program);
         }
-        result.flagged.extend(doubtful_globals(program, storage, nans));
+        result.flagged.extend(maybe_uninit_globals(program, storage, nans));
         let mut nodes: Vec<Vec<NodeId>> = vec![Vec::new(); program.funcs.len()];
         for node in program.node_ids() {
             nodes[program.node(node).func.index()].push(node);
         }
-        // A result without a value goes into a variable of the caller, whose result may then have no value either.
+        // Poisoned results propagate to callers, so iterate to a fixpoint.
         loop {
             let before = result.no_result.len();
             result.complete.clear();
@@ -82,21 +82,21 @@ impl Assigned {
         }
     }
 
-    /// Whether what the edge assigns or assumes is known, although it reads variables that may have no value.
+    /// Whether the edge uses only initialised bits.
     pub(crate) fn is_complete(&self, edge: EdgeId) -> bool {
         self.complete.contains(&edge)
     }
 
-    /// Whether the variable may have no value when the edge reads it.
-    pub(crate) fn is_doubtful(&self, program: &Program, edge: EdgeId, var: VarId) -> bool {
+    /// Whether the variable may be uninitialised when the edge reads it.
+    pub(crate) fn is_maybe_uninit(&self, program: &Program, edge: EdgeId, var: VarId) -> bool {
         match program.var(var).scope {
             Scope::Global => self.flagged.contains(&var),
-            Scope::Local(_) => self.doubtful.contains(&(edge, var)),
+            Scope::Local(_) => self.maybe_uninit.contains(&(edge, var)),
         }
     }
 }
 
-/// Whether a variable has a value behind a havoc edge. What is not modelled has none that a run could be based on.
+/// Whether a havoc initialises its variable. Unmodelled values are poison.
 pub(crate) fn gives_value(origin: &HavocOrigin, storage: Storage, nans: bool) -> bool {
     match origin {
         HavocOrigin::Nondet { .. } => true,
@@ -106,7 +106,7 @@ pub(crate) fn gives_value(origin: &HavocOrigin, storage: Storage, nans: bool) ->
     }
 }
 
-/// The assigned expression, if it may be computed from variables without values.
+/// The assigned expression, if the assignment propagates poison.
 pub(crate) fn lazy_value(program: &Program, op: &Op) -> Option<ExprId> {
     let Op::Assign { var, value } = op else { return None };
     let is_local = matches!(program.var(*var).scope, Scope::Local(_));
@@ -144,9 +144,8 @@ fn carriers(program: &Program) -> FxHashSet<VarId> {
     loaded
 }
 
-/// Global variables that may be read without a value: those that the straight way from the start does not assign, and
-/// those that something takes the value away from.
-fn doubtful_globals(
+/// Globals that the straight-line start-up code does not assign, or that may be poisoned later.
+fn maybe_uninit_globals(
     program: &Program,
     storage: Storage,
     nans: bool,
@@ -182,7 +181,7 @@ fn doubtful_globals(
 struct Flow {
     func: FuncId,
     positions: FxHashMap<VarId, usize>,
-    /// Variables that are put together from parts, and the words with their known bits.
+    /// The index of the mask of each variable tracked per bit.
     masks: FxHashMap<VarId, usize>,
     words: usize,
 }
@@ -224,7 +223,13 @@ impl Flow {
     }
 
     /// The bits of a variable that are known.
-    fn known_bits(&self, program: &Program, result: &Assigned, set: &Set, var: VarId) -> u64 {
+    fn known_bits(
+        &self,
+        program: &Program,
+        result: &DefiniteAssignment,
+        set: &Set,
+        var: VarId,
+    ) -> u64 {
         if program.var(var).scope == Scope::Global {
             return if result.flagged.contains(&var) { 0 } else { ALL };
         }
@@ -245,14 +250,14 @@ impl Flow {
     }
 
     /// The bits of an expression that do not depend on unknown bits.
-    fn known(&self, program: &Program, result: &Assigned, set: &Set, id: ExprId) -> u64 {
+    fn known(&self, program: &Program, result: &DefiniteAssignment, set: &Set, id: ExprId) -> u64 {
         self.known_of(program, result, set, id, &mut FxHashMap::default())
     }
 
     fn known_of(
         &self,
         program: &Program,
-        result: &Assigned,
+        result: &DefiniteAssignment,
         set: &Set,
         id: ExprId,
         memo: &mut FxHashMap<ExprId, u64>,
@@ -300,16 +305,16 @@ impl Flow {
     }
 
     /// Adds what is found to the result.
-    fn run(&self, program: &Program, result: &mut Assigned, nodes: &[NodeId]) {
+    fn run(&self, program: &Program, result: &mut DefiniteAssignment, nodes: &[NodeId]) {
         let body = program.func(self.func).body.expect("it has a body");
         let mut params: Set = vec![0; self.words];
         for param in &program.func(self.func).params {
             self.learn(&mut params, *param, ALL);
         }
-        // The variables that have values, for nodes where that is not just what the only arriving edge leaves.
+        // Facts are stored only at join nodes.
         let mut known: FxHashMap<NodeId, Set> = FxHashMap::default();
         let mut todo: BTreeSet<(u32, NodeId)> = BTreeSet::new();
-        // A node without arriving edges is the beginning of something, and the ends are asked for.
+        // Entries and exits count as join nodes.
         let is_join = |node: NodeId| {
             program.node(node).entering.len() != 1
                 || [body.entry, body.exit, program.entry].contains(&node)
@@ -346,7 +351,7 @@ impl Flow {
                 }
             }
         }
-        // What edges read is looked up once all is known.
+        // Collect the reads at the fixpoint.
         for &node in nodes {
             let Some(set) = known.get(&node) else { continue };
             self.collect(program, result, node, set.clone(), &is_join);
@@ -359,7 +364,7 @@ impl Flow {
         }
     }
 
-    /// Joins `set` into what is known at a node; whether the caller has to go on from there itself.
+    /// Joins `set` into the facts at a node; returns whether the caller must continue from it.
     fn arrive(
         &self,
         program: &Program,
@@ -391,8 +396,8 @@ impl Flow {
         false
     }
 
-    /// The effect of an edge.
-    fn apply(&self, program: &Program, result: &Assigned, edge: EdgeId, set: &mut Set) {
+    /// The transfer function.
+    fn apply(&self, program: &Program, result: &DefiniteAssignment, edge: EdgeId, set: &mut Set) {
         let op = &program.edge(edge).op;
         let (var, has_value) = match op {
             Op::Assign { var, .. } => {
@@ -412,7 +417,13 @@ impl Flow {
     }
 
     /// Whether all variables of an expression have values.
-    fn all_known(&self, program: &Program, result: &Assigned, expr: ExprId, set: &Set) -> bool {
+    fn all_known(
+        &self,
+        program: &Program,
+        result: &DefiniteAssignment,
+        expr: ExprId,
+        set: &Set,
+    ) -> bool {
         program
             .exprs
             .vars(expr)
@@ -420,11 +431,11 @@ impl Flow {
             .all(|var| self.known_bits(program, result, set, var) == ALL)
     }
 
-    /// Finds the doubtful reads from a node on, up to the next nodes with an entry of their own.
+    /// Collects possibly uninitialised reads up to the next join nodes.
     fn collect(
         &self,
         program: &Program,
-        result: &mut Assigned,
+        result: &mut DefiniteAssignment,
         start: NodeId,
         set: Set,
         is_join: &impl Fn(NodeId) -> bool,
@@ -439,7 +450,7 @@ impl Flow {
                             && !contains(&set, at)
                         {
                             result.flagged.insert(var);
-                            result.doubtful.insert((edge, var));
+                            result.maybe_uninit.insert((edge, var));
                         }
                     }
                     let value = match &program.edge(edge).op {

@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Expressions and conditions as instructions. An operand that C does not evaluate is not evaluated either when that makes
-//! a difference, that is, when it may be undefined; otherwise straight code is faster.
+//! Compilation of expressions. Short-circuit operators branch only if an operand may be undefined.
 
 use cfa::ids::ExprId;
 use cfa::ir::{BinOp, CmpOp, ExprKind, IntTy, UnOp};
 
 use crate::TooLarge;
-use crate::code::{Instr, Kind, Reg};
+use crate::code::{Instr, Reg, RegTy};
 use crate::compile::{Compiler, Label};
 
-/// Conditions with more operators than this are computed as values, because a shared operand is compiled each time that a
-/// condition jumps on it.
+/// Conditions with more operators than this are computed as values, because a shared operand is
+/// compiled each time that a condition jumps on it.
 const MAX_CONDITIONS: u32 = 400;
 
 impl Compiler<'_> {
-    /// Whether evaluating the expression has no effect but its value.
-    fn is_straight(&self, id: ExprId) -> bool {
+    /// Whether the expression can be evaluated speculatively.
+    fn is_speculatable(&self, id: ExprId) -> bool {
         let exprs = &self.program.exprs;
         exprs.is_total(id)
-            && (self.doubts.is_empty()
-                || !exprs.vars(id).iter().any(|var| self.doubts.contains(var)))
+            && (self.uninit_reads.is_empty()
+                || !exprs.vars(id).iter().any(|var| self.uninit_reads.contains(var)))
     }
 
     /// The register with the value of the expression.
@@ -27,7 +26,7 @@ impl Compiler<'_> {
         let expr = self.program.exprs.get(id);
         match expr.kind {
             ExprKind::Const(value) => return self.registers.constant(value as u64),
-            ExprKind::Var(var) if !self.doubts.contains(&var) => {
+            ExprKind::Var(var) if !self.uninit_reads.contains(&var) => {
                 return Ok(self.registers.var(var));
             }
             _ => {}
@@ -47,11 +46,12 @@ impl Compiler<'_> {
         Ok(target)
     }
 
-    /// Makes a register hold the value of the expression. The register may belong to a variable of the expression.
+    /// Makes a register hold the value of the expression. The register may belong to a variable of
+    /// the expression.
     pub(crate) fn value_into(&mut self, id: ExprId, target: Reg) -> Result<(), TooLarge> {
         let needs_copy = match self.program.exprs.get(id).kind {
             ExprKind::Const(_) | ExprKind::Var(_) => true,
-            ExprKind::And(..) | ExprKind::Or(..) | ExprKind::Ite(..) => !self.is_straight(id),
+            ExprKind::And(..) | ExprKind::Or(..) | ExprKind::Ite(..) => !self.is_speculatable(id),
             _ => false,
         };
         if needs_copy || self.memo.contains_key(&id) {
@@ -67,8 +67,8 @@ impl Compiler<'_> {
         self.journal.push(id);
     }
 
-    /// Compiles something that is not executed always; values computed there are forgotten.
-    fn sometimes<T>(
+    /// Compiles conditionally executed code, whose values must not be reused afterwards.
+    fn conditionally<T>(
         &mut self,
         act: impl FnOnce(&mut Self) -> Result<T, TooLarge>,
     ) -> Result<T, TooLarge> {
@@ -80,11 +80,11 @@ impl Compiler<'_> {
         result
     }
 
-    /// Computes an expression with operands; only the last instruction writes to the target, except for logical operators
-    /// that are not straight.
+    /// Computes an expression with operands; only the last instruction writes to the target, except
+    /// for logical operators that are not straight.
     fn compute(&mut self, id: ExprId, target: Reg) -> Result<(), TooLarge> {
         let expr = self.program.exprs.get(id);
-        let kind = Kind::of(expr.ty);
+        let kind = RegTy::of(expr.ty);
         let instr = match expr.kind {
             ExprKind::Const(_) | ExprKind::Var(_) => {
                 unreachable!("these have registers of their own")
@@ -111,8 +111,8 @@ impl Compiler<'_> {
                 }
             }
             ExprKind::Not(a) => Instr::Not(target, self.value(a)?),
-            ExprKind::And(_, b) | ExprKind::Or(_, b) if !self.is_straight(b) => {
-                return self.sometimes(|this| {
+            ExprKind::And(_, b) | ExprKind::Or(_, b) if !self.is_speculatable(b) => {
+                return self.conditionally(|this| {
                     let (yes, end) = (this.label(), this.label());
                     this.condition(id, true, yes)?;
                     let (zero, one) = (this.registers.constant(0)?, this.registers.constant(1)?);
@@ -126,14 +126,16 @@ impl Compiler<'_> {
             }
             ExprKind::And(a, b) => Instr::BothTrue(target, self.value(a)?, self.value(b)?),
             ExprKind::Or(a, b) => Instr::AnyTrue(target, self.value(a)?, self.value(b)?),
-            ExprKind::Ite(cond, yes, no) if !self.is_straight(yes) || !self.is_straight(no) => {
+            ExprKind::Ite(cond, yes, no)
+                if !self.is_speculatable(yes) || !self.is_speculatable(no) =>
+            {
                 let cond = self.value(cond)?;
                 let (otherwise, end) = (self.label(), self.label());
                 self.jump_if(Instr::JumpZero(cond, 0), otherwise);
-                self.sometimes(|this| this.copy_value(yes, target))?;
+                self.conditionally(|this| this.copy_value(yes, target))?;
                 self.jump(end);
                 self.bind(otherwise);
-                self.sometimes(|this| this.copy_value(no, target))?;
+                self.conditionally(|this| this.copy_value(no, target))?;
                 self.bind(end);
                 return Ok(());
             }
@@ -165,7 +167,7 @@ impl Compiler<'_> {
                 }
             }
             ExprKind::FloatFromInt(to, a) => {
-                Instr::FloatFromInt(to, Kind::of(self.program.exprs.ty(a)), target, self.value(a)?)
+                Instr::FloatFromInt(to, RegTy::of(self.program.exprs.ty(a)), target, self.value(a)?)
             }
             ExprKind::FloatToInt(from, a) => Instr::FloatToInt(from, kind, target, self.value(a)?),
             ExprKind::FloatToFloat(from, a) => Instr::FloatToFloat(from, target, self.value(a)?),
@@ -188,17 +190,17 @@ impl Compiler<'_> {
         a: Reg,
         b: Reg,
     ) -> Result<(), TooLarge> {
-        let kind = Kind::of(ty);
+        let kind = RegTy::of(ty);
         let narrow = ty.bits < 32;
         let instr = match (op, kind) {
-            (BinOp::Add, Kind::I32) => Instr::AddI32(target, a, b),
-            (BinOp::Add, Kind::U32) => Instr::AddU32(target, a, b),
+            (BinOp::Add, RegTy::I32) => Instr::AddI32(target, a, b),
+            (BinOp::Add, RegTy::U32) => Instr::AddU32(target, a, b),
             (BinOp::Add, _) => Instr::Add64(target, a, b),
-            (BinOp::Sub, Kind::I32) => Instr::SubI32(target, a, b),
-            (BinOp::Sub, Kind::U32) => Instr::SubU32(target, a, b),
+            (BinOp::Sub, RegTy::I32) => Instr::SubI32(target, a, b),
+            (BinOp::Sub, RegTy::U32) => Instr::SubU32(target, a, b),
             (BinOp::Sub, _) => Instr::Sub64(target, a, b),
-            (BinOp::Mul, Kind::I32) => Instr::MulI32(target, a, b),
-            (BinOp::Mul, Kind::U32) => Instr::MulU32(target, a, b),
+            (BinOp::Mul, RegTy::I32) => Instr::MulI32(target, a, b),
+            (BinOp::Mul, RegTy::U32) => Instr::MulU32(target, a, b),
             (BinOp::Mul, _) => Instr::Mul64(target, a, b),
             (BinOp::Div, _) => Instr::Div(kind, target, a, b),
             (BinOp::Rem, _) => Instr::Rem(kind, target, a, b),
@@ -215,7 +217,7 @@ impl Compiler<'_> {
         Ok(())
     }
 
-    /// Jumps to the label if the truth of the expression is `truth`, else goes on behind.
+    /// Jumps to the label if the truth value is `truth`, and falls through otherwise.
     pub(crate) fn condition(
         &mut self,
         id: ExprId,
@@ -233,16 +235,16 @@ impl Compiler<'_> {
                 Ok(())
             }
             ExprKind::Not(a) if expandable => self.condition(a, !truth, label),
-            ExprKind::And(a, b) | ExprKind::Or(a, b) if expandable || !self.is_straight(b) => {
+            ExprKind::And(a, b) | ExprKind::Or(a, b) if expandable || !self.is_speculatable(b) => {
                 let is_and = matches!(exprs.get(id).kind, ExprKind::And(..));
                 if is_and != truth {
                     // Either operand alone decides for the jump.
                     self.condition(a, truth, label)?;
-                    return self.sometimes(|this| this.condition(b, truth, label));
+                    return self.conditionally(|this| this.condition(b, truth, label));
                 }
                 let behind = self.label();
                 self.condition(a, !truth, behind)?;
-                self.sometimes(|this| this.condition(b, truth, label))?;
+                self.conditionally(|this| this.condition(b, truth, label))?;
                 self.bind(behind);
                 Ok(())
             }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Executes code.
+//! The bytecode interpreter.
 
 use std::rc::Rc;
 
@@ -9,29 +9,21 @@ use cfa::floats;
 use cfa::ids::{EdgeId, NodeId, VarId};
 use cfa::ir::{CmpOp, FloatTy, IntTy};
 
-use crate::acceleration::skip;
-use crate::code::{Instr, Kind, REGISTERS, Reg};
+use crate::acceleration::accelerate;
+use crate::backoff::Backoff;
+use crate::code::{Instr, REGISTERS, Reg, RegTy};
 use crate::memory::{Loaded, Memory, OutOfMemory};
 use crate::{AccessError, Code, End, Fault, InputRequest, Inputs, Storage};
 
-/// The greatest number of calls that are active at once.
+/// The maximum call depth.
 const MAX_CALLS: usize = 4_000_000;
-/// How many arguments of the program have characters, and how many each of them has at most.
+/// Limits on the number and length of materialised `argv` strings.
 const MAX_ARGUMENTS: u64 = 1 << 6;
 const MAX_CHARACTERS: usize = 1 << 8;
-/// The greatest number of registers that recursive calls put aside.
+/// The maximum number of saved registers.
 const MAX_SAVED: usize = 1 << 25;
 
-/// Jumps backwards without a look whether many iterations can be made at once.
-const FIRST_LOOK: u64 = 1 << 12;
-/// Their number doubles up to this when it was looked in vain.
-const LAST_LOOK: u64 = 1 << 20;
-/// The number after a look that was worth it.
-const NEXT_LOOK: u64 = 1 << 6;
-/// After a look in vain there are so many further ones, for other loops around, with so many jumps between.
-const NEAR_LOOKS: u32 = 32;
-const NEAR: u64 = 6;
-/// A run with less fuel makes all iterations one by one, so that it pauses where it is meant to.
+/// Runs with less fuel are not accelerated, so that they pause at exact iterations.
 const MIN_FUEL: u64 = 1 << 10;
 
 /// A running program.
@@ -46,56 +38,16 @@ pub struct Interpreter {
     max_steps: usize,
     step_count: u64,
     covered: Vec<bool>,
-    /// Branches that were covered for the first time since somebody asked.
+    /// Branches first covered since [`Interpreter::take_newly_covered`].
     newly_covered: u32,
     end: Option<End>,
-    /// Where a loop is watched for coming back in the same state.
-    watch: Option<Watch>,
-    looks: Looks,
-}
-
-/// When it is looked whether many iterations can be made at once.
-struct Looks {
-    /// Jumps backwards until the next look.
-    until_next: u64,
-    /// Jumps backwards after looks in vain.
-    distance: u64,
-    /// Looks that follow a look in vain soon.
-    near: u32,
-    /// Where it was looked in vain lately.
-    in_vain: Vec<usize>,
-}
-
-impl Looks {
-    fn new() -> Self {
-        Looks {
-            until_next: FIRST_LOOK,
-            distance: FIRST_LOOK,
-            near: NEAR_LOOKS,
-            in_vain: Vec::new(),
-        }
-    }
-
-    /// Notes how a look went.
-    fn looked(&mut self, pc: usize, worth_it: bool) {
-        if worth_it {
-            *self = Looks { until_next: NEXT_LOOK, distance: NEXT_LOOK, ..Looks::new() };
-            return;
-        }
-        self.in_vain.push(pc);
-        self.until_next = NEAR;
-        match self.near.checked_sub(1) {
-            Some(near) => self.near = near,
-            None => {
-                let distance = (self.distance * 2).min(LAST_LOOK);
-                *self = Looks { until_next: distance, distance, ..Looks::new() };
-            }
-        }
-    }
+    /// The snapshot for cycle detection.
+    watch: Option<Snapshot>,
+    backoff: Backoff,
 }
 
 /// The state at the destination of a jump backwards.
-struct Watch {
+struct Snapshot {
     at: u32,
     registers: Vec<u64>,
     calls: Vec<u32>,
@@ -103,14 +55,14 @@ struct Watch {
     memory_version: u64,
 }
 
-/// How a bounded execution comes back.
+/// Why a bounded execution returned.
 enum Pause {
     Ended(End),
     OutOfFuel,
 }
 
 impl Interpreter {
-    /// A machine at the start of the program; it uses at most about `max_bytes` for the program's memory.
+    /// Starts at the program entry, with about `max_bytes` of program memory.
     pub fn new(code: Rc<Code>, max_bytes: usize) -> Self {
         let registers = vec![0u64; REGISTERS]
             .into_boxed_slice()
@@ -130,13 +82,13 @@ impl Interpreter {
             newly_covered: 0,
             end: None,
             watch: None,
-            looks: Looks::new(),
+            backoff: Backoff::new(),
         };
         machine.reset();
         machine
     }
 
-    /// Goes back to the start of the program. What was covered stays so.
+    /// Restarts the program, keeping the coverage.
     pub fn reset(&mut self) {
         let code = Rc::clone(&self.code);
         let initial = &code.registers.initial;
@@ -149,15 +101,15 @@ impl Interpreter {
         self.step_count = 0;
         self.end = None;
         self.watch = None;
-        self.looks = Looks::new();
+        self.backoff = Backoff::new();
         for &(addr, size) in &code.global_objects {
-            if let Err(OutOfMemory) = self.memory.birth(addr, size) {
+            if let Err(OutOfMemory) = self.memory.storage_live(addr, size) {
                 self.end = Some(End::Exhausted(EdgeId::new(0), "memory"));
             }
         }
     }
 
-    /// Keeps at most so many steps; further ones are only counted.
+    /// Records at most `max` steps; further ones are only counted.
     pub fn limit_steps(&mut self, max: usize) {
         self.max_steps = max;
     }
@@ -167,12 +119,13 @@ impl Interpreter {
         &self.steps
     }
 
-    /// The number of steps, if the code was compiled to keep them; the greatest number if there were more.
+    /// The saturating number of steps; requires [`crate::Setup::steps`].
     pub fn step_count(&self) -> u64 {
         self.step_count
     }
 
-    /// The number of branches that were covered for the first time since the last call, if the code was compiled for it.
+    /// The number of branches that were covered for the first time since the last call, if the code
+    /// was compiled for it.
     pub fn take_newly_covered(&mut self) -> u32 {
         std::mem::take(&mut self.newly_covered)
     }
@@ -182,14 +135,14 @@ impl Interpreter {
         self.covered[edge.index()]
     }
 
-    /// The value of a variable, that of the last activation if it is local; none if the code does not use it.
+    /// The value of a variable, that of the last activation if it is local; none if the code does
+    /// not use it.
     pub fn variable(&self, program: &cfa::Program, var: VarId) -> Option<i128> {
         let reg = self.code.registers.find(var)?;
-        Some(Kind::of(program.var(var).ty).value(self.registers[reg as usize]))
+        Some(RegTy::of(program.var(var).ty).value(self.registers[reg as usize]))
     }
 
-    /// The location where the run paused because its fuel was used up; none if it is none of those that the code was
-    /// compiled to pause at.
+    /// The current location, if the run is paused at one of [`crate::Setup::pauses`].
     pub fn pause(&self) -> Option<NodeId> {
         let at = self.code.pauses.binary_search_by_key(&(self.pc as u32), |(pc, _)| *pc).ok()?;
         Some(self.code.pauses[at].1)
@@ -197,11 +150,11 @@ impl Interpreter {
 
     /// The calls that are active, the outermost first.
     pub fn active_calls(&self) -> Vec<EdgeId> {
-        // A call is the last instruction before the place where it returns to.
+        // The call instruction precedes its return address.
         self.calls.iter().map(|&back| self.code.places[back as usize - 1]).collect()
     }
 
-    /// The heads of the loops that the run is in, the outermost first; of at most `most` calls, the innermost ones.
+    /// The heads of the active loops, outermost first, in the innermost `most` frames.
     pub fn active_loops(&self, program: &cfa::Program, most: usize) -> Vec<NodeId> {
         let calls = &self.calls[self.calls.len().saturating_sub(most)..];
         let places = calls.iter().map(|&back| back as usize - 1).chain([self.pc]);
@@ -215,9 +168,9 @@ impl Interpreter {
         heads
     }
 
-    /// What an access to memory would read now; none if it would fail or read bytes without a value.
+    /// Reads memory; `None` if the access is invalid or the bytes are uninitialised.
     pub fn peek(&self, addr: u64, ty: IntTy) -> Option<i128> {
-        let kind = Kind::of(ty);
+        let kind = RegTy::of(ty);
         match load(&self.memory, kind, addr) {
             Ok(Loaded::Value(value)) => Some(kind.value(kind.wrap(value))),
             Ok(Loaded::Undefined) | Err(_) => None,
@@ -226,11 +179,11 @@ impl Interpreter {
 
     /// Whether an access to memory would read bytes of an object that were never written.
     pub fn is_unwritten(&self, addr: u64, ty: IntTy) -> bool {
-        matches!(load(&self.memory, Kind::of(ty), addr), Ok(Loaded::Undefined))
+        matches!(load(&self.memory, RegTy::of(ty), addr), Ok(Loaded::Undefined))
     }
 
-    /// Runs until the end, or until `fuel` jumps backwards and calls were made; then there is no end yet. Iterations that
-    /// were made at once do not count.
+    /// Runs to the end, or returns `None` after `fuel` back jumps and calls. Accelerated iterations
+    /// consume no fuel.
     pub fn run(&mut self, inputs: &mut dyn Inputs, fuel: u64) -> Option<End> {
         if self.end.is_none() {
             match self.advance::<false>(inputs, fuel) {
@@ -241,11 +194,11 @@ impl Interpreter {
         self.end.clone()
     }
 
-    /// As [`Interpreter::run`], and ends with [`End::Diverges`] when the run comes back to where this call began with the same
-    /// values everywhere: then it does so forever, as long as there are no inputs.
+    /// Like [`Interpreter::run`], but ends with [`End::Diverges`] if the current state recurs. That
+    /// proves non-termination only for runs without inputs.
     pub fn run_watching(&mut self, inputs: &mut dyn Inputs, fuel: u64) -> Option<End> {
         if self.end.is_none() {
-            self.watch = Some(Watch {
+            self.watch = Some(Snapshot {
                 at: self.pc as u32,
                 registers: self.registers[..self.code.registers.initial.len()].to_vec(),
                 calls: self.calls.clone(),
@@ -261,15 +214,16 @@ impl Interpreter {
         self.end.clone()
     }
 
-    /// Executes, and makes many iterations at once where that is possible.
+    /// Executes with loop acceleration.
     fn advance<const WATCH: bool>(&mut self, inputs: &mut dyn Inputs, mut fuel: u64) -> Pause {
-        while fuel >= MIN_FUEL && fuel > self.looks.until_next {
-            if let Pause::Ended(end) = self.execute::<WATCH>(inputs, self.looks.until_next) {
+        while fuel >= MIN_FUEL && fuel > self.backoff.until_next {
+            if let Pause::Ended(end) = self.execute::<WATCH>(inputs, self.backoff.until_next) {
                 return Pause::Ended(end);
             }
-            fuel -= self.looks.until_next + 1;
-            let found = if self.looks.in_vain.contains(&self.pc) { None } else { skip(self) };
-            self.looks.looked(self.pc, found.is_some());
+            fuel -= self.backoff.until_next + 1;
+            let found =
+                if self.backoff.failed.contains(&self.pc) { None } else { accelerate(self) };
+            self.backoff.record(self.pc, found.is_some());
             if let Some(skip) = found {
                 for (reg, content) in skip.registers {
                     self.registers[reg as usize] = content;
@@ -277,7 +231,7 @@ impl Interpreter {
                 self.step_count = self.step_count.saturating_add(skip.steps);
             }
         }
-        self.looks.until_next = self.looks.until_next.saturating_sub(fuel);
+        self.backoff.until_next = self.backoff.until_next.saturating_sub(fuel);
         self.execute::<WATCH>(inputs, fuel)
     }
 
@@ -291,13 +245,13 @@ impl Interpreter {
         self.steps.len() < self.max_steps
     }
 
-    /// Whether another call is possible when so many more are active.
+    /// Whether a call is possible on top of `more` additional frames.
     pub(crate) fn has_room_for_calls(&self, more: usize) -> bool {
         self.calls.len() + more < MAX_CALLS
     }
 
-    /// Whether the run is where the watch began, and everything is as it was then. Memory and saved registers are the same
-    /// if nothing was written or restored beyond where it began; that is a sufficient condition only.
+    /// A sufficient condition for the state to equal the snapshot. Memory and saved registers are
+    /// compared by version.
     fn is_repeated(&self, at: u32) -> bool {
         self.watch.as_ref().is_some_and(|watch| {
             watch.at == at
@@ -312,7 +266,7 @@ impl Interpreter {
         self.code.places[pc]
     }
 
-    fn asked(&self, pc: usize) -> InputRequest {
+    fn request(&self, pc: usize) -> InputRequest {
         InputRequest { edge: self.place(pc), step: self.step_count.saturating_sub(1) }
     }
 
@@ -326,11 +280,11 @@ impl Interpreter {
         Pause::Ended(End::Exhausted(self.place(pc), what))
     }
 
-    /// Loads; bytes without a value come from the inputs, if there are such.
+    /// Loads a value, requesting uninitialised bytes from the inputs.
     fn load(
         &mut self,
         pc: usize,
-        kind: Kind,
+        kind: RegTy,
         addr: u64,
         inputs: &mut dyn Inputs,
     ) -> Result<u64, Pause> {
@@ -338,13 +292,13 @@ impl Interpreter {
             match load(&self.memory, kind, addr) {
                 Ok(Loaded::Value(value)) => return Ok(kind.wrap(value)),
                 Ok(Loaded::Undefined) => {
-                    let asked = self.asked(pc);
+                    let request = self.request(pc);
                     if self.code.storage == Storage::Poison {
-                        return Err(Pause::Ended(End::NeedsValue(asked.edge, None)));
+                        return Err(Pause::Ended(End::NeedsValue(request.edge, None)));
                     }
-                    let mut byte = |addr| inputs.byte(asked, addr);
+                    let mut byte = |addr| inputs.byte(request, addr);
                     if self.memory.fill(addr, kind.bytes(), &mut byte).is_none() {
-                        return Err(Pause::Ended(End::NeedsInput(asked.edge)));
+                        return Err(Pause::Ended(End::NeedsInput(request.edge)));
                     }
                 }
                 Err(error) => return Err(self.undefined(pc, error)),
@@ -361,7 +315,7 @@ impl Interpreter {
 
     /// A new object.
     fn alloc(&mut self, pc: usize, size: u64, inputs: &mut dyn Inputs) -> Result<u64, Pause> {
-        let wanted = inputs.address(self.asked(pc), size);
+        let wanted = inputs.address(self.request(pc), size);
         match self.memory.alloc(size, wanted) {
             Ok(Ok(addr)) => Ok(addr),
             Ok(Err(error)) => Err(self.undefined(pc, error)),
@@ -369,21 +323,21 @@ impl Interpreter {
         }
     }
 
-    /// Makes the arguments of the program and stores the pointers to them.
+    /// Allocates the argument strings and fills `argv`.
     fn arguments(
         &mut self,
         pc: usize,
-        pointer: Kind,
+        pointer: RegTy,
         (vector, size): (u64, u64),
         inputs: &mut dyn Inputs,
     ) -> Result<(), Pause> {
         let width = pointer.bytes() as u64;
         let count = (size / width).saturating_sub(1);
         for at in 0..count.min(MAX_ARGUMENTS) {
-            let Some(first) = inputs.character(self.asked(pc)) else { return Ok(()) };
+            let Some(first) = inputs.character(self.request(pc)) else { return Ok(()) };
             let mut text = vec![first];
             while *text.last().expect("it has a character") != 0 && text.len() < MAX_CHARACTERS {
-                text.push(inputs.character(self.asked(pc)).unwrap_or(0));
+                text.push(inputs.character(self.request(pc)).unwrap_or(0));
             }
             text.push(0);
             let addr = self.alloc(pc, text.len() as u64, inputs)?;
@@ -391,7 +345,7 @@ impl Interpreter {
                 .into_iter()
                 .map(u64::from)
                 .zip(addr..)
-                .map(|(value, addr)| (Kind::U8, addr, value));
+                .map(|(value, addr)| (RegTy::U8, addr, value));
             for (kind, addr, value) in characters.chain([(pointer, vector + at * width, addr)]) {
                 store(&mut self.memory, kind, addr, value)
                     .map_err(|error| self.undefined(pc, error))?;
@@ -400,8 +354,8 @@ impl Interpreter {
         Ok(())
     }
 
-    /// The main loop. Registers are indexed by 16-bit numbers, so that no bounds are checked; `WATCH` says whether the run
-    /// is compared with the beginning of the watch.
+    /// The dispatch loop. 16-bit register indices need no bounds checks. `WATCH` enables cycle
+    /// detection.
     fn execute<const WATCH: bool>(&mut self, inputs: &mut dyn Inputs, mut fuel: u64) -> Pause {
         let code = Rc::clone(&self.code);
         let instrs = &code.instrs[..];
@@ -568,7 +522,7 @@ impl Interpreter {
                     let (addr, value) = (reg!(a), reg!(value));
                     attempt!(store(&mut self.memory, kind, addr, value), at);
                 }
-                Instr::StoreNothing(kind, a) => {
+                Instr::StorePoison(kind, a) => {
                     attempt!(self.memory.undefine(reg!(a), kind.bytes()), at)
                 }
                 Instr::Alloc(d, size) => {
@@ -579,7 +533,7 @@ impl Interpreter {
                 }
                 Instr::Free(a) => attempt!(self.memory.free(reg!(a)), at),
                 Instr::Zero(a, size) => attempt!(self.memory.zero(reg!(a), reg!(size)), at),
-                Instr::Input(kind, d) => match inputs.value(self.asked(at), kind.ty()) {
+                Instr::Input(kind, d) => match inputs.value(self.request(at), kind.ty()) {
                     Some(value) => reg!(d) = kind.wrap(value as u64),
                     None => return Pause::Ended(End::NeedsInput(self.place(at))),
                 },
@@ -588,16 +542,16 @@ impl Interpreter {
                         return Pause::Ended(End::NeedsValue(self.place(at), Some(var)));
                     }
                 }
-                Instr::Birth(func) => {
+                Instr::StorageLive(func) => {
                     for &(addr, size) in &code.local_objects[func.index()] {
-                        if let Err(OutOfMemory) = self.memory.birth(addr, size) {
+                        if let Err(OutOfMemory) = self.memory.storage_live(addr, size) {
                             return self.exhausted(at, "memory");
                         }
                     }
                 }
-                Instr::Death(func) => {
+                Instr::StorageDead(func) => {
                     for &(addr, size) in &code.local_objects[func.index()] {
-                        self.memory.death(addr, size);
+                        self.memory.storage_dead(addr, size);
                     }
                 }
                 Instr::Seal => {
@@ -617,7 +571,7 @@ impl Interpreter {
                     let from = self.saved.len() - (frame.end - frame.start);
                     self.registers[frame.start..frame.end].copy_from_slice(&self.saved[from..]);
                     self.saved.truncate(from);
-                    // What lies below may be different from what a watch saw.
+                    // The frames below may differ from the snapshot.
                     self.memory.version += 1;
                 }
                 Instr::Call(to) => {
@@ -659,8 +613,8 @@ impl std::fmt::Debug for Interpreter {
 }
 
 #[inline]
-fn is_signed(kind: Kind) -> bool {
-    matches!(kind, Kind::I8 | Kind::I16 | Kind::I32 | Kind::I64)
+fn is_signed(kind: RegTy) -> bool {
+    matches!(kind, RegTy::I8 | RegTy::I16 | RegTy::I32 | RegTy::I64)
 }
 
 fn compare(op: CmpOp, ty: FloatTy, a: u64, b: u64) -> u64 {
@@ -669,7 +623,7 @@ fn compare(op: CmpOp, ty: FloatTy, a: u64, b: u64) -> u64 {
 
 /// Quotient and remainder.
 #[inline]
-pub(crate) fn divide(kind: Kind, a: u64, b: u64) -> Result<(u64, u64), Undefined> {
+pub(crate) fn divide(kind: RegTy, a: u64, b: u64) -> Result<(u64, u64), Undefined> {
     if b == 0 {
         return Err(Undefined::DivisionByZero);
     }
@@ -684,27 +638,27 @@ pub(crate) fn divide(kind: Kind, a: u64, b: u64) -> Result<(u64, u64), Undefined
 }
 
 #[inline]
-pub(crate) fn shift_amount(kind: Kind, amount: u64) -> Result<u64, Undefined> {
+pub(crate) fn shift_amount(kind: RegTy, amount: u64) -> Result<u64, Undefined> {
     // A negative amount is a large number here.
     if amount < u64::from(kind.ty().bits) { Ok(amount) } else { Err(Undefined::ShiftOutOfRange) }
 }
 
 #[inline]
-fn load(memory: &Memory, kind: Kind, addr: u64) -> Result<Loaded, AccessError> {
+fn load(memory: &Memory, kind: RegTy, addr: u64) -> Result<Loaded, AccessError> {
     match kind {
-        Kind::I8 | Kind::U8 => memory.load::<1>(addr),
-        Kind::I16 | Kind::U16 => memory.load::<2>(addr),
-        Kind::I32 | Kind::U32 => memory.load::<4>(addr),
-        Kind::I64 | Kind::U64 => memory.load::<8>(addr),
+        RegTy::I8 | RegTy::U8 => memory.load::<1>(addr),
+        RegTy::I16 | RegTy::U16 => memory.load::<2>(addr),
+        RegTy::I32 | RegTy::U32 => memory.load::<4>(addr),
+        RegTy::I64 | RegTy::U64 => memory.load::<8>(addr),
     }
 }
 
 #[inline]
-fn store(memory: &mut Memory, kind: Kind, addr: u64, value: u64) -> Result<(), AccessError> {
+fn store(memory: &mut Memory, kind: RegTy, addr: u64, value: u64) -> Result<(), AccessError> {
     match kind {
-        Kind::I8 | Kind::U8 => memory.store::<1>(addr, value),
-        Kind::I16 | Kind::U16 => memory.store::<2>(addr, value),
-        Kind::I32 | Kind::U32 => memory.store::<4>(addr, value),
-        Kind::I64 | Kind::U64 => memory.store::<8>(addr, value),
+        RegTy::I8 | RegTy::U8 => memory.store::<1>(addr, value),
+        RegTy::I16 | RegTy::U16 => memory.store::<2>(addr, value),
+        RegTy::I32 | RegTy::U32 => memory.store::<4>(addr, value),
+        RegTy::I64 | RegTy::U64 => memory.store::<8>(addr, value),
     }
 }

@@ -1,23 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The concrete machine: runs the automaton with concrete inputs, exactly and fast.
+//! A bytecode interpreter for control-flow automata, and counterexample replay.
 //!
-//! [`Code`] is the program compiled to instructions over registers (`code`, `compile`, `exprs`), [`Interpreter`] executes it
-//! (`run`) on a flat memory of objects (`memory`). Every access to memory is checked: outside of a live object, NULL, freed,
-//! a write to a constant object. What C leaves undefined ends the run with the reason, except that signed arithmetic wraps
-//! around and that reading storage without a value is an input like any other (see [`Storage`]).
+//! ```
+//! let text = "int main(void) { int i = 0; while (i < 9) i++; ERROR: return i; }".into();
+//! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text }], &Default::default())?;
+//! let targets = program.targets(&cfa::Property::default_errors());
+//! # use cfa_interp::*;
+//! let code = Code::new(&program, &Setup::new(&targets, Storage::Poison))?;
+//! let mut interpreter = Interpreter::new(code.into(), 1 << 20);
+//! assert!(matches!(interpreter.run(&mut NoInputs, 100), Some(End::Target(_))));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 //!
-//! A local object with a fixed address lives while its function is active. A pointer is a plain number, so leaving one object
-//! and landing in another is noticed only in two cases: a single access covers bytes of both, or the address is computed
-//! from the constant address of another object in the expression itself, as for an index into an array variable.
+//! Undefined behaviour ends a run, except that signed arithmetic wraps around and uninitialised
+//! reads follow [`Storage`]. Every memory access is checked; a local object at a fixed address is
+//! live while its function is active. Pointers have no provenance, so an overflow into another
+//! object is detected only if one access spans both or the base address is a constant.
+//!
+//! - Compilation: `code` (bytecode), `compile`, `exprs`, `definite_assignment`.
+//! - Execution: `interpreter`, `memory`, `acceleration` of affine loops and its `backoff`.
+//! - Validation: `replay`.
 
 mod acceleration;
+mod backoff;
 mod code;
 mod compile;
 mod definite_assignment;
 mod exprs;
 mod interpreter;
 mod memory;
-mod random;
 mod replay;
 
 use std::collections::BTreeSet;
@@ -30,56 +41,52 @@ use thiserror::Error;
 pub use compile::Code;
 pub use interpreter::Interpreter;
 pub use memory::AccessError;
-pub use random::Random;
 pub use replay::{ReplayError, replay};
 
-/// What happens with storage that was never written: local variables without initialiser, the contents of new objects.
+/// The semantics of uninitialised variables and memory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Storage {
-    /// It takes its values from the inputs, a variable when its declaration is passed, a byte of memory when it is read.
+    /// They are inputs: a variable at its declaration, a byte at its first read.
     Inputs,
-    /// It may be copied, but whoever computes with it ends the run with [`End::NeedsValue`]. So a run that ends otherwise
-    /// does not depend on it.
+    /// They may be copied, but any other use ends the run with [`End::NeedsValue`].
     Poison,
 }
 
-/// The sign that a processor gives to all results that are not numbers.
+/// The sign of a processor's default NaN.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum NanSign {
-    /// As ARM and RISC-V do it.
+    /// As on ARM and RISC-V.
     Positive,
-    /// As x86 does it.
+    /// As on x86.
     Negative,
 }
 
-/// What to compile for.
+/// Compilation options.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup<'a> {
-    /// Locations where the run ends because what is looked for is found.
+    /// Locations that end the run with [`End::Target`].
     pub targets: &'a BTreeSet<NodeId>,
-    /// What happens with storage that was never written.
+    /// The semantics of uninitialised storage.
     pub storage: Storage,
-    /// The sign of floating-point results that are not numbers, with no payload, where a program sees their bits; if there is
-    /// none, whoever computes with these bits ends the run.
+    /// The sign of NaN results whose bits are observed; with `None` these bits are poison.
     pub nans: Option<NanSign>,
-    /// Whether the machine keeps the steps of the run. Costs about as much time as the run itself.
+    /// Whether to record steps, which about doubles the run time.
     pub steps: bool,
-    /// Whether the machine notes which branches it takes.
+    /// Whether to record branch coverage.
     pub coverage: bool,
-    /// Locations where every visit counts as a jump backwards, so that a run can pause there: loop heads, where otherwise
-    /// the first visit does not count, or the ends of functions.
+    /// Locations where every visit consumes fuel, so that a run can pause there.
     pub pauses: &'a BTreeSet<NodeId>,
 }
 
 impl<'a> Setup<'a> {
-    /// Neither steps nor coverage are kept, and no location is one to pause at.
+    /// Options without recording and pauses.
     pub fn new(targets: &'a BTreeSet<NodeId>, storage: Storage) -> Self {
         const NOWHERE: &BTreeSet<NodeId> = &BTreeSet::new();
         Self { targets, storage, nans: None, steps: false, coverage: false, pauses: NOWHERE }
     }
 }
 
-/// Where the machine asks for an input, or where something happened.
+/// The point of a run at which an input is requested.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct InputRequest {
     /// The edge that is taken.
@@ -88,29 +95,27 @@ pub struct InputRequest {
     pub step: u64,
 }
 
-/// Where a run gets from what it does not compute. `None` ends the run with [`End::NeedsInput`].
+/// The source of nondeterministic values. `None` ends the run with [`End::NeedsInput`].
 pub trait Inputs {
     /// The value for a havoc edge; it is wrapped into the type of the variable.
-    fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128>;
+    fn value(&mut self, request: InputRequest, ty: IntTy) -> Option<i128>;
 
-    /// What a byte of memory holds that was never written.
-    fn byte(&mut self, asked: InputRequest, addr: u64) -> Option<u8>;
+    /// The value of an uninitialised byte.
+    fn byte(&mut self, request: InputRequest, addr: u64) -> Option<u8>;
 
-    /// The address of a new object, if it matters; otherwise the machine chooses: the first object begins at
-    /// [`cfa::Program::heap_start`], each next one at the first multiple of 16 that leaves at least 16 bytes between.
-    fn address(&mut self, _asked: InputRequest, _size: u64) -> Option<u64> {
+    /// The address of an allocation. By default objects are placed from
+    /// [`cfa::Program::heap_start`] on, 16-byte aligned and at least 16 bytes apart.
+    fn address(&mut self, _request: InputRequest, _size: u64) -> Option<u64> {
         None
     }
 
-    /// The next character of an argument of the program, 0 at its end. If there is none, the pointers to the arguments are bytes
-    /// that were never written.
-    fn character(&mut self, _asked: InputRequest) -> Option<u8> {
+    /// The next character of an `argv` string, 0 at its end. `None` leaves `argv` uninitialised.
+    fn character(&mut self, _request: InputRequest) -> Option<u8> {
         None
     }
 
-    /// Whether an edge is taken where several edges without operation leave a location. The lowering makes no such places,
-    /// but tests do.
-    fn takes(&mut self, _asked: InputRequest) -> bool {
+    /// Whether to take this edge of a nondeterministic branch. Only hand-built CFAs have these.
+    fn takes(&mut self, _request: InputRequest) -> bool {
         false
     }
 }
@@ -120,10 +125,10 @@ pub trait Inputs {
 pub struct NoInputs;
 
 impl Inputs for NoInputs {
-    fn value(&mut self, _asked: InputRequest, _ty: IntTy) -> Option<i128> {
+    fn value(&mut self, _request: InputRequest, _ty: IntTy) -> Option<i128> {
         None
     }
-    fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
+    fn byte(&mut self, _request: InputRequest, _addr: u64) -> Option<u8> {
         None
     }
 }
@@ -137,17 +142,17 @@ pub enum End {
     Returned,
     /// No edge leaves the location: `abort`, `exit`, an assumption that does not hold.
     Halted(NodeId),
-    /// The program stays in a loop forever, and does nothing there.
+    /// The run does not terminate.
     Diverges,
     /// The edge asks for an input, and there is none.
     NeedsInput(EdgeId),
-    /// The edge computes with a variable that has no value, or with bytes of memory that have none.
+    /// The edge uses a poisoned variable or poisoned memory.
     NeedsValue(EdgeId, Option<VarId>),
     /// The operation of the edge is undefined.
     Undefined(EdgeId, Fault),
     /// The operation of the edge is not supported.
     Unsupported(EdgeId),
-    /// The edge needs more memory or a deeper stack than the machine has.
+    /// The edge exceeds the memory or stack limit.
     Exhausted(EdgeId, &'static str),
 }
 
@@ -162,7 +167,7 @@ pub enum Fault {
     Access(#[from] AccessError),
 }
 
-/// The program has too many variables for the machine's registers.
+/// The program needs more registers than the interpreter has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 #[error("the program has too many variables")]
 pub struct TooLarge;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The memory of the machine: bytes in pages, and beside each byte what may be done with it.
+//! Paged memory with shadow flags for each byte.
 
 use std::collections::BTreeMap;
 
@@ -9,15 +9,15 @@ use thiserror::Error;
 const PAGE: usize = 1 << 14;
 /// The byte belongs to a live object.
 const LIVE: u8 = 1;
-/// It has a value.
+/// It is initialised.
 const DEFINED: u8 = 2;
 /// It may be written.
 const WRITABLE: u8 = 4;
 /// It is the first byte of its object.
 const FIRST: u8 = 8;
-/// The bytes that must stay free between two new objects.
+/// The minimum gap between allocations, in bytes.
 const GAP: u64 = 16;
-/// New objects end below.
+/// The upper bound of allocated addresses.
 const LAST: u64 = 1 << 47;
 
 /// Why an access to memory is not allowed.
@@ -26,13 +26,13 @@ pub enum AccessError {
     /// The address is 0 or close to it.
     #[error("access through a null pointer")]
     Null,
-    /// The bytes belong to no object, or to one that does not live.
+    /// The bytes belong to no live object.
     #[error("access outside of all objects")]
     Outside,
     /// The bytes belong to several objects.
     #[error("access across the end of an object")]
     Across,
-    /// The address was computed from that of an object, but the bytes are not in it.
+    /// The access is outside the bounds of its base object.
     #[error("access beyond the end of an object")]
     Beyond,
     /// A write to a constant object.
@@ -41,7 +41,7 @@ pub enum AccessError {
     /// The operand of `free` is not the address of a live object made by an allocation.
     #[error("free of something that is no allocated object")]
     BadFree,
-    /// An address was chosen for a new object that it cannot have.
+    /// The inputs chose an invalid address for an allocation.
     #[error("a new object cannot have this address")]
     BadAddress,
 }
@@ -55,7 +55,7 @@ struct Page {
 /// What a load finds.
 pub(crate) enum Loaded {
     Value(u64),
-    /// Some bytes have no value.
+    /// Some bytes are uninitialised.
     Undefined,
 }
 
@@ -69,14 +69,14 @@ pub(crate) struct Memory {
     /// Pages that are not in use.
     spare: Vec<Box<Page>>,
     max_pages: usize,
-    /// The objects that allocations made and that live: address and size.
+    /// The live allocations: address and size.
     allocated: BTreeMap<u64, u64>,
-    /// The ranges of the objects, dead or alive, whose addresses were chosen outside.
+    /// The ranges of all allocations, live or freed, whose addresses were inputs.
     placed: BTreeMap<u64, u64>,
     heap_start: u64,
     /// Where the next object begins.
     next: u64,
-    /// Where the last object ends whose address was chosen here.
+    /// The end of the last allocation at a default address.
     own_end: u64,
     /// Where the address space ends.
     top: u64,
@@ -145,7 +145,7 @@ impl Memory {
         }
     }
 
-    /// Calls `act` for the parts of a range that lie in one page: number of the page, first and last-but-one offset.
+    /// Splits a range at page boundaries: page number, start and end offset.
     fn parts(start: u64, size: u64) -> impl Iterator<Item = (u64, usize, usize)> {
         let end = start + size;
         let mut at = start;
@@ -160,8 +160,8 @@ impl Memory {
         })
     }
 
-    /// An object begins to live; its bytes have no values.
-    pub(crate) fn birth(&mut self, addr: u64, size: u64) -> Result<(), OutOfMemory> {
+    /// Starts the lifetime of an uninitialised object.
+    pub(crate) fn storage_live(&mut self, addr: u64, size: u64) -> Result<(), OutOfMemory> {
         self.version += 1;
         if size.div_ceil(PAGE as u64) > self.max_pages as u64 {
             return Err(OutOfMemory);
@@ -177,8 +177,8 @@ impl Memory {
         Ok(())
     }
 
-    /// An object ends to live.
-    pub(crate) fn death(&mut self, addr: u64, size: u64) {
+    /// Ends the lifetime of an object.
+    pub(crate) fn storage_dead(&mut self, addr: u64, size: u64) {
         self.version += 1;
         for (number, from, to) in Self::parts(addr, size) {
             let Some(page) = self.page_mut(number) else { continue };
@@ -190,7 +190,7 @@ impl Memory {
         }
     }
 
-    /// An object must not be written to any more.
+    /// Write-protects an object.
     pub(crate) fn seal(&mut self, addr: u64, size: u64) {
         for (number, from, to) in Self::parts(addr, size) {
             if let Some(page) = self.page_mut(number) {
@@ -222,12 +222,12 @@ impl Memory {
             if !addr.is_multiple_of(16) || addr < self.own_end || overlaps {
                 return Ok(Err(AccessError::BadAddress));
             }
-            // An object without bytes has an address of its own, too.
+            // Empty objects have distinct addresses too.
             self.placed.insert(addr, end.max(addr + 1));
         } else {
             self.own_end = end;
         }
-        self.birth(addr, size)?;
+        self.storage_live(addr, size)?;
         self.allocated.insert(addr, size);
         self.next = self.next.max((end + GAP).next_multiple_of(16));
         Ok(Ok(addr))
@@ -238,7 +238,7 @@ impl Memory {
             return Ok(());
         }
         let size = self.allocated.remove(&addr).ok_or(AccessError::BadFree)?;
-        self.death(addr, size);
+        self.storage_dead(addr, size);
         Ok(())
     }
 
@@ -276,7 +276,8 @@ impl Memory {
         self.page(addr / PAGE as u64).map(|page| (page.bytes[offset], page.state[offset]))
     }
 
-    /// Whether an access may happen: all bytes live, have the bits of `need`, and are of one object.
+    /// Whether an access may happen: all bytes live, have the bits of `need`, and are of one
+    /// object.
     fn check(&self, addr: u64, size: usize, need: u8) -> Result<(), AccessError> {
         if addr < 256 {
             return Err(AccessError::Null);
@@ -345,7 +346,7 @@ impl Memory {
         }
     }
 
-    /// Takes the values of bytes away.
+    /// Marks bytes as uninitialised.
     pub(crate) fn undefine(&mut self, addr: u64, size: usize) -> Result<(), AccessError> {
         self.version += 1;
         self.check(addr, size, WRITABLE)?;
@@ -357,7 +358,7 @@ impl Memory {
         Ok(())
     }
 
-    /// Gives values to those bytes of a range that have none; fails at the first one that `byte` has no value for.
+    /// Initialises the uninitialised bytes of a range; fails if `byte` does.
     pub(crate) fn fill(
         &mut self,
         addr: u64,

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Concrete replay of a counterexample along the automaton: the last line of defence before FALSE is said.
+//! Counterexample replay, the final check of every FALSE verdict.
 //!
-//! The concrete machine of [`crate`] runs the program with the inputs of the counterexample; it shares nothing with
-//! solvers and encodings but the automaton. Its run must consist of exactly the steps of the counterexample, every value must
-//! be in the range of its variable, nothing may be undefined (also no access to memory), and no variable may be read that
-//! was not written before (globals are initialised by edges, other variables by havoc edges). Signed arithmetic wraps around.
+//! The interpreter shares only the CFA with solvers and encodings. On the counterexample's inputs
+//! it must take exactly the counterexample's steps, without undefined behaviour, out-of-range
+//! inputs or uses of poison. Signed arithmetic wraps around.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -16,12 +15,12 @@ use crate::{Code, End, Fault, InputRequest, Inputs, Interpreter, NanSign, Setup,
 use cpa_core::{Counterexample, Rest, Step};
 use thiserror::Error;
 
-/// About how much memory the program may use.
+/// The approximate memory limit, in bytes.
 const MEMORY: usize = 1 << 30;
-/// Jumps backwards and calls between two looks at the number of steps.
+/// The fuel between two checks of the step count.
 const SLICE: u64 = 1 << 16;
 
-/// Why a counterexample is not believed.
+/// Why a counterexample is rejected.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum ReplayError {
     /// A step does not begin where the one before ended.
@@ -57,7 +56,7 @@ pub enum ReplayError {
         index: usize,
         /// The step.
         step: Step,
-        /// The place in the source.
+        /// The source location.
         place: String,
     },
     /// An operation is undefined.
@@ -65,23 +64,23 @@ pub enum ReplayError {
     Undefined {
         /// What is undefined.
         what: Fault,
-        /// The place in the source.
+        /// The source location.
         place: String,
     },
-    /// A variable is read that has no value.
+    /// An uninitialised variable is read.
     #[error("{place}: '{name}' is read before it is written")]
     Unwritten {
         /// The variable.
         name: String,
-        /// The place in the source.
+        /// The source location.
         place: String,
     },
-    /// A value matters that is not modelled.
+    /// The run depends on an unmodelled value.
     #[error("{place}: it depends on what is not modelled ({what})")]
     Unmodelled {
         /// The value: "result of 'sin'".
         what: String,
-        /// The place in the source.
+        /// The source location.
         place: String,
     },
     /// There is no value for an input.
@@ -89,7 +88,7 @@ pub enum ReplayError {
     NoInput {
         /// The variable that takes the input.
         name: String,
-        /// The place in the source.
+        /// The source location.
         place: String,
     },
     /// A value is outside of the range of its variable.
@@ -99,7 +98,7 @@ pub enum ReplayError {
         name: String,
         /// The value.
         value: i128,
-        /// The place in the source.
+        /// The source location.
         place: String,
     },
     /// The path goes through a construct that is not supported.
@@ -107,7 +106,7 @@ pub enum ReplayError {
     Unsupported {
         /// The construct.
         construct: String,
-        /// The place in the source.
+        /// The source location.
         place: String,
     },
     /// An input does not belong to a havoc step, or the inputs are not ascending.
@@ -116,13 +115,13 @@ pub enum ReplayError {
         /// The step of the input.
         index: usize,
     },
-    /// The run needs more than the machine has, or the program is too large for it.
+    /// A resource limit of the interpreter is exceeded.
     #[error("the run cannot be repeated: {what}")]
     Exhausted {
         /// What is missing.
         what: String,
     },
-    /// The run does not come to the target, although all its inputs are there.
+    /// The run misses the target although no input is lacking.
     #[error("the run {how} before it reaches the target")]
     Ends {
         /// What it does.
@@ -138,9 +137,12 @@ pub enum ReplayError {
     },
 }
 
-/// Runs a counterexample; it must lead from the entry of the program to `target`.
+/// Checks that a counterexample is an execution from the program entry to `target`. If it observes
+/// the bits of a NaN, it must be one for both signs.
 ///
-/// If it depends on the bits of floating-point results that are not numbers, it must do so with both signs of them.
+/// # Errors
+///
+/// The first discrepancy between the counterexample and the execution.
 pub fn replay(program: &Program, cex: &Counterexample, target: NodeId) -> Result<(), ReplayError> {
     match replay_with(program, cex, target, None) {
         Err(ReplayError::Unmodelled { .. } | ReplayError::Unwritten { .. })
@@ -164,19 +166,19 @@ fn replay_with(
     let setup = Setup { steps: true, nans, ..Setup::new(&targets, Storage::Inputs) };
     let code = Code::new(program, &setup)
         .map_err(|error| ReplayError::Exhausted { what: error.to_string() })?;
-    let mut machine = Interpreter::new(Rc::new(code), MEMORY);
-    machine.limit_steps(cex.steps.len());
-    let mut given = Given::new(program, cex);
+    let mut interpreter = Interpreter::new(Rc::new(code), MEMORY);
+    interpreter.limit_steps(cex.steps.len());
+    let mut given = ReplayInputs::new(program, cex);
     let rest = cex.rest.as_ref().map_or(0, |rest| rest.steps);
     let all = cex.steps.len() as u64 + rest;
     let end = loop {
-        let end = machine.run(&mut given, SLICE);
-        if end.is_some() || machine.step_count() > all {
+        let end = interpreter.run(&mut given, SLICE);
+        if end.is_some() || interpreter.step_count() > all {
             break end;
         }
     };
-    // The first step that is different explains everything that comes after it.
-    for (index, (&step, &taken)) in cex.steps.iter().zip(machine.steps()).enumerate() {
+    // Report the first diverging step.
+    for (index, (&step, &taken)) in cex.steps.iter().zip(interpreter.steps()).enumerate() {
         if step != taken {
             let at = taken.source(program);
             return Err(match (step, taken) {
@@ -186,15 +188,15 @@ fn replay_with(
             });
         }
     }
-    if let Some(disbelief) = given.disbelief {
-        return Err(disbelief);
+    if let Some(error) = given.error {
+        return Err(error);
     }
     if last != target && cex.rest.is_none() {
         return Err(ReplayError::WrongEnd { end: last, target });
     }
     let ends = |how| Err(ReplayError::Ends { how });
     match end {
-        Some(End::Target(_)) if machine.step_count() == all => match given.unused() {
+        Some(End::Target(_)) if interpreter.step_count() == all => match given.unused() {
             Some(index) => Err(ReplayError::StrayInput { index }),
             None => Ok(()),
         },
@@ -206,7 +208,7 @@ fn replay_with(
             Err(ReplayError::NoInput { name: written(program, edge), place: place(program, edge) })
         }
         Some(End::NeedsValue(edge, var)) => {
-            let passed = cex.steps.get(..machine.step_count() as usize).unwrap_or(&[]);
+            let passed = cex.steps.get(..interpreter.step_count() as usize).unwrap_or(&[]);
             Err(
                 match var
                     .and_then(|var| unmodelled(program, var))
@@ -241,7 +243,7 @@ fn replay_with(
     }
 }
 
-/// Checks that the steps are of the right kinds for their edges and fit together; where they end.
+/// Checks that the steps form an interprocedurally valid path, and returns its end.
 fn connected(program: &Program, cex: &Counterexample) -> Result<NodeId, ReplayError> {
     let mut at = program.entry;
     let mut calls: Vec<EdgeId> = Vec::new();
@@ -274,7 +276,7 @@ fn place(program: &Program, edge: EdgeId) -> String {
     program.location(program.edges[edge.index()].span).to_string()
 }
 
-/// For an edge of a function of the library the call of the program that it belongs to, if the steps tell.
+/// Maps an edge of a library model to the innermost active call in user code.
 fn call_of_library(program: &Program, passed: &[Step], edge: EdgeId) -> EdgeId {
     let is_own = |edge: &EdgeId| program.is_users(program.edge(*edge).span);
     let mut calls: Vec<EdgeId> = Vec::new();
@@ -290,7 +292,7 @@ fn call_of_library(program: &Program, passed: &[Step], edge: EdgeId) -> EdgeId {
     if is_own(&edge) { edge } else { calls.into_iter().rev().find(is_own).unwrap_or(edge) }
 }
 
-/// What a variable holds, if it is a value that is not modelled.
+/// Describes the unmodelled value that a variable receives, if any.
 fn unmodelled(program: &Program, var: VarId) -> Option<String> {
     program.edges.iter().find_map(|edge| match &edge.op {
         Op::Havoc { var: written, origin } if *written == var => {
@@ -300,8 +302,7 @@ fn unmodelled(program: &Program, var: VarId) -> Option<String> {
     })
 }
 
-/// The last value that some steps pass and that is not modelled: uninitialised variables are inputs, so a variable without a
-/// value has got it, perhaps through others.
+/// The last unmodelled value on a path. These are the only source of poison during replay.
 fn last_unmodelled(program: &Program, passed: &[Step]) -> Option<String> {
     passed.iter().rev().find_map(|step| match &program.edge(step.edge()).op {
         Op::Havoc { origin, .. } if *origin != HavocOrigin::Placement => {
@@ -322,7 +323,7 @@ fn written(program: &Program, edge: EdgeId) -> String {
 }
 
 /// The inputs of a counterexample, each of which must be used exactly where it belongs.
-struct Given<'a> {
+struct ReplayInputs<'a> {
     program: &'a Program,
     cex: &'a Counterexample,
     /// How many inputs of the listed steps are used.
@@ -334,19 +335,19 @@ struct Given<'a> {
     /// The bytes that were read of it.
     argument_bytes: BTreeMap<u64, u8>,
     /// The first input that does not fit.
-    disbelief: Option<ReplayError>,
+    error: Option<ReplayError>,
 }
 
-impl<'a> Given<'a> {
+impl<'a> ReplayInputs<'a> {
     fn new(program: &'a Program, cex: &'a Counterexample) -> Self {
-        Given {
+        ReplayInputs {
             program,
             cex,
             used: 0,
             used_of_rest: 0,
             arguments: None,
             argument_bytes: BTreeMap::new(),
-            disbelief: None,
+            error: None,
         }
     }
 
@@ -354,7 +355,7 @@ impl<'a> Given<'a> {
         self.cex.rest.as_ref().map_or(&[], |rest: &Rest| &rest.inputs)
     }
 
-    /// Passes over values for what has no value that a run could be based on.
+    /// Skips the inputs given for unmodelled values.
     fn skip_unmodelled(&mut self) {
         let unmodelled = |edge: EdgeId| {
             let op = &self.program.edges[edge.index()].op;
@@ -370,7 +371,7 @@ impl<'a> Given<'a> {
         }
     }
 
-    /// Whether what is read of the array of the program's arguments can be there: the last pointer is null, and no other one is.
+    /// Whether the byte is consistent with `argv`, in which exactly the last pointer is null.
     fn may_be_argument(&mut self, addr: u64, byte: u8) -> bool {
         let Some((start, size)) = self.arguments else { return true };
         let Some(offset) = addr.checked_sub(start).filter(|offset| *offset < size) else {
@@ -394,52 +395,54 @@ impl<'a> Given<'a> {
     }
 
     /// The next input if it belongs to the step that asks.
-    fn next(&mut self, asked: InputRequest) -> Option<i128> {
+    fn next(&mut self, request: InputRequest) -> Option<i128> {
         self.skip_unmodelled();
-        if asked.step < self.cex.steps.len() as u64 {
+        if request.step < self.cex.steps.len() as u64 {
             let (index, value) = *self.cex.inputs.get(self.used)?;
-            (index as u64 == asked.step).then(|| self.used += 1)?;
+            (index as u64 == request.step).then(|| self.used += 1)?;
             return Some(value);
         }
         let (edge, value) = *self.rest().get(self.used_of_rest)?;
-        (edge == asked.edge).then(|| self.used_of_rest += 1)?;
+        (edge == request.edge).then(|| self.used_of_rest += 1)?;
         Some(value)
     }
 }
 
-impl Inputs for Given<'_> {
-    fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128> {
-        let value = self.next(asked)?;
+impl Inputs for ReplayInputs<'_> {
+    fn value(&mut self, request: InputRequest, ty: IntTy) -> Option<i128> {
+        let value = self.next(request)?;
         if value < ty.min() || value > ty.max() {
-            let name = written(self.program, asked.edge);
-            self.disbelief =
-                Some(ReplayError::Range { name, value, place: place(self.program, asked.edge) });
+            let name = written(self.program, request.edge);
+            self.error =
+                Some(ReplayError::Range { name, value, place: place(self.program, request.edge) });
             return None;
         }
         Some(value)
     }
 
-    fn byte(&mut self, asked: InputRequest, addr: u64) -> Option<u8> {
+    fn byte(&mut self, request: InputRequest, addr: u64) -> Option<u8> {
         let byte = self.cex.memory.get(&addr).copied().unwrap_or(0);
         if !self.may_be_argument(addr, byte) {
             let (what, place) =
-                ("arguments of the program".to_owned(), place(self.program, asked.edge));
-            self.disbelief.get_or_insert(ReplayError::Unmodelled { what, place });
+                ("arguments of the program".to_owned(), place(self.program, request.edge));
+            self.error.get_or_insert(ReplayError::Unmodelled { what, place });
         }
         Some(byte)
     }
 
-    fn address(&mut self, asked: InputRequest, size: u64) -> Option<u64> {
-        let addr = self.next(asked).and_then(|addr| u64::try_from(addr).ok());
-        if matches!(self.program.edge(asked.edge).op, Op::Alloc { kind: AllocKind::Arguments, .. })
-        {
+    fn address(&mut self, request: InputRequest, size: u64) -> Option<u64> {
+        let addr = self.next(request).and_then(|addr| u64::try_from(addr).ok());
+        if matches!(
+            self.program.edge(request.edge).op,
+            Op::Alloc { kind: AllocKind::Arguments, .. }
+        ) {
             // It is the first new object.
             self.arguments = Some((addr.unwrap_or_else(|| self.program.heap_start()), size));
         }
         addr
     }
 
-    fn takes(&mut self, asked: InputRequest) -> bool {
-        self.cex.steps.get(asked.step as usize) == Some(&Step::Edge(asked.edge))
+    fn takes(&mut self, request: InputRequest) -> bool {
+        self.cex.steps.get(request.step as usize) == Some(&Step::Edge(request.edge))
     }
 }

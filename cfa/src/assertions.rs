@@ -4,8 +4,8 @@
 /// The call site that marks the failure of any assertion in the automaton.
 pub const FAILURE: &str = "__assert_fail";
 
-/// Failure handlers whose names are so specific that a call is a failure even if the program defines
-/// them, as embedded programs do.
+/// Failure handlers whose names are so specific that a call is a failure even if the program
+/// defines them, as embedded programs do.
 pub const REPLACEABLE_HANDLERS: [&str; 9] = [
     FAILURE,                // glibc, musl
     "__assert_perror_fail", // glibc

@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Blocks: parts of a program that block-abstraction memoization analyses by themselves.
+//! Block partitioning for block-abstraction memoization (Beyer and Friedberger, 2018, section 2.2).
 //!
-//! Follows Beyer, Friedberger, *In-Place vs. Copy-on-Write CEGAR Refinement for Block Summarization with Caching*, section
-//! 2.2. A block is a function with everything it calls, or a loop with everything called in it and with the locations where
-//! it is left (figure 1: the location behind the loop belongs to the block). Two blocks are nested or share at most such
-//! locations. Every recursive function is a block, whatever the partitioning says, because only blocks have summaries.
-//!
-//! What a block can see is what its edges and those of the functions it calls read or write. Left out: blocks of loops that
-//! can be entered beside their head.
+//! A block is a function or a reducible loop, with its transitive callees and its exit locations.
+//! Blocks are nested or share only exit locations. Recursive functions are always blocks, because
+//! only blocks have summaries.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -19,11 +15,11 @@ use crate::program::Program;
 /// Which parts become blocks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Partitioning {
-    /// Functions do.
+    /// Whether functions are blocks.
     pub functions: bool,
-    /// Loops do.
+    /// Whether loops are blocks.
     pub loops: bool,
-    /// The number of locations of the function or loop itself from which on they do.
+    /// The minimum number of locations of a block, callees excluded.
     pub min_size: usize,
 }
 
@@ -49,27 +45,26 @@ pub struct Block {
     pub kind: BlockKind,
     /// The function that it is, or that the loop is in.
     pub func: FuncId,
-    /// The locations of that function where the block goes on: all of them, or those of the loop.
+    /// The block's locations in that function.
     pub own: BTreeSet<NodeId>,
     /// In(B): where the block begins.
     pub entry: NodeId,
-    /// Out(B): where the block ends, nothing inside it follows. The exit of the function, or where edges lead that leave
-    /// the loop.
+    /// Out(B): the function's exit, or the destinations of the loop's exit edges.
     pub exits: BTreeSet<NodeId>,
-    /// The functions that run inside the block, also through other functions. The block's own function is among them if the
-    /// block is a function or is recursive.
+    /// The functions that run inside the block, also through other functions. The block's own
+    /// function is among them if the block is a function or is recursive.
     pub functions: BTreeSet<FuncId>,
-    /// Whether the block's function can be called while it runs.
+    /// Whether the block's function is recursive.
     pub recursive: bool,
-    /// The functions that may be active already when the block is entered and that run inside it: those on a cycle of calls
-    /// with the block's function. Their local variables are the same behind the block.
+    /// The functions on a call cycle with the block's function. The block preserves the locals of
+    /// their outer activations.
     pub cycle: BTreeSet<FuncId>,
-    /// The variables that any edge inside the block reads or writes, those of called functions included.
+    /// The variables that any edge inside the block reads or writes, those of called functions
+    /// included.
     pub vars: BTreeSet<VarId>,
-    /// The variables that may have another value behind the block than before it, as far as they are still the same
-    /// variables: the local variables of other activations of recursive functions are not among them.
+    /// The variables that the block may modify, excluding locals of other activations.
     pub writes: BTreeSet<VarId>,
-    /// The parts of memory that the block accesses.
+    /// The accessed regions.
     pub regions: BTreeSet<RegionId>,
 }
 
@@ -79,8 +74,7 @@ impl Block {
         self.exits.contains(&node)
     }
 
-    /// Whether the value that a variable has at the entry can matter inside. Of the local variables these are the block's
-    /// own ones; at the entry of a function they are its parameters.
+    /// Whether the block may depend on the variable's value at its entry.
     pub fn sees(&self, program: &Program, var: VarId) -> bool {
         match (program.var(var).scope, self.kind) {
             (Scope::Global, _) => self.vars.contains(&var),
@@ -93,7 +87,7 @@ impl Block {
         }
     }
 
-    /// Whether the value of a variable at the end of the block comes from inside; if not, it is what it was at the entry.
+    /// Whether the block determines the variable's value at its exit; otherwise it preserves it.
     pub fn decides(&self, program: &Program, var: VarId) -> bool {
         match (program.var(var).scope, self.kind) {
             (Scope::Local(func), BlockKind::Function(own)) if func == own => true,
@@ -272,7 +266,7 @@ impl Blocks {
         called.chain(block.own.iter().copied()).chain(block.exits.iter().copied()).collect()
     }
 
-    /// Where a block begins or ends, also behind a call: the locations where an analysis passes from one block to another.
+    /// The entries, exits and return sites of all blocks.
     pub fn borders(&self, program: &Program) -> BTreeSet<NodeId> {
         let mut borders = BTreeSet::new();
         for block in &self.blocks {
@@ -323,7 +317,7 @@ impl Blocks {
     }
 }
 
-/// The functions that run when the given ones are called.
+/// The transitive closure of a set of callees.
 fn called(effects: &[Effect], calls: impl Iterator<Item = FuncId>) -> BTreeSet<FuncId> {
     let mut found = BTreeSet::new();
     let mut open: Vec<FuncId> = calls.collect();

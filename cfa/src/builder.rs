@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The graph while it is built, and its last steps: unreachable nodes go away, skips are contracted where no place is
-//! lost that somebody could ask for, and nodes are numbered densely. Everything is linear up to the inverse Ackermann
-//! function.
+//! Graph construction: removal of unreachable nodes, contraction of skip edges and dense numbering.
 
 use crate::ids::{EdgeId, FuncId, NodeId};
 use crate::ir::{Edge, Function, Node, Op, Span};
@@ -12,7 +10,7 @@ use rustc_hash::FxHashMap;
 /// A graph under construction.
 #[derive(Default)]
 pub struct RawGraph {
-    /// The function of each node, and whether the node must stay: labels, call sites, entries and exits.
+    /// Each node's function and whether it is pinned, as labels, call sites, entries and exits are.
     nodes: Vec<(FuncId, bool)>,
     /// The edges.
     pub edges: Vec<Edge>,
@@ -26,9 +24,9 @@ pub struct Finished {
     pub nodes: Vec<Node>,
     /// The edges.
     pub edges: Vec<Edge>,
-    /// Where the raw nodes are now; none for those that are not reachable.
+    /// The new id of each reachable raw node.
     pub map: Vec<Option<NodeId>>,
-    /// Where the raw edges are now; those that went away are missing.
+    /// The new id of each surviving raw edge.
     pub edge_map: FxHashMap<usize, EdgeId>,
 }
 
@@ -39,13 +37,13 @@ impl RawGraph {
         NodeId::new(self.nodes.len() - 1)
     }
 
-    /// A new node of the same function that stays if the other one does.
+    /// Adds a node with the same function and pinning.
     pub fn node_like(&mut self, other: NodeId) -> NodeId {
         self.nodes.push(self.nodes[other.index()]);
         NodeId::new(self.nodes.len() - 1)
     }
 
-    /// How many nodes there are.
+    /// The number of nodes.
     #[expect(clippy::len_without_is_empty, reason = "it serves as the next node index")]
     pub fn len(&self) -> usize {
         self.nodes.len()
@@ -76,7 +74,8 @@ impl RawGraph {
             .is_some_and(|call| *call < edges.end)
     }
 
-    /// Finishes the graph; `start` is where the program starts. The ends of the functions are renamed.
+    /// Finishes the graph with program entry `start`, and renumbers the entries and exits in
+    /// `funcs`.
     pub fn finish(
         mut self,
         start: NodeId,
@@ -177,8 +176,8 @@ impl RawGraph {
         Finished { nodes, edges, map, edge_map }
     }
 
-    /// Unites the ends of skips. A node that must stay keeps its identity: it is only united with a successor that has no
-    /// other predecessor.
+    /// Contracts skip edges. A pinned node is merged only with a successor that has no other
+    /// predecessor.
     fn contract(
         &self,
         classes: &mut Classes,
@@ -193,7 +192,7 @@ impl RawGraph {
         for edge in self.edges.iter().filter(|edge| reached[edge.src.index()]) {
             indegree[edge.dst.index()] += 1;
         }
-        // Being a start is like having another predecessor.
+        // Roots have a virtual predecessor.
         for root in roots {
             indegree[root.index()] += 1;
         }
@@ -215,13 +214,13 @@ impl RawGraph {
     }
 }
 
-/// Sets of united nodes.
+/// The merged nodes and contracted edges.
 struct Classes {
     nodes: UnionFind<usize>,
     contracted: Vec<bool>,
 }
 
-/// Lists of items per node in one vector.
+/// Adjacency lists in compressed sparse row form.
 pub struct Adjacency {
     first: Vec<u32>,
     items: Vec<u32>,

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Expressions of the automaton as expressions of C with the names that are visible at a place.
+//! Translation of IR expressions to C, using the names in scope at a source location.
 //!
-//! The C expression has the same value under the rules of C11 6.3.1 and 6.5, without undefined behaviour: signed arithmetic
-//! that could overflow is done in unsigned types and converted back, as GCC and Clang define that. What has no such
-//! expression (variables without a name there, bits of floating-point numbers, addresses) is left out; a conjunction loses
-//! that part, a disjunction says nothing.
+//! The result has the same value under C11 6.3.1 and 6.5 and no undefined behaviour: arithmetic
+//! that may overflow is done unsigned and converted back. Invariants are weakened by replacing
+//! inexpressible parts (unnamed variables, float bits, addresses) with true.
 
 use std::collections::BTreeMap;
 
@@ -18,8 +17,8 @@ const MAX_LENGTH: usize = 2000;
 /// Expressions nested deeper than this are left out.
 const MAX_DEPTH: u32 = 60;
 
-/// Binding strengths of operators.
-mod strength {
+/// Operator precedence.
+mod precedence {
     pub(super) const COND: u8 = 1;
     pub(super) const OR: u8 = 2;
     pub(super) const AND: u8 = 3;
@@ -33,30 +32,35 @@ mod strength {
     pub(super) const PRIMARY: u8 = 11;
 }
 
-/// A piece of C.
+/// A C expression.
 #[derive(Clone, Debug)]
-struct Piece {
+struct CExpr {
     text: String,
-    strength: u8,
-    /// The type that C gives it: that of the expression; or, if that is `int` or narrower, another one of these.
+    precedence: u8,
+    /// The type that C gives it: that of the expression; or, if that is `int` or narrower, another
+    /// one of these.
     ty: IntTy,
 }
 
-impl Piece {
-    fn new(text: String, strength: u8, ty: IntTy) -> Option<Self> {
-        (text.len() <= MAX_LENGTH).then_some(Self { text, strength, ty })
+impl CExpr {
+    fn new(text: String, precedence: u8, ty: IntTy) -> Option<Self> {
+        (text.len() <= MAX_LENGTH).then_some(Self { text, precedence, ty })
     }
 
-    /// The text as an operand that must bind at least as strongly.
-    fn within(&self, strength: u8) -> String {
-        if self.strength < strength { format!("({})", self.text) } else { self.text.clone() }
+    /// The text, parenthesised if its precedence is lower.
+    fn within(&self, precedence: u8) -> String {
+        if self.precedence < precedence { format!("({})", self.text) } else { self.text.clone() }
     }
 
     fn cast(&self, ty: IntTy) -> Option<Self> {
         if self.ty == ty {
             return Some(self.clone());
         }
-        Self::new(format!("({}){}", ty.c_name(), self.within(strength::UNARY)), strength::UNARY, ty)
+        Self::new(
+            format!("({}){}", ty.c_name(), self.within(precedence::UNARY)),
+            precedence::UNARY,
+            ty,
+        )
     }
 
     /// The type after the integer promotions.
@@ -65,7 +69,8 @@ impl Piece {
     }
 }
 
-/// A constant expression with the value; of the type itself if it is at least as wide as `int`, else of type `int`.
+/// A constant expression with the value; of the type itself if it is at least as wide as `int`,
+/// else of type `int`.
 pub fn literal(value: i128, ty: IntTy) -> String {
     let suffix = match (ty.bits, ty.signed) {
         (64, true) => "LL",
@@ -102,7 +107,7 @@ pub fn invariant(
     names: &BTreeMap<VarId, Name>,
 ) -> Option<String> {
     let writer = Writer { program, exprs, names };
-    let mut cases: Vec<Piece> = Vec::new();
+    let mut cases: Vec<CExpr> = Vec::new();
     for case in disjuncts {
         let parts = case.iter().filter_map(|&conjunct| writer.weakened(conjunct));
         let case = parts.reduce(|all, part| conjunction(&all, &part))?;
@@ -114,23 +119,24 @@ pub fn invariant(
     (any.text.len() <= 4 * MAX_LENGTH).then_some(any.text)
 }
 
-fn conjunction(left: &Piece, right: &Piece) -> Piece {
-    let text = format!("{} && {}", left.within(strength::AND), right.within(strength::AND));
-    Piece { text, strength: strength::AND, ty: IntTy::INT }
+fn conjunction(left: &CExpr, right: &CExpr) -> CExpr {
+    let text = format!("{} && {}", left.within(precedence::AND), right.within(precedence::AND));
+    CExpr { text, precedence: precedence::AND, ty: IntTy::INT }
 }
 
-fn disjunction(left: &Piece, right: &Piece) -> Piece {
-    // Conjunctions within disjunctions get parentheses, for the reader and for compilers that warn otherwise.
-    let side = |piece: &Piece| {
-        if piece.strength == strength::OR {
+fn disjunction(left: &CExpr, right: &CExpr) -> CExpr {
+    // Conjunctions within disjunctions get parentheses, for the reader and for compilers that warn
+    // otherwise.
+    let side = |piece: &CExpr| {
+        if piece.precedence == precedence::OR {
             piece.text.clone()
         } else {
-            piece.within(strength::BITS)
+            piece.within(precedence::BITS)
         }
     };
-    Piece {
+    CExpr {
         text: format!("{} || {}", side(left), side(right)),
-        strength: strength::OR,
+        precedence: precedence::OR,
         ty: IntTy::INT,
     }
 }
@@ -142,8 +148,8 @@ struct Writer<'a> {
 }
 
 impl Writer<'_> {
-    /// What an expression implies, as far as it can be said.
-    fn weakened(&self, id: ExprId) -> Option<Piece> {
+    /// An expressible consequence of the expression.
+    fn weakened(&self, id: ExprId) -> Option<CExpr> {
         if self.exprs.depth(id) > MAX_DEPTH || !self.exprs.is_total(id) {
             return None;
         }
@@ -171,7 +177,7 @@ impl Writer<'_> {
         matches!(self.exprs.get(id).kind, ExprKind::Var(var) if self.name(var).is_some_and(|name| name.pointer))
     }
 
-    /// The least and greatest value that an expression can have, for all that is easily seen.
+    /// A cheap interval that contains the expression's values.
     fn range(&self, id: ExprId) -> (i128, i128) {
         let expr = self.exprs.get(id);
         let all = (expr.ty.min(), expr.ty.max());
@@ -202,30 +208,30 @@ impl Writer<'_> {
         }
     }
 
-    fn value(&self, id: ExprId) -> Option<Piece> {
+    fn value(&self, id: ExprId) -> Option<CExpr> {
         let expr = self.exprs.get(id);
         let ty = expr.ty;
         match expr.kind {
             ExprKind::Const(value) => {
                 let text = literal(value, ty);
-                let strength =
-                    if text.starts_with('-') { strength::UNARY } else { strength::PRIMARY };
-                Piece::new(text, strength, if ty.bits < 32 { IntTy::INT } else { ty })
+                let precedence =
+                    if text.starts_with('-') { precedence::UNARY } else { precedence::PRIMARY };
+                CExpr::new(text, precedence, if ty.bits < 32 { IntTy::INT } else { ty })
             }
             ExprKind::Var(var) => {
                 let name = self.name(var).filter(|name| !name.pointer)?;
                 let known = self.program.vars.get(var.index());
                 known
                     .is_none_or(|known| known.float.is_none() && known.ty == ty)
-                    .then(|| Piece::new(name.text.clone(), strength::PRIMARY, ty))?
+                    .then(|| CExpr::new(name.text.clone(), precedence::PRIMARY, ty))?
             }
             ExprKind::Unary(op, arg) => self.unary(op, arg, ty),
             ExprKind::Binary(op, left, right) => self.binary(id, op, left, right, ty),
             ExprKind::Cmp(op, left, right) => self.compare(op, left, right),
             ExprKind::Not(arg) if self.is_pointer(arg) => self.pointers(CmpOp::Eq, arg, None),
             ExprKind::Not(arg) => {
-                let text = format!("!{}", self.value(arg)?.within(strength::UNARY));
-                Piece::new(text, strength::UNARY, IntTy::INT)
+                let text = format!("!{}", self.value(arg)?.within(precedence::UNARY));
+                CExpr::new(text, precedence::UNARY, IntTy::INT)
             }
             ExprKind::And(left, right) => {
                 Some(conjunction(&self.value(left)?, &self.value(right)?))
@@ -234,25 +240,25 @@ impl Writer<'_> {
             ExprKind::Ite(cond, yes, no) => {
                 let (cond, yes, no) =
                     (self.value(cond)?, self.value(yes)?.cast(ty)?, self.value(no)?.cast(ty)?);
-                let stronger = strength::COND + 1;
+                let stronger = precedence::COND + 1;
                 let text = format!(
                     "{} ? {} : {}",
                     cond.within(stronger),
                     yes.within(stronger),
                     no.within(stronger)
                 );
-                Piece::new(text, strength::COND, if ty.bits < 32 { IntTy::INT } else { ty })
+                CExpr::new(text, precedence::COND, if ty.bits < 32 { IntTy::INT } else { ty })
             }
             ExprKind::Cast(arg) => {
                 let inner = self.value(arg)?;
-                // Promotions happen by themselves.
+                // Promotions are implicit.
                 let from = self.exprs.ty(arg);
                 if ty == IntTy::INT && from.bits < 32 { Some(inner) } else { inner.cast(ty) }
             }
             ExprKind::FloatCmp(op, format, left, right) => {
-                let (sign, strength) = operator(op);
+                let (sign, precedence) = operator(op);
                 let (left, right) = (self.float(left, format)?, self.float(right, format)?);
-                Piece::new(format!("{left} {sign} {right}"), strength, IntTy::INT)
+                CExpr::new(format!("{left} {sign} {right}"), precedence, IntTy::INT)
             }
             ExprKind::Float(..)
             | ExprKind::FloatFn(..)
@@ -262,20 +268,20 @@ impl Writer<'_> {
         }
     }
 
-    fn unary(&self, op: UnOp, arg: ExprId, ty: IntTy) -> Option<Piece> {
+    fn unary(&self, op: UnOp, arg: ExprId, ty: IntTy) -> Option<CExpr> {
         let inner = self.value(arg)?;
         let sign = if op == UnOp::Neg { "-" } else { "~" };
         let wide = if ty.bits < 32 { IntTy::INT } else { ty };
         if op == UnOp::Neg && ty.bits >= 32 && ty.signed && self.range(arg).0 == ty.min() {
             let unsigned = IntTy { signed: false, ..ty };
             let zero = literal(0, unsigned);
-            let text = format!("{zero} - {}", inner.cast(unsigned)?.within(strength::UNARY));
-            return Piece::new(text, strength::ADD, unsigned)?.cast(ty);
+            let text = format!("{zero} - {}", inner.cast(unsigned)?.within(precedence::UNARY));
+            return CExpr::new(text, precedence::ADD, unsigned)?.cast(ty);
         }
         let inner = if ty.bits < 32 { inner } else { inner.cast(ty)? };
         // Two signs in a row would be a decrement.
-        let text = format!("{sign}{}", inner.within(strength::PRIMARY));
-        Piece::new(text, strength::UNARY, wide)?.cast(if ty.bits < 32 { ty } else { wide })
+        let text = format!("{sign}{}", inner.within(precedence::PRIMARY));
+        CExpr::new(text, precedence::UNARY, wide)?.cast(if ty.bits < 32 { ty } else { wide })
     }
 
     fn binary(
@@ -285,18 +291,18 @@ impl Writer<'_> {
         left: ExprId,
         right: ExprId,
         ty: IntTy,
-    ) -> Option<Piece> {
-        let (sign, strength) = match op {
-            BinOp::Add => ("+", strength::ADD),
-            BinOp::Sub => ("-", strength::ADD),
-            BinOp::Mul => ("*", strength::MUL),
-            BinOp::Div => ("/", strength::MUL),
-            BinOp::Rem => ("%", strength::MUL),
-            BinOp::Shl => ("<<", strength::SHIFT),
-            BinOp::Shr => (">>", strength::SHIFT),
-            BinOp::BitAnd => ("&", strength::BITS),
-            BinOp::BitOr => ("|", strength::BITS),
-            BinOp::BitXor => ("^", strength::BITS),
+    ) -> Option<CExpr> {
+        let (sign, precedence) = match op {
+            BinOp::Add => ("+", precedence::ADD),
+            BinOp::Sub => ("-", precedence::ADD),
+            BinOp::Mul => ("*", precedence::MUL),
+            BinOp::Div => ("/", precedence::MUL),
+            BinOp::Rem => ("%", precedence::MUL),
+            BinOp::Shl => ("<<", precedence::SHIFT),
+            BinOp::Shr => (">>", precedence::SHIFT),
+            BinOp::BitAnd => ("&", precedence::BITS),
+            BinOp::BitOr => ("|", precedence::BITS),
+            BinOp::BitXor => ("^", precedence::BITS),
         };
         let wraps = matches!(op, BinOp::Add | BinOp::Sub | BinOp::Mul | BinOp::Shl);
         // The type in which C shall compute.
@@ -309,25 +315,25 @@ impl Writer<'_> {
             (false, false) => ty,
         };
         let (mut a, b) = (self.value(left)?, self.value(right)?);
-        // One operand of that type is enough: no operand has a wider type, and to an unsigned one C converts modulo 2^bits.
-        // The type of a shift is that of its left operand.
+        // One operand of that type is enough: no operand has a wider type, and to an unsigned one C
+        // converts modulo 2^bits. The type of a shift is that of its left operand.
         let shift = matches!(op, BinOp::Shl | BinOp::Shr);
         if a.promoted() != at && (shift || b.promoted() != at) {
             a = a.cast(at)?;
         }
         // Bit operators and shifts are easily misread without parentheses.
-        let own = if matches!(strength, strength::BITS | strength::SHIFT) {
-            strength::UNARY
+        let own = if matches!(precedence, precedence::BITS | precedence::SHIFT) {
+            precedence::UNARY
         } else {
-            strength
+            precedence
         };
         let result =
-            Piece::new(format!("{} {sign} {}", a.within(own), b.within(own + 1)), strength, at)?;
-        // What is not wrapped around has a value of the narrow type already.
+            CExpr::new(format!("{} {sign} {}", a.within(own), b.within(own + 1)), precedence, at)?;
+        // Without wrap-around the value already fits the narrow type.
         if at == ty || !wraps { Some(result) } else { result.cast(ty) }
     }
 
-    fn compare(&self, op: CmpOp, left: ExprId, right: ExprId) -> Option<Piece> {
+    fn compare(&self, op: CmpOp, left: ExprId, right: ExprId) -> Option<CExpr> {
         if self.is_pointer(left) || self.is_pointer(right) {
             return match (self.exprs.as_const(left), self.exprs.as_const(right)) {
                 (None, Some(0)) => self.pointers(op, left, None),
@@ -335,14 +341,15 @@ impl Writer<'_> {
                 _ => None,
             };
         }
-        let (sign, strength) = operator(op);
+        let (sign, precedence) = operator(op);
         let (left, right) = (self.value(left)?, self.value(right)?);
-        let text = format!("{} {sign} {}", left.within(strength + 1), right.within(strength + 1));
-        Piece::new(text, strength, IntTy::INT)
+        let text =
+            format!("{} {sign} {}", left.within(precedence + 1), right.within(precedence + 1));
+        CExpr::new(text, precedence, IntTy::INT)
     }
 
     /// The comparison of a pointer with another one or with NULL.
-    fn pointers(&self, op: CmpOp, left: ExprId, right: Option<ExprId>) -> Option<Piece> {
+    fn pointers(&self, op: CmpOp, left: ExprId, right: Option<ExprId>) -> Option<CExpr> {
         let name = |id: ExprId| match self.exprs.get(id).kind {
             ExprKind::Var(var) => {
                 self.name(var).filter(|name| name.pointer).map(|name| name.text.as_str())
@@ -358,10 +365,10 @@ impl Writer<'_> {
             None => format!("{} {sign} 0", name(left)?),
             Some(right) => format!("(void *){} {sign} (void *){}", name(left)?, name(right)?),
         };
-        Piece::new(text, strength::EQ, IntTy::INT)
+        CExpr::new(text, precedence::EQ, IntTy::INT)
     }
 
-    /// A floating-point number whose bits an expression is; with parentheses if it is no name or constant.
+    /// The float that the expression encodes, parenthesised unless atomic.
     fn float(&self, id: ExprId, format: FloatTy) -> Option<String> {
         match self.exprs.get(id).kind {
             ExprKind::Var(var) if self.program.var(var).float == Some(format) => {
@@ -392,10 +399,10 @@ impl Writer<'_> {
 
 fn operator(op: CmpOp) -> (&'static str, u8) {
     match op {
-        CmpOp::Eq => ("==", strength::EQ),
-        CmpOp::Ne => ("!=", strength::EQ),
-        CmpOp::Lt => ("<", strength::REL),
-        CmpOp::Le => ("<=", strength::REL),
+        CmpOp::Eq => ("==", precedence::EQ),
+        CmpOp::Ne => ("!=", precedence::EQ),
+        CmpOp::Lt => ("<", precedence::REL),
+        CmpOp::Le => ("<=", precedence::REL),
     }
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Readable forms of programs: expressions in C's notation, edges one a line, Graphviz.
+//! Text and Graphviz output of programs.
 
 use std::fmt::Write as _;
 
@@ -74,7 +74,7 @@ impl Program {
         out
     }
 
-    /// A condition or its negation; what is no comparison is compared with 0.
+    /// A condition or its negation, written as a comparison.
     pub fn display_cond(&self, cond: ExprId, truth: bool) -> String {
         let expr = self.exprs.get(cond);
         match expr.kind {
@@ -342,7 +342,7 @@ fn level(kind: &ExprKind) -> u32 {
     }
 }
 
-/// What tells functions on the two formats apart, as in C's library.
+/// The libm suffix of a format.
 fn suffix(ty: FloatTy) -> &'static str {
     match ty {
         FloatTy::F32 => "f32",

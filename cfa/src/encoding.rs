@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lossless conversion between the bytes of a source file and its text.
 //!
-//! C sources need not be UTF-8, and gcc copies the bytes of narrow literals unchanged. As in PEP 383
-//! (von Löwis, 2009), each undecodable byte becomes an escape character. Rust strings cannot hold
-//! surrogates, so the escapes are U+10FF80 to U+10FFFF of the last private-use plane; where these
-//! occur in the input, their own bytes are escaped.
+//! C sources need not be UTF-8, and gcc copies the bytes of narrow literals unchanged. As in PEP
+//! 383 (von Löwis, 2009), each undecodable byte becomes an escape character. Rust strings cannot
+//! hold surrogates, so the escapes are U+10FF80 to U+10FFFF of the last private-use plane; where
+//! these occur in the input, their own bytes are escaped.
 
 const ESCAPES: u32 = 0x10_FF00;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Exact concrete evaluation of expressions. Arithmetic wraps around; a division by zero, the division of the least
-//! value by -1 and a shift by a negative or too large amount are reported as undefined.
+//! Exact concrete evaluation of expressions. Arithmetic wraps around; a division by zero, the
+//! division of the least value by -1 and a shift by a negative or too large amount are reported as
+//! undefined.
 
 pub use numeric::machine::{Undefined, binary_value, cmp_value, unary_value};
 use rustc_hash::FxHashMap;
@@ -10,8 +11,9 @@ use crate::floats;
 use crate::ids::{ExprId, VarId};
 use crate::ir::ExprKind;
 
-/// The value of `id` when `value` gives the values of the variables (each in the range of its type). Operands that C
-/// does not evaluate (the right one of `&&`, `||`, the branch of `?:` that is not chosen) are not evaluated either.
+/// The value of `id` when `value` gives the values of the variables (each in the range of its
+/// type). Operands that C does not evaluate (the right one of `&&`, `||`, the branch of `?:` that
+/// is not chosen) are not evaluated either.
 pub fn eval(
     exprs: &Exprs,
     id: ExprId,

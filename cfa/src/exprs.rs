@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The interning store of side-effect-free expressions, with builders that fold constants.
+//! Hash-consed side-effect-free expressions with constant folding.
 //!
-//! Equal expressions have equal ids. The builders rewrite only where the value and the definedness are provably the
-//! same for all inputs: nothing that could divide by zero or shift too far is ever folded or dropped.
+//! Equal expressions have equal ids. Simplification preserves both value and definedness.
 
 use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
@@ -12,7 +11,8 @@ use crate::floats;
 use crate::ids::{ExprId, VarId};
 use crate::ir::{BinOp, CmpOp, Expr, ExprKind, FloatFn, FloatOp, FloatTy, IntTy, UnOp};
 
-/// The expressions of a program. Operands always have smaller ids than the expressions that use them.
+/// The expressions of a program. Operands always have smaller ids than the expressions that use
+/// them.
 #[derive(Clone, Debug, Default)]
 pub struct Exprs {
     table: IndexSet<Expr, FxBuildHasher>,
@@ -68,7 +68,7 @@ impl Exprs {
         }
     }
 
-    /// The variable that an expression is, but for conversions.
+    /// The variable under any number of casts.
     pub fn converted_var(&self, id: ExprId) -> Option<VarId> {
         match self.get(id).kind {
             ExprKind::Var(var) => Some(var),
@@ -96,13 +96,13 @@ impl Exprs {
         self.facts[id.index()].total
     }
 
-    /// Length of the longest chain of operands, 1 for constants and variables. The lowering keeps it below a limit, so
-    /// that recursive traversals are safe.
+    /// Length of the longest chain of operands, 1 for constants and variables. The lowering keeps
+    /// it below a limit, so that recursive traversals are safe.
     pub fn depth(&self, id: ExprId) -> u32 {
         self.facts[id.index()].depth
     }
 
-    /// How big each expression is as a tree, at most 2^32 - 1.
+    /// The tree size of each expression, saturating.
     pub fn tree_sizes(&self) -> Vec<u32> {
         let mut sizes: Vec<u32> = Vec::with_capacity(self.len());
         for id in self.ids() {
@@ -317,7 +317,8 @@ impl Exprs {
         Some(if (op == CmpOp::Eq) == (right == 1) { inner } else { self.not(inner) })
     }
 
-    /// Compares below conversions that keep the value, when both sides can be brought to one narrower type.
+    /// Compares below conversions that keep the value, when both sides can be brought to one
+    /// narrower type.
     fn cmp_without_casts(&mut self, op: CmpOp, left: ExprId, right: ExprId) -> Option<ExprId> {
         let (l, r) = (self.widened(left), self.widened(right));
         match (l, r, self.as_const(left), self.as_const(right)) {
@@ -432,8 +433,8 @@ impl Exprs {
         self.intern(ExprKind::Ite(cond, yes, no), ty)
     }
 
-    /// Whether an operation can be done in the unsigned type `ty` without new conversions. Not for signed types: there
-    /// an analysis may tell overflows of C's own operations from those that a conversion hides.
+    /// Whether an operation can be narrowed to the unsigned type `ty` without new casts. Narrowing
+    /// to signed types would introduce overflows that the source does not have.
     fn narrows(&self, id: ExprId, ty: IntTy) -> bool {
         if ty.signed || ty.bits > self.ty(id).bits {
             return false;
@@ -460,8 +461,9 @@ impl Exprs {
         }
         match self.get(arg).kind {
             ExprKind::Const(value) => self.constant(ty, value),
-            // A conversion is a function of the value modulo 2^bits; the inner one can be left out when it keeps at
-            // least the bits that the outer one looks at, or when it keeps the value.
+            // A conversion is a function of the value modulo 2^bits; the inner one can be left out
+            // when it keeps at least the bits that the outer one looks at, or when it keeps the
+            // value.
             ExprKind::Cast(inner) if ty.bits <= from.bits || contains(from, self.ty(inner)) => {
                 self.cast(inner, ty)
             }
@@ -483,7 +485,7 @@ impl Exprs {
         self.float_result(value, ty, ExprKind::Float(op, ty, left, right))
     }
 
-    /// Whether it is an operation on constants, which would be a constant if it were a number.
+    /// Whether this is an operation on constants that yields NaN.
     fn is_constant_nan(&self, id: ExprId) -> bool {
         let kind = &self.get(id).kind;
         let is_operation = matches!(
@@ -493,7 +495,7 @@ impl Exprs {
         is_operation && self.operands(id).all(|operand| self.as_const(operand).is_some())
     }
 
-    /// A constant only if it is a number: the bits of others are open.
+    /// Folds the result unless it is NaN, whose bits are unspecified.
     fn float_result(&mut self, value: Option<i128>, ty: FloatTy, kind: ExprKind) -> ExprId {
         match value.filter(|&value| floats::compare(CmpOp::Eq, ty, value, value)) {
             Some(value) => self.constant(ty.bits(), value),
@@ -507,7 +509,8 @@ impl Exprs {
         self.float_result(value, ty, ExprKind::FloatFn(function, ty, arg))
     }
 
-    /// A floating-point comparison as an `int`; `op` is not [`CmpOp::Ne`], which is the negation of the equality.
+    /// A floating-point comparison as an `int`; `op` is not [`CmpOp::Ne`], which is the negation of
+    /// the equality.
     pub fn float_cmp(&mut self, op: CmpOp, ty: FloatTy, left: ExprId, right: ExprId) -> ExprId {
         debug_assert_ne!(op, CmpOp::Ne, "inequality is the negation of equality");
         match (self.as_const(left), self.as_const(right)) {
@@ -553,7 +556,7 @@ pub fn closed_value(exprs: &Exprs, id: ExprId) -> Option<Result<i128, Undefined>
     exprs.vars(id).is_empty().then(|| crate::eval::eval(exprs, id, &mut |_| 0))
 }
 
-/// Strips what only converts between truth values; the flag says whether the result has the same truth.
+/// Strips negations and truth-preserving conversions; returns the condition and its polarity.
 pub fn canonical(exprs: &Exprs, cond: ExprId) -> (ExprId, bool) {
     let (mut cond, mut truth) = (cond, true);
     loop {
@@ -568,7 +571,8 @@ pub fn canonical(exprs: &Exprs, cond: ExprId) -> (ExprId, bool) {
                 cond = arg;
                 truth = truth == (op == CmpOp::Ne);
             }
-            // A conversion that keeps every value, or that of a truth value, does not change which one is zero.
+            // A conversion that keeps every value, or that of a truth value, does not change which
+            // one is zero.
             ExprKind::Cast(arg)
                 if contains(exprs.ty(cond), exprs.ty(arg)) || exprs.is_truth(arg) =>
             {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Typed indices of the entities of a [`crate::Program`], printed as in the dumps: `n3`, `e7`, `v2`.
+//! Typed indices of the entities of a [`crate::Program`], printed as in the dumps: `n3`, `e7`,
+//! `v2`.
 
 /// Declares a typed `u32` index that is displayed with a prefix.
 #[macro_export]

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The control-flow automaton: a graph of locations whose edges carry side-effect-free operations.
 //!
-//! Follows the CFA of Wendler, *Software Verification based on Adjustable Large-Block Encoding*, section 2.1, with
-//! machine integers in place of unbounded ones. A pointer is an unsigned integer of the machine's pointer width, an address
-//! in one flat memory that only loads and stores touch. A
-//! floating-point number is the integer of its bits. Interprocedural control flow stays implicit: a call is one edge from the
-//! call site to the return site; analyses enter the callee's entry and come back from its exit.
+//! Follows the CFA of Wendler, *Software Verification based on Adjustable Large-Block Encoding*,
+//! section 2.1, with machine integers in place of unbounded ones. A pointer is an unsigned integer
+//! of the machine's pointer width, an address in one flat memory that only loads and stores touch.
+//! A floating-point number is the integer of its bits. Interprocedural control flow stays implicit:
+//! a call is one edge from the call site to the return site; analyses enter the callee's entry and
+//! come back from its exit.
 
 use std::sync::Arc;
 
@@ -13,8 +14,9 @@ pub use numeric::machine::{BinOp, CmpOp, FloatFn, FloatOp, FloatTy, IntTy, UnOp}
 
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, RegionId, VarId};
 
-/// The shape of a side-effect-free expression. Logical operators evaluate both operands, which is the same as C's short
-/// circuit because the lowering turns operands with side effects into control flow.
+/// The shape of a side-effect-free expression. Logical operators evaluate both operands, which is
+/// the same as C's short circuit because the lowering turns operands with side effects into control
+/// flow.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum ExprKind {
     /// A constant in the range of the expression's type.
@@ -29,11 +31,13 @@ pub enum ExprKind {
     Cmp(CmpOp, ExprId, ExprId),
     /// Logical negation: 1 when the operand (of any type) is 0, else 0; of type `int`.
     Not(ExprId),
-    /// Logical conjunction of two truth values (operands of any type, non-zero is true); of type `int`.
+    /// Logical conjunction of two truth values (operands of any type, non-zero is true); of type
+    /// `int`.
     And(ExprId, ExprId),
     /// Logical disjunction; of type `int`.
     Or(ExprId, ExprId),
-    /// The second operand when the first (of any type) is non-zero, else the third; these two have the result's type.
+    /// The second operand when the first (of any type) is non-zero, else the third; these two have
+    /// the result's type.
     Ite(ExprId, ExprId, ExprId),
     /// Conversion of an integer to the expression's type, modulo 2^bits.
     Cast(ExprId),
@@ -41,13 +45,14 @@ pub enum ExprKind {
     Float(FloatOp, FloatTy, ExprId, ExprId),
     /// A floating-point function on the bits of a number; the result's bits.
     FloatFn(FloatFn, FloatTy, ExprId),
-    /// A floating-point comparison by [`CmpOp::Eq`], [`CmpOp::Lt`] or [`CmpOp::Le`], of type `int` with value 0 or 1; 0 if
-    /// an operand is not a number.
+    /// A floating-point comparison by [`CmpOp::Eq`], [`CmpOp::Lt`] or [`CmpOp::Le`], of type `int`
+    /// with value 0 or 1; 0 if an operand is NaN.
     FloatCmp(CmpOp, FloatTy, ExprId, ExprId),
-    /// The bits of the floating-point number nearest to an integer, which is signed or not as the operand's type is.
+    /// The bits of the floating-point number nearest to an integer, which is signed or not as the
+    /// operand's type is.
     FloatFromInt(FloatTy, ExprId),
-    /// The integral part of a floating-point number of the given format as a value of the expression's type; undefined if
-    /// it is not a value of that type.
+    /// The integral part of a floating-point number of the given format as a value of the
+    /// expression's type; undefined if it is not a value of that type.
     FloatToInt(FloatTy, ExprId),
     /// The bits of a number of the given format in the other format, rounded to nearest.
     FloatToFloat(FloatTy, ExprId),
@@ -87,15 +92,13 @@ pub enum HavocOrigin {
     },
     /// A variable without initialiser, or a function that ends without returning a value.
     Uninitialised,
-    /// A value that is determined, but not modelled, such as a sine, or that somebody else chooses, such as the order in
-    /// which the compiler evaluates operands. Any value covers it, so proofs hold; an execution with one need not exist, so a
-    /// counterexample must not depend on it.
+    /// A value that is not modelled (a sine) or unspecified (an evaluation order). The havoc
+    /// over-approximates it, so proofs hold, but counterexamples must not depend on it.
     Unmodelled {
         /// What the value is: "result of 'sin'".
         what: Arc<str>,
     },
-    /// The bits of a floating-point result that is not a number, which IEEE 754 leaves open: like what is not modelled, but a
-    /// counterexample may hold for all processors.
+    /// The unspecified bits of a NaN result. Counterexamples must hold for both default NaNs.
     NanBits,
     /// The bits in which an address differs between the real placement of objects and the reference
     /// placement of the automaton. A proof covers every value. A counterexample is replayed with 0,
@@ -104,7 +107,7 @@ pub enum HavocOrigin {
 }
 
 impl HavocOrigin {
-    /// What the value stands for if it is not modelled.
+    /// A description of the value, if it is unmodelled.
     pub fn unmodelled(&self) -> Option<&str> {
         match self {
             HavocOrigin::Nondet { .. } | HavocOrigin::Uninitialised => None,
@@ -115,32 +118,32 @@ impl HavocOrigin {
     }
 }
 
-/// What a new object is made for.
+/// The origin of an allocation.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum AllocKind {
     /// `malloc` and its relatives.
     Heap,
-    /// The array `argv` of `main`: pointers that are not null, with a null pointer behind them.
+    /// The null-terminated array `argv`.
     Arguments,
     /// A local variable, `alloca`.
     Stack,
-    /// An array of variable length. Its size is the product of lengths and the size of an element in the integers, not modulo
-    /// anything: there is no execution in which it is none of the machine's `size_t`.
+    /// A variable-length array. Executions in which its size overflows `size_t` are excluded.
     VariableLength,
 }
 
-/// A part of memory, such as a member of all structures of a list: no byte is accessed through two regions, unless that is
-/// undefined in C anyway. Found by a points-to analysis (`memory`).
+/// An alias class of memory, computed by points-to analysis. Executions without undefined behaviour
+/// access no byte through two regions.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Region {
-    /// The width in bits and alignment of all accesses, if it is the same for all; such a region is an array of cells, any
-    /// other one of bytes.
+    /// The width in bits and alignment of all accesses, if it is the same for all; such a region is
+    /// an array of cells, any other one of bytes.
     pub width: Option<u32>,
-    /// Whether all its objects begin as zeros (static storage, `calloc`), so that it is all zero before the first store.
+    /// Whether all its objects begin as zeros (static storage, `calloc`), so that it is all zero
+    /// before the first store.
     pub zeroed: bool,
     /// The addresses of the objects with fixed addresses that may lie in it, also partly.
     pub objects: Vec<u64>,
-    /// Whether objects that are made while the program runs may lie in it, or anything else.
+    /// Whether it may contain objects without fixed addresses.
     pub others: bool,
     /// The bytes of each object that belong to it.
     pub offsets: Offsets,
@@ -178,9 +181,9 @@ pub struct Object {
     pub addr: u64,
     /// Number of bytes; 0 for functions, which have addresses but no contents.
     pub size: u64,
-    /// Who it belongs to.
+    /// Its scope.
     pub scope: Scope,
-    /// The part of memory that it belongs to; the first one, if its members belong to several.
+    /// Its region; the first one if it spans several.
     pub region: RegionId,
     /// Whether the program must not write to it.
     pub constant: bool,
@@ -212,8 +215,8 @@ pub enum Op {
         /// Where the value comes from.
         origin: HavocOrigin,
     },
-    /// A call of a function with a body: the parameters take the values of `args`, the body runs, and `result` takes the
-    /// value of the callee's [`Function::ret`].
+    /// A call of a function with a body: the parameters take the values of `args`, the body runs,
+    /// and `result` takes the value of the callee's [`Function::ret`].
     Call {
         /// The called function; it has a body.
         callee: FuncId,
@@ -222,13 +225,14 @@ pub enum Op {
         /// The variable that takes the returned value.
         result: Option<VarId>,
     },
-    /// `var` takes the value of its type whose bytes are stored from `addr` on, in little-endian order.
+    /// `var` takes the value of its type whose bytes are stored from `addr` on, in little-endian
+    /// order.
     Load {
         /// The variable that is written.
         var: VarId,
         /// The address, of the machine's pointer type.
         addr: ExprId,
-        /// The part of memory that the access stays in.
+        /// The accessed region.
         region: RegionId,
     },
     /// The bytes from `addr` on become those of `value`, in little-endian order.
@@ -237,22 +241,22 @@ pub enum Op {
         addr: ExprId,
         /// The value; its type gives the number of bytes.
         value: ExprId,
-        /// The part of memory that the access stays in.
+        /// The accessed region.
         region: RegionId,
     },
-    /// `var` takes the address of a new object that overlaps no other one, dead or alive. The address is a multiple of 16
-    /// and not 0, the contents are arbitrary.
+    /// `var` takes the address of a new object that overlaps no other one, dead or alive. The
+    /// address is a multiple of 16 and not 0, the contents are arbitrary.
     Alloc {
         /// The variable that takes the address; of the machine's pointer type.
         var: VarId,
         /// The number of bytes, of the machine's `size_t`.
         size: ExprId,
-        /// What asks for the object.
+        /// The origin of the allocation.
         kind: AllocKind,
-        /// The part of memory that the object belongs to; the first one, if its members belong to several.
+        /// The object's region; the first one if it spans several.
         region: RegionId,
     },
-    /// The object at the address ends to live; nothing happens if the address is 0. Undefined for other addresses.
+    /// Deallocates an object. A null pointer is ignored; other invalid addresses are undefined.
     Free {
         /// The address, of the machine's pointer type.
         addr: ExprId,
@@ -263,12 +267,13 @@ pub enum Op {
         addr: ExprId,
         /// The number of bytes, of the machine's `size_t`.
         size: ExprId,
-        /// The part of memory whose bytes in that range become 0.
+        /// The region whose bytes are cleared.
         region: RegionId,
     },
-    /// A construct that is not supported; whoever reaches this edge cannot say what happens.
+    /// An unsupported construct, whose effect is unknown.
     Unsupported {
-        /// The construct, for a message: "floating-point arithmetic", "call of 'malloc', which has no body".
+        /// The construct, for a message: "floating-point arithmetic", "call of 'malloc', which has
+        /// no body".
         construct: Arc<str>,
     },
 }
@@ -290,7 +295,7 @@ impl Op {
         }
     }
 
-    /// The variable that it gives a value.
+    /// The variable that the operation writes.
     pub fn written(&self) -> Option<VarId> {
         match self {
             Op::Assign { var, .. }
@@ -320,38 +325,38 @@ impl Op {
     }
 }
 
-/// A place in a source file, from `start` to before `end`, in bytes.
+/// A half-open byte range of a source file.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Span {
-    /// Position of the source file in [`Program::sources`].
+    /// The index into [`crate::Program::sources`].
     pub file: u32,
     /// First byte.
     pub start: u32,
-    /// Byte behind the last one.
+    /// The exclusive end.
     pub end: u32,
 }
 
 /// An edge of the automaton.
 #[derive(Clone, Debug)]
 pub struct Edge {
-    /// Where it leaves.
+    /// The source location.
     pub src: NodeId,
-    /// Where it arrives.
+    /// The destination location.
     pub dst: NodeId,
-    /// What happens on the way.
+    /// The operation.
     pub op: Op,
-    /// The source text it stands for.
+    /// The source text it was lowered from.
     pub span: Span,
 }
 
-/// A location. Its leaving edges are: none, one edge with any operation, or two [`Op::Assume`] edges over the same
-/// condition with opposite truth. So all branching is deterministic.
+/// A location. Its leaving edges are: none, one edge with any operation, or two [`Op::Assume`]
+/// edges over the same condition with opposite truth. So all branching is deterministic.
 #[derive(Clone, Debug)]
 pub struct Node {
     /// The function it belongs to.
     pub func: FuncId,
-    /// Position in the reverse post-order of its function: 0 for the entry; every edge that is not a back edge leads to a
-    /// greater number.
+    /// Position in the reverse post-order of its function: 0 for the entry; every edge that is not
+    /// a back edge leads to a greater number.
     pub rpo: u32,
     /// Leaving edges; of two assume edges the one with `truth: true` comes first.
     pub leaving: Vec<EdgeId>,
@@ -359,7 +364,7 @@ pub struct Node {
     pub entering: Vec<EdgeId>,
 }
 
-/// Who a variable belongs to.
+/// The scope of a variable or object.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Scope {
     /// A global variable or a static local one: one instance for the whole run.
@@ -371,18 +376,18 @@ pub enum Scope {
 /// A variable.
 #[derive(Clone, Debug)]
 pub struct Var {
-    /// A unique readable name: `g` for a global, `f::x` for a local, `f::x#2` for the second one of that name in `f`,
-    /// `f::__tmp3` for a temporary.
+    /// A unique readable name: `g` for a global, `f::x` for a local, `f::x#2` for the second one of
+    /// that name in `f`, `f::__tmp3` for a temporary.
     pub name: Arc<str>,
     /// Its type; for a pointer the unsigned integer type of its width.
     pub ty: IntTy,
     /// The format, if it holds the bits of a floating-point number.
     pub float: Option<FloatTy>,
-    /// Who it belongs to.
+    /// Its scope.
     pub scope: Scope,
     /// Whether the lowering made it; such a variable has no name in the source.
     pub temporary: bool,
-    /// Whether it holds what a function of truth values returned: the program sees only whether it is 0.
+    /// Whether it holds a Boolean result that the program only compares with 0.
     pub truth: bool,
 }
 
@@ -413,8 +418,8 @@ pub struct Function {
     pub linkage: Linkage,
     /// Its parameters; a structure is passed by its parts.
     pub params: Vec<VarId>,
-    /// The variable that holds the returned value; none for `void` and types without values. A structure is returned by
-    /// the parts of a global variable.
+    /// The variable that holds the returned value; none for `void` and types without values. A
+    /// structure is returned by the parts of a global variable.
     pub ret: Option<VarId>,
     /// Its body; none if it is only declared.
     pub body: Option<Body>,
@@ -422,12 +427,12 @@ pub struct Function {
     pub span: Span,
 }
 
-/// What the verifier says of operands whose order matters; they stand on the edges behind.
+/// The message for conflicting unsequenced operands, which the following edges evaluate.
 pub const ORDER_MATTERS: &str =
     "operands that change what others use, in an unspecified order of evaluation";
 
 /// The suffix of the message for an unsupported call of the C library.
 pub const NO_MODEL: &str = " of the C library, which is not modelled";
 
-/// The end of what is said of a call of a function that nobody knows.
+/// The suffix of the message for an unsupported call of an undefined function.
 pub const NO_BODY: &str = ", which has no body";

@@ -1,5 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-//! C programs as typed control-flow automata.
+//! Typed control-flow automata (CFAs) and their graph analyses. `cfa-c` builds them from C.
+//!
+//! ```
+//! let text = "int main(void) { int i = 0; while (i < 9) i++; ERROR: return i; }".into();
+//! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text }], &Default::default())?;
+//! let targets = program.targets(&cfa::Property::default_errors());
+//! assert_eq!(program.loops.heads.len(), 1);
+//! assert!(program.leading_to(&targets).contains(&program.entry));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! - IR: [`ir`], [`ids`], [`exprs`], `program`, `step`; [`verify`] checks its invariants.
+//! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`property`].
+//! - Analyses: [`loops`], [`liveness`], [`postdominators`], [`blocks`], `scc`, `relevance`.
+//! - Transformations: [`builder`], `rewrite`, `slice`, `path_program`, `summarized`.
+//! - Source mapping: [`location`], [`encoding`], [`names`], [`sites`], [`cexpr`], [`dump`].
 
 pub mod assertions;
 pub mod blocks;
@@ -43,7 +58,7 @@ pub use location::Location;
 pub use loops::{Loop, Loops};
 pub use machine_model::{MARGIN, MachineModel};
 pub use numeric::floats;
-pub use program::{Allocation, MOST_ARGUMENTS, Options, Program, Source, UndefinedFunctions};
+pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions};
 pub use property::{Property, PropertyError};
 pub use rewrite::Rewriter;
 pub use scc::{components, on_cycles};

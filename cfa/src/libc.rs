@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Nondeterministic choices that the environment makes inside the C library.
+//! The interface of the libc models: canonical function names and environment choices.
 
 /// A kind of choice. It is an input of the program, whose [`crate::HavocOrigin::Nondet`] names
 /// [`Choice::function`]. The value 0 is the ordinary case.
@@ -67,11 +67,11 @@ impl Choice {
     }
 }
 
-/// What headers put in front of the names of functions for some versions of C.
+/// The prefixes that glibc's headers add for particular C standards.
 pub const VERSIONS: [&str; 2] = ["__isoc99_", "__isoc23_"];
 
-/// What a function is called in the library: the compiler's `__builtin_memcpy` is `memcpy`, a header's `__isoc99_scanf` is
-/// `scanf`.
+/// The canonical name of a library function: `memcpy` for `__builtin_memcpy`, `scanf` for
+/// `__isoc99_scanf`.
 pub fn plain_name(name: &str) -> &str {
     let prefixes = VERSIONS.iter().chain(&["__builtin_"]);
     prefixes.into_iter().find_map(|prefix| name.strip_prefix(prefix)).unwrap_or(name)

@@ -1,26 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Local variables that are not read any more: analyses forget them, so that states that differ only in them are the same.
+//! Live-variable analysis, which lets analyses forget dead locals.
 //!
-//! The usual backward data-flow analysis, for each function by itself: nobody but the function itself reads its local
-//! variables, because those whose address is taken are objects in memory. The variable that holds the returned value is
-//! read at the exit.
+//! It is intraprocedural, since locals whose address is taken reside in memory. The return variable
+//! is live at the exit.
 
 use crate::ids::{EdgeId, FuncId, NodeId, VarId};
 use crate::program::Program;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// Functions with more bits of data-flow facts than this are left alone.
+/// Functions that need more bits of data-flow facts are skipped.
 const LIMIT: usize = 1 << 28;
 
-/// For each edge the local variables that are no longer needed behind it, and for each function the parameters that it
-/// never reads.
+/// The locals that die on each edge, and the unused parameters of each function.
 #[derive(Debug)]
-pub struct Dying {
+pub struct DeadVars {
     edges: Vec<Box<[VarId]>>,
     params: Vec<Box<[VarId]>>,
 }
 
-impl Dying {
+impl DeadVars {
     /// Solves the data-flow equations of all functions.
     pub fn new(program: &Program) -> Self {
         let mut nodes: Vec<Vec<NodeId>> = vec![Vec::new(); program.funcs.len()];
@@ -40,8 +38,8 @@ impl Dying {
         dying
     }
 
-    /// The local variables that nobody reads behind an edge; behind a call edge, after the return.
-    pub fn behind(&self, edge: EdgeId) -> &[VarId] {
+    /// The locals that die on an edge; for a call, after the return.
+    pub fn after(&self, edge: EdgeId) -> &[VarId] {
         &self.edges[edge.index()]
     }
 
@@ -51,13 +49,12 @@ impl Dying {
     }
 }
 
-/// The local variables whose values are current at some nodes: those that are read behind them before they are written, and
-/// those that were written for the last time.
+/// The locals that are live, or have received their final value, at selected nodes.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Current(FxHashMap<NodeId, FxHashSet<VarId>>);
 
 impl Current {
-    /// Looks at the functions of `nodes`.
+    /// Analyses the functions of `nodes`.
     pub fn at(program: &Program, nodes: impl IntoIterator<Item = NodeId>) -> Self {
         let mut wanted: FxHashMap<FuncId, FxHashSet<NodeId>> = FxHashMap::default();
         for node in nodes {
@@ -85,7 +82,8 @@ impl Current {
         current
     }
 
-    /// Whether the value of a local variable of a node's function is current there, or that is not known.
+    /// Whether the value of a local variable of a node's function is current there, or that is not
+    /// known.
     pub fn contains(&self, node: NodeId, var: VarId) -> bool {
         self.0.get(&node).is_none_or(|vars| vars.contains(&var))
     }
@@ -159,7 +157,7 @@ impl<'a> Function<'a> {
         }
     }
 
-    /// The variables that may be written on the way to a node, and never after it.
+    /// The variables that may be written before a node but not after it.
     fn written_last(&self, node: NodeId) -> Vec<VarId> {
         let program = self.program;
         let before = reached(node, |node, found| {
@@ -185,8 +183,8 @@ impl<'a> Function<'a> {
         self.locals.iter().copied().filter(is_last).collect()
     }
 
-    /// Writes down what dies where.
-    fn dying(&self, dying: &mut Dying) {
+    /// Records the variables that die on each edge.
+    fn dying(&self, dying: &mut DeadVars) {
         for (position, &node) in self.nodes.iter().enumerate() {
             for &edge in &self.program.node(node).leaving {
                 let there = &self.live[self.position[&self.program.edge(edge).dst]];
@@ -211,7 +209,7 @@ impl<'a> Function<'a> {
     }
 }
 
-/// Whether a set of numbers, one bit each, has this one.
+/// Bit-set membership.
 fn contains(words: &[u64], bit: usize) -> bool {
     words[bit / 64] >> (bit % 64) & 1 == 1
 }

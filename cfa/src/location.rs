@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Places in source files as people read them.
+//! Source locations and line tables.
 
 use std::fmt;
 
 use crate::encoding::escaped_byte;
 
-/// A place in a source file.
+/// A source location.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Location {
     /// The name of the file.
@@ -28,8 +28,7 @@ pub struct LineTable {
     starts: Vec<u32>,
     /// The offsets of escape characters, which take four bytes in the text and one in the file.
     escapes: Vec<usize>,
-    /// The lines behind line markers: from which line of the text on (counted from 0) they are those of a file, and the
-    /// number of the first one there.
+    /// For each line marker: the next line's 0-based index, its presumed number and its file.
     markers: Vec<(usize, u32, String)>,
 }
 
@@ -55,8 +54,8 @@ impl LineTable {
         Self { starts, escapes, markers }
     }
 
-    /// Line and column of a byte, both from 1, and the file if a line marker tells it. The column is that of the text, which
-    /// the expansion of macros may have changed.
+    /// Line and column of a byte, both from 1, and the file if a line marker tells it. The column
+    /// is that of the text, which the expansion of macros may have changed.
     pub fn place(&self, at: u32) -> (Option<&str>, u32, u32) {
         let line = self.starts.partition_point(|start| *start <= at) - 1;
         let in_file = |at: u32| {
@@ -71,7 +70,7 @@ impl LineTable {
         }
     }
 
-    /// The place of a byte in a source of the given name.
+    /// The location of a byte offset in the named source.
     pub fn location(&self, name: &str, at: u32) -> Location {
         let (file, line, column) = self.place(at);
         Location { file: file.unwrap_or(name).to_owned(), line, column }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Loops of the graph, whatever statements made them, and the reverse post-order of nodes.
+//! Loop nesting forest and reverse post-order.
 //!
-//! Back edges are the retreating edges of one depth-first search per function (Aho, Lam, Sethi, Ullman, *Compilers*,
-//! section 9.6), so their targets, the heads, cut every cycle, also in irreducible graphs. The body of a loop is the
-//! natural one; where the head does not dominate the source of a back edge, the body is what reaches that source within
-//! the strongly connected component without passing the head.
+//! Back edges are the retreating edges of one depth-first search per function (Aho, Lam, Sethi,
+//! Ullman, *Compilers*, section 9.6), so their targets, the heads, cut every cycle, also in
+//! irreducible graphs. The body of a loop is the natural one; where the head does not dominate the
+//! source of a back edge, the body is what reaches that source within the strongly connected
+//! component without passing the head.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -95,7 +96,7 @@ impl Loops {
         found
     }
 
-    /// Parents and depths: larger bodies are looked at first, so the last loop that claims a node is the innermost one.
+    /// Computes the nesting. Larger loops come first, so the innermost one claims a node last.
     fn nest(&mut self) {
         let mut order: Vec<usize> = (0..self.loops.len()).collect();
         order.sort_by_key(|at| (std::cmp::Reverse(self.loops[*at].body.len()), *at));
@@ -140,8 +141,9 @@ fn body(
     (body.into_iter().collect(), reducible)
 }
 
-/// The nodes that are reachable from `entry` in reverse post-order; `exit` is appended if it is not reachable. Where a
-/// node of a loop has two successors, the one that stays in the loop gets the smaller number.
+/// The nodes that are reachable from `entry` in reverse post-order; `exit` is appended if it is not
+/// reachable. Where a node of a loop has two successors, the one that stays in the loop gets the
+/// smaller number.
 pub(crate) fn reverse_postorder(
     entry: usize,
     exit: usize,
@@ -162,7 +164,8 @@ pub(crate) fn reverse_postorder(
         let list = list.collect();
         lists.push(list);
     }
-    // The first search finds the loops in its own order, the second one knows which successors leave them.
+    // The first search finds the loops in its own order, the second one knows which successors
+    // leave them.
     let first = postorder(&lists);
     let innermost = innermost_heads(&lists, &first);
     for (node, list) in lists.iter_mut().enumerate() {
@@ -198,14 +201,14 @@ fn postorder(lists: &[Vec<usize>]) -> Vec<usize> {
     order
 }
 
-/// For each node the number (in reverse post-order, from 1) of the head of its innermost loop, and the parents of heads.
+/// For each node the number (in reverse post-order, from 1) of the head of its innermost loop, and
+/// the parents of heads.
 struct Heads {
     of_node: Vec<usize>,
     parent: Vec<usize>,
 }
 
-/// Loop nesting by the union-find method of Havlak, *Nesting of Reducible and Irreducible Loops*, without its split of
-/// irreducible loops.
+/// Loop nesting by union-find (Havlak, 1997), without splitting irreducible loops.
 fn innermost_heads(lists: &[Vec<usize>], postorder: &[usize]) -> Heads {
     let count = lists.len();
     let mut rank = vec![0; count];

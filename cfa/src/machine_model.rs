@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The reference placement: the addresses that objects have in the automaton.
+//! Data models and the reference placement: the addresses that objects have in the automaton.
 //!
-//! It resembles the address space of a Linux process. Addresses have no byte pattern that programs
-//! are likely to use as a number, and under LP64 they exceed 32 bits, have bit 31 set and differ in
-//! their upper halves. A program that truncates a pointer therefore fails here as it does when
-//! compiled. Proofs cover other placements through `memory::placement`.
+//! The placement resembles the address space of a Linux process. Addresses have no byte pattern
+//! that programs are likely to use as a number, and under LP64 they exceed 32 bits, have bit 31 set
+//! and differ in their upper halves. A program that truncates a pointer therefore fails here as it
+//! does when compiled. Proofs cover other placements through [`crate::HavocOrigin::Placement`].
 
 use crate::ir::IntTy;
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What the source calls things where: the scopes of its names, and the statements behind loop heads. For writing about a
-//! program in its own words.
+//! Source-level names, scopes and loop statements, for witnesses and reports.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,15 +8,15 @@ use crate::ids::{NodeId, VarId};
 use crate::ir::Span;
 use crate::program::Program;
 
-/// A declared name and where it means that.
+/// A declared name and its scope.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Declaration {
     /// The name.
     pub name: Arc<str>,
     /// Where it can be used, up to declarations of the same name in inner blocks.
     pub visible: Span,
-    /// The variables that hold the object, each with the path of the member that it is: `.x`; empty for a scalar. None if it
-    /// lies in memory, or is no object.
+    /// The variables that hold the object, each with the path of the member that it is: `.x`; empty
+    /// for a scalar. None if it lies in memory, or is no object.
     pub parts: Vec<(VarId, Arc<str>)>,
     /// Whether it is a pointer.
     pub pointer: bool,
@@ -26,16 +25,17 @@ pub struct Declaration {
 /// How a loop is written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LoopKind {
-    /// The condition stands before the body: `while`, `for`.
-    Before,
-    /// The condition stands behind the body: `do`.
-    Behind,
+    /// A pre-test loop: `while`, `for`.
+    PreTest,
+    /// A post-test loop: `do`.
+    PostTest,
 }
 
-/// The statement behind a loop head.
+/// The statement of a loop head.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LoopStatement {
-    /// The loop head: where the condition is evaluated next, or where the body begins in a loop of the other kind.
+    /// The loop head: where the condition is evaluated next, or where the body begins in a loop of
+    /// the other kind.
     pub head: NodeId,
     /// The statement; it begins with the keyword.
     pub span: Span,
@@ -47,7 +47,7 @@ pub struct LoopStatement {
     pub block: bool,
 }
 
-/// What a variable is called.
+/// The source name of a variable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Name {
     /// An expression of C.
@@ -57,9 +57,9 @@ pub struct Name {
 }
 
 impl Program {
-    /// The variables that can be named at a place, with their names there.
+    /// The variables in scope at a byte offset, with their names.
     pub fn names_at(&self, file: u32, at: u32) -> BTreeMap<VarId, Name> {
-        // A declaration further behind that is visible here stands in an inner block.
+        // Later declarations shadow earlier ones.
         let mut meant: BTreeMap<&str, &Declaration> = BTreeMap::new();
         for declaration in &self.declarations {
             let visible = declaration.visible;

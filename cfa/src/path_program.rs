@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Path programs: what is left of a program when only the edges of one path may be taken (Beyer, Henzinger, Majumdar,
-//! Rybalchenko, *Path Invariants*, 2007).
+//! Path programs (Beyer, Henzinger, Majumdar and Rybalchenko, *Path Invariants*, 2007).
 //!
-//! An edge that is not on the path leads to a new location without leaving edges and does nothing. Locations, edges and
-//! variables keep their numbers, so a run of the path program to a location of the program is a run of the program, and
-//! the path itself is one of the path program's. Loops of the path stay loops, so it stands for all paths along its edges.
+//! Edges off the path are redirected to a sink. Ids are preserved, so every execution of the path
+//! program to an original location is an execution of the program.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +20,7 @@ impl Program {
         program
     }
 
-    /// Only the given edges can be taken any more; the loops are to be found anew.
+    /// Disables all other edges. The caller must recompute the loops.
     pub(crate) fn cut(&mut self, edges: &BTreeSet<EdgeId>) {
         let mut ends: BTreeMap<FuncId, NodeId> = BTreeMap::new();
         for id in self.edge_ids().filter(|id| !edges.contains(id)) {
@@ -42,7 +40,7 @@ impl Program {
         }
     }
 
-    /// An edge arrives elsewhere.
+    /// Changes the destination of an edge.
     pub(crate) fn redirect(&mut self, id: EdgeId, to: NodeId) {
         let from = std::mem::replace(&mut self.edges[id.index()].dst, to);
         self.nodes[from.index()].entering.retain(|entering| *entering != id);

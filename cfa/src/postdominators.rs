@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Where runs of a function come together again, and which branches decide where they go until then: Cooper, Harvey, Kennedy, *A
-//! Simple, Fast Dominance Algorithm*, 2001, on the reversed graph, and control dependences from it.
+//! Post-dominators (Cooper, Harvey and Kennedy, 2001) and control dependence (Ferrante, Ottenstein
+//! and Warren, 1987).
 
 use petgraph::algo::dominators;
 use petgraph::graph::DiGraph;
@@ -10,18 +10,18 @@ use crate::ids::NodeId;
 use crate::program::Program;
 use crate::scc::components;
 
-/// For each node of a program where all runs of its function come next that go on from there.
+/// The post-dominator trees of all functions, indexed by node.
 pub struct Postdominators {
-    /// The immediate postdominator, none where the function ends or runs go on for ever.
+    /// The immediate post-dominator; `None` if it is the virtual exit.
     pub immediate: Vec<Option<NodeId>>,
-    /// The branches that decide whether a node is visited.
+    /// The branches on which each node is control dependent.
     pub control_dependences: Vec<Vec<NodeId>>,
-    /// Nodes from which no other way leads on, but that of the function's end: one of each such cycle.
+    /// One node of each terminal strongly connected component other than a function exit.
     pub sinks: Vec<NodeId>,
 }
 
 impl Postdominators {
-    /// Those of all functions.
+    /// Analyses all functions.
     pub fn new(program: &Program) -> Self {
         let count = program.nodes.len();
         let successor = |node: usize, at: usize| {

@@ -21,16 +21,17 @@ pub struct Source {
     pub text: String,
 }
 
-/// What a call of a function means that has no body and that is not known.
+/// The semantics of calls to functions with neither a definition nor a model.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub enum UndefinedFunctions {
-    /// It returns any value and changes nothing else, which is an assumption; a call that could change what a pointer
-    /// argument points to is not supported.
+    /// It returns any value and changes nothing else, which is an assumption; a call that could
+    /// change what a pointer argument points to is not supported.
     #[default]
     Havoc,
     /// It is not supported.
     Error,
-    /// It returns any value and changes nothing, whatever its arguments are, which is an assumption.
+    /// It returns any value and changes nothing, whatever its arguments are, which is an
+    /// assumption.
     Skip,
 }
 
@@ -46,7 +47,7 @@ pub enum Allocation {
     MayFail,
 }
 
-/// How a program is read.
+/// Options of the front end.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Options {
     /// The sizes of the basic types.
@@ -92,9 +93,10 @@ pub struct Program {
     pub lines: Vec<LineTable>,
     /// All variables.
     pub vars: Vec<Var>,
-    /// The objects with fixed addresses, in ascending order of their addresses. New objects lie above all of them.
+    /// The objects with fixed addresses, in ascending order of their addresses. New objects lie
+    /// above all of them.
     pub objects: Vec<Object>,
-    /// The parts of memory.
+    /// The memory regions.
     pub regions: Vec<Region>,
     /// All expressions.
     pub exprs: Exprs,
@@ -104,45 +106,45 @@ pub struct Program {
     pub nodes: Vec<Node>,
     /// All edges, in the order of their source nodes.
     pub edges: Vec<Edge>,
-    /// Where the program starts: the initialisation of its global variables, which leads to the entry of `main`.
+    /// Where the program starts: the initialisation of its global variables, which leads to the
+    /// entry of `main`.
     pub entry: NodeId,
     /// The entry function.
     pub main: FuncId,
     /// The loops of all functions.
     pub loops: Loops,
-    /// All reachable call sites, also of functions without a body: the name of the function and the node where the call
-    /// happens next, its arguments being evaluated.
+    /// All reachable call sites, also of functions without a body: the name of the function and the
+    /// node where the call happens next, its arguments being evaluated.
     pub calls: Vec<(Arc<str>, NodeId, Span)>,
     /// The called functions and the labels in the source of each function, reachable or not.
     pub mentions: Vec<(Arc<str>, FuncId)>,
     /// All reachable labels.
     pub labels: Vec<(Arc<str>, NodeId)>,
-    /// The loop statements as they stand in the text; only if [`Options::loop_sites`] asks for them.
+    /// The loop statements; empty unless [`Options::loop_sites`] is set.
     pub loop_sites: LoopSites,
-    /// What the automaton takes for granted about the program beyond the C standard.
+    /// The assumptions made beyond the C standard.
     pub assumptions: Vec<String>,
-    /// The called functions without a body of which is assumed that they return any value and change nothing, in the order
-    /// of their names.
+    /// The undefined functions assumed to be side-effect-free, sorted by name.
     pub undefined: Vec<Arc<str>>,
-    /// What names mean, in the order of their declarations.
+    /// The declarations, in source order.
     pub declarations: Vec<Declaration>,
-    /// The statements behind loop heads, those that can be reached.
+    /// The statements of reachable loop heads.
     pub loop_statements: Vec<LoopStatement>,
 }
 
-/// A program is not started with more arguments than this, its name among them; no system passes as many as the type of
-/// their number allows.
-pub const MOST_ARGUMENTS: usize = 1000;
+/// The assumed upper bound of `argc`.
+pub const MAX_ARGC: usize = 1000;
 
 impl Program {
-    /// Whether the program can look at the bits of a floating-point result that is not a number.
+    /// Whether the program may observe the bits of a NaN result.
     pub fn sees_nans(&self) -> bool {
         self.edges
             .iter()
             .any(|edge| matches!(edge.op, Op::Havoc { origin: HavocOrigin::NanBits, .. }))
     }
 
-    /// What a verdict assumes about allocation, if the program allocates and some failures are excluded.
+    /// What a verdict assumes about allocation, if the program allocates and some failures are
+    /// excluded.
     pub fn allocation_assumption(&self) -> Option<&'static str> {
         let is_allocator = |name: &str| {
             matches!(
@@ -178,18 +180,19 @@ impl Program {
         op.operands().into_iter().flat_map(|expr| self.exprs.vars(expr)).collect()
     }
 
-    /// A part of memory.
+    /// A memory region.
     pub fn region(&self, id: RegionId) -> &Region {
         &self.regions[id.index()]
     }
 
-    /// The address where new objects begin: above all objects with fixed addresses, a multiple of 16.
+    /// The address where new objects begin: above all objects with fixed addresses, a multiple of
+    /// 16.
     pub fn heap_start(&self) -> u64 {
         self.machine.heap_start(self.objects.last().map(|object| object.addr + object.size))
     }
 
-    /// Where the next new object begins behind one of `size` bytes at `start`: a multiple of 16 behind at least one byte. None
-    /// outside of memory.
+    /// The next 16-byte aligned address after an object, which occupies at least one byte; `None`
+    /// on overflow.
     pub fn object_end(&self, start: u64, size: u64) -> Option<u64> {
         let end = start.checked_add(size.max(1))?.checked_next_multiple_of(16)?;
         (i128::from(end) <= self.machine.size_type().max()).then_some(end)
@@ -231,12 +234,13 @@ impl Program {
         find(Linkage::External).or_else(|| find(Linkage::Internal)).map(FuncId::new)
     }
 
-    /// Where a span starts, as people read it.
+    /// The source location at which a span starts.
     pub fn location(&self, span: Span) -> Location {
         self.lines[span.file as usize].location(&self.sources[span.file as usize].name, span.start)
     }
 
-    /// Whether a span is in a file that the user gave, and not in the definition of a library function.
+    /// Whether a span is in a file that the user gave, and not in the definition of a library
+    /// function.
     pub fn is_users(&self, span: Span) -> bool {
         (span.file as usize) < self.user_sources
     }
@@ -252,7 +256,7 @@ impl Program {
         locals
     }
 
-    /// A location of the automaton as people read it: where one of its edges is in the source.
+    /// The source location of a node, taken from an adjacent edge.
     pub fn place(&self, node: NodeId) -> String {
         let there = self.node(node);
         match there.leaving.iter().chain(&there.entering).next() {

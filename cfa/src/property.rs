@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Properties as in the property files of the software verification competition, as far as they are supported:
-//! reachability of calls and labels.
+//! Reachability properties and SV-COMP property files.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -27,13 +26,17 @@ pub enum PropertyError {
     /// A property that is known but is not about reachability.
     #[error("property {0} is not supported; only the reachability of calls and labels is")]
     NotSupported(String),
-    /// A text that is no property.
+    /// A syntax error.
     #[error("'{0}' is not a property such as CHECK( init(main()), LTL(G ! call(reach_error())) )")]
     Malformed(String),
 }
 
 impl Property {
-    /// Reads a property file; it may have several lines with one property each.
+    /// Parses a property file, one property per line.
+    ///
+    /// # Errors
+    ///
+    /// If a line is malformed or is not a reachability property.
     pub fn parse(text: &str) -> Result<Self, PropertyError> {
         let mut property = Property::default();
         for line in text.lines() {

@@ -1,9 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! From where control flow leads to given locations, whatever the data.
-//!
-//! An analysis need not leave a location from which no target can be reached: cutting there is a slice of the program that
-//! keeps every path to a target. Calls and returns are not matched, so the answer may contain too many locations, never too
-//! few.
+//! Syntactic backward reachability. It is context-insensitive, hence an over-approximation.
 
 use std::collections::BTreeSet;
 
@@ -12,10 +8,9 @@ use crate::ir::{Edge, NO_BODY, NO_MODEL, ORDER_MATTERS, Op};
 use crate::program::Program;
 
 impl Program {
-    /// The locations from which some path along the edges leads to one of `targets`, the targets included. A path may enter
-    /// a called function, pass over the call, and return from a function to each of its call sites. What is not supported
-    /// leads to every target if it may execute a part of the program that stands on no edge: if its text may contain a
-    /// call, or, where the address of some function is taken, if it calls a function without body, which may call back.
+    /// The locations with an interprocedural path to `targets`, these included. An unsupported
+    /// construct reaches every target if it may hide a call or, when some function's address is
+    /// taken, a callback.
     pub fn leading_to(&self, targets: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
         // Only functions whose addresses are taken are objects, and they have no size.
         let indirect = self.objects.iter().any(|object| object.size == 0);
@@ -56,17 +51,17 @@ impl Program {
         found
     }
 
-    /// Whether an unsupported construct may execute functions of the program. `indirect`: whether somebody can know their
-    /// addresses.
+    /// Whether an unsupported construct may call into the program. `indirect` says whether any
+    /// function's address is taken.
     fn may_call(&self, edge: &Edge, indirect: bool) -> bool {
         match &edge.op {
-            // The arguments stand on the edges before.
+            // Preceding edges evaluate the arguments.
             Op::Unsupported { construct }
                 if construct.ends_with(NO_BODY) || construct.ends_with(NO_MODEL) =>
             {
                 indirect
             }
-            // The calls stand on the edges behind.
+            // The following edges contain the calls.
             Op::Unsupported { construct } if **construct == *ORDER_MATTERS => false,
             Op::Unsupported { .. } => contains_call(self.text(edge.span)),
             _ => false,
@@ -74,10 +69,10 @@ impl Program {
     }
 }
 
-/// Whether a text may contain a call, or assembly that jumps: there is a parenthesis behind something that may be a function.
+/// Whether source text may contain a call or a jump in assembly.
 fn contains_call(text: &str) -> bool {
     if text.is_empty() {
-        // What it stands for is not in the text.
+        // The text does not show the construct.
         return true;
     }
     let none = [

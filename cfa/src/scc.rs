@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Strongly connected components of a graph: Tarjan, *Depth-First Search and Linear Graph Algorithms* (SIAM Journal on
-//! Computing, 1972), without recursion.
+//! Strongly connected components (Tarjan, 1972). Iterative, because CFAs are too deep for
+//! petgraph's recursive implementation.
 
 use std::collections::BTreeSet;
 
@@ -8,8 +8,8 @@ use crate::ids::FuncId;
 use crate::ir::Op;
 use crate::program::Program;
 
-/// The number of the component of each of `count` nodes; `successor` gives the successors of a node by their position.
-/// Components that can be reached from another one have smaller numbers.
+/// The number of the component of each of `count` nodes; `successor` gives the successors of a node
+/// by their position. Components that can be reached from another one have smaller numbers.
 pub fn components(count: usize, successor: impl Fn(usize, usize) -> Option<usize>) -> Vec<u32> {
     let mut index = vec![u32::MAX; count];
     let mut low = vec![0u32; count];
@@ -67,7 +67,7 @@ pub fn on_cycles(successors: &[Vec<usize>]) -> Vec<bool> {
 }
 
 impl Program {
-    /// The functions that can be called while they run.
+    /// The directly or mutually recursive functions.
     pub fn recursive(&self) -> BTreeSet<FuncId> {
         let mut callees: Vec<Vec<usize>> = vec![Vec::new(); self.funcs.len()];
         for edge in &self.edges {

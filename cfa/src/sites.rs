@@ -145,7 +145,7 @@ pub enum ScalarType {
 pub struct FileFunction {
     /// The file.
     pub file: u32,
-    /// Where its first declaration stands.
+    /// The byte offset of its first declaration.
     pub declared: u32,
     /// Its name.
     pub name: String,
@@ -160,7 +160,7 @@ pub struct FileFunction {
 pub struct FileVariable {
     /// The file.
     pub file: u32,
-    /// Where its first declaration stands.
+    /// The byte offset of its first declaration.
     pub declared: u32,
     /// The variable.
     pub variable: Visible,

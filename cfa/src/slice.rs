@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Slices: what is left of a program when everything goes away that cannot influence whether a target is reached (Weiser,
-//! *Program Slicing*, IEEE Transactions on Software Engineering, 1984, by dependences as in Ferrante, Ottenstein, Warren,
-//! *The Program Dependence Graph and Its Use in Optimization*, 1987).
+//! Backward slicing (Weiser, 1984) by data and control dependence (Ferrante, Ottenstein and Warren,
+//! 1987).
 //!
-//! Each run of the program to a target is one of the slice, without the steps that went away. The converse does not hold:
-//! a loop without influence is passed by the slice also if it does not end. Locations, edges and variables keep their numbers.
+//! Every execution that reaches a target projects to one of the slice. The converse fails, because
+//! irrelevant loops are removed even if they diverge. Ids are preserved.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,22 +17,21 @@ use crate::loops::Loops;
 use crate::postdominators::Postdominators;
 use crate::program::Program;
 
-/// A program without what has no influence on targets.
+/// A backward slice with respect to target locations.
 #[derive(Debug)]
 pub struct Slice {
-    /// What is left.
+    /// The sliced program.
     pub program: Arc<Program>,
-    /// How many branches of the program went away, those of loops included.
+    /// The number of removed branches, including loop conditions.
     pub branches: usize,
-    /// How many other steps went away.
+    /// The number of other removed operations.
     pub steps: usize,
     globals: FxHashSet<VarId>,
     locals: FxHashSet<(NodeId, VarId)>,
 }
 
 impl Slice {
-    /// Whether a variable has the same value at a location as in the program: it has influence there. What others have says
-    /// nothing about the program.
+    /// Whether a variable is relevant at a node, so that the slice preserves its value there.
     pub fn agrees(&self, node: NodeId, var: VarId) -> bool {
         self.globals.contains(&var) || self.locals.contains(&(node, var))
     }
@@ -95,7 +93,7 @@ impl Program {
         Slice { program: Arc::new(program), branches, steps, globals, locals }
     }
 
-    /// The edges that a run can take as far as constant conditions tell, and those beside them.
+    /// The edges reachable under constant conditions, and their siblings.
     fn taken(&self) -> BTreeSet<EdgeId> {
         let is_never = |edge: &Edge| match edge.op {
             Op::Assume { cond, truth } => {
@@ -116,23 +114,23 @@ impl Program {
     }
 }
 
-/// What has influence on targets.
+/// The dependence closure of the targets.
 struct Relevance<'a> {
     program: &'a Program,
     postdominators: &'a Postdominators,
-    /// Locations at which something happens that has influence.
+    /// Relevant locations.
     nodes: Vec<bool>,
-    /// Operations that have influence; those of branches go by their locations.
+    /// Relevant operations other than branches.
     edges: Vec<bool>,
-    /// Calls whose results have influence.
+    /// Calls with relevant results.
     results: FxHashSet<EdgeId>,
-    /// Global variables whose values have influence anywhere.
+    /// Relevant globals, flow-insensitively.
     globals: FxHashSet<VarId>,
-    /// Local variables whose values have influence at a location.
+    /// Relevant locals, per location.
     locals: FxHashSet<(NodeId, VarId)>,
     regions: FxHashSet<RegionId>,
     funcs: FxHashSet<FuncId>,
-    /// What writes global variables.
+    /// The definitions of each global.
     writers: FxHashMap<VarId, Vec<EdgeId>>,
     stores: FxHashMap<RegionId, Vec<EdgeId>>,
     frees: Vec<EdgeId>,
@@ -185,7 +183,7 @@ impl<'a> Relevance<'a> {
         }
     }
 
-    /// Everything that the targets depend on. What ends runs has influence, and what is not supported.
+    /// Computes the closure. Sinks and unsupported edges are always relevant.
     fn close(&mut self, targets: &BTreeSet<NodeId>) {
         self.open
             .extend(targets.iter().chain(&self.postdominators.sinks).map(|&node| Item::Node(node)));
@@ -225,7 +223,7 @@ impl<'a> Relevance<'a> {
         let edge = self.program.edge(id);
         self.open.push(Item::Node(edge.src));
         match &edge.op {
-            // What of it has influence comes with the parameters and the function's nodes.
+            // Handled through the callee's parameters and nodes.
             Op::Call { .. } => {}
             Op::Load { region, .. } => {
                 self.operands(id);
@@ -245,7 +243,7 @@ impl<'a> Relevance<'a> {
         );
     }
 
-    /// A step that gives a variable a value that has influence.
+    /// Marks a definition of a relevant variable.
     fn writes(&mut self, id: EdgeId) {
         self.open.push(Item::Edge(id));
         if let Op::Call { callee, .. } = self.program.edge(id).op {
@@ -264,7 +262,7 @@ impl<'a> Relevance<'a> {
         }
     }
 
-    /// Goes back to where the variable got its value.
+    /// Marks the reaching definitions of a local.
     fn local(&mut self, node: NodeId, var: VarId) {
         if !self.locals.insert((node, var)) {
             return;

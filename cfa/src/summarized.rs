@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Summarised automata: large blocks as edges.
+//! CFA summarisation for large-block encoding (Wendler, 2010, section 2.5).
 //!
-//! Follows Wendler, *Software Verification based on Adjustable Large-Block Encoding*, section 2.5. Rule 0 drops what leaves
-//! a target. Rule 1 removes a location with one arriving edge and puts the sequence of both operations in the place of each
-//! edge behind it. Rule 2 puts the choice of two operations in the place of parallel edges. What is left when no rule
-//! applies are loop heads, since every cycle has a location with two arriving edges, targets, and where blocks meet that
-//! began at different ones of these.
-//!
-//! The rules are applied to all functions together; a call is followed by an edge into the callee and one back, as an
-//! analysis follows it. Locations behind these two stay, since blocks contain neither calls nor returns. Operations are
-//! shared, so the result is no larger than the number of location pairs that it connects.
+//! Rule 0 removes edges that leave targets, rule 1 composes edges sequentially through a location
+//! with one predecessor, and rule 2 merges parallel edges into a choice. Loop heads, targets,
+//! function entries, return sites and joins of blocks from different origins remain. Sub-blocks are
+//! shared.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,11 +19,11 @@ use crate::step::Step;
 /// The operation of a summarised edge.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum LargeBlock {
-    /// What happens on one edge of the original automaton.
+    /// One step of the original CFA.
     Single(Step),
-    /// One after the other.
+    /// Sequential composition.
     Sequence(Arc<LargeBlock>, Arc<LargeBlock>),
-    /// One or the other.
+    /// Nondeterministic choice.
     Choice(Arc<LargeBlock>, Arc<LargeBlock>),
 }
 
@@ -37,13 +32,13 @@ pub enum LargeBlock {
 pub struct SummarizedCfa {
     /// Where the program starts.
     pub entry: NodeId,
-    /// For each location that is left and has leaving edges these edges, by where they arrive; there is at most one between
-    /// two locations.
+    /// The edges, by source and destination.
     pub leaving: BTreeMap<NodeId, BTreeMap<NodeId, Arc<LargeBlock>>>,
 }
 
 impl SummarizedCfa {
-    /// Applies the rules to what is reachable of `program` until none applies; `targets` are the error locations.
+    /// Applies the rules to what is reachable of `program` until none applies; `targets` are the
+    /// error locations.
     pub fn new(program: &Program, targets: &BTreeSet<NodeId>) -> Self {
         let mut rules = Rules::of(program, targets);
         rules.apply();
@@ -57,8 +52,8 @@ impl SummarizedCfa {
         arrivals.chain(self.leaving.keys()).chain([&self.entry]).copied().collect()
     }
 
-    /// The edges, one a line: a sequence with `;`, a choice in parentheses with `||`. What stands in several places has a
-    /// name and a line of its own above.
+    /// Prints one edge per line, with `;` for sequence and `||` for choice. Shared blocks are
+    /// named.
     pub fn dump(&self, program: &Program) -> String {
         let mut notation = Notation {
             program,
@@ -79,7 +74,7 @@ impl SummarizedCfa {
     }
 }
 
-/// Writes blocks as text. Blocks are known by their places in memory.
+/// Prints blocks, identifying them by address.
 struct Notation<'a> {
     program: &'a Program,
     uses: FxHashMap<*const LargeBlock, u32>,
@@ -88,7 +83,7 @@ struct Notation<'a> {
 }
 
 impl Notation<'_> {
-    /// Counts in how many places each block stands.
+    /// Counts the uses of each block.
     fn count(&mut self, block: &Arc<LargeBlock>) {
         let uses = self.uses.entry(Arc::as_ptr(block)).or_default();
         *uses += 1;
@@ -97,7 +92,7 @@ impl Notation<'_> {
         }
     }
 
-    /// Writes a line for each block inside that stands in several places.
+    /// Prints the definitions of shared sub-blocks.
     fn define(&mut self, block: &Arc<LargeBlock>) {
         if self.names.contains_key(&Arc::as_ptr(block)) {
             return;
@@ -152,7 +147,7 @@ fn display(program: &Program, taken: Step) -> String {
 /// The edges that are left so far.
 struct Rules {
     leaving: BTreeMap<NodeId, BTreeMap<NodeId, Arc<LargeBlock>>>,
-    /// For each location where edges come from. Parallel edges are one at any time.
+    /// The predecessors of each location.
     sources: BTreeMap<NodeId, BTreeSet<NodeId>>,
     /// Locations that stay.
     fixed: BTreeSet<NodeId>,
@@ -215,9 +210,9 @@ impl Rules {
         (sources.len() == 1 && source != node && !self.fixed.contains(&node)).then_some(source)
     }
 
-    /// Rules 1 and 2 as long as there is something to do.
+    /// Applies rules 1 and 2 to a fixpoint.
     fn apply(&mut self) {
-        // Locations in reverse post-order, so that what is in front of a location is done before it.
+        // Reverse post-order handles predecessors first.
         let mut open: BTreeSet<NodeId> = self.sources.keys().copied().collect();
         while let Some(node) = open.pop_first() {
             let Some(source) = self.only_source(node) else { continue };

@@ -11,15 +11,19 @@ use crate::program::Program;
 /// A broken invariant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error("{place}: {problem}")]
-pub struct Broken {
+pub struct InvalidCfa {
     /// The entity.
     pub place: String,
     /// What is wrong with it.
     pub problem: String,
 }
 
-/// Checks all invariants of a program.
-pub fn verify(program: &Program) -> Result<(), Broken> {
+/// Checks that a program is well formed.
+///
+/// # Errors
+///
+/// The first violated invariant.
+pub fn verify(program: &Program) -> Result<(), InvalidCfa> {
     let mut checked = vec![false; program.exprs.len()];
     for id in program.edge_ids() {
         edge(program, id, &mut checked)?;
@@ -46,11 +50,11 @@ pub fn verify(program: &Program) -> Result<(), Broken> {
     Ok(())
 }
 
-fn broken<T>(place: impl std::fmt::Display, problem: impl Into<String>) -> Result<T, Broken> {
-    Err(Broken { place: place.to_string(), problem: problem.into() })
+fn broken<T>(place: impl std::fmt::Display, problem: impl Into<String>) -> Result<T, InvalidCfa> {
+    Err(InvalidCfa { place: place.to_string(), problem: problem.into() })
 }
 
-fn node(program: &Program, id: NodeId) -> Result<(), Broken> {
+fn node(program: &Program, id: NodeId) -> Result<(), InvalidCfa> {
     let node = program.node(id);
     for edge in &node.leaving {
         if program.edge(*edge).src != id {
@@ -80,7 +84,7 @@ fn node(program: &Program, id: NodeId) -> Result<(), Broken> {
     }
 }
 
-fn edge(program: &Program, id: EdgeId, checked: &mut [bool]) -> Result<(), Broken> {
+fn edge(program: &Program, id: EdgeId, checked: &mut [bool]) -> Result<(), InvalidCfa> {
     let edge = program.edge(id);
     let (src, dst) = (program.node(edge.src), program.node(edge.dst));
     if src.func != dst.func {
@@ -99,7 +103,7 @@ fn edge(program: &Program, id: EdgeId, checked: &mut [bool]) -> Result<(), Broke
     {
         return broken(id, "a span outside of the source");
     }
-    let of_var = |var: VarId| -> Result<IntTy, Broken> {
+    let of_var = |var: VarId| -> Result<IntTy, InvalidCfa> {
         let Some(info) = program.vars.get(var.index()) else {
             return broken(id, format!("{var} does not exist"));
         };
@@ -110,7 +114,7 @@ fn edge(program: &Program, id: EdgeId, checked: &mut [bool]) -> Result<(), Broke
             _ => Ok(info.ty),
         }
     };
-    let mut operand = |expr: ExprId| -> Result<IntTy, Broken> {
+    let mut operand = |expr: ExprId| -> Result<IntTy, InvalidCfa> {
         check_expr(program, expr, checked, id)?;
         for var in program.exprs.vars(expr) {
             of_var(var)?;
@@ -200,7 +204,7 @@ fn check_expr(
     root: ExprId,
     checked: &mut [bool],
     at: EdgeId,
-) -> Result<(), Broken> {
+) -> Result<(), InvalidCfa> {
     let exprs = &program.exprs;
     let mut todo = vec![root];
     while let Some(id) = todo.pop() {

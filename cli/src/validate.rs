@@ -10,8 +10,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, NanSign, Setup, Storage};
 use cfa::{IntTy, Op, Program, Property, Span};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage};
 use cpa_core::Verdict;
 use report::instrument::{VIOLATED, same_file, with_checks};
 use report::lint::{self, Waypoint, Witness};

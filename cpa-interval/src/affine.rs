@@ -359,20 +359,21 @@ impl AffineForm {
 mod tests {
     use super::*;
     use cfa::ir::{FloatFn, FloatOp};
-    use cfa_interp::Random;
     use numeric::floats;
+    use rand::prelude::*;
+    use rand_pcg::Pcg64Mcg;
 
     /// A random value between two bounds, biased towards the bounds.
-    fn between(random: &mut Random, ty: FloatTy, low: f64, high: f64) -> f64 {
-        let inside = random.below(1000) as f64 / 1000.0;
-        let at = random.pick(&[0.0, 1.0, 0.5, inside]);
+    fn between(random: &mut Pcg64Mcg, ty: FloatTy, low: f64, high: f64) -> f64 {
+        let inside = random.random_range(0..1000usize) as f64 / 1000.0;
+        let at = *[0.0, 1.0, 0.5, inside].choose(random).unwrap();
         ty.round(low + (high - low) * at).clamp(low, high)
     }
 
     /// Evaluates random expressions both abstractly and concretely.
     #[test]
     fn affine_operations_are_sound() {
-        let mut random = Random::new(1);
+        let mut random = Pcg64Mcg::seed_from_u64(1);
         let (mut kept, mut tight) = (0, 0);
         for case in 0..4000u32 {
             let ty = if case % 2 == 0 { FloatTy::F32 } else { FloatTy::F64 };
@@ -393,10 +394,11 @@ mod tests {
                 ));
             }
             for _ in 0..6 {
-                let (l, r) = (random.below(known.len()), random.below(known.len()));
+                let (l, r) =
+                    (random.random_range(0..known.len()), random.random_range(0..known.len()));
                 let ((a, a_range, x), (b, b_range, y)) = (&known[l], &known[r]);
                 let (x_bits, y_bits) = (ty.encode(*x), ty.encode(*y));
-                let (exact, result) = match random.below(6) {
+                let (exact, result) = match random.random_range(0..6) {
                     0 => {
                         (a.plus(b, 1.0, &symbols), floats::binary(FloatOp::Add, ty, x_bits, y_bits))
                     }

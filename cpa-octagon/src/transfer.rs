@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::liveness::Dying;
+use cfa::liveness::DeadVars;
 use cfa::{CmpOp, EdgeId, ExprId, ExprKind, HavocOrigin, Op, Program, Scope, VarId};
 use cpa_core::Step;
 use cpa_core::evaluator::Evaluator;
@@ -25,7 +25,7 @@ pub type Tracked = Option<Rc<BTreeSet<VarId>>>;
 #[derive(Debug)]
 pub struct Transfer {
     pub(crate) program: Arc<Program>,
-    dying: Dying,
+    dying: DeadVars,
     floats: bool,
     kind: DomainKind,
 }
@@ -33,7 +33,7 @@ pub struct Transfer {
 impl Transfer {
     /// Prepares a program.
     pub fn new(program: Arc<Program>) -> Self {
-        Self { dying: Dying::new(&program), program, floats: false, kind: DomainKind::Octagon }
+        Self { dying: DeadVars::new(&program), program, floats: false, kind: DomainKind::Octagon }
     }
 
     /// Sets whether floating-point variables are tracked.
@@ -108,7 +108,7 @@ impl Transfer {
 
     /// The locals that are dead after a call.
     pub(crate) fn dead_after(&self, call: EdgeId) -> &[VarId] {
-        self.dying.behind(call)
+        self.dying.after(call)
     }
 
     fn view<'a>(&'a self, state: &'a OctagonState) -> Lineariser<'a> {
@@ -129,7 +129,7 @@ impl Transfer {
     /// state into the finite case, NaN and the two infinities.
     pub fn post(&self, state: &OctagonState, step: Step, tracked: &Tracked) -> Vec<OctagonState> {
         let (program, mut next) = (&self.program, state.clone());
-        let mut dead = self.dying.behind(step.edge());
+        let mut dead = self.dying.after(step.edge());
         let op = &program.edge(step.edge()).op;
         match *op {
             Op::Assume { cond, truth } => match self.assume(next, cond, truth, tracked) {

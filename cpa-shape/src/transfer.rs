@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cfa::liveness::Dying;
+use cfa::liveness::DeadVars;
 use cfa::{EdgeId, ExprId, ExprKind, FuncId, Op, Program, Scope, VarId};
 use cpa_core::{Step, Stop};
 
@@ -28,7 +28,7 @@ pub(crate) struct Transfer {
     pub(crate) program: Arc<Program>,
     pub(crate) options: ShapeOptions,
     sizes: Vec<u32>,
-    dying: Dying,
+    dying: DeadVars,
     /// The local variables of each function.
     locals: Vec<Vec<VarId>>,
     /// The objects with fixed addresses that belong to each function.
@@ -45,7 +45,7 @@ impl Transfer {
         }
         Self {
             sizes: program.exprs.tree_sizes(),
-            dying: Dying::new(&program),
+            dying: DeadVars::new(&program),
             locals: program.locals(),
             objects,
             program,
@@ -77,7 +77,7 @@ impl Transfer {
             (Step::Enter(_) | Step::Leave(_), _) => vec![next],
         };
         for graph in &mut graphs {
-            for var in self.dying.behind(edge) {
+            for var in self.dying.after(edge) {
                 graph.vars.remove(var);
             }
         }
@@ -129,7 +129,7 @@ impl Transfer {
     fn enter(&self, graph: &mut Graph, call: EdgeId, callee: FuncId, args: &[ExprId]) {
         let values: Vec<Value> = args.iter().map(|&arg| self.eval(graph).value(arg)).collect();
         // Also drop the caller's variables that are dead after the call.
-        for var in self.locals[callee.index()].iter().chain(self.dying.behind(call)) {
+        for var in self.locals[callee.index()].iter().chain(self.dying.after(call)) {
             graph.vars.remove(var);
         }
         for (&param, value) in self.program.func(callee).params.iter().zip(values) {

@@ -9,7 +9,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cfa::liveness::Dying;
+use cfa::liveness::DeadVars;
 use cfa::{EdgeId, ExprId, FuncId, IntTy, Op, Program, RegionId, Scope, VarId};
 use cpa_core::Step;
 use cpa_core::evaluator::{Evaluator, Intervals};
@@ -26,7 +26,7 @@ use crate::state::{ValueState, bits};
 pub struct ValueTransfer {
     pub(crate) program: Arc<Program>,
     pub(crate) lvalues: RefCell<Lvalues>,
-    dying: Dying,
+    dying: DeadVars,
     pub(crate) origins: Origins,
     /// The local variables of each function.
     locals: Vec<Vec<VarId>>,
@@ -49,7 +49,7 @@ impl ValueTransfer {
         }
         Self {
             lvalues: RefCell::new(Lvalues::new(&program)),
-            dying: Dying::new(&program),
+            dying: DeadVars::new(&program),
             origins: Origins::new(&program),
             locals: program.locals(),
             objects,
@@ -153,7 +153,7 @@ impl ValueTransfer {
             }
             (Step::Enter(_) | Step::Leave(_), _) => {}
         }
-        for &var in self.dying.behind(edge) {
+        for &var in self.dying.after(edge) {
             next.forget(var_slot(var));
         }
         Some(next)
@@ -213,7 +213,7 @@ impl ValueTransfer {
         let edge = self.program.edge(call);
         let Op::Call { result, .. } = edge.op else { return };
         let func = self.program.node(edge.src).func;
-        let dead = self.dying.behind(call);
+        let dead = self.dying.after(call);
         for &var in &self.locals[func.index()] {
             if Some(var) == result || dead.contains(&var) {
                 continue;

@@ -12,7 +12,7 @@ use std::fmt::Write;
 use cfa::assertions::{self, AssertionFunction};
 use cfa::cexpr::literal;
 use cfa::ir::{FloatTy, HavocOrigin, Op, Var};
-use cfa::{MOST_ARGUMENTS, Program, Property, VarId, floats};
+use cfa::{MAX_ARGC, Program, Property, VarId, floats};
 use cpa_core::Counterexample;
 
 use crate::inputs::{Input, Origin, inputs};
@@ -92,7 +92,7 @@ fn from_outside(program: &Program, inputs: &[Input]) -> (usize, Vec<String>) {
     {
         if params.first() == Some(&input.var) {
             match usize::try_from(input.value) {
-                Ok(count @ 1..=MOST_ARGUMENTS) => arguments = count - 1,
+                Ok(count @ 1..=MAX_ARGC) => arguments = count - 1,
                 _ => {
                     caveats.push(format!("the program must be started with argc = {}", input.value))
                 }

@@ -90,7 +90,7 @@ pub fn loop_invariants(program: &Program, invariants: &Invariants) -> Vec<LoopIn
     for statement in
         program.loop_statements.iter().filter(|statement| heads.contains(&statement.head))
     {
-        let at_loop = statement.kind == LoopKind::Before;
+        let at_loop = statement.kind == LoopKind::PreTest;
         if !at_loop && !statement.block {
             continue;
         }

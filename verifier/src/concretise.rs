@@ -9,9 +9,9 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
-use cfa_interp::replay;
-use cfa_interp::{InputRequest, Code, End, Inputs, Interpreter, Setup, Storage};
 use cfa::{EdgeId, HavocOrigin, IntTy, NodeId, Op, Program};
+use cfa_interp::replay;
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::{Counterexample, Cx, Stop};
 
 /// The memory limit of the execution, in bytes.

@@ -3,7 +3,8 @@
 
 use std::fmt::Write as _;
 
-use cfa_interp::Random;
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 use crate::proved;
 
@@ -122,15 +123,15 @@ impl Run<'_> {
     }
 }
 
-struct ProgramGenerator(Random);
+struct ProgramGenerator(Pcg64Mcg);
 
 impl ProgramGenerator {
     fn value(&mut self, depth: u32) -> Value {
-        match self.0.below(if depth > 1 { 4 } else { 8 }) {
-            0 => Value::Constant([0, 1, 2, 3, -1, 7][self.0.below(6)]),
-            1..=3 => Value::Variable(self.0.below(4)),
+        match self.0.random_range(0..if depth > 1 { 4 } else { 8 }) {
+            0 => Value::Constant([0, 1, 2, 3, -1, 7][self.0.random_range(0..6usize)]),
+            1..=3 => Value::Variable(self.0.random_range(0..4usize)),
             _ => {
-                let op = ['+', '-', '+', '-', '+', '*'][self.0.below(6)];
+                let op = ['+', '-', '+', '-', '+', '*'][self.0.random_range(0..6usize)];
                 Value::Binary(op, Box::new(self.value(depth + 1)), Box::new(self.value(depth + 1)))
             }
         }
@@ -138,30 +139,35 @@ impl ProgramGenerator {
 
     /// A decreasing argument, so that recursion usually terminates.
     fn less(&mut self) -> Value {
-        let by = 1 + self.0.below(2) as i64;
+        let by = 1 + self.0.random_range(0..2usize) as i64;
         Value::Binary('-', Box::new(Value::Variable(0)), Box::new(Value::Constant(by)))
     }
 
     fn statement(&mut self) -> Statement {
-        match self.0.below(5) {
-            0 => Statement::Assign(1 + self.0.below(3), self.value(0)),
+        match self.0.random_range(0..5) {
+            0 => Statement::Assign(1 + self.0.random_range(0..3usize), self.value(0)),
             1 => Statement::Return(
                 self.value(1),
-                ["<=", "==", ">"][self.0.below(3)],
+                ["<=", "==", ">"][self.0.random_range(0..3usize)],
                 self.value(1),
                 self.value(0),
             ),
-            _ => Statement::Call(2 + self.0.below(2), self.0.below(2), self.less(), self.value(1)),
+            _ => Statement::Call(
+                2 + self.0.random_range(0..2usize),
+                self.0.random_range(0..2usize),
+                self.less(),
+                self.value(1),
+            ),
         }
     }
 
     fn function(&mut self) -> Function {
-        let end = Value::Constant([0, 0, 1, -2][self.0.below(4)]);
+        let end = Value::Constant([0, 0, 1, -2][self.0.random_range(0..4usize)]);
         let mut body = vec![Statement::Return(Value::Variable(0), "<=", end, self.value(1))];
-        for _ in 0..=self.0.below(3) {
-            let statement = match self.0.below(5) {
+        for _ in 0..=self.0.random_range(0..3) {
+            let statement = match self.0.random_range(0..5) {
                 0 => Statement::Repeat(
-                    self.0.below(3) as u32,
+                    self.0.random_range(0..3usize) as u32,
                     vec![self.statement(), self.statement()],
                 ),
                 _ => self.statement(),
@@ -219,7 +225,7 @@ fn program_text(functions: &[Function], check: &str) -> String {
 fn actual_results_are_not_excluded() {
     let (mut asked, mut excluded, mut proofs) = (0, 0, 0);
     for seed in 1..=16u64 {
-        let mut generator = ProgramGenerator(Random::new(seed));
+        let mut generator = ProgramGenerator(Pcg64Mcg::seed_from_u64(seed));
         let functions = [generator.function(), generator.function()];
         let mut results: Vec<Option<(i64, i64)>> = Vec::new();
         for a in -RANGE..=RANGE {

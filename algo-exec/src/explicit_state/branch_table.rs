@@ -2,7 +2,7 @@
 //! A fast path for branches that compare a variable with a constant, which dominate reactive
 //! systems. A flat table traverses long chains of them without touching edges or expressions.
 
-use cfa::liveness::Dying;
+use cfa::liveness::DeadVars;
 use cfa::{CmpOp, EdgeId, ExprId, ExprKind, NodeId, Op, Program, VarId};
 use numeric::Interval;
 
@@ -29,7 +29,7 @@ pub(crate) struct BranchTable {
 }
 
 impl BranchTable {
-    pub(crate) fn new(program: &Program, dying: &Dying) -> Self {
+    pub(crate) fn new(program: &Program, dying: &DeadVars) -> Self {
         BranchTable { tests: program.node_ids().map(|node| test(program, dying, node)).collect() }
     }
 
@@ -51,12 +51,12 @@ impl BranchTable {
     }
 }
 
-fn test(program: &Program, dying: &Dying, node: NodeId) -> Test {
+fn test(program: &Program, dying: &DeadVars, node: NodeId) -> Test {
     let slow = Test { low: 0, high: 0, var: 0, inside: SLOW, outside: SLOW };
     let leaving = &program.node(node).leaving;
     // Edges that kill variables need the general executor.
     let successor = |edge: EdgeId| {
-        if dying.behind(edge).is_empty() { program.edge(edge).dst.index() as u32 } else { SLOW }
+        if dying.after(edge).is_empty() { program.edge(edge).dst.index() as u32 } else { SLOW }
     };
     match (leaving.as_slice(), leaving.first().map(|&edge| &program.edge(edge).op)) {
         (&[edge], Some(Op::Skip)) => {

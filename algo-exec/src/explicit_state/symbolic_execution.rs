@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cfa::liveness::Dying;
+use cfa::liveness::DeadVars;
 use cfa::{EdgeId, ExprId, FuncId, IntTy, NodeId, Op, Program, VarId};
 use cpa_core::Stop;
 use numeric::Interval;
@@ -84,7 +84,7 @@ pub(crate) struct SymbolicExecutor {
     /// Targets, loop heads, and locations that cannot reach a target.
     stops: Vec<bool>,
     branch_table: BranchTable,
-    dying: Dying,
+    dying: DeadVars,
     sizes: Vec<u32>,
     locals: Vec<Vec<VarId>>,
     recursive: BTreeSet<FuncId>,
@@ -92,7 +92,7 @@ pub(crate) struct SymbolicExecutor {
 
 impl SymbolicExecutor {
     pub(crate) fn new(program: Arc<Program>, targets: &BTreeSet<NodeId>) -> Self {
-        let dying = Dying::new(&program);
+        let dying = DeadVars::new(&program);
         let mut executor = SymbolicExecutor {
             targets: Vec::new(),
             relevant: Vec::new(),
@@ -250,7 +250,7 @@ impl SymbolicExecutor {
     }
 
     fn arrive(&self, path: &mut Path, edge: EdgeId) {
-        for &var in self.dying.behind(edge) {
+        for &var in self.dying.after(edge) {
             path.state.vars[var.index()] = Val::Any;
         }
         self.moved(path, self.program.edge(edge).dst);

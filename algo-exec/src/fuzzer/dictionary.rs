@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 
 use cfa::ir::{ExprKind, FloatTy, Op};
 use cfa::{ExprId, Program};
-use cfa_interp::Random;
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 use rustc_hash::FxHashSet;
 
 /// The maximum number of entries of each type.
@@ -60,15 +61,18 @@ impl Dictionary {
     }
 
     /// A random entry or a neighbour of one; a small number if the dictionary is empty.
-    pub(crate) fn integer(&self, random: &mut Random) -> i128 {
+    pub(crate) fn integer(&self, random: &mut Pcg64Mcg) -> i128 {
         match self.integers.len() {
             0 => small(random),
-            n => self.integers[random.below(n)] + [0, 0, 0, 1, -1][random.below(5)],
+            n => {
+                self.integers[random.random_range(0..n)]
+                    + [0, 0, 0, 1, -1][random.random_range(0..5usize)]
+            }
         }
     }
 }
 
 /// From -4 to 15.
-pub(crate) fn small(random: &mut Random) -> i128 {
-    random.below(20) as i128 - 4
+pub(crate) fn small(random: &mut Pcg64Mcg) -> i128 {
+    random.random_range(0..20usize) as i128 - 4
 }

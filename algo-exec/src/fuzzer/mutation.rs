@@ -5,8 +5,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::ir::{FloatTy, HavocOrigin, Op};
-use cfa::{Choice, EdgeId, IntTy, MOST_ARGUMENTS, Program};
-use cfa_interp::{InputRequest, Inputs, Random};
+use cfa::{Choice, EdgeId, IntTy, MAX_ARGC, Program};
+use cfa_interp::{InputRequest, Inputs};
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 use rustc_hash::FxHashMap;
 
 use super::dictionary::{Dictionary, small};
@@ -80,7 +82,7 @@ enum Strategy {
 pub(crate) struct InputGenerator {
     program: Arc<Program>,
     dictionary: Rc<Dictionary>,
-    random: Random,
+    random: Pcg64Mcg,
     strategy: Strategy,
     /// The inverse probability that a library call fails; 0 for never.
     fault_one_in: usize,
@@ -105,14 +107,14 @@ impl InputGenerator {
         program: &Arc<Program>,
         dictionary: &Rc<Dictionary>,
         number: u64,
-        mut random: Random,
+        mut random: Pcg64Mcg,
     ) -> Self {
         let strategy = match SEEDS.get(number as usize) {
             Some(distribution) => Strategy::Uniform(*distribution),
             None if Self::sweeps(number) => {
                 Strategy::Uniform(Distribution::Same(i128::from(number / SWEEP)))
             }
-            None => match random.below(8) {
+            None => match random.random_range(0..8) {
                 0 | 1 => Strategy::Uniform(distribution(&mut random)),
                 2..=4 => Strategy::PerEdge,
                 _ => Strategy::Mixed,
@@ -153,11 +155,12 @@ impl InputGenerator {
         }
         // Either regenerate a suffix or mutate individual inputs.
         self.parent = Rc::clone(parent);
-        if self.random.below(2) == 0 {
-            self.prefix = self.random.below(parent.len() + 1);
+        if self.random.random_range(0..2) == 0 {
+            self.prefix = self.random.random_range(0..parent.len() + 1);
         } else {
             self.prefix = parent.len();
-            self.change_one_in = [2, 4, 16, parent.len().max(2)][self.random.below(4)];
+            self.change_one_in =
+                [2, 4, 16, parent.len().max(2)][self.random.random_range(0..4usize)];
         }
         self
     }
@@ -183,13 +186,15 @@ impl InputGenerator {
             &self.program.edge(edge).op
             && Choice::of(function).is_some_and(Choice::is_fault)
         {
-            return i128::from(self.fault_one_in != 0 && random.below(self.fault_one_in) == 0);
+            return i128::from(
+                self.fault_one_in != 0 && random.random_range(0..self.fault_one_in) == 0,
+            );
         }
         let distribution = match self.strategy {
             Strategy::Uniform(distribution) => distribution,
             Strategy::Mixed => distribution(random),
             Strategy::PerEdge => {
-                *self.by_edge.entry(edge).or_insert_with(|| match random.below(6) {
+                *self.by_edge.entry(edge).or_insert_with(|| match random.random_range(0..6) {
                     0 | 1 => Distribution::Same(small(random)),
                     // The worst case of a loop often needs the same input in every iteration.
                     2 => Distribution::Same(self.dictionary.integer(random)),
@@ -212,17 +217,17 @@ impl InputGenerator {
         let value = match distribution {
             Distribution::Same(value) => value,
             Distribution::Small => small(random),
-            Distribution::Bit => random.below(2) as i128,
-            Distribution::Medium => random.below(1152) as i128 - 128,
-            Distribution::Rarely(one_in) => i128::from(random.below(one_in) > 0),
+            Distribution::Bit => random.random_range(0..2usize) as i128,
+            Distribution::Medium => random.random_range(0..1152usize) as i128 - 128,
+            Distribution::Rarely(one_in) => i128::from(random.random_range(0..one_in) > 0),
             Distribution::Constant => self.dictionary.integer(random),
-            Distribution::Extreme => match random.below(6) {
+            Distribution::Extreme => match random.random_range(0..6) {
                 0 => ty.max() - 1,
                 1 => ty.min() + 1,
                 2 | 3 => ty.max(),
                 _ => ty.min(),
             },
-            Distribution::Any => i128::from(random.next()),
+            Distribution::Any => i128::from(random.next_u64()),
             Distribution::Counting => self.count,
             Distribution::CountingDown => -self.count,
         };
@@ -233,22 +238,23 @@ impl InputGenerator {
         let random = &mut self.random;
         let value = match distribution {
             Distribution::Same(value) => value as f64,
-            Distribution::Rarely(one_in) => f64::from(u8::from(random.below(one_in) > 0)),
+            Distribution::Rarely(one_in) => f64::from(u8::from(random.random_range(0..one_in) > 0)),
             Distribution::Small | Distribution::Bit => {
-                [-1.0, 0.0, 0.5, 1.0, 2.0, -0.5, 1.5, 10.0][random.below(8)]
+                [-1.0, 0.0, 0.5, 1.0, 2.0, -0.5, 1.5, 10.0][random.random_range(0..8usize)]
             }
             Distribution::Medium => {
-                (random.next() >> 11) as f64 / (1u64 << 53) as f64 * 200.0 - 100.0
+                (random.next_u64() >> 11) as f64 / (1u64 << 53) as f64 * 200.0 - 100.0
             }
             Distribution::Constant => match self.dictionary.doubles.len() {
                 0 => small(random) as f64,
                 n => {
-                    let value = self.dictionary.doubles[random.below(n)];
-                    [value, value, value.next_up(), value.next_down(), -value][random.below(5)]
+                    let value = self.dictionary.doubles[random.random_range(0..n)];
+                    [value, value, value.next_up(), value.next_down(), -value]
+                        [random.random_range(0..5usize)]
                 }
             },
-            Distribution::Extreme => EXTREME_FLOATS[random.below(8)],
-            Distribution::Any => f64::from_bits(random.next()),
+            Distribution::Extreme => EXTREME_FLOATS[random.random_range(0..8usize)],
+            Distribution::Any => f64::from_bits(random.next_u64()),
             Distribution::Counting => self.count as f64,
             Distribution::CountingDown => -self.count as f64,
         };
@@ -268,7 +274,7 @@ impl Inputs for InputGenerator {
         self.count += 1;
         let kept = match self.parent[..self.prefix].get(at) {
             Some((edge, value)) if *edge == asked.edge => (self.change_one_in == 0
-                || self.random.below(self.change_one_in) != 0)
+                || self.random.random_range(0..self.change_one_in) != 0)
                 .then_some(*value),
             Some(_) => {
                 // The run has left the recorded path.
@@ -284,10 +290,10 @@ impl Inputs for InputGenerator {
                 let truth = matches!(op, Op::Havoc { var, .. } if self.program.var(*var).truth);
                 let mut value = self.choose(asked.edge, ty);
                 if self.is_argument_count(asked.edge) {
-                    value = value.rem_euclid(MOST_ARGUMENTS as i128);
+                    value = value.rem_euclid(MAX_ARGC as i128);
                 }
                 if truth && value != 0 && value != 1 {
-                    i128::from(self.random.below(2) as u64)
+                    i128::from(self.random.random_range(0..2usize) as u64)
                 } else {
                     value
                 }
@@ -301,8 +307,8 @@ impl Inputs for InputGenerator {
         if self.bytes.len() >= MAX_INPUTS {
             return None;
         }
-        let byte = match self.random.below(4) {
-            0 => self.random.next() as u8,
+        let byte = match self.random.random_range(0..4) {
+            0 => self.random.next_u64() as u8,
             1 => 1,
             _ => 0,
         };
@@ -311,15 +317,15 @@ impl Inputs for InputGenerator {
     }
 }
 
-fn distribution(random: &mut Random) -> Distribution {
-    match random.below(16) {
+fn distribution(random: &mut Pcg64Mcg) -> Distribution {
+    match random.random_range(0..16) {
         0..=3 => Distribution::Small,
         4 | 5 => Distribution::Bit,
         6 => Distribution::Medium,
         7..=11 => Distribution::Constant,
         12 | 13 => Distribution::Extreme,
         14 => Distribution::Any,
-        _ if random.below(2) == 0 => Distribution::CountingDown,
+        _ if random.random_range(0..2) == 0 => Distribution::CountingDown,
         _ => Distribution::Counting,
     }
 }

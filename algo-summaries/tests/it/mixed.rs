@@ -7,7 +7,9 @@ use std::rc::Rc;
 
 use cfa::{IntTy, Options, Property, Source};
 use cfa_c::load;
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 use crate::proved;
 
@@ -42,56 +44,70 @@ impl Inputs for Tape {
     }
 }
 
-fn expression(dice: &mut Random, variables: &[String], depth: usize) -> String {
-    if depth == 0 || dice.below(7) == 0 {
-        return if dice.below(5) == 0 {
-            dice.pick(&NUMBERS).to_string()
+fn expression(dice: &mut Pcg64Mcg, variables: &[String], depth: usize) -> String {
+    if depth == 0 || dice.random_range(0..7) == 0 {
+        return if dice.random_range(0..5) == 0 {
+            NUMBERS.choose(dice).unwrap().to_string()
         } else {
-            variables[dice.below(variables.len())].clone()
+            variables[dice.random_range(0..variables.len())].clone()
         };
     }
     let mut part = || expression(dice, variables, depth - 1);
     let (one, other, third, fourth) = (part(), part(), part(), part());
-    match dice.below(12) {
+    match dice.random_range(0..12) {
         // A value combined with a condition on it, as in addition with carry.
-        0..2 => format!("({one} + ({one} {} {other}) + {third})", dice.pick(&["<", ">=", "=="])),
-        2..6 => format!("({one} {} {other})", dice.pick(&["+", "-", "+"])),
-        6 => format!("({one} {} {other})", dice.pick(&["<", "<=", "==", "!=", ">"])),
-        7 => format!("({})({one})", dice.pick(&TYPES).0),
-        8 => format!("({one} * {})", dice.pick(&["2", "3", "5u"])),
-        9 => format!("({one} {} {})", dice.pick(&["%", "/"]), dice.pick(&["2", "3", "4u", "10u"])),
-        10 => format!("({one} & {})", dice.pick(&["1", "7", "255"])),
-        _ => format!("({one} {} {other} ? {third} : {fourth})", dice.pick(&["<", "==", ">"])),
+        0..2 => format!(
+            "({one} + ({one} {} {other}) + {third})",
+            *["<", ">=", "=="].choose(dice).unwrap()
+        ),
+        2..6 => format!("({one} {} {other})", *["+", "-", "+"].choose(dice).unwrap()),
+        6 => format!("({one} {} {other})", *["<", "<=", "==", "!=", ">"].choose(dice).unwrap()),
+        7 => format!("({})({one})", TYPES.choose(dice).unwrap().0),
+        8 => format!("({one} * {})", *["2", "3", "5u"].choose(dice).unwrap()),
+        9 => format!(
+            "({one} {} {})",
+            *["%", "/"].choose(dice).unwrap(),
+            *["2", "3", "4u", "10u"].choose(dice).unwrap()
+        ),
+        10 => format!("({one} & {})", *["1", "7", "255"].choose(dice).unwrap()),
+        _ => format!(
+            "({one} {} {other} ? {third} : {fourth})",
+            *["<", "==", ">"].choose(dice).unwrap()
+        ),
     }
 }
 
 /// A program over two inputs, with their types and the result expression.
-fn computation(dice: &mut Random) -> (String, [&'static str; 2], String) {
+fn computation(dice: &mut Pcg64Mcg) -> (String, [&'static str; 2], String) {
     let mut text = "extern void abort(void); void reach_error(void) { abort(); }\n".to_string();
     for (ty, name) in TYPES {
         text += &format!("extern {ty} __VERIFIER_nondet_{name}(void);\n");
     }
     text += "int main(void) {\n";
     let mut variables = Vec::new();
-    let inputs = [dice.pick(&TYPES), dice.pick(&TYPES)];
+    let inputs = [*TYPES.choose(dice).unwrap(), *TYPES.choose(dice).unwrap()];
     for (ty, name) in inputs {
         text += &format!("{ty} v{} = __VERIFIER_nondet_{name}();\n", variables.len());
         variables.push(format!("v{}", variables.len()));
     }
-    for _ in 0..=dice.below(4) {
-        let depth = 1 + dice.below(3);
+    for _ in 0..=dice.random_range(0..4) {
+        let depth = 1 + dice.random_range(0..3usize);
         text += &format!(
             "{} v{} = {};\n",
-            dice.pick(&TYPES).0,
+            TYPES.choose(dice).unwrap().0,
             variables.len(),
             expression(dice, &variables, depth)
         );
         variables.push(format!("v{}", variables.len()));
     }
-    let (last, other) =
-        (variables.last().expect("there are inputs"), &variables[dice.below(variables.len())]);
-    let result =
-        format!("(unsigned long long)({last} {} {other})", dice.pick(&["-", "==", "<", "+"]));
+    let (last, other) = (
+        variables.last().expect("there are inputs"),
+        &variables[dice.random_range(0..variables.len())],
+    );
+    let result = format!(
+        "(unsigned long long)({last} {} {other})",
+        *["-", "==", "<", "+"].choose(dice).unwrap()
+    );
     (text, inputs.map(|(ty, _)| ty), result)
 }
 
@@ -118,14 +134,14 @@ fn results_of_executions_are_not_excluded() {
         .unwrap_or(30);
     let mut strong = 0;
     for seed in 1..=programs {
-        let mut dice = Random::new(seed);
+        let mut dice = Pcg64Mcg::seed_from_u64(seed);
         let (text, types, what) = computation(&mut dice);
         let mut inputs = || {
-            [(); 2].map(|()| match dice.below(3) {
-                0 => i128::from(dice.next()),
+            [(); 2].map(|()| match dice.random_range(0..3) {
+                0 => i128::from(dice.next_u64()),
                 _ => {
-                    dice.below(600) as i128 - 300
-                        + dice.pick(&[0, 0, 1 << 15, 1 << 16, 1 << 31, 1 << 63])
+                    dice.random_range(0..600usize) as i128 - 300
+                        + *[0, 0, 1 << 15, 1 << 16, 1 << 31, 1 << 63].choose(&mut dice).unwrap()
                 }
             })
         };

@@ -4,7 +4,8 @@
 
 use std::fmt::Write as _;
 
-use cfa_interp::Random;
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 use crate::proved;
 
@@ -194,7 +195,7 @@ impl Memory {
 }
 
 struct ProgramGenerator {
-    dice: Random,
+    dice: Pcg64Mcg,
     counters: usize,
     open: Vec<usize>,
     walks: usize,
@@ -203,19 +204,19 @@ struct ProgramGenerator {
 
 impl ProgramGenerator {
     fn value(&mut self, depth: usize) -> Value {
-        match self.dice.below(if depth > 2 { 5 } else { 8 }) {
-            0 => Value::Constant([0, 1, 2, -1, 5, 100][self.dice.below(6)]),
-            1 => Value::Variable(self.dice.below(4)),
-            2 | 3 => Value::Counter(self.open[self.dice.below(self.open.len())]),
-            4 | 5 if self.table && self.dice.below(2) == 0 => {
+        match self.dice.random_range(0..if depth > 2 { 5 } else { 8 }) {
+            0 => Value::Constant([0, 1, 2, -1, 5, 100][self.dice.random_range(0..6usize)]),
+            1 => Value::Variable(self.dice.random_range(0..4usize)),
+            2 | 3 => Value::Counter(self.open[self.dice.random_range(0..self.open.len())]),
+            4 | 5 if self.table && self.dice.random_range(0..2) == 0 => {
                 Value::Cell(self.place(), self.place())
             }
             4 | 5 => {
                 let place = self.place();
-                Value::Element(self.dice.below(2), place)
+                Value::Element(self.dice.random_range(0..2usize), place)
             }
             _ => {
-                let op = ['+', '+', '-', '*', '%'][self.dice.below(5)];
+                let op = ['+', '+', '-', '*', '%'][self.dice.random_range(0..5usize)];
                 Value::Binary(op, Box::new(self.value(depth + 1)), Box::new(self.value(depth + 1)))
             }
         }
@@ -223,44 +224,46 @@ impl ProgramGenerator {
 
     /// In loop nests, often a flattened two-dimensional index.
     fn place(&mut self) -> Place {
-        let counter = self.open[self.dice.below(self.open.len())];
-        let offset = [0, 0, 0, 1, -1][self.dice.below(5)];
+        let counter = self.open[self.dice.random_range(0..self.open.len())];
+        let offset = [0, 0, 0, 1, -1][self.dice.random_range(0..5usize)];
         let others: Vec<usize> =
             self.open.iter().copied().filter(|&other| other != counter).collect();
         let other = match others.as_slice() {
             [] => None,
-            _ if self.dice.below(2) == 0 => None,
-            others => {
-                Some((others[self.dice.below(others.len())], [2, 3, 4, 1][self.dice.below(4)]))
-            }
+            _ if self.dice.random_range(0..2) == 0 => None,
+            others => Some((
+                others[self.dice.random_range(0..others.len())],
+                [2, 3, 4, 1][self.dice.random_range(0..4usize)],
+            )),
         };
-        Place { counter, other, offset, from_end: self.dice.below(5) == 0 }
+        Place { counter, other, offset, from_end: self.dice.random_range(0..5) == 0 }
     }
 
     fn statements(&mut self, depth: usize) -> Vec<Statement> {
-        (0..=self.dice.below(2)).map(|_| self.statement(depth)).collect()
+        (0..=self.dice.random_range(0..2usize)).map(|_| self.statement(depth)).collect()
     }
 
     fn statement(&mut self, depth: usize) -> Statement {
-        match self.dice.below(if depth > 2 { 6 } else { 9 }) {
-            0 if self.dice.below(2) == 0 => Statement::Assign(3, Value::Constant(5)),
-            1 if self.dice.below(2) == 0 => self.extremum(),
-            0..=2 => Statement::Assign(2 + self.dice.below(2), self.value(1)),
-            3 if self.dice.below(3) == 0 => {
-                let (array, range, value) = (self.dice.below(2), self.steps(), self.value(1));
+        match self.dice.random_range(0..if depth > 2 { 6 } else { 9 }) {
+            0 if self.dice.random_range(0..2) == 0 => Statement::Assign(3, Value::Constant(5)),
+            1 if self.dice.random_range(0..2) == 0 => self.extremum(),
+            0..=2 => Statement::Assign(2 + self.dice.random_range(0..2usize), self.value(1)),
+            3 if self.dice.random_range(0..3) == 0 => {
+                let (array, range, value) =
+                    (self.dice.random_range(0..2usize), self.steps(), self.value(1));
                 self.walks += 1;
                 Statement::Walk { array, number: self.walks, range, value }
             }
-            3..=5 if self.table && self.dice.below(2) == 0 => {
+            3..=5 if self.table && self.dice.random_range(0..2) == 0 => {
                 let (row, column) = (self.place(), self.place());
                 Statement::Fill(row, column, self.value(1))
             }
             3..=5 => {
                 let place = self.place();
-                Statement::Store(self.dice.below(2), place, self.value(1))
+                Statement::Store(self.dice.random_range(0..2usize), place, self.value(1))
             }
             6 | 7 => {
-                let op = ["<", "==", "!="][self.dice.below(3)];
+                let op = ["<", "==", "!="][self.dice.random_range(0..3usize)];
                 let (a, b) = (self.value(2), self.value(2));
                 Statement::If(a, op, b, self.statements(depth + 1), self.statements(depth + 1))
             }
@@ -270,20 +273,27 @@ impl ProgramGenerator {
 
     /// `if (value < s) s = value;` or the same for the greatest value.
     fn extremum(&mut self) -> Statement {
-        let (value, var) = (self.value(1), 2 + self.dice.below(2));
+        let (value, var) = (self.value(1), 2 + self.dice.random_range(0..2usize));
         let now = Value::Variable(var);
-        let (left, right) =
-            if self.dice.below(2) == 0 { (value.clone(), now) } else { (now, value.clone()) };
+        let (left, right) = if self.dice.random_range(0..2) == 0 {
+            (value.clone(), now)
+        } else {
+            (now, value.clone())
+        };
         Statement::If(left, "<", right, vec![Statement::Assign(var, value)], Vec::new())
     }
 
     fn steps(&mut self) -> Steps {
-        let to = if self.dice.below(2) == 0 { None } else { Some(2 + self.dice.below(5) as i32) };
-        let while_less = self.dice.below(3) > 0;
+        let to = if self.dice.random_range(0..2) == 0 {
+            None
+        } else {
+            Some(2 + self.dice.random_range(0..5usize) as i32)
+        };
+        let while_less = self.dice.random_range(0..3) > 0;
         Steps {
-            from: self.dice.below(3) as i32,
+            from: self.dice.random_range(0..3usize) as i32,
             to,
-            step: [1, 1, 1, 2][self.dice.below(4)],
+            step: [1, 1, 1, 2][self.dice.random_range(0..4usize)],
             while_less,
         }
     }
@@ -294,8 +304,12 @@ impl ProgramGenerator {
         self.counters += 2;
         self.open.extend([row, column]);
         let value = self.value(2);
-        let mut at =
-            |counter| Place { counter, other: None, offset: 0, from_end: self.dice.below(2) == 0 };
+        let mut at = |counter| Place {
+            counter,
+            other: None,
+            offset: 0,
+            from_end: self.dice.random_range(0..2) == 0,
+        };
         let mut body = vec![Statement::Fill(at(row), at(column), value)];
         self.open.clear();
         for counter in [column, row] {
@@ -311,7 +325,7 @@ impl ProgramGenerator {
         self.open.push(counter);
         let body = self.statements(depth + 1);
         self.open.pop();
-        let (range, flag) = (self.steps(), self.dice.below(2) == 0);
+        let (range, flag) = (self.steps(), self.dice.random_range(0..2) == 0);
         Statement::Loop { counter, range, flag, body }
     }
 }
@@ -415,7 +429,7 @@ fn reachable_errors_are_not_excluded() {
         }
         let table = seed % 3 == 0;
         let mut generator = ProgramGenerator {
-            dice: Random::new(seed),
+            dice: Pcg64Mcg::seed_from_u64(seed),
             counters: 0,
             open: Vec::new(),
             walks: 0,
@@ -426,17 +440,20 @@ fn reachable_errors_are_not_excluded() {
             statements.push(generator.fill());
         }
         generator.table = table;
-        statements.extend((0..=generator.dice.below(3)).map(|_| generator.repeat(0)));
-        let (n, x) =
-            (1 + generator.dice.below(TABLE) as i32, [0, 3, -7, 1000][generator.dice.below(4)]);
+        statements
+            .extend((0..=generator.dice.random_range(0..3usize)).map(|_| generator.repeat(0)));
+        let (n, x) = (
+            1 + generator.dice.random_range(0..TABLE) as i32,
+            [0, 3, -7, 1000][generator.dice.random_range(0..4usize)],
+        );
         let mut memory = Memory { variables: [n, x, 0, 1], ..Memory::default() };
         // Out-of-bounds accesses are undefined.
         if memory.run(&statements).is_none() {
             continue;
         }
-        let at = generator.dice.below(8);
-        let (row, column) = (at % TABLE, generator.dice.below(TABLE));
-        let (what, value) = match generator.dice.below(if table { 6 } else { 3 }) {
+        let at = generator.dice.random_range(0..8usize);
+        let (row, column) = (at % TABLE, generator.dice.random_range(0..TABLE));
+        let (what, value) = match generator.dice.random_range(0..if table { 6 } else { 3 }) {
             3.. if row.max(column) < n as usize && memory.table[row][column].is_some() => {
                 (format!("m[{row}][{column}]"), memory.table[row][column].unwrap_or(0))
             }

@@ -4,7 +4,8 @@
 
 use std::fmt::Write as _;
 
-use cfa_interp::Random;
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 use crate::proved;
 
@@ -67,8 +68,8 @@ struct Program {
 }
 
 impl Program {
-    fn random(dice: &mut Random) -> Program {
-        let table = dice.below(2) == 0;
+    fn random(dice: &mut Pcg64Mcg) -> Program {
+        let table = dice.random_range(0..2) == 0;
         let tests = [
             Test::Last,
             Test::Edge,
@@ -79,16 +80,16 @@ impl Program {
             Test::Diagonal,
             Test::Across,
         ];
-        let writes = (0..=dice.below(2)).map(|_| Write {
-            array: if table { 0 } else { dice.below(2) },
-            turned: (dice.below(3) == 0, dice.below(3) == 0),
-            test: tests[dice.below(if table { 8 } else { 5 })],
-            constant: [-1, 0, 1, 2, 7][dice.below(5)],
-            factor: [0, 0, 0, 1, -1][dice.below(5)],
-            add: dice.below(6) == 0,
+        let writes = (0..=dice.random_range(0..2usize)).map(|_| Write {
+            array: if table { 0 } else { dice.random_range(0..2usize) },
+            turned: (dice.random_range(0..3) == 0, dice.random_range(0..3) == 0),
+            test: tests[dice.random_range(0..if table { 8 } else { 5 })],
+            constant: [-1, 0, 1, 2, 7][dice.random_range(0..5usize)],
+            factor: [0, 0, 0, 1, -1][dice.random_range(0..5usize)],
+            add: dice.random_range(0..6) == 0,
         });
         let writes = writes.collect();
-        Program { table, first: [dice.below(3) as i32, 0], writes }
+        Program { table, first: [dice.random_range(0..3usize) as i32, 0], writes }
     }
 
     /// The sums of the arrays after an execution with these indices.
@@ -168,11 +169,13 @@ impl Program {
 fn sums_that_an_execution_has_are_not_excluded() {
     let mut strong = 0;
     for seed in 1..=16u64 {
-        let mut dice = Random::new(seed);
+        let mut dice = Pcg64Mcg::seed_from_u64(seed);
         let program = Program::random(&mut dice);
-        let n = 1 + dice.below(5) as i32;
-        let visits: Vec<(i32, i32)> = (0..=dice.below(12))
-            .map(|_| (dice.below(n as usize) as i32, dice.below(n as usize) as i32))
+        let n = 1 + dice.random_range(0..5usize) as i32;
+        let visits: Vec<(i32, i32)> = (0..=dice.random_range(0..12usize))
+            .map(|_| {
+                (dice.random_range(0..n as usize) as i32, dice.random_range(0..n as usize) as i32)
+            })
             .collect();
         let sum = program.run(n, &visits);
         let text = program.text(&format!("n == {n} && s == {sum}"));

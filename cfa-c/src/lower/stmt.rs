@@ -49,7 +49,7 @@ impl<'a> Lower<'a> {
             Stmt::While(cond, body) => {
                 let (head, start, after) = (self.fresh(), self.fresh(), self.fresh());
                 self.flow_to(head, range);
-                self.loop_statement(LoopKind::Before, *body, range);
+                self.loop_statement(LoopKind::PreTest, *body, range);
                 let (kind, body) = (SiteKind::While, *body);
                 self.begin_site(Header { kind, range, init: None, body, test: head, start, after });
                 self.branch(*cond, start, after);
@@ -62,7 +62,7 @@ impl<'a> Lower<'a> {
             Stmt::DoWhile(body, cond) => {
                 let (head, test, after) = (self.fresh(), self.fresh(), self.fresh());
                 self.flow_to(head, range);
-                self.loop_statement(LoopKind::Behind, *body, range);
+                self.loop_statement(LoopKind::PostTest, *body, range);
                 let (kind, body) = (SiteKind::DoWhile, *body);
                 self.begin_site(Header { kind, range, init: None, body, test, start: head, after });
                 self.body(body, after, test)?;
@@ -180,7 +180,7 @@ impl<'a> Lower<'a> {
         }
         let (head, start, next, after) = (self.fresh(), self.fresh(), self.fresh(), self.fresh());
         self.flow_to(head, range);
-        self.loop_statement(LoopKind::Before, body, range);
+        self.loop_statement(LoopKind::PreTest, body, range);
         self.begin_site(Header {
             kind: SiteKind::For,
             range,

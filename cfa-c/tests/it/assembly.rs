@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Inline assembly that does nothing, and all other, which is not supported.
+//! Inline assembly: no-ops are accepted, everything else is unsupported.
 
 use cfa::Op;
 
@@ -11,7 +11,7 @@ fn unsupported(assembly: &str) -> usize {
 }
 
 #[test]
-fn what_does_nothing() {
+fn no_op_assembly() {
     for text in [
         "__asm__ __volatile__(\"\" : : : \"memory\")",
         "asm(\"nop\")",

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Values of constant expressions. The expected values are those that gcc 12 computes with -m32 and -m64.
+//! Values of constant expressions. The expected values are those that gcc 12 computes with -m32 and
+//! -m64.
 
 use cfa::{MachineModel, Op};
 

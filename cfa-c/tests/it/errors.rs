@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Texts that are refused: one clear message each, and never a panic.
+//! Invalid input yields one clear message and never a panic.
 
 use cfa::MachineModel;
 use expect_test::{Expect, expect};
@@ -14,7 +14,7 @@ fn check(text: &str, expect: Expect) {
 }
 
 #[test]
-fn broken_texts() {
+fn syntax_errors() {
     check(
         "int main(void) { int x; if (x) { x = 1;",
         expect!["t.c:1:32: '{' is never closed; is the file complete?"],
@@ -58,7 +58,7 @@ fn broken_texts() {
 }
 
 #[test]
-fn what_is_not_read() {
+fn unsupported_syntax() {
     check(
         "#include <stdio.h>\nint main(void) { return 0; }",
         expect![
@@ -99,6 +99,12 @@ fn what_is_not_read() {
 
 #[test]
 fn deep_nesting() {
+    // Unoptimised builds need more than the default stack of a test thread.
+    let thread = std::thread::Builder::new().stack_size(64 << 20);
+    thread.spawn(check_deep_nesting).unwrap().join().unwrap();
+}
+
+fn check_deep_nesting() {
     let nested = |open: &str, close: &str, levels: usize| {
         format!("int main(void) {{ int x; {}x = 1;{} }}", open.repeat(levels), close.repeat(levels))
     };

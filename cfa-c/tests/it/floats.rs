@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Floating point: conversions and operators as operations on bits, and the functions of `<math.h>`.
+//! Floating point: conversions and operators as operations on bits, and the functions of
+//! `<math.h>`.
 
 use cfa::exprs::closed_value;
 use cfa::{HavocOrigin, MachineModel, Op};
@@ -131,7 +132,7 @@ fn results_that_are_not_modelled() {
     );
 }
 
-/// How many results may be open because they may not be numbers, in a program with the statements.
+/// The number of results whose NaN bits are nondeterministic.
 fn open_nans(statements: &str) -> usize {
     let text = format!(
         "typedef unsigned long long U; void *malloc(unsigned long), *memcpy(void *, const void *, unsigned long);
@@ -151,17 +152,17 @@ fn open_nans(statements: &str) -> usize {
 }
 
 #[test]
-fn bits_of_what_is_not_a_number_are_open_where_they_are_seen() {
+fn observed_nan_bits_are_nondeterministic() {
     let unseen = [
         "d = d * e; x = d != d",
         "d = -fabs(d + e); x = __builtin_isnan(d) + __builtin_isinf(d) + __builtin_isfinite(-d)",
         "a[x] = d / e; d = a[1]; x = d < 1",
         "p.d = d - e; p.i = 3; q = p; x = q.i + (q.d > 0)",
-        // What comes from outside has the bits that it has.
+        // The bits of inputs are exact.
         "u = word(d); x = u >> 63; e = d + 1; x += same(e) > 0",
-        // A number is never anything else.
+        // Conversion from an integer never yields NaN.
         "d = x; u = word(d); x = u >> 63",
-        // The first bits are seen, not those of what is computed from them.
+        // Only the bits of the operand are observed.
         "u = word(d); e = d * d; x = (int)e",
         "e = global; x = fpclassify(sqrtf(e))",
     ];

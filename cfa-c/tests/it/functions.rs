@@ -156,7 +156,7 @@ fn assumptions_and_ends() {
     );
 }
 
-/// What is evaluated once, or whose number is not counted, is not taken for something else.
+/// Initialisers and sizes that cannot be lowered exactly are unsupported.
 #[test]
 fn initialisers_and_sizes_that_are_refused() {
     for (text, construct) in [
@@ -279,7 +279,7 @@ fn unsupported_constructs() {
 }
 
 #[test]
-fn dead_code_goes_away() {
+fn dead_code_is_removed() {
     check(
         "void unused(void) { int a[2]; a[0] = 1; }
          int main(void) { return 0; int a; a = 1; L: goto L; }",
@@ -427,7 +427,7 @@ fn empty_parentheses_take_any_arguments() {
 }
 
 #[test]
-fn last_calls_of_itself_are_loops() {
+fn tail_recursion_becomes_a_loop() {
     check(
         "extern unsigned u(void);
          unsigned f(unsigned a, unsigned b, int *p) { if (a == *p) return b; unsigned c = u(); return f(b, a - c, p); }
@@ -472,7 +472,7 @@ fn last_calls_of_itself_are_loops() {
 }
 
 #[test]
-fn calls_of_itself_that_are_no_loops() {
+fn other_recursion_is_kept() {
     let table = [
         (0, "unsigned f(unsigned a) { if (*q) return f(a - 1); return 0; }", "a loop"),
         (

@@ -151,7 +151,8 @@ fn reproduce(
     ))
 }
 
-/// Supplies the case, glibc's trace and a sequence of choices; then proposes values for the next one.
+/// Supplies the case, glibc's trace and a sequence of choices; then proposes values for the next
+/// one.
 struct Oracle<'a> {
     program: &'a Program,
     case: i128,

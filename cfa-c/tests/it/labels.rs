@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Jumps to values that are no labels.
+//! Computed gotos to invalid targets.
 
 use cfa::Op;
 
 #[test]
-fn other_values_are_not_supported_before_all_labels() {
+fn invalid_goto_targets_are_unsupported() {
     let text =
         "void reach_error(void); int nondet_int(void); int main(void) { int x = nondet_int(); void *p = x ? &&a : 0;
         goto *p; a: if (!x) reach_error(); return 0; }";
@@ -13,7 +13,7 @@ fn other_values_are_not_supported_before_all_labels() {
         program.edges.iter().filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
     let behind = unsupported.next().expect("there is one").dst;
     assert!(unsupported.next().is_none());
-    // The error can be reached along the edges behind it.
+    // The error is reachable from the unsupported edge.
     let (mut todo, mut seen) = (vec![behind], std::collections::BTreeSet::new());
     while let Some(node) = todo.pop() {
         if seen.insert(node) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Functions without body: definitions from the library, and what unknown ones mean.
+//! Library models and undefined functions.
 
 use cfa::{HavocOrigin, Op, Options, Program, Source, UndefinedFunctions};
 
@@ -95,7 +95,8 @@ fn formats_that_store_numbers() {
     }
 }
 
-/// Systems differ in whether `swprintf` gets the size of its buffer, and in the width of its characters.
+/// Systems differ in whether `swprintf` gets the size of its buffer, and in the width of its
+/// characters.
 #[test]
 fn functions_that_differ_between_systems() {
     let with = |text: &str| unsupported(&load(text)).len();
@@ -107,9 +108,9 @@ fn functions_that_differ_between_systems() {
     assert_eq!(with(&format!("{standard} int n; return swprintf(b, 9, (int *)0, &n); }}")), 1);
 }
 
-/// A run that passes what is not followed is no counterexample: `sprintf` writes one text only.
+/// Unmodelled output of `sprintf` cannot support a counterexample.
 #[test]
-fn what_is_not_followed_has_no_value() {
+fn unmodelled_output_is_poison() {
     let program = load(
         "int sprintf(char *, const char *, ...); int main(void) { char b[9]; return sprintf(b, \"%f\", 0.5); }",
     );
@@ -129,9 +130,9 @@ fn what_is_not_followed_has_no_value() {
     assert!(program.edges.iter().any(|edge| unmodelled(&edge.op)));
 }
 
-/// What a program reads by formats: numbers and words are inputs, characters only if nothing before them restricts them.
+/// Scanned numbers and words are inputs; characters only if no earlier conversion constrains them.
 #[test]
-fn what_formats_read() {
+fn scanf_inputs() {
     let origins = |main: &str| {
         let text = format!(
             "typedef struct F F; extern F *in; int scanf(const char *, ...); int __isoc99_fscanf(F *, const char *, ...);
@@ -151,7 +152,7 @@ fn what_formats_read() {
         found.sort();
         found
     };
-    // The library's functions for words, which are there with each of these functions.
+    // Ignore the word-scanning helpers, which are always linked.
     let others = |found: &mut Vec<String>, names: &[&str]| {
         for name in names {
             let at = found
@@ -200,7 +201,7 @@ fn what_formats_read() {
     assert_eq!(found, ["result of 'sscanf'"; 4]);
 }
 
-/// A variable whose address is only there for `scanf` to say where a number goes is not in memory.
+/// Passing its address to `scanf` does not force a variable into memory.
 #[test]
 fn variables_that_are_read_by_formats() {
     let stores = |main: &str| {
@@ -216,7 +217,7 @@ fn variables_that_are_read_by_formats() {
     assert_eq!(stores("int k, *p = &k; scanf(\"%d\", p); return k;"), 1);
 }
 
-/// A call of `scanf` and what uses the variable that it writes are evaluated in any order, if C says no more.
+/// A call of `scanf` may be unsequenced with a use of the variable it writes.
 #[test]
 fn orders_of_reading_by_formats() {
     let refused = |main: &str| {
@@ -266,7 +267,7 @@ fn library_functions_have_definitions() {
 }
 
 #[test]
-fn the_program_comes_first() {
+fn user_definitions_override_models() {
     let program = load(
         "int isdigit(int c) { return 7; } int abs(int, int); int main(void) { return isdigit(1) + abs(1, 2); }",
     );
@@ -277,9 +278,9 @@ fn the_program_comes_first() {
     assert_eq!(program.assumptions.len(), 1, "{:?}", program.assumptions);
 }
 
-/// C leaves open which elements are compared, so a comparison must do nothing else.
+/// The order of comparisons is unspecified, so comparators must be side-effect-free.
 #[test]
-fn comparisons_that_do_more() {
+fn comparators_with_side_effects() {
     for (compare, count) in [
         ("return *(int *)a - *(int *)b;", 0),
         ("calls++; return *(int *)a - *(int *)b;", 1),
@@ -300,7 +301,7 @@ fn comparisons_that_do_more() {
     }
 }
 
-/// A function of the program that is called like the one of the library that gives `errno` any value does what it says.
+/// A user function keeps its definition even if it has the name of an intrinsic.
 #[test]
 fn names_of_the_library_in_programs() {
     let program = load(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Names that mean something else than their declarations say, and code that runs without a call.
+//! Symbol aliases and implicitly executed code.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,8 @@ use cfa::{NodeId, Op, Program, Property};
 
 use crate::load;
 
-/// The unsupported constructs that can be reached along edges, and whether something else leads to an error.
+/// The unsupported constructs that can be reached along edges, and whether something else leads to
+/// an error.
 fn found(text: &str) -> (Vec<String>, bool) {
     let program = load(&format!("void reach_error(void); {text}"));
     let reachable = reachable(&program);
@@ -42,7 +43,7 @@ fn reachable(program: &Program) -> BTreeSet<NodeId> {
 }
 
 #[test]
-fn code_that_nobody_calls() {
+fn implicitly_executed_code() {
     for text in [
         "__attribute__((constructor)) void f(void) { reach_error(); } int main(void) { return 0; }",
         "void f(void) __attribute__((__destructor__)); void f(void) { reach_error(); } int main(void) { return 0; }",
@@ -61,7 +62,7 @@ fn code_that_nobody_calls() {
 }
 
 #[test]
-fn other_names() {
+fn aliases() {
     for text in [
         "void g(void) { reach_error(); } void f(void) __attribute__((alias(\"g\"))); int main(void) { f(); return 0; }",
         "void f(void) __asm__(\"g\"); void g(void) { reach_error(); } int main(void) { f(); return 0; }",

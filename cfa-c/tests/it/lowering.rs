@@ -414,7 +414,7 @@ fn side_effects_in_order() {
 }
 
 #[test]
-fn short_circuit_keeps_effects_apart() {
+fn short_circuit_guards_side_effects() {
     check_body(
         "if (x++ && y++) z = 1; z = x++ || y; x && f(2);",
         expect![[r#"

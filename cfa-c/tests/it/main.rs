@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Tests of the front end on small C programs; every loaded program goes through the verifier first.
+//! Tests of the front end on small C programs; every loaded program goes through the verifier
+//! first.
 
 mod assembly;
 mod conversions;
@@ -9,12 +10,12 @@ mod floats;
 mod functions;
 mod glibc;
 mod labels;
-mod layouts;
 mod library;
 mod links;
 mod lowering;
 mod memory;
 mod orders;
+mod placement;
 mod pointers;
 mod repair;
 mod unsequenced;
@@ -46,8 +47,8 @@ fn check(text: &str, expect: Expect) {
     expect.assert_eq(&(lines.join("\n") + "\n"));
 }
 
-/// Compares the dump of the body of `main`, which is put around statements; `x`, `y`, `z` are `int` variables and
-/// functions are declared as usual.
+/// Compares the dump of the body of `main`, which is put around statements; `x`, `y`, `z` are `int`
+/// variables and functions are declared as usual.
 fn check_body(statements: &str, expect: Expect) {
     let text = format!("{PRELUDE}int main(void) {{ {statements} }}");
     let dump = load(&text).dump();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Objects in memory: programs whose results are those of compiled ones, on both machines. While they run it is checked
-//! that no byte is accessed through two regions, and that regions of cells are accessed by cells.
+//! Memory semantics against gcc under both data models. The reference executor also checks that
+//! regions are disjoint and that cell regions are accessed at their width.
 
 use std::collections::BTreeMap;
 
@@ -286,7 +286,7 @@ fn widths(program: &Program, object: &str) -> Vec<Option<u32>> {
 }
 
 #[test]
-fn positions_that_are_known_later_make_cells() {
+fn late_resolved_indices_yield_cell_regions() {
     // `get` comes before the values of `at` and `base`.
     let text = format!(
         "{PRELUDE}{}",
@@ -305,8 +305,8 @@ int main(void) { at = 1; base = h; set(7); at = 2; base = h + 1; set(8); mix(get
 }
 
 #[test]
-fn positions_without_a_value_make_bytes() {
-    // Nothing returns from `never`, and nothing is known of what it gives.
+fn unresolved_indices_yield_byte_regions() {
+    // `never` does not return, so its abstract result is bottom.
     let text = "int g[3]; int never(void) { for (;;) ; } int main(void) { g[1] = 2; g[0] = g[never()]; return g[1]; }";
     let program = crate::try_load(text, MachineModel::Ilp32).expect("it can be read");
     assert_eq!(widths(&program, "g"), [None]);
@@ -314,7 +314,7 @@ fn positions_without_a_value_make_bytes() {
 
 #[test]
 fn addresses_that_are_known_later_are_no_inputs() {
-    // `main` comes before the values of the members, through the one of which it reads at a position from outside.
+    // `main` is analysed before the members get their values, and indexes one by an input.
     let text = "void *malloc(unsigned long); unsigned nondet_uint(void);
 struct buffer { char *bytes; unsigned count; } b;
 int main(void) { void make(struct buffer *); make(&b); unsigned at = nondet_uint(); return at < b.count ? b.bytes[at] : 0; }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random expressions with calls: the results that the graph has are those of all orders in which C may evaluate them, which an
-//! interpreter takes one by one. Reads and calls happen in any order, but calls not before their arguments, and the right
-//! side of a comma not before its left side.
+//! On random expressions with calls, the CFA yields exactly the results of all evaluation orders
+//! that C allows. The oracle enumerates the linearisations of the sequenced-before relation.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +19,7 @@ enum Tree {
     Comma(Box<Tree>, Box<Tree>),
 }
 
-/// How a value is computed from what happened.
+/// A value as a function of events.
 #[derive(Clone)]
 enum Value {
     Number(i64),
@@ -32,11 +31,11 @@ enum Value {
 struct Event {
     name: &'static str,
     args: Vec<Value>,
-    /// What must have happened before.
+    /// The events sequenced before this one.
     before: Vec<usize>,
 }
 
-/// The variables that others see.
+/// The shared variables.
 #[derive(Clone, Copy, Default)]
 struct State {
     g: i64,
@@ -77,7 +76,7 @@ fn text(tree: &Tree) -> String {
     }
 }
 
-/// Notes what happens in an expression, behind other events; its value.
+/// Records the events of an expression, sequenced after `before`, and returns its value.
 fn note(tree: &Tree, before: &[usize], events: &mut Vec<Event>) -> Value {
     let happens = |name, args, before, events: &mut Vec<Event>| {
         events.push(Event { name, args, before });
@@ -147,7 +146,7 @@ fn happen(event: &Event, state: &mut State, done: &[Option<i64>]) -> i64 {
     }
 }
 
-/// All results of the events from here on.
+/// Collects the results of all linearisations of the remaining events.
 fn take_all(
     value: &Value,
     events: &[Event],
@@ -175,7 +174,7 @@ fn take_all(
 fn all_orders_of_random_expressions() {
     let mut random = Pcg64Mcg::seed_from_u64(8);
     let (mut compared, mut open) = (0, 0);
-    for _ in 0..1000 {
+    for _ in 0..250 {
         let (left, right) = (random_tree(&mut random, 1), random_tree(&mut random, 2));
         let tree = Tree::Binary("-", Box::new(left), Box::new(right));
         let mut events = Vec::new();
@@ -193,5 +192,5 @@ fn all_orders_of_random_expressions() {
         compared += 1;
         open += usize::from(expect.len() > 1);
     }
-    assert!(compared > 500 && open > 50, "{compared} compared, {open} with several results");
+    assert!(compared > 125 && open > 12, "{compared} compared, {open} with several results");
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Pointers as integers: what they are copied, compared and converted to, and what lies at addresses.
+//! Pointers as integers: copies, comparisons, conversions and dereferences.
 
 use expect_test::{Expect, expect};
 
@@ -300,8 +300,7 @@ fn pointers_from_outside() {
               n7 -> n8: main::__ret = e == 0
         "#]],
     );
-    // Whether the object of an unknown function is one of the program is nothing that a counterexample can rest on, unless it is
-    // compared with one.
+    // Pointers returned by undefined functions may alias objects of the program.
     check(
         "int g, *p = &g, *get(void); int main(void) { int *q = get(); *q = 1; return g; }",
         expect![[r#"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What tree-sitter-c reads differently from C: every shape that is known, with the value that C gives it.
+//! Constructs that tree-sitter-c misparses, checked against their values in C.
 
 use cfa::{MachineModel, Op};
 
@@ -223,7 +223,7 @@ fn names_of_types_have_scopes() {
 }
 
 #[test]
-fn what_the_grammar_does_not_know() {
+fn constructs_missing_from_the_grammar() {
     assert_eq!(result("main() { return 3; }"), 3);
     assert_eq!(result("static int s; main(n) int n; { return s + 3; }"), 3);
     assert_eq!(
@@ -299,8 +299,8 @@ fn alignment() {
         "static alignas(sizeof(int)) const int c = 3;",
         "const _Alignas(0) int c = 3;",
     ] {
-        let text = format!("int main(void) {{ {text} return c; }}");
-        assert_eq!(result(&text), 3, "{text}");
+        let local = format!("int main(void) {{ {text} return c; }}");
+        assert_eq!(result(&local), 3, "{local}");
         let text = format!("{text} int main(void) {{ return c; }}");
         assert_eq!(result(&text), 3, "{text}");
     }
@@ -309,7 +309,7 @@ fn alignment() {
 }
 
 #[test]
-fn what_compilers_disagree_on_is_not_supported() {
+fn compiler_dependent_constructs_are_unsupported() {
     let program = load(
         "struct s { unsigned long long w : 40; } s;
          int main(void) { s.w = 3; return (s.w << 30) > 0; }",

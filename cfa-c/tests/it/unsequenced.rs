@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Orders of evaluation that C leaves open: all of them are explored, or the place is not supported; nothing else is refused.
+//! Unspecified evaluation orders are either all explored or reported as unsupported.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -38,14 +38,14 @@ fn is_choice(op: &Op) -> bool {
     }
 }
 
-/// How many places are refused, and how many choices there are.
+/// The numbers of unsupported expressions and of order choices.
 pub(super) fn places(program: &Program) -> (usize, usize) {
     let refused = |op: &Op| matches!(op, Op::Unsupported { construct } if construct.contains("order of evaluation"));
     let count = |is: &dyn Fn(&Op) -> bool| program.edges.iter().filter(|edge| is(&edge.op)).count();
     (count(&refused), count(&is_choice))
 }
 
-/// Makes inputs of the choices, which have no value that a run could be based on.
+/// Turns the unmodelled order choices into inputs.
 fn choices_as_inputs(program: &mut Program) {
     for edge in &mut program.edges {
         if is_choice(&edge.op)
@@ -133,7 +133,7 @@ fn all_orders_are_explored() {
         // The arguments of a call are evaluated before it.
         ("x = 10 * two(next(), 5) + next()", vec![-38, -29]),
         ("x = 10 * two(next(), next()) + other()", vec![-9, 11]),
-        // Within others: which of the calls on both sides come first.
+        // Nested in a conditional.
         ("x = i ? 1 : 10 * next() + get()", vec![10, 11]),
         ("x = 10 * (i ? next() : set(5)) + get()", vec![50, 55]),
     ] {
@@ -144,7 +144,7 @@ fn all_orders_are_explored() {
 #[test]
 fn orders_that_are_refused() {
     for statement in [
-        // More than one thing matters.
+        // Several conflicts.
         "x = next() + two(next(), g)",
         "x = two(next(), g++)",
         "x = set(g) + set(g + 1)",
@@ -152,7 +152,7 @@ fn orders_that_are_refused() {
         "while (i < 3 && ({ while (get() < i) next(); 1; }) + get()) i++",
         "x = next() + next() + next() + next() + next()",
         "g = 1; x = 10 * (get() ? get() : 7) + set(0)",
-        // Atomic access is one by a call.
+        // Atomic builtins count as calls.
         "x = __sync_fetch_and_add(p, 1) - __sync_fetch_and_add(p, 2)",
         "x = two(*p, __atomic_exchange_n(p, 3, 5))",
         // A structure in memory that is passed.
@@ -219,9 +219,9 @@ fn orders_that_do_not_matter() {
     );
 }
 
-/// What stands in front of the place is not touched, and what is refused is refused before anything is evaluated.
+/// The unsupported edge precedes all operands and leaves earlier code intact.
 #[test]
-fn the_place() {
+fn position_of_the_unsupported_edge() {
     crate::check(
         "int g; int f(void) { return ++g; } int main(void) { int x = 1; if (x) return f() + (f(), f()); return 2; }",
         expect_test::expect![[r#"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Variable arguments: what is not what a program asks for is not supported where it is reached.
+//! Variadic functions: mismatched arguments are unsupported when reached.
 
 use std::rc::Rc;
 
@@ -41,7 +41,7 @@ fn run(body: &str) -> String {
 }
 
 #[test]
-fn arguments_of_the_types_that_are_asked_for() {
+fn matching_arguments() {
     for body in [
         "return sum(0)",
         "return sum(2, 1, (char)2)",
@@ -61,7 +61,7 @@ fn arguments_of_the_types_that_are_asked_for() {
 }
 
 #[test]
-fn other_arguments() {
+fn mismatched_arguments() {
     let other = "variable argument of a mismatched type, or past the last one";
     for body in [
         "return sum(1)",

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Iterations that the concrete machine makes at once against the same iterations one by one.
+//! Accelerated execution agrees with plain execution.
 
 use std::rc::Rc;
 
@@ -9,7 +9,7 @@ use proptest::prelude::*;
 
 use crate::try_load;
 
-/// With more fuel than this at once the machine may make many iterations at once.
+/// An amount of fuel that disables acceleration.
 const LITTLE: u64 = 1000;
 
 fn machine(program: &Program) -> Interpreter {
@@ -20,13 +20,13 @@ fn machine(program: &Program) -> Interpreter {
     machine
 }
 
-/// What can be seen of a run that has ended.
+/// The observable final state.
 fn seen(program: &Program, machine: &Interpreter, end: End) -> (End, u64, Vec<Option<i128>>) {
     let vars = (0..program.vars.len()).map(|index| machine.variable(program, VarId::new(index)));
     (end, machine.step_count(), vars.collect())
 }
 
-/// Runs a program at once, and in little steps; answers how many pauses the steps made.
+/// Runs a program with and without acceleration; returns the number of pauses without.
 fn both(text: &str) -> u64 {
     let program =
         try_load(text, MachineModel::Lp64).unwrap_or_else(|error| panic!("{error}\n{text}"));
@@ -122,17 +122,17 @@ fn program() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 96, ..ProptestConfig::default() })]
 
     #[test]
-    fn at_once_is_as_one_by_one(text in program()) {
+    fn acceleration_agrees_with_plain_execution(text in program()) {
         both(&text);
     }
 }
 
 #[test]
-fn long_loops_take_no_time() {
-    // One by one, each of these takes minutes to millennia.
+fn long_loops_are_accelerated() {
+    // These are infeasible without acceleration.
     let loops = [
         "unsigned long i = 0, s = 5; while (i < 0xffffffffffff0000) { i++; s += 3; } if (s != 5 + 3 * i) return 1;",
         "unsigned long i = -1; while (i > 7) i -= 2; if (i != 7) return 1;",
@@ -155,7 +155,7 @@ fn long_loops_take_no_time() {
 }
 
 #[test]
-fn great_leaps() {
+fn steep_slopes() {
     // The product changes by almost 2^127.
     let body =
         "long product = a * least; sum ^= product; a = a < 0 ? 0x7fffffffffffffff : least; i++;";

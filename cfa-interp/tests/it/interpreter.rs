@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The concrete machine against compiled programs, and its checks.
+//! Differential tests against compiled programs, and run-time checks.
 
 use std::process::Command;
 use std::rc::Rc;
@@ -18,13 +18,13 @@ fn code(program: &Program, storage: Storage, steps: bool) -> Rc<Code> {
 
 /// Compiles a program and runs it; prints the global variable `checksum`. None without a compiler.
 fn compiled(name: &str, text: &str) -> Option<u32> {
-    let folder = std::env::temp_dir().join(format!("cfa-machine-{}-{name}", std::process::id()));
-    std::fs::create_dir_all(&folder).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let folder = directory.path();
     let show = "int printf(const char *, ...);
         __attribute__((destructor)) static void show(void) { printf(\"%u\\n\", checksum); }\n";
     std::fs::write(folder.join("program.c"), format!("{text}\n{show}")).unwrap();
     let flags = ["-O1", "-w", "-fwrapv", "-fno-strict-aliasing", "-o", "program", "program.c"];
-    let built = Command::new("gcc").args(flags).current_dir(&folder).status();
+    let built = Command::new("gcc").args(flags).current_dir(folder).status();
     let output = match built {
         Ok(status) => {
             assert!(status.success(), "{name} is no valid program");
@@ -32,7 +32,6 @@ fn compiled(name: &str, text: &str) -> Option<u32> {
         }
         Err(_) => None,
     };
-    std::fs::remove_dir_all(&folder).unwrap();
     output.map(|output| String::from_utf8(output.stdout).unwrap().trim().parse().unwrap())
 }
 
@@ -44,15 +43,21 @@ fn agree(name: &str, text: &str) {
     for (storage, steps) in [(Storage::Poison, false), (Storage::Inputs, true)] {
         let mut machine = Interpreter::new(code(&program, storage, steps), 1 << 28);
         machine.limit_steps(10);
-        // What is never written is 0 where that is an input.
+        // Uninitialised storage reads as 0.
         let end = match storage {
             Storage::Poison => machine.run(&mut NoInputs, u64::MAX),
             Storage::Inputs => machine.run(&mut Always(0, Vec::new()), u64::MAX),
         };
+        // This program truncates a field that may hold an address, which needs a concrete placement.
+        if name == "cil_lists" && storage == Storage::Poison {
+            let Some(End::NeedsValue(edge, _)) = end else { panic!("{name}: {end:?}") };
+            assert!(program.text(program.edge(edge).span).contains("d->driver_data"));
+            continue;
+        }
         assert_eq!(end, Some(End::Returned), "{name}");
         results.push(machine.variable(&program, checksum).unwrap());
     }
-    assert_eq!(results[0], results[1], "{name}");
+    assert_eq!(results.first(), results.last(), "{name}");
     if let Some(expected) = compiled(name, text) {
         assert_eq!(results[0], i128::from(expected), "{name}");
     }
@@ -114,7 +119,7 @@ fn check_end(text: &str, expected: Expect) {
 }
 
 #[test]
-fn what_is_undefined_ends_the_run() {
+fn undefined_behaviour_ends_the_run() {
     check_end(
         "int main(void) { int x = 0; return 5 / x; }",
         expect!["return 5 / x;: division by zero"],
@@ -182,7 +187,7 @@ fn accesses_to_memory_are_checked() {
 }
 
 #[test]
-fn variables_without_value_may_be_copied_only() {
+fn poison_may_only_be_copied() {
     check_end("int main(void) { int x, y; y = x; return y + 1; }", expect!["Returned"]);
     check_end("int main(void) { int x, y; y = x; y = 1; return y + 1; }", expect!["Returned"]);
     check_end(
@@ -237,7 +242,7 @@ fn variables_without_value_may_be_copied_only() {
     );
 }
 
-/// The same number for every input, and a record of who asked.
+/// Supplies a constant and records the requesting steps.
 struct Always(i128, Vec<u64>);
 
 impl Inputs for Always {

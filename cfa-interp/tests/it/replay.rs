@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The replay of counterexamples on small C programs. A walk through the automaton makes the steps; which branches it
-//! takes and which inputs it gives is up to each test.
+//! Replay of counterexamples built from given branches and inputs.
 
 use cfa::ir::Op;
 use cfa::{NodeId, Options, Program, Source};
@@ -19,8 +18,8 @@ fn error(program: &Program) -> NodeId {
     call.expect("the program calls reach_error").1
 }
 
-/// Walks from the entry, taking the given branches and giving the given inputs, until reach_error is called or the
-/// branches are used up.
+/// Walks from the entry, taking the given branches and giving the given inputs, until reach_error
+/// is called or the branches are used up.
 fn walk(program: &Program, branches: &[bool], inputs: &[i128]) -> Counterexample {
     let mut cex = Counterexample::default();
     let (mut branches, mut inputs) = (branches.iter(), inputs.iter());
@@ -71,7 +70,7 @@ const BRANCH: &str =
     "int main(void) { int x = __VERIFIER_nondet_int(); if (x * x == 49) reach_error(); return 0; }";
 
 #[test]
-fn a_real_run_is_believed() {
+fn a_feasible_path_is_accepted() {
     check(BRANCH, &[true], &[7], expect!["believed"]);
     check(BRANCH, &[true], &[-7], expect!["believed"]);
 }
@@ -150,7 +149,7 @@ fn is_assignment(program: &Program, edge: cfa::EdgeId) -> bool {
 }
 
 #[test]
-fn stray_inputs_and_other_ends_are_not_believed() {
+fn stray_inputs_and_wrong_targets_are_rejected() {
     let program = program(BRANCH);
     let good = walk(&program, &[true], &[7]);
     let target = error(&program);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Laws of the expression store: folding and simplification never change a value nor whether there is one.
+//! Simplification preserves value and definedness.
 
 use cfa::eval::{binary_value, cmp_value, unary_value};
 use cfa::{BinOp, CmpOp, ExprId, Exprs, IntTy, UnOp, Undefined, VarId, eval};
@@ -70,7 +70,7 @@ struct Build<'e> {
 }
 
 impl Build<'_> {
-    /// The expression and, computed apart from it, its value.
+    /// The expression and its independently computed value.
     fn build(&mut self, tree: &Tree) -> (ExprId, Result<i128, Undefined>) {
         match tree {
             Tree::Const(value) => {

@@ -22,7 +22,8 @@ fn shown(loops: &Loops, l: &cfa::Loop) -> String {
 }
 
 fn heads_cut_all_cycles(program: &Program) -> bool {
-    // Without the edges into heads the graph must be acyclic, so nodes can be removed in topological order.
+    // Without the edges into heads the graph must be acyclic, so nodes can be removed in
+    // topological order.
     let mut open: Vec<usize> = program
         .node_ids()
         .map(|node| {

@@ -23,6 +23,7 @@ fn values_are_current_when_they_are_read_or_were_written_last() {
             .filter(|name| name.len() == 1)
             .collect()
     };
-    // At the head of the outer loop j is written before it is read; at the last one i and j keep their values.
+    // At the head of the outer loop j is written before it is read; at the last one i and j keep
+    // their values.
     assert_eq!(heads.iter().map(|&head| known(head)).collect::<Vec<_>>(), ["in", "ijn", "ijkn"]);
 }

@@ -32,7 +32,8 @@ fn only_the_path_is_left() {
         restricted.node(dead).leaving.is_empty()
             && !restricted.leading_to(&targets).contains(&dead)
     );
-    // Nothing is changed when all edges are on the path; nothing but the entry is left when none is.
+    // Nothing is changed when all edges are on the path; nothing but the entry is left when none
+    // is.
     let whole = program.path_program(&program.edge_ids().collect());
     assert_eq!(whole.nodes.len(), program.nodes.len());
     let none = program.path_program(&BTreeSet::new());

@@ -6,7 +6,7 @@ use cfa::{Op, Options, Source};
 use cfa_c::load;
 
 #[test]
-fn branches_and_what_they_decide() {
+fn control_dependences() {
     let text = "extern int nondet(void); extern void abort(void); int main(void) { int x = 0;
         if (nondet() == 1) x = 10; else x = 11;
         while (nondet() == 2) x = 12;
@@ -33,7 +33,7 @@ fn branches_and_what_they_decide() {
     assert_eq!(branches("x = 11"), ["nondet() == 1"]);
     assert_eq!(branches("x = 12"), ["nondet() == 2"]);
     assert_eq!(branches("x = 13"), ["nondet() == 3"]);
-    // The two ways meet, and one of them ends with the loop.
+    // The two branches join.
     assert_eq!(found.immediate[at("x = 10").index()], found.immediate[at("x = 11").index()]);
     let abort = program.calls.iter().find(|(name, ..)| &**name == "abort").unwrap().1;
     assert!(

@@ -30,7 +30,7 @@ fn calls_and_returns_are_followed() {
 }
 
 #[test]
-fn calls_within_what_is_not_supported_lead_anywhere() {
+fn calls_in_unsupported_constructs_reach_all_targets() {
     let head = "void reach_error(void); int f(void) { reach_error(); return 1; } struct s { int a[1000]; };
         int g(struct s s) { reach_error(); return 1; } struct w { unsigned long long b: 40; };";
     for statement in [

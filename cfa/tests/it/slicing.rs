@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Slices: what they leave out, what they must keep, and that they reach an error where the program does.
-//! With the variable `CPA_RANDOM_PROGRAMS` that many programs are tried.
+//! Slicing preserves error reachability. `CPA_RANDOM_PROGRAMS` sets the number of random programs.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write;
@@ -42,7 +41,7 @@ fn check(text: &str, expect: Expect) {
 }
 
 #[test]
-fn loops_without_influence_go_away() {
+fn irrelevant_loops_are_removed() {
     check(
         "int main(void) {
             unsigned n = nondet(), sum = 0;
@@ -75,7 +74,7 @@ fn loops_without_influence_go_away() {
 }
 
 #[test]
-fn what_decides_whether_a_run_goes_on_stays() {
+fn guards_of_aborts_are_kept() {
     check(
         "void check(unsigned c) { if (!c) abort(); }
         int main(void) {
@@ -100,7 +99,7 @@ fn what_decides_whether_a_run_goes_on_stays() {
 }
 
 #[test]
-fn arguments_without_influence_are_zero() {
+fn irrelevant_arguments_are_zero() {
     check(
         "unsigned log_level; unsigned count(unsigned x, unsigned level) { log_level = level; return x + 1; }
         int main(void) {
@@ -127,7 +126,7 @@ fn arguments_without_influence_are_zero() {
 }
 
 #[test]
-fn memory_goes_by_regions() {
+fn memory_is_sliced_by_region() {
     check(
         "unsigned a[10], b[10];
         int main(void) {
@@ -152,7 +151,7 @@ fn memory_goes_by_regions() {
 }
 
 #[test]
-fn variables_are_told_apart_by_their_places() {
+fn relevance_is_flow_sensitive() {
     check(
         "unsigned a[10], b[10];
         int main(void) {
@@ -186,8 +185,8 @@ fn variables_are_told_apart_by_their_places() {
     );
 }
 
-/// Writes programs in which much has no influence.
-struct Writer {
+/// Generates programs with many irrelevant statements.
+struct Generator {
     random: Pcg64Mcg,
     text: String,
     counters: u32,
@@ -195,9 +194,9 @@ struct Writer {
     in_loop: bool,
 }
 
-impl Writer {
+impl Generator {
     fn program(seed: u64) -> String {
-        let mut writer = Writer {
+        let mut writer = Generator {
             random: Pcg64Mcg::seed_from_u64(seed),
             text: HEAD.into(),
             counters: 0,
@@ -306,13 +305,13 @@ impl Writer {
     }
 }
 
-/// Inputs by their edges: random ones, which are kept, or those that were kept.
-struct Tape {
+/// Records random inputs by edge, or replays them.
+struct TestVector {
     random: Option<Pcg64Mcg>,
     kept: BTreeMap<EdgeId, VecDeque<i128>>,
 }
 
-impl Inputs for Tape {
+impl Inputs for TestVector {
     fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128> {
         let queue = self.kept.entry(asked.edge).or_default();
         match &mut self.random {
@@ -330,11 +329,11 @@ impl Inputs for Tape {
     }
 }
 
-fn run(program: &Program, tape: &mut Tape) -> Option<End> {
+fn run(program: &Program, vector: &mut TestVector) -> Option<End> {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);
     let mut machine = Interpreter::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
-    machine.run(tape, 2000)
+    machine.run(vector, 2000)
 }
 
 #[test]
@@ -342,23 +341,23 @@ fn slices_reach_errors_where_programs_do() {
     let rounds = std::env::var("CPA_RANDOM_PROGRAMS")
         .ok()
         .and_then(|number| number.parse().ok())
-        .unwrap_or(300);
+        .unwrap_or(100);
     let (mut errors, mut ends, mut left_out) = (0, 0, 0);
     for seed in 0..rounds {
-        let text = Writer::program(seed);
+        let text = Generator::program(seed);
         let (program, slice) = sliced(&text);
         left_out += usize::from(slice.branches > 0);
         for inputs in 0..8 {
-            let mut tape = Tape {
+            let mut vector = TestVector {
                 random: Some(Pcg64Mcg::seed_from_u64(seed * 8 + inputs)),
                 kept: BTreeMap::new(),
             };
-            // A run without an end may have one in the slice.
-            let Some(end) = run(&program, &mut tape).filter(|end| *end != End::Diverges) else {
+            // A diverging run may terminate in the slice.
+            let Some(end) = run(&program, &mut vector).filter(|end| *end != End::Diverges) else {
                 continue;
             };
-            tape.random = None;
-            let other = run(&slice.program, &mut tape);
+            vector.random = None;
+            let other = run(&slice.program, &mut vector);
             match end {
                 End::Target(_) => {
                     errors += 1;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Summarised automata: figures 2.2 and 2.4 of Wendler's thesis, calls, and that loop heads and targets are what is left.
+//! CFA summarisation, including figures 2.2 and 2.4 of Wendler (2010).
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,8 @@ fn check(text: &str, expect: Expect) {
     expect.assert_eq(&summarized.dump(&program));
 }
 
-/// The abstraction locations of large-block encoding: the entry, loop heads, targets, behind calls and returns.
+/// The abstraction locations of large-block encoding: the entry, loop heads, targets, function
+/// entries and return sites.
 fn abstraction_locations(program: &Program) -> BTreeSet<NodeId> {
     let mut found = program.targets(&Property::default_errors());
     found.insert(program.entry);
@@ -64,7 +65,7 @@ fn calls_end_blocks() {
 }
 
 #[test]
-fn rule_0_drops_what_is_behind_a_target() {
+fn rule_0_drops_edges_leaving_targets() {
     check(
         "void reach_error(void) { int x = 1; while (x) x++; } int main(void) { int x; if (x) reach_error(); return 0; }",
         expect![[r#"
@@ -96,7 +97,7 @@ fn sequences_of_branches_do_not_grow_in_print() {
 }
 
 #[test]
-fn what_is_left_are_abstraction_locations_and_where_blocks_meet() {
+fn only_abstraction_locations_and_joins_remain() {
     let (mut seen, mut lost) = (0, 0);
     for folder in ["../examples", "../cfa-interp/tests/programs"] {
         let folder = format!("{}/{folder}", env!("CARGO_MANIFEST_DIR"));
@@ -116,7 +117,7 @@ fn what_is_left_are_abstraction_locations_and_where_blocks_meet() {
                 assert!(locations.contains(node) || sources > 1, "{node} in {path:?}");
             }
             let reached = summarized.nodes();
-            // Functions of the library may be there that nobody calls.
+            // Library models may be linked but never called.
             let called = |func| {
                 let calls = |op: &Op| matches!(op, Op::Call { callee, .. } if *callee == func);
                 let is_own = program.is_users(program.func(func).span);

@@ -10,13 +10,15 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{IntTy, Options, Program, Property, Source};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
     CallstackCpa, Composite, Cx, Engine, Exploration, LocationCpa, Remerge, ReversePostOrder,
     Status, Verdict,
 };
 use cpa_interval::{IntervalCpa, IntervalProver, Strategy, dataflow};
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 fn load(text: &str) -> Arc<Program> {
     let head = "void abort(void); void reach_error(void); int __VERIFIER_nondet_int(void);
@@ -233,7 +235,7 @@ fn a_cancelled_run_resumes() {
     assert_eq!(fixpoint.run(&mut Cx::unlimited()).verdict().to_string(), "TRUE");
 }
 
-struct Choices(Random);
+struct Choices(Pcg64Mcg);
 
 impl Inputs for Choices {
     fn value(&mut self, _asked: InputRequest, ty: IntTy) -> Option<i128> {
@@ -250,11 +252,12 @@ impl Inputs for Choices {
             f64::NEG_INFINITY,
             f64::NAN,
         ];
-        let (small, number) = (self.0.below(8) as i128 - 3, self.0.pick(&simple));
-        Some(ty.wrap(match self.0.below(6) {
+        let (small, number) =
+            (self.0.random_range(0..8usize) as i128 - 3, *simple.choose(&mut self.0).unwrap());
+        Some(ty.wrap(match self.0.random_range(0..6) {
             0 => i128::from(number.to_bits()),
             1 | 2 => i128::from((number as f32).to_bits()),
-            3 => self.0.pick(&[ty.min(), ty.max(), -1]),
+            3 => *[ty.min(), ty.max(), -1].choose(&mut self.0).unwrap(),
             _ => small,
         }))
     }
@@ -273,11 +276,11 @@ const SMALL: [&str; 7] = ["0", "1", "2", "7", "-3", "i", "j"];
 const COMPARISONS: [&str; 6] = ["<", "<=", ">", ">=", "==", "!="];
 
 /// A condition.
-fn condition(random: &mut Random) -> String {
-    let (op, other) = (random.pick(&COMPARISONS), random.pick(&COMPARISONS));
-    let (d, e) = (random.pick(&DOUBLES), random.pick(&NUMBERS));
-    let (i, k) = (random.pick(&INTEGERS), random.pick(&SMALL));
-    match random.below(9) {
+fn condition(random: &mut Pcg64Mcg) -> String {
+    let (op, other) = (*COMPARISONS.choose(random).unwrap(), *COMPARISONS.choose(random).unwrap());
+    let (d, e) = (*DOUBLES.choose(random).unwrap(), *NUMBERS.choose(random).unwrap());
+    let (i, k) = (*INTEGERS.choose(random).unwrap(), *SMALL.choose(random).unwrap());
+    match random.random_range(0..9) {
         0 => format!("{d} {op} {e}"),
         1 => format!("f {op} {e}"),
         2 => format!("!({d} {op} {e})"),
@@ -290,12 +293,20 @@ fn condition(random: &mut Random) -> String {
 }
 
 /// Some statements; loops are at most `depth` deep.
-fn statements(random: &mut Random, text: &mut String, depth: u32) {
-    for _ in 0..1 + random.below(4) {
-        let (d, e, n) = (random.pick(&DOUBLES), random.pick(&DOUBLES), random.pick(&NUMBERS));
-        let (i, j, k) = (random.pick(&INTEGERS), random.pick(&INTEGERS), random.pick(&SMALL));
-        let (op, cond) = (random.pick(&["+", "-", "*", "/"]), condition(random));
-        let _ = match random.below(if depth > 0 { 23 } else { 17 }) {
+fn statements(random: &mut Pcg64Mcg, text: &mut String, depth: u32) {
+    for _ in 0..1 + random.random_range(0..4) {
+        let (d, e, n) = (
+            *DOUBLES.choose(random).unwrap(),
+            *DOUBLES.choose(random).unwrap(),
+            *NUMBERS.choose(random).unwrap(),
+        );
+        let (i, j, k) = (
+            *INTEGERS.choose(random).unwrap(),
+            *INTEGERS.choose(random).unwrap(),
+            *SMALL.choose(random).unwrap(),
+        );
+        let (op, cond) = (*["+", "-", "*", "/"].choose(random).unwrap(), condition(random));
+        let _ = match random.random_range(0..if depth > 0 { 23 } else { 17 }) {
             0 => write!(text, "{d} = __VERIFIER_nondet_double(); "),
             1 => write!(text, "f = __VERIFIER_nondet_float(); assume(f >= -4.0f && f <= 4.0f); "),
             2 => write!(text, "{d} = __VERIFIER_nondet_double(); assume({d} >= {n}); "),
@@ -303,20 +314,26 @@ fn statements(random: &mut Random, text: &mut String, depth: u32) {
             5 => write!(text, "{d} = 0.5 * {e} {op} {d}; "),
             6 => write!(text, "f = (float){d}; "),
             7 => write!(text, "{d} = f {op} {i}; "),
-            8 => write!(text, "{i} = {j} {} {k}; ", random.pick(&["+", "-", "*", "&", "|", "^"])),
+            8 => write!(
+                text,
+                "{i} = {j} {} {k}; ",
+                *["+", "-", "*", "&", "|", "^"].choose(random).unwrap()
+            ),
             9 => write!(text, "{i} = __VERIFIER_nondet_int(); assume({i} <= 7 && {i} >= -1); "),
             10 => write!(text, "t = {cond}; "),
             11 => write!(text, "if ({i} < 9) {i}++; "),
             12 => write!(text, "{i} = __VERIFIER_nondet_uint(); "),
             13 => write!(text, "if ({d} > -100.0 && {d} < 100.0) {i} = (int){d}; "),
-            14 => write!(text, "h = &{}; *h = {n}; ", random.pick(&["g", "a[0]", "a[1]"])),
+            14 => {
+                write!(text, "h = &{}; *h = {n}; ", *["g", "a[0]", "a[1]"].choose(random).unwrap())
+            }
             15 => write!(text, "assume({cond}); "),
             16 => write!(text, "if (j >= 0 && j < 2) a[j] = {n}; "),
             17 => {
                 let _ = write!(
                     text,
                     "for (i = 0; i < {}; i++) {{ ",
-                    random.pick(&["3", "10", "1000", "j"])
+                    *["3", "10", "1000", "j"].choose(random).unwrap()
                 );
                 statements(random, text, 0);
                 write!(text, "}} ")
@@ -357,7 +374,7 @@ fn reaches(program: &Program, inputs: &mut Choices) -> bool {
 fn executions_are_contained() {
     let count = std::env::var("CPA_RANDOM_PROGRAMS")
         .map_or(PROGRAMS, |count| count.parse().expect("a number of programs"));
-    let mut choices = Choices(Random::new(1));
+    let mut choices = Choices(Pcg64Mcg::seed_from_u64(1));
     let (mut proofs, mut errors) = (0, 0);
     for _ in 0..count {
         let mut text =

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Proofs that need affine relations across iterations.
 
-use cfa_interp::Random;
 use cpa_core::{Cx, Engine};
 use cpa_interval::Strategy::Zonotopes;
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 use crate::{load, prover};
 
@@ -60,18 +61,20 @@ fn nan_is_not_excluded() {
 /// No bound that a simulation of a random linear filter exceeds is proved.
 #[test]
 fn random_filters_are_bounded_soundly() {
-    let mut random = Random::new(1);
+    let mut random = Pcg64Mcg::seed_from_u64(1);
     let (mut proved, mut close) = (0, 0);
     for _ in 0..12 {
-        let mut coef = |scale: f64| (random.below(2001) as f64 - 1000.0) / 1000.0 * scale;
+        let mut coef =
+            |scale: f64| (random.random_range(0..2001usize) as f64 - 1000.0) / 1000.0 * scale;
         let [a, b, c, d, e] = [coef(1.4), coef(0.9), coef(1.0), coef(1.0), coef(0.5)];
-        let reset = random.below(3) == 0;
+        let reset = random.random_range(0..3) == 0;
         let mut most = 0.0f64;
         for _ in 0..40 {
             let (mut y, mut y1, mut x1) = (0.0f64, 0.0f64, 0.0f64);
             for _ in 0..100 {
-                let x = [-1.0, 1.0, (random.below(2001) as f64 - 1000.0) / 1000.0][random.below(3)];
-                if reset && random.below(8) == 0 {
+                let x = [-1.0, 1.0, (random.random_range(0..2001usize) as f64 - 1000.0) / 1000.0]
+                    [random.random_range(0..3usize)];
+                if reset && random.random_range(0..8) == 0 {
                     (y, y1) = (x * 0.5, x);
                 }
                 let next = a * y + b * y1 + c * x + d * x1 + e;

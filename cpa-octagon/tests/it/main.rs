@@ -9,13 +9,15 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{ExprKind, IntTy, Options, Program, Property, Source, VarId};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
     CallstackCpa, Composite, Cx, Exploration, LocationCpa, Remerge, ReversePostOrder, Status, Step,
     run,
 };
 use cpa_octagon::{MergeKind, OctagonCpa, OctagonOptions, Transfer};
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 fn program(text: &str) -> Arc<Program> {
     let head = "extern void reach_error(void); extern int __VERIFIER_nondet_int(void);\n\
@@ -25,11 +27,11 @@ fn program(text: &str) -> Arc<Program> {
     Arc::new(cfa_c::load(&[source], &Options::default()).unwrap())
 }
 
-struct Choices(Random);
+struct Choices(Pcg64Mcg);
 
 impl Inputs for Choices {
     fn value(&mut self, _asked: InputRequest, ty: IntTy) -> Option<i128> {
-        let random = self.0.next();
+        let random = self.0.next_u64();
         // Numbers as bits; they are good for unsigned integers too.
         let float = match random >> 40 & 15 {
             0 => f32::NAN,
@@ -55,7 +57,7 @@ impl Inputs for Choices {
         })
     }
     fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
-        Some(self.0.next() as u8)
+        Some(self.0.next_u64() as u8)
     }
 }
 
@@ -85,7 +87,7 @@ const PROGRAMS: &[&str] = &[
 
 #[test]
 fn concrete_runs_are_contained() {
-    let mut choices = Choices(Random::new(1));
+    let mut choices = Choices(Pcg64Mcg::seed_from_u64(1));
     for text in PROGRAMS {
         let text = text.replace("int f(int a", "int f2(int v); int f(int a");
         let program = program(&text);
@@ -97,7 +99,7 @@ fn concrete_runs_are_contained() {
             let mut machine = Interpreter::new(Rc::clone(&code), 1 << 20);
             let end = machine.run(&mut choices, 1000).expect("the loops are short");
             assert!(matches!(end, End::Returned | End::Halted(_)), "{end:?}");
-            let mask = choices.0.next();
+            let mask = choices.0.next_u64();
             let some: BTreeSet<VarId> = (0..program.vars.len())
                 .filter(|bit| mask >> (bit % 64) & 1 == 1)
                 .map(VarId::new)

@@ -5,16 +5,18 @@ use std::fmt::Write;
 use std::rc::Rc;
 
 use cfa::{IntTy, Property};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_shape::ShapeOptions;
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 use super::{Explored, explore_with, program};
 
-struct Choices(Random);
+struct Choices(Pcg64Mcg);
 
 impl Inputs for Choices {
     fn value(&mut self, _asked: InputRequest, _ty: IntTy) -> Option<i128> {
-        Some(self.0.below(4) as i128 - 1)
+        Some(self.0.random_range(0..4usize) as i128 - 1)
     }
     fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
         Some(0)
@@ -39,45 +41,51 @@ const NUMBERS: [&str; 9] = [
 const COUNTERS: [&str; 2] = ["i", "j"];
 
 /// Some statements; loops are at most `depth` deep.
-fn statements(random: &mut Random, text: &mut String, depth: u32) {
-    for _ in 0..1 + random.below(4) {
-        let (a, b, c) = (random.pick(&NAMES), random.pick(&NAMES), random.pick(&NUMBERS));
-        let link = random.pick(&["next", "prev"]);
-        let i = random.pick(&COUNTERS);
-        let _ = match random.below(if depth > 0 { 22 } else { 16 }) {
+fn statements(random: &mut Pcg64Mcg, text: &mut String, depth: u32) {
+    for _ in 0..1 + random.random_range(0..4) {
+        let (a, b, c) = (
+            *NAMES.choose(random).unwrap(),
+            *NAMES.choose(random).unwrap(),
+            *NUMBERS.choose(random).unwrap(),
+        );
+        let link = *["next", "prev"].choose(random).unwrap();
+        let i = *COUNTERS.choose(random).unwrap();
+        let _ = match random.random_range(0..if depth > 0 { 22 } else { 16 }) {
             0 => write!(text, "{a} = make({b}, {c}); "),
-            1 => write!(text, "{a} = {}({b}, {c}); ", random.pick(&["make", "fresh"])),
+            1 => write!(text, "{a} = {}({b}, {c}); ", *["make", "fresh"].choose(random).unwrap()),
             2 => write!(text, "{a} = make({b}, {c}); if ({b}) {b}->prev = {a}; "),
             3 => write!(text, "if ({a}) {a} = {a}->{link}; "),
             4 => write!(text, "if ({a}) {a}->{link} = {b}; "),
-            5 => write!(text, "if ({a}) {a}->{} = {c}; ", random.pick(&["h", "g"])),
-            6 if random.below(2) == 0 => write!(text, "{a} = {b}; "),
+            5 => write!(text, "if ({a}) {a}->{} = {c}; ", *["h", "g"].choose(random).unwrap()),
+            6 if random.random_range(0..2) == 0 => write!(text, "{a} = {b}; "),
             // Back pointers from nested objects, and self-loops.
-            6 if random.below(3) == 0 => {
-                let back = random.pick(&[
+            6 if random.random_range(0..3) == 0 => {
+                let back = *[
                     "",
                     "P->prev->prev = P;",
                     "P->prev->next = P;",
                     "P->prev = P;",
                     "if (i) P->prev = P;",
-                ]);
+                ]
+                .choose(random)
+                .unwrap();
                 let back = back.replace('P', a);
                 write!(
                     text,
                     "{a} = make({b}, {c}); {a}->prev = fresh(0, {}); {back} ",
-                    random.pick(&NUMBERS)
+                    *NUMBERS.choose(random).unwrap()
                 )
             }
             // A list of lists.
             6 => {
                 let (make, inner) = (
-                    random.pick(&["make", "fresh"]),
-                    random.pick(&["0", "r", "p->prev", "q->prev"]),
+                    *["make", "fresh"].choose(random).unwrap(),
+                    *["0", "r", "p->prev", "q->prev"].choose(random).unwrap(),
                 );
                 write!(
                     text,
                     "if (p && q) {{ {a} = make({b}, {c}); {a}->prev = {make}({inner}, {}); }} ",
-                    random.pick(&NUMBERS)
+                    *NUMBERS.choose(random).unwrap()
                 )
             }
             7 => write!(
@@ -86,42 +94,52 @@ fn statements(random: &mut Random, text: &mut String, depth: u32) {
             ),
             8 => write!(text, "if ({a} && {a}->h == {c}) {b} = {a}; else {b} = 0; "),
             9 => write!(text, "{i} = __VERIFIER_nondet_int(); "),
-            10 if random.below(2) == 0 => write!(text, "if ({i} < 9) {i}++; "),
+            10 if random.random_range(0..2) == 0 => write!(text, "if ({i} < 9) {i}++; "),
             // Conditions as values.
             10 => {
-                let cond = random.pick(&[
+                let cond = *[
                     "I < 2",
                     "I >= 0 && I != 1",
                     "P && P->h > I",
                     "P != Q",
                     "!(I == 0 || P)",
                     "P && P->h == P->g",
-                ]);
+                ]
+                .choose(random)
+                .unwrap();
                 let cond = cond.replace('I', i).replace('P', a).replace('Q', b);
-                match random.below(4) {
+                match random.random_range(0..4) {
                     0 => write!(text, "{i} = {cond}; "),
                     1 => write!(text, "if ({a}) {a}->h = {cond}; "),
                     2 => write!(text, "assume({cond}); "),
                     _ => write!(text, "{{ int f = {cond}; if (f) {a} = {b}; else {i} = {c}; }} "),
                 }
             }
-            11 => write!(text, "if ({a}) {i} = {a}->{}; ", random.pick(&["h", "g"])),
-            12 if random.below(3) == 0 => write!(text, "{a}->h = {c}; {i} = {b}->h; "),
-            12 if random.below(6) == 0 => write!(text, "free({a}); "),
+            11 => write!(text, "if ({a}) {i} = {a}->{}; ", *["h", "g"].choose(random).unwrap()),
+            12 if random.random_range(0..3) == 0 => write!(text, "{a}->h = {c}; {i} = {b}->h; "),
+            12 if random.random_range(0..6) == 0 => write!(text, "free({a}); "),
             12 => write!(
                 text,
                 "if ({a} && {a}->h {} {c}) {b} = {a}; ",
-                random.pick(&["<", ">=", "!="])
+                *["<", ">=", "!="].choose(random).unwrap()
             ),
             // Comparisons among fields and variables.
             13 => {
-                write!(text, "if ({a} && {a}->h {} {i}) {i} = {a}->h; ", random.pick(&["<", ">"]))
+                write!(
+                    text,
+                    "if ({a} && {a}->h {} {i}) {i} = {a}->h; ",
+                    *["<", ">"].choose(random).unwrap()
+                )
             }
             14 => {
-                write!(text, "if ({a} && {a}->{} > {c}) {a}->h = {c}; ", random.pick(&["h", "g"]))
+                write!(
+                    text,
+                    "if ({a} && {a}->{} > {c}) {a}->h = {c}; ",
+                    *["h", "g"].choose(random).unwrap()
+                )
             }
-            15 if random.below(2) == 0 => {
-                write!(text, "if (i {} j) i = j; ", random.pick(&["<", ">", ">="]))
+            15 if random.random_range(0..2) == 0 => {
+                write!(text, "if (i {} j) i = j; ", *["<", ">", ">="].choose(random).unwrap())
             }
             15 => write!(text, "if ({a} && {b} && {a}->h < {b}->g) {b}->g = {a}->h; "),
             16 => {
@@ -136,32 +154,31 @@ fn statements(random: &mut Random, text: &mut String, depth: u32) {
             }
             // Lists of lists, of which some are empty or have no more than one node.
             21 => {
-                let (make, d) = (random.pick(&["make", "fresh"]), random.pick(&NUMBERS));
-                let more = random.pick(&[
-                    "while (__VERIFIER_nondet_int())",
-                    "if (__VERIFIER_nondet_int())",
-                    "",
-                ]);
-                let first = random.pick(&["0", "make(0, 1)", "fresh(0, i)"]);
+                let (make, d) =
+                    (*["make", "fresh"].choose(random).unwrap(), *NUMBERS.choose(random).unwrap());
+                let more = *["while (__VERIFIER_nondet_int())", "if (__VERIFIER_nondet_int())", ""]
+                    .choose(random)
+                    .unwrap();
+                let first = *["0", "make(0, 1)", "fresh(0, i)"].choose(random).unwrap();
                 let _ = write!(
                     text,
                     "while (__VERIFIER_nondet_int()) {{ {a} = make({a}, {c}); {a}->prev = {first};
                        {more} {a}->prev = {make}({a}->prev, {d}); "
                 );
-                let depth = u32::from(random.below(2) == 0);
+                let depth = u32::from(random.random_range(0..2) == 0);
                 statements(random, text, depth);
                 write!(text, "}} ")
             }
             // A search, also for the number of another node or in another list.
-            20 if random.below(3) > 0 => {
-                let key = random.pick(&["i", "j", "i", "i + 1", "p->g", "q->h"]);
+            20 if random.random_range(0..3) > 0 => {
+                let key = *["i", "j", "i", "i + 1", "p->g", "q->h"].choose(random).unwrap();
                 let known =
                     key.split_once("->").map(|(of, _)| format!("{of} && ")).unwrap_or_default();
                 let _ = write!(
                     text,
                     "{a} = {b}; while ({known}{a} && {a}->h != {key}) {{ {a} = {a}->{link}; "
                 );
-                if random.below(4) == 0 {
+                if random.random_range(0..4) == 0 {
                     statements(random, text, 0);
                 }
                 write!(text, "}} ")
@@ -184,23 +201,24 @@ fn statements(random: &mut Random, text: &mut String, depth: u32) {
 }
 
 /// A random assertion about the heap.
-fn error(random: &mut Random) -> String {
-    let (a, b, c) = (random.pick(&NAMES), random.pick(&NAMES), random.pick(&NUMBERS));
-    let link = random.pick(&["next", "prev"]);
-    let d = random.pick(&NUMBERS);
-    let op = random.pick(&["<", ">", "<=", ">="]);
-    match random.below(16) {
+fn error(random: &mut Pcg64Mcg) -> String {
+    let (a, b, c) = (
+        *NAMES.choose(random).unwrap(),
+        *NAMES.choose(random).unwrap(),
+        *NUMBERS.choose(random).unwrap(),
+    );
+    let link = *["next", "prev"].choose(random).unwrap();
+    let d = *NUMBERS.choose(random).unwrap();
+    let op = *["<", ">", "<=", ">="].choose(random).unwrap();
+    match random.random_range(0..16) {
         14 | 15 => format!(
             "r = {a}; while (r && r != {b}) {{ if (r->h == i) reach_error(); r = r->next; }}"
         ),
         12 | 13 => {
-            let inner = random.pick(&[
-                "h",
-                "next && r->next->h",
-                "prev && i",
-                "prev == p && i",
-                "next != p && r->h",
-            ]);
+            let inner =
+                *["h", "next && r->next->h", "prev && i", "prev == p && i", "next != p && r->h"]
+                    .choose(random)
+                    .unwrap();
             format!(
                 "for (; p; p = p->next) {{ r = p->prev; while (r) {{ if (r->{inner} == {c}) reach_error(); r = r->next; }} }}"
             )
@@ -213,7 +231,9 @@ fn error(random: &mut Random) -> String {
         0 => format!("if ({a} && {a}->h == {c}) reach_error();"),
         1 => format!("if ({a} && {a}->{link} == {b}) reach_error();"),
         2 => format!("if ({a} == {b}) reach_error();"),
-        5 => format!("if (i {} {c}) reach_error();", random.pick(&["<", ">", "==", "!="])),
+        5 => {
+            format!("if (i {} {c}) reach_error();", *["<", ">", "==", "!="].choose(random).unwrap())
+        }
         3 => format!("if ({a} && {a}->{link} && {a}->{link}->h == {c}) reach_error();"),
         7 => format!(
             "while ({a}) {{ if ({a}->h == {c} && {a}->g == {d}) reach_error(); {a} = {a}->{link}; }}"
@@ -241,7 +261,7 @@ fn reaches(program: &cfa::Program, inputs: &mut Choices) -> bool {
 
 #[test]
 fn executions_are_contained() {
-    let mut choices = Choices(Random::new(1));
+    let mut choices = Choices(Pcg64Mcg::seed_from_u64(1));
     let (mut proofs, mut errors) = (0, 0);
     for case in 0..PROGRAMS {
         let max_exact = [ShapeOptions::default().max_exact, 0, 2][case as usize % 3];

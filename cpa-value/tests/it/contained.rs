@@ -6,11 +6,11 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::IntTy;
-use cfa_interp::{
-    Code, End, InputRequest, Inputs, Interpreter as Concrete, Random, Setup, Storage,
-};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter as Concrete, Setup, Storage};
 use cpa_core::Step;
 use cpa_value::{SlotSet, Tracked, ValueState, ValueTransfer};
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 use crate::program;
 
@@ -53,11 +53,11 @@ const PROGRAMS: &[&str] = &[
        if (d != d) reach_error(); d = d + f; if (d > 1.0) f = 0.0f / f; if (f != f) k = 3; return k; }",
 ];
 
-struct Choices(Random);
+struct Choices(Pcg64Mcg);
 
 impl Inputs for Choices {
     fn value(&mut self, _asked: InputRequest, _ty: IntTy) -> Option<i128> {
-        let random = self.0.next();
+        let random = self.0.next_u64();
         Some(if random & 1 == 0 {
             i128::from(random >> 8 & 15) - 5
         } else {
@@ -65,7 +65,7 @@ impl Inputs for Choices {
         })
     }
     fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
-        Some(self.0.next() as u8)
+        Some(self.0.next_u64() as u8)
     }
 }
 
@@ -97,7 +97,7 @@ fn follow(transfer: &ValueTransfer, moves: &[Step], run: &Concrete, tracked: Tra
 
 #[test]
 fn concrete_runs_are_contained() {
-    let mut choices = Choices(Random::new(1));
+    let mut choices = Choices(Pcg64Mcg::seed_from_u64(1));
     for text in PROGRAMS {
         let program = program(text);
         let transfer = ValueTransfer::new(Arc::clone(&program));
@@ -111,7 +111,7 @@ fn concrete_runs_are_contained() {
             assert!(matches!(end, End::Returned | End::Halted(_)), "{end:?} in {text}");
             let moves: Vec<Step> = run.steps().to_vec();
             full += usize::from(follow(&transfer, &moves, &run, Tracked::All) > 0);
-            let mask = choices.0.next() | 1;
+            let mask = choices.0.next_u64() | 1;
             let some = (0..program.vars.len()).filter(|bit| mask >> (bit % 64) & 1 == 1);
             let some: SlotSet = some.map(|index| transfer.slot(cfa::VarId::new(index))).collect();
             known += follow(&transfer, &moves, &run, Tracked::Set(&some));

@@ -9,13 +9,15 @@ use std::sync::Arc;
 
 use cfa::ids::VarId;
 use cfa::{IntTy, Program, Property, Source};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cfa_smt::Encoding;
 use cpa_core::Cx;
 use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
 use invgen::houdini::nonlinear::is_unsat;
 use invgen::{InvariantGenerator, Strategy, TransitionSystem};
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 use smt::Value;
 
 const RUNS: u32 = 40;
@@ -24,14 +26,14 @@ const JUMPS: u32 = 60;
 const STAGES: [usize; 4] = [1, 1, 1, 5];
 
 /// Random inputs, biased towards small values.
-struct Numbers<'r>(&'r mut Random);
+struct Numbers<'r>(&'r mut Pcg64Mcg);
 
 impl Inputs for Numbers<'_> {
     fn value(&mut self, _asked: InputRequest, ty: IntTy) -> Option<i128> {
-        let shift = self.0.below(128).min(62);
-        let value = i128::from(self.0.next().cast_signed() >> shift);
-        let edge = if self.0.below(2) == 0 { ty.min() } else { ty.max() };
-        Some(if self.0.below(12) == 0 { edge } else { ty.wrap(value) })
+        let shift = self.0.random_range(0..128usize).min(62);
+        let value = i128::from(self.0.next_u64().cast_signed() >> shift);
+        let edge = if self.0.random_range(0..2) == 0 { ty.min() } else { ty.max() };
+        Some(if self.0.random_range(0..12) == 0 { edge } else { ty.wrap(value) })
     }
 
     fn byte(&mut self, _asked: InputRequest, _addr: u64) -> Option<u8> {
@@ -48,41 +50,47 @@ const TYPES: [(&str, &str); 5] = [
 ];
 
 /// A loop that preserves an equation, unless a mutation or a truncation breaks it.
-fn program(random: &mut Random) -> String {
+fn program(random: &mut Pcg64Mcg) -> String {
     let mut text = String::from("int main(void) { ");
-    let wide = random.below(2) == 0;
+    let wide = random.random_range(0..2) == 0;
     for name in ["x", "y", "p", "c", "d"] {
-        let (ty, function) =
-            if wide && name != "d" { TYPES[2 + random.below(2)] } else { random.pick(&TYPES) };
+        let (ty, function) = if wide && name != "d" {
+            TYPES[2 + random.random_range(0..2usize)]
+        } else {
+            *TYPES.choose(random).unwrap()
+        };
         let input = format!("__VERIFIER_nondet_{function}()");
-        let value = if random.below(3) == 0 { random.below(3).to_string() } else { input };
+        let value = if random.random_range(0..3) == 0 {
+            random.random_range(0..3usize).to_string()
+        } else {
+            input
+        };
         let _ = write!(text, "{ty} {name} = {value}; ");
     }
-    if random.below(2) == 0 {
-        let (name, bound) = (random.pick(&["x", "y", "d"]), random.pick(&["0", "1", "-5"]));
+    if random.random_range(0..2) == 0 {
+        let (name, bound) =
+            (*["x", "y", "d"].choose(random).unwrap(), *["0", "1", "-5"].choose(random).unwrap());
         let _ = write!(text, "assume({name} >= {bound}); ");
     }
-    let cast = random.pick(&["", "", "(long long)", "(unsigned)", "(int)"]);
-    let invariant = match random.below(4) {
+    let cast = *["", "", "(long long)", "(unsigned)", "(int)"].choose(random).unwrap();
+    let invariant = match random.random_range(0..4) {
         0 => format!("p == {cast} x * y"),
         1 => format!("p + c == {cast} x * y"),
         2 => format!("p == {cast}(x * y) + c"),
         _ => format!("p - {cast} d * c == x * y"),
     };
-    text += random.pick(&[
-        "p = 0; x = 0; c = 0; ",
-        "c = 0; p = x * y; ",
-        "y = 1; x = 1; p = 1; c = 0; ",
-    ]);
+    text += *["p = 0; x = 0; c = 0; ", "c = 0; p = x * y; ", "y = 1; x = 1; p = 1; c = 0; "]
+        .choose(random)
+        .unwrap();
     text += "while (__VERIFIER_nondet_int()) { ";
-    if random.below(3) > 0 {
+    if random.random_range(0..3) > 0 {
         let _ = write!(text, "check({invariant}); ");
     }
-    for _ in 0..1 + random.below(2) {
-        let k = random.below(4);
-        let wrong = usize::from(random.below(5) == 0);
+    for _ in 0..1 + random.random_range(0..2) {
+        let k = random.random_range(0..4usize);
+        let wrong = usize::from(random.random_range(0..5) == 0);
         let l = k + wrong;
-        text += &match random.below(10) {
+        text += &match random.random_range(0..10) {
             0 => format!("x = x + {k}; p = p + {l} * y; "),
             1 => format!("y = y - {k}; p = p - x * {l}; "),
             2 => format!("if (x % 2 == {wrong}) {{ x = x / 2; y = y * 2; }} "),
@@ -107,7 +115,7 @@ fn program(random: &mut Random) -> String {
 type Visits = Vec<Vec<Option<i128>>>;
 
 /// The states at the loop head in some executions, and whether one then violates the property.
-fn runs(program: &Program, random: &mut Random) -> (Visits, bool) {
+fn runs(program: &Program, random: &mut Pcg64Mcg) -> (Visits, bool) {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { pauses: &program.loops.heads, ..Setup::new(&targets, Storage::Inputs) };
     let mut machine =
@@ -137,7 +145,7 @@ fn runs(program: &Program, random: &mut Random) -> (Visits, bool) {
 }
 
 /// Returns whether errors are excluded, and whether an execution reaches one.
-fn check(text: &str, stages: usize, random: &mut Random) -> (bool, bool) {
+fn check(text: &str, stages: usize, random: &mut Pcg64Mcg) -> (bool, bool) {
     let program = load(text);
     let (visits, violated) = runs(&program, random);
     let targets = program.targets(&Property::default_errors());
@@ -173,11 +181,11 @@ fn random_programs() {
         .ok()
         .and_then(|number| number.parse().ok())
         .unwrap_or(40);
-    let mut random = Random::new(2026);
+    let mut random = Pcg64Mcg::seed_from_u64(2026);
     let (mut excluded, mut violated) = (0, 0);
     for number in 0..programs {
         let text = program(&mut random);
-        let of_program = check(&text, random.pick(&STAGES), &mut random);
+        let of_program = check(&text, *STAGES.choose(&mut random).unwrap(), &mut random);
         excluded += u32::from(of_program.0);
         violated += u32::from(of_program.1);
         if (number + 1) % 1000 == 0 {

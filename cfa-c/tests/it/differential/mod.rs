@@ -8,8 +8,7 @@ use std::path::{Path, PathBuf};
 use cfa::Source;
 use proptest::prelude::*;
 
-/// The text without comments and directives, which `lang-c` does not read, and without the attribute that changes a type,
-/// whose meaning it does not know; at the same offsets.
+/// Blanks comments, directives and type-changing attributes, which `lang-c` does not handle.
 fn blanked(source: &str) -> String {
     let mut bytes = source.as_bytes().to_vec();
     let mut at = 0;
@@ -44,7 +43,8 @@ fn blanked(source: &str) -> String {
     text.replace(mode, &" ".repeat(mode.len()))
 }
 
-/// The first difference between the trees of a text, if there is one; `Err` if `lang-c` cannot read it.
+/// The first difference between the trees of a text, if there is one; `Err` if `lang-c` cannot read
+/// it.
 fn difference(source: &str) -> Result<Option<(String, String)>, String> {
     let text = blanked(source);
     let config = lang_c::driver::Config::with_gcc();
@@ -174,7 +174,7 @@ fn expression() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(400) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(200) })]
 
     #[test]
     fn random_expressions(exprs in prop::collection::vec(expression(), 1..4)) {

@@ -278,7 +278,7 @@ impl Writer<'_> {
                     }
                     Label::Default => "case  :".to_owned(),
                 };
-                // A range and a single value are told apart by the second one.
+                // The second value distinguishes a case range from a single case.
                 let label = match &labeled.node.label.node {
                     Label::Case(value) => format!("case {} :", self.expr(value)),
                     _ => label,
@@ -427,7 +427,7 @@ impl Writer<'_> {
     }
 }
 
-/// How an operator is written in front of its operands.
+/// The name of an operator in prefix notation.
 fn operator(op: &BinaryOperator) -> String {
     let plain = str::to_owned;
     let assign = |op: &str| format!("Assign{op}");

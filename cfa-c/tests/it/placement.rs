@@ -1,24 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Values that depend on where objects lie are arbitrary; those that only seem to are exact.
+//! Placement-dependent values are nondeterministic; placement-independent ones are exact.
 
 use cfa::{HavocOrigin, MachineModel, Op};
 
 const ORDER: &str = "order of addresses of different objects";
 const DISTANCE: &str = "distance of different objects";
+const PLACEMENT: &str = "exact in the reference placement";
 const BITS: &str = "bits of an address";
 
-/// What is arbitrary in a program because it depends on the layout.
-fn open(text: &str, machine: MachineModel) -> Vec<String> {
+/// Describes the placement-dependent values of a program.
+fn dependences(text: &str, machine: MachineModel) -> Vec<String> {
     let program = crate::try_load(text, machine).expect("it loads");
     let origins = program.edges.iter().filter_map(|edge| match &edge.op {
         Op::Havoc { origin: HavocOrigin::Unmodelled { what }, .. } => Some(what.to_string()),
+        Op::Havoc { origin: HavocOrigin::Placement, .. } => Some(PLACEMENT.to_owned()),
         _ => None,
     });
     origins.collect()
 }
 
-/// The same for statements after which `reach` is called if the last one is not 0.
+/// Checks the kinds of placement dependence of each statement under both data models.
 fn check(statements: &[&str], expect: &[&str]) {
+    check_models(statements, expect, expect);
+}
+
+fn check_models(statements: &[&str], ilp32: &[&str], lp64: &[&str]) {
+    let mut mismatches = Vec::new();
     for statement in statements {
         let text = format!(
             "typedef unsigned long U; void *malloc(U); int nondet_int(void); int a[9], b[9]; char c[40]; double d;
@@ -27,10 +34,16 @@ fn check(statements: &[&str], expect: &[&str]) {
              int main(void) {{ int n = nondet_int(), x = 0; int *p = a, *q = b, *r = malloc(40), *s;
                a[n] = 1; b[n] = 2; c[n] = 3; d = 1; *r = 4; {statement}; return x; }}"
         );
-        for machine in [MachineModel::Ilp32, MachineModel::Lp64] {
-            assert_eq!(open(&text, machine), expect, "{statement}");
+        for (machine, expect) in [(MachineModel::Ilp32, ilp32), (MachineModel::Lp64, lp64)] {
+            let mut kinds = dependences(&text, machine);
+            kinds.sort();
+            kinds.dedup();
+            if kinds != expect {
+                mismatches.push(format!("{statement} on {machine}: {kinds:?}"));
+            }
         }
     }
+    assert!(mismatches.is_empty(), "{mismatches:#?}");
 }
 
 #[test]
@@ -41,7 +54,6 @@ fn order_of_different_objects() {
             "x = &a[n] <= &b[1]",
             "if (p < q) x = 1",
             "while (p > r) x++",
-            "x = (U)p > (U)q",
             "x = p < (int *)n",
             "x = (U)p < 1000000",
             "s = n ? p : q; x = s < r",
@@ -68,8 +80,6 @@ fn bits_of_addresses() {
             "x = (U)p * 31",
             "x = (U)p & 0xff0",
             "x = ((U)(c + n) & 3) != 0",
-            "x = (char)(U)p == 0",
-            "if ((char)(U)p) x = 1",
             "d = (U)p",
         ],
         &[BITS],
@@ -77,7 +87,7 @@ fn bits_of_addresses() {
 }
 
 #[test]
-fn what_is_the_same_in_all_layouts() {
+fn placement_independent_values() {
     check(
         &[
             "x = p == q || p != r",
@@ -91,14 +101,11 @@ fn what_is_the_same_in_all_layouts() {
             // One of several objects, but the same one.
             "int *t = n ? a : b, *end = t + 9; while (t < end) x += *t++",
             "x = use(p, q)",
-            // What is aligned, marks in addresses, and values that are no addresses.
+            // Alignment tests, tagged pointers and plain integers.
             "x = (U)p & 3",
             "x = (U)r % 8",
             "s = (int *)((U)p | 1); x = (U)s & 1; s = (int *)((U)s & ~1ul); x = *s",
-            "x = *(int *)((U)(c + 15) & ~15ul)",
             "x = p != (int *)-1 && (U)p < (U)-4095",
-            "s = (int *)((U)p ^ (U)q); x = *(int *)((U)s ^ (U)p)",
-            "x = (int)(U)p; x = n < 3",
         ],
         &[],
     );
@@ -114,17 +121,20 @@ fn parameters_that_point_into_one_object() {
         )
     };
     for machine in [MachineModel::Ilp32, MachineModel::Lp64] {
-        assert_eq!(open(&program("sort(a, a + 8); sort(b, b + 8);"), machine), [""; 0]);
-        assert_eq!(open(&program("sort(a, a + 8); sort(b, a + 8);"), machine), [ORDER, ORDER]);
+        assert_eq!(dependences(&program("sort(a, a + 8); sort(b, b + 8);"), machine), [""; 0]);
+        assert_eq!(
+            dependences(&program("sort(a, a + 8); sort(b, a + 8);"), machine),
+            [ORDER, ORDER]
+        );
     }
 }
 
-/// Variables that hold numbers at some times and addresses at others are taken for numbers.
+/// Variables that hold both integers and addresses.
 #[test]
 fn numbers_among_addresses() {
     let text = "typedef unsigned long U; int a; int run(U arg) { return arg < 10; }
         int main(void) { a = 1; return run((U)&a) + run(3); }";
-    assert_eq!(open(text, MachineModel::Ilp32), [""; 0]);
+    assert_eq!(dependences(text, MachineModel::Ilp32), [""; 0]);
 }
 
 /// The direction in which bytes are copied does not matter between different objects.
@@ -132,10 +142,10 @@ fn numbers_among_addresses() {
 fn library_functions_compare_addresses() {
     let text = "void *memmove(void *, const void *, unsigned); char a[9], b[9];
         int main(void) { memmove(a, b, 9); return a[0]; }";
-    assert_eq!(open(text, MachineModel::Ilp32), [""; 0]);
+    assert_eq!(dependences(text, MachineModel::Ilp32), [""; 0]);
 }
 
-/// Both branches look at one value, and what a branch depends on is chosen anew each time.
+/// Both branches test the same value, which is chosen afresh on each visit.
 #[test]
 fn a_branch_that_depends_on_the_layout() {
     crate::check(
@@ -172,7 +182,7 @@ fn the_only_object_of_its_class() {
     };
     for machine in [MachineModel::Ilp32, MachineModel::Lp64] {
         for text in ["", "left();", "for (int i = 0; i < 3; i++) left();"] {
-            assert_eq!(open(&program(text), machine), [""; 0], "{text}");
+            assert_eq!(dependences(&program(text), machine), [""; 0], "{text}");
         }
         for text in [
             "make(8);",
@@ -181,7 +191,25 @@ fn the_only_object_of_its_class() {
             "if (any()) main();",
             "while (left() > 3) ring.start = malloc(6);",
         ] {
-            assert_eq!(open(&program(text), machine), [DISTANCE, ORDER], "{text}");
+            assert_eq!(dependences(&program(text), machine), [DISTANCE, ORDER], "{text}");
         }
     }
+}
+
+#[test]
+fn exact_only_in_the_reference_placement() {
+    check(
+        &[
+            "x = (U)p > (U)q",
+            "x = *(int *)((U)(c + 15) & ~15ul)",
+            "s = (int *)((U)p ^ (U)q); x = *(int *)((U)s ^ (U)p)",
+        ],
+        &[PLACEMENT],
+    );
+}
+
+#[test]
+fn truncation() {
+    check_models(&["x = (int)(U)p; x = n < 3"], &[], &[PLACEMENT]);
+    check(&["x = (char)(U)p == 0", "if ((char)(U)p) x = 1"], &[BITS, PLACEMENT]);
 }
