@@ -246,7 +246,7 @@ fn unsupported_constructs() {
               n42 -> n43: [main::__tmp12 == 8]
               n42 -> n46: [main::__tmp12 != 8]
               n43 -> n44: main::__tmp13 = fp
-              n44 -> n45: unsupported: call through a pointer to no function of its type
+              n44 -> n45: unsupported: call through an invalid or incompatible function pointer
               n45 -> n46: *(int *)557152816 = main::__tmp14
               n46 -> n47: main::__tmp15 = *(int *)557152816
               n47 -> n48: [main::__tmp15 == 9]
@@ -260,7 +260,7 @@ fn unsupported_constructs() {
               n52 -> n53: [main::__tmp16 == 10]
               n52 -> n56: [main::__tmp16 != 10]
               n53 -> n54: main::__tmp17 = fp
-              n54 -> n55: unsupported: call through a pointer to no function of its type
+              n54 -> n55: unsupported: call through an invalid or incompatible function pointer
               n55 -> n56: *(int *)557152816 = main::__tmp18
               n56 -> n57: main::__tmp19 = *(int *)557152816
               n57 -> n58: [main::__tmp19 == 11]
@@ -420,7 +420,7 @@ fn empty_parentheses_take_any_arguments() {
               n6 -> n8: [main::__tmp1 != 557152784]
               n7: call f
               n7 -> n9: main::__tmp2 = call f()
-              n8 -> n9: unsupported: call through a pointer to no function of its type
+              n8 -> n9: unsupported: call through an invalid or incompatible function pointer
               n9 -> n10: main::__ret = 0
         "#]],
     );
