@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Blocks and predicates: a block sees the predicates about what it accesses (block-abstraction memoization; Wonisch,
-//! Wehrheim, *Predicate Analysis with Block-Abstraction Memoization*, sections 3.2 and 3.3).
+//! Reduce and expand operators for block-abstraction memoization (Wonisch and Wehrheim, 2012,
+//! sections 3.2 and 3.3).
 //!
-//! Blocks begin and end at abstraction states. What a block does is the formula at its end. Behind the block it is one more
-//! statement on the caller's path: everything that the block writes takes any value, then the formula is assumed. So what the
-//! block does not touch is what it was, and so are its relations to what the block only reads; the next abstraction is
-//! computed over both. A call is entered and left as in an unrolling: if the function is already active, the caller's
-//! variables are kept in symbols of their own meanwhile.
+//! BAM blocks begin and end at abstraction states. Reduction projects onto the predicates that
+//! mention something the block accesses. Expansion applies the exit formula as a summary on the
+//! caller's path: it havocs everything the block writes and assumes the formula, which preserves
+//! the frame. Recursive calls save the caller's locals as in an unrolling.
 //!
-//! A predicate that a block cannot see, but that is wanted inside, is tracked where the block is entered: its truth does not
-//! change inside.
+//! A predicate that is needed inside a block but irrelevant to it cannot change there, so it is
+//! tracked at the block's entry instead.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -22,53 +21,56 @@ use rustc_hash::FxHashMap;
 use smt::SymId;
 use smt::path::{PathFormula, Stmt};
 
-use crate::calls::Calls;
+use crate::activations::Activations;
 use crate::cpa::{PredicateCpa, PredicateState};
 use crate::formula::Formula;
-use crate::manager::{Manager, stop};
+use crate::manager::Manager;
 use crate::precision::{Precision, PredId, Scope};
 use crate::region::{RegionId, RegionNode};
 
-/// What the steps of a function do to symbols that are no variables: memory, and where the next object begins.
+/// The memory arrays and heap pointer accessed by a piece of code.
 #[derive(Clone, Default)]
-struct Memory {
+struct Footprint {
     touched: BTreeSet<SymId>,
     written: BTreeSet<SymId>,
 }
 
-/// What a predicate is to a block.
+/// The relevance of a predicate to a block.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Sight {
-    /// It is about something that the block accesses.
-    Inside,
-    /// It is not.
-    Outside,
-    /// It is about variables that do not exist inside the block.
-    Foreign,
+enum Relevance {
+    /// Mentions something the block accesses.
+    Relevant,
+    /// Mentions nothing the block accesses.
+    Irrelevant,
+    /// Mentions variables that do not exist inside the block.
+    OutOfScope,
 }
 
-/// Which predicates matter in which blocks.
+/// Determines the relevant predicates of each BAM block.
 pub struct BlockPredicates {
     blocks: Rc<Blocks>,
-    /// For each block what it does to memory.
-    memory: Vec<Memory>,
-    /// What a predicate is to a block at the locations of a function.
-    known: RefCell<FxHashMap<(BlockId, FuncId, PredId), Sight>>,
+    /// The footprint of each block.
+    memory: Vec<Footprint>,
+    /// Memoises [`Self::relevance`].
+    known: RefCell<FxHashMap<(BlockId, FuncId, PredId), Relevance>>,
 }
 
 impl BlockPredicates {
-    /// Prepares the blocks of the program that the manager is for.
+    /// Computes the footprints of `blocks`, which must belong to the manager's program.
+    ///
+    /// # Errors
+    /// [`Stop::Internal`] if an edge cannot be encoded.
     pub fn new(manager: &mut Manager, blocks: Rc<Blocks>) -> Result<Self, Stop> {
         let program = std::sync::Arc::clone(manager.encoder.program());
-        let mut functions = vec![Memory::default(); program.funcs.len()];
-        let mut edges = vec![Memory::default(); program.edges.len()];
+        let mut functions = vec![Footprint::default(); program.funcs.len()];
+        let mut edges = vec![Footprint::default(); program.edges.len()];
         for id in program.edge_ids() {
             let steps = match program.edge(id).op {
                 Op::Call { .. } => vec![Step::Enter(id), Step::Leave(id)],
                 _ => vec![Step::Edge(id)],
             };
             for step in steps {
-                memory_of(manager, step, &mut edges[id.index()])?;
+                add_footprint(manager, step, &mut edges[id.index()])?;
             }
             let func = program.node(program.edge(id).src).func;
             functions[func.index()].touched.extend(&edges[id.index()].touched);
@@ -77,7 +79,7 @@ impl BlockPredicates {
         let mut memory = Vec::new();
         for id in blocks.ids() {
             let block = blocks.get(id);
-            let mut all = Memory::default();
+            let mut all = Footprint::default();
             let own = block
                 .own
                 .iter()
@@ -93,9 +95,15 @@ impl BlockPredicates {
         Ok(Self { blocks, memory, known: RefCell::default() })
     }
 
-    /// What a predicate is to a block at the locations of a function. Those about variables of other activations of recursive
-    /// functions are foreign.
-    fn sight(&self, manager: &Manager, id: BlockId, at: FuncId, predicate: PredId) -> Sight {
+    /// The relevance of a predicate at the locations of function `at`. Locals of other activations
+    /// of recursive functions are out of scope.
+    fn relevance(
+        &self,
+        manager: &Manager,
+        id: BlockId,
+        at: FuncId,
+        predicate: PredId,
+    ) -> Relevance {
         if let Some(&known) = self.known.borrow().get(&(id, at, predicate)) {
             return known;
         }
@@ -103,7 +111,7 @@ impl BlockPredicates {
         let program = manager.encoder.program();
         let symbols = manager.terms.symbols(manager.predicates.atom(predicate));
         let mut seen = symbols.is_empty();
-        let mut foreign = false;
+        let mut out_of_scope = false;
         for (symbol, _) in symbols {
             match manager.encoder.variable(symbol) {
                 Some(var) => {
@@ -112,31 +120,31 @@ impl BlockPredicates {
                         VarScope::Global => true,
                         VarScope::Local(func) => func == block.func || func == at,
                     };
-                    foreign |= block.recursive && !own;
+                    out_of_scope |= block.recursive && !own;
                 }
                 None if self.memory.iter().any(|memory| memory.touched.contains(&symbol)) => {
                     seen |= self.memory[id.index()].touched.contains(&symbol);
                 }
-                // What the encoder made to keep the variables of another activation.
-                None => foreign = true,
+                // A saved local of another activation.
+                None => out_of_scope = true,
             }
         }
-        let sight = match (seen, foreign) {
-            (_, true) => Sight::Foreign,
-            (true, false) => Sight::Inside,
-            (false, false) => Sight::Outside,
+        let relevance = match (seen, out_of_scope) {
+            (_, true) => Relevance::OutOfScope,
+            (true, false) => Relevance::Relevant,
+            (false, false) => Relevance::Irrelevant,
         };
-        self.known.borrow_mut().insert((id, at, predicate), sight);
-        sight
+        self.known.borrow_mut().insert((id, at, predicate), relevance);
+        relevance
     }
 
-    /// Whether a block sees a predicate at its entry and its end.
-    fn sees(&self, manager: &Manager, id: BlockId, predicate: PredId) -> bool {
-        self.sight(manager, id, self.blocks.get(id).func, predicate) == Sight::Inside
+    /// Whether a predicate is relevant at the entry and exits of a block.
+    fn is_relevant(&self, manager: &Manager, id: BlockId, predicate: PredId) -> bool {
+        self.relevance(manager, id, self.blocks.get(id).func, predicate) == Relevance::Relevant
     }
 
-    /// Whether the truth of a predicate may be another one behind the block.
-    fn changes(&self, manager: &Manager, id: BlockId, predicate: PredId) -> bool {
+    /// Whether a block may change the value of a predicate.
+    fn may_change(&self, manager: &Manager, id: BlockId, predicate: PredId) -> bool {
         let block = self.blocks.get(id);
         let symbols = manager.terms.symbols(manager.predicates.atom(predicate));
         symbols.into_iter().any(|(symbol, _)| match manager.encoder.variable(symbol) {
@@ -147,7 +155,7 @@ impl BlockPredicates {
         })
     }
 
-    /// What takes any value behind a block before its formula is assumed, ascending.
+    /// The symbols to havoc before assuming a block's summary.
     fn written(&self, manager: &mut Manager, id: BlockId) -> BTreeSet<SymId> {
         let vars = self.blocks.get(id).writes.iter();
         let mut symbols: BTreeSet<SymId> =
@@ -156,8 +164,8 @@ impl BlockPredicates {
         symbols
     }
 
-    /// The predicates to track behind a call in addition to those of the precision: those that are wanted at the end of the
-    /// called block, said about the result. Otherwise each call would need a refinement to learn what the one before did.
+    /// Additional predicates after a return: those of the callee's exit, with the return variable
+    /// renamed to the result. This saves one refinement per call site.
     pub(crate) fn returned(
         &self,
         manager: &mut Manager,
@@ -175,27 +183,27 @@ impl BlockPredicates {
         else {
             return Vec::new();
         };
-        let wanted = precision.tracked(&Precision::default(), *callee, body.exit);
+        let at_exit = precision.tracked(&Precision::default(), *callee, body.exit);
         let ret =
             program.func(*callee).ret.map(|ret| manager.encoder.symbol(&mut manager.terms, ret));
         let result = result.map(|result| manager.encoder.symbol(&mut manager.terms, result));
         let mut found = Vec::new();
-        for &predicate in wanted.iter() {
-            if !self.sees(manager, block, predicate) {
+        for &predicate in at_exit.iter() {
+            if !self.is_relevant(manager, block, predicate) {
                 continue;
             }
             let atom = manager.predicates.atom(predicate);
-            let gone = |symbol| {
+            let is_local = |symbol| {
                 let var = manager.encoder.variable(symbol).map(|var| program.var(var).scope);
                 var == Some(VarScope::Local(*callee)) && !(Some(symbol) == ret && result.is_some())
             };
-            if manager.terms.symbols(atom).into_iter().any(|(symbol, _)| gone(symbol)) {
+            if manager.terms.symbols(atom).into_iter().any(|(symbol, _)| is_local(symbol)) {
                 continue;
             }
-            let said = manager.terms.substitute(atom, &mut |terms, symbol, _| {
+            let renamed = manager.terms.substitute(atom, &mut |terms, symbol, _| {
                 result.filter(|_| Some(symbol) == ret).map(|result| terms.var(result, 0))
             });
-            found.push(manager.predicates.intern(said));
+            found.push(manager.predicates.intern(renamed));
         }
         found
     }
@@ -209,8 +217,7 @@ impl BlockPredicates {
         self.blocks.of_head(node).or_else(of_function)
     }
 
-    /// The predicates to track at a location in addition to those of the precision: those that are wanted in the blocks that
-    /// begin there and that they do not see.
+    /// Additional predicates at a block entry: those needed inside the block but irrelevant to it.
     pub(crate) fn lifted(
         &self,
         manager: &Manager,
@@ -225,7 +232,8 @@ impl BlockPredicates {
             let Scope::Location(there) = scope else { continue };
             if inside(program, block, there) {
                 let func = program.node(there).func;
-                let outside = |p: &PredId| self.sight(manager, id, func, *p) == Sight::Outside;
+                let outside =
+                    |p: &PredId| self.relevance(manager, id, func, *p) == Relevance::Irrelevant;
                 lifted.extend(predicates.iter().copied().filter(outside));
             }
         }
@@ -240,11 +248,8 @@ fn inside(program: &cfa::Program, block: &Block, node: NodeId) -> bool {
     block.own.contains(&node) || block.exits.contains(&node) || called
 }
 
-fn memory_of(manager: &mut Manager, step: Step, memory: &mut Memory) -> Result<(), Stop> {
-    let statements = manager
-        .encoder
-        .statements(&mut manager.terms, step)
-        .map_err(|inexact| Stop::Internal(format!("the program was checked before: {inexact}")))?;
+fn add_footprint(manager: &mut Manager, step: Step, memory: &mut Footprint) -> Result<(), Stop> {
+    let statements = manager.encoder.statements(&mut manager.terms, step)?;
     for statement in statements {
         let (term, written) = match statement {
             Stmt::Skip => continue,
@@ -252,11 +257,9 @@ fn memory_of(manager: &mut Manager, step: Step, memory: &mut Memory) -> Result<(
             Stmt::Assign(symbol, value) => (Some(value), Some(symbol)),
             Stmt::Havoc(symbol) => (None, Some(symbol)),
         };
-        let read: Vec<SymId> = term
-            .map(|term| manager.terms.symbols(term).into_iter().map(|(s, _)| s).collect())
-            .unwrap_or_default();
+        let read = term.into_iter().flat_map(|term| manager.terms.symbols(term)).map(|(s, _)| s);
         let special = |symbol: &SymId| manager.encoder.variable(*symbol).is_none();
-        memory.touched.extend(read.into_iter().chain(written).filter(special));
+        memory.touched.extend(read.chain(written).filter(special));
         memory.written.extend(written.filter(special));
     }
     Ok(())
@@ -266,12 +269,13 @@ fn memory_of(manager: &mut Manager, step: Step, memory: &mut Memory) -> Result<(
 pub struct PredicateReducer {
     manager: Rc<RefCell<Manager>>,
     predicates: Rc<BlockPredicates>,
-    /// Names for the first blocks of paths in the graphs of blocks, descending; the analysis counts upwards.
+    /// Block numbers for reduced states. They count down, while those of the CPA count up.
     next: u64,
 }
 
 impl PredicateReducer {
-    /// The reducer for these blocks; the analysis has to know them too.
+    /// Creates the reducer. The CPA must get the same `predicates` via
+    /// [`PredicateCpa::over_blocks`].
     pub fn new(manager: Rc<RefCell<Manager>>, predicates: Rc<BlockPredicates>) -> Self {
         Self { manager, predicates, next: u64::MAX }
     }
@@ -279,9 +283,9 @@ impl PredicateReducer {
     fn region(state: &PredicateState) -> Result<RegionId, Stop> {
         match state.formula() {
             Formula::Region(region) if state.is_abstraction() => Ok(region),
-            Formula::Region(_) | Formula::Term(_) => Err(Stop::Internal(
-                "a block begins or ends at a state that is no abstraction".to_owned(),
-            )),
+            Formula::Region(_) | Formula::Term(_) => {
+                Err(Stop::Internal("a block begins or ends at an intermediate state".to_owned()))
+            }
         }
     }
 }
@@ -302,16 +306,17 @@ impl Reducer for PredicateReducer {
             .tracked()
             .iter()
             .copied()
-            .filter(|&p| predicates.sees(manager, block, p))
+            .filter(|&p| predicates.is_relevant(manager, block, p))
             .collect();
-        let region = manager.project(region, &|manager, p| predicates.sees(manager, block, p))?;
+        let keep = |manager: &Manager, p| predicates.is_relevant(manager, block, p);
+        let region = manager.project(region, &keep, &mut FxHashMap::default())?;
         self.next -= 1;
         let block = self.predicates.blocks.get(block);
-        // Whoever is active already may be called again inside.
-        let calls = Calls::of(
+        // Any function of the call-graph cycle may already be active.
+        let calls = Activations::of(
             block.cycle.iter().copied().filter(|&func| func != block.func).chain([block.func]),
         );
-        Ok(entry.reduced(Formula::Region(region), self.next, tracked, calls))
+        Ok(PredicateState::new(Formula::Region(region), self.next, tracked, calls))
     }
 
     fn reduce_precision(&mut self, block: BlockId, precision: &Precision) -> Precision {
@@ -330,7 +335,7 @@ impl Reducer for PredicateReducer {
                     Scope::Function(func) => func,
                     Scope::Global => data.func,
                 };
-                self.predicates.sight(&manager, block, func, predicate) == Sight::Inside
+                self.predicates.relevance(&manager, block, func, predicate) == Relevance::Relevant
             },
         )
     }
@@ -344,7 +349,7 @@ impl Reducer for PredicateReducer {
         Self::region(exit)?;
         let manager = &mut *self.manager.borrow_mut();
         let program = std::sync::Arc::clone(manager.encoder.program());
-        let (mut path, calls): (PathFormula, Calls) = match site.call {
+        let (mut path, calls): (PathFormula, Activations) = match site.call {
             Some(call) => {
                 let step = Step::Enter(call);
                 (site.caller.follow(manager, step)?, site.caller.calls().after(&program, step))
@@ -372,8 +377,11 @@ impl Reducer for PredicateReducer {
         inner: &PredicateState,
     ) -> PredicateState {
         let manager = self.manager.borrow();
-        let same =
-            at.entry.tracked().iter().filter(|&&p| !self.predicates.changes(&manager, at.block, p));
+        let same = at
+            .entry
+            .tracked()
+            .iter()
+            .filter(|&&p| !self.predicates.may_change(&manager, at.block, p));
         let mut tracked: Vec<PredId> = inner.tracked().iter().chain(same).copied().collect();
         tracked.sort_unstable();
         tracked.dedup();
@@ -387,52 +395,40 @@ impl Reducer for PredicateReducer {
         _caller: &PredicateState,
         returned: &PredicateState,
     ) -> PredicateState {
-        // Leaving the call did it: the caller's variables were kept in symbols of their own.
+        // The return step has already restored the caller's locals.
         returned.clone()
     }
 
     fn hash(&self, state: &PredicateState) -> u64 {
         match state.formula() {
-            Formula::Region(region) => u64::from(region.number()),
+            Formula::Region(region) => u64::from(region.0),
             Formula::Term(_) => 0,
         }
     }
 }
 
 impl Manager {
-    /// The strongest region over some of the predicates that contains a region.
+    /// Existentially quantifies the predicates that fail `keep`.
     fn project(
         &mut self,
         region: RegionId,
         keep: &dyn Fn(&Manager, PredId) -> bool,
+        cache: &mut FxHashMap<RegionId, RegionId>,
     ) -> Result<RegionId, Stop> {
-        let mut done: FxHashMap<RegionId, RegionId> = FxHashMap::default();
-        let mut stack = vec![region];
-        while let Some(&top) = stack.last() {
-            if done.contains_key(&top) {
-                stack.pop();
-                continue;
-            }
-            let RegionNode::Decision { var, high, low } = self.regions.node(top) else {
-                done.insert(top, top);
-                continue;
-            };
-            let (Some(&then), Some(&other)) = (done.get(&high), done.get(&low)) else {
-                stack.extend([high, low]);
-                continue;
-            };
-            let predicate = PredId::of_number(var);
-            let projected = if keep(self, predicate) {
-                let is = self.regions.var(var).map_err(stop)?;
-                let is_not = self.regions.not(is).map_err(stop)?;
-                let one = self.regions.and(is, then).map_err(stop)?;
-                let two = self.regions.and(is_not, other).map_err(stop)?;
-                self.regions.or(one, two).map_err(stop)?
-            } else {
-                self.regions.or(then, other).map_err(stop)?
-            };
-            done.insert(top, projected);
+        if let Some(&known) = cache.get(&region) {
+            return Ok(known);
         }
-        Ok(done[&region])
+        let RegionNode::Decision { var, high, low } = self.regions.node(region) else {
+            return Ok(region);
+        };
+        let (low, high) = (self.project(low, keep, cache)?, self.project(high, keep, cache)?);
+        let projected = if keep(self, PredId(var)) {
+            let predicate = self.regions.var(var)?;
+            self.regions.ite(predicate, high, low)?
+        } else {
+            self.regions.or(high, low)?
+        };
+        cache.insert(region, projected);
+        Ok(projected)
     }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast a result is told: the way to an error in words, graphs drawn in layers and in rows, and the whole page. The
-//! size is the number of steps, or of nodes.
+//! Rendering of error traces, graph layouts and the HTML report. The size is the number of steps or
+//! nodes.
 
 use std::fmt::Write;
 use std::hint::black_box;
@@ -16,8 +16,8 @@ use report::path::steps;
 use report::summary::{Summary, Violation};
 use report::verdict::VerdictLine;
 
-/// Functions with loops, and an error behind all of them.
-fn program(functions: usize, rounds: usize) -> Program {
+/// Functions with loops, followed by an error.
+fn program(functions: usize, iterations: usize) -> Program {
     let mut text = String::from("void reach_error(void); int v[8];\n");
     for at in 0..functions {
         writeln!(
@@ -28,7 +28,7 @@ fn program(functions: usize, rounds: usize) -> Program {
     }
     text.push_str("int main(void) {\n  int s = 0;\n");
     for at in 0..functions {
-        writeln!(text, "  s ^= f{at}({rounds});").expect("strings take everything");
+        writeln!(text, "  s ^= f{at}({iterations});").expect("strings take everything");
     }
     text.push_str("  reach_error();\n  return s;\n}\n");
     cfa_c::load(&[Source { name: "bench.c".into(), text }], &Options::default())
@@ -47,7 +47,7 @@ fn run(program: &Program) -> Counterexample {
     Counterexample { steps: steps.collect(), ..Counterexample::default() }
 }
 
-/// Branches that meet again.
+/// A chain of if-then-else diamonds.
 fn diamonds(count: usize) -> Graph {
     let mut graph = Graph::default();
     for at in 0..count {
@@ -68,8 +68,8 @@ fn main() {
     let mut group = criterion.benchmark_group("pages");
     group.sample_size(10);
     let property = Property::default_errors();
-    for (functions, rounds) in [(5, 40), (50, 400)] {
-        let program = program(functions, rounds);
+    for (functions, iterations) in [(5, 40), (50, 400)] {
+        let program = program(functions, iterations);
         let run = run(&program);
         let id = |name: &str| BenchmarkId::new(name, run.steps.len());
         group.bench_function(id("steps"), |bench| {

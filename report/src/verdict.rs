@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The verdict line, in CPAchecker's words, so that scripts and BenchExec modules written for it keep working.
+//! The verdict line, in CPAchecker's words, so that scripts and BenchExec modules written for it
+//! keep working.
 
 use std::fmt;
 
 /// The last line that a verifier prints.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub enum VerdictLine {
     /// The property holds.
     True,
@@ -14,6 +15,7 @@ pub enum VerdictLine {
         property: Option<String>,
     },
     /// No answer.
+    #[default]
     Unknown,
 }
 

@@ -49,8 +49,7 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
     }
     let count = number(count)?;
     let binaries = binaries.map_or_else(|| built(root, &["--package", "cli"], "", true), Ok)?;
-    let scratch = tempfile::tempdir()
-        .map_err(|error| format!("cannot make a temporary directory: {error}"))?;
+    let scratch = crate::system::temp_dir()?;
     let mut fuzzer =
         Fuzzer { binaries, per_program, scratch: scratch.path().to_owned(), ..Fuzzer::default() };
     fuzzer.write("other.c", OTHER_UNIT)?;
@@ -100,7 +99,8 @@ impl Fuzzer {
         if !report.contains(" strategies: ") {
             self.fail("report", &report)?;
         }
-        // The least tested strategies come first. Where none can be emitted, some may still be grafted.
+        // The least tested strategies come first. Where none can be emitted, some may still be
+        // grafted.
         let mut strategies = STRATEGIES.to_vec();
         if strategies.iter().any(|strategy| is_listed(&report, strategy)) {
             strategies.retain(|strategy| is_listed(&report, strategy));

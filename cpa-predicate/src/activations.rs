@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Which functions are active on the way to a state, so that the variables of recursive functions can be kept apart.
+//! Call-stack tracking, which distinguishes the locals of different activations of a recursive
+//! function.
 
 use std::rc::Rc;
 
@@ -8,30 +9,32 @@ use cfa::ids::FuncId;
 use cfa::ir::Op;
 use cpa_core::Step;
 
-/// The activations on the call stack, as a list that is shared between states.
+/// The call stack as a persistent list.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Calls(Option<Rc<Frame>>);
+pub(crate) struct Activations(Option<Rc<Frame>>);
 
 #[derive(Debug)]
 struct Frame {
     func: FuncId,
-    /// The number of other activations of the function below.
+    /// The recursion depth: the number of outer activations of `func`.
     activation: u32,
-    below: Calls,
+    below: Activations,
 }
 
-impl Calls {
-    /// One activation of each of some functions, the innermost last.
+impl Activations {
+    /// A stack with one activation of each function, innermost last.
     pub(crate) fn of(funcs: impl Iterator<Item = FuncId>) -> Self {
-        let on = |below: Calls, func| Calls(Some(Rc::new(Frame { func, activation: 0, below })));
-        funcs.fold(Calls::default(), on)
+        let on = |below: Activations, func| {
+            Activations(Some(Rc::new(Frame { func, activation: 0, below })))
+        };
+        funcs.fold(Activations::default(), on)
     }
 
     fn frames(&self) -> impl Iterator<Item = &Frame> {
         std::iter::successors(self.0.as_deref(), |frame| frame.below.0.as_deref())
     }
 
-    /// For a step that enters or leaves a function, the number of its other activations below.
+    /// The recursion depth of the activation that `step` enters or leaves; 0 for other steps.
     pub(crate) fn activation(&self, program: &Program, step: Step) -> u32 {
         match (step, &program.edge(step.edge()).op) {
             (Step::Enter(_), Op::Call { callee, .. }) => self
@@ -44,14 +47,14 @@ impl Calls {
     }
 
     /// The activations after a step.
-    pub(crate) fn after(&self, program: &Program, step: Step) -> Calls {
+    pub(crate) fn after(&self, program: &Program, step: Step) -> Activations {
         match (step, &program.edge(step.edge()).op) {
             (Step::Enter(_), Op::Call { callee, .. }) => {
                 let activation = self.activation(program, step);
-                Calls(Some(Rc::new(Frame { func: *callee, activation, below: self.clone() })))
+                Activations(Some(Rc::new(Frame { func: *callee, activation, below: self.clone() })))
             }
             (Step::Leave(_), _) => {
-                self.0.as_ref().map_or_else(Calls::default, |frame| frame.below.clone())
+                self.0.as_ref().map_or_else(Activations::default, |frame| frame.below.clone())
             }
             _ => self.clone(),
         }

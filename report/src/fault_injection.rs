@@ -9,11 +9,10 @@ use std::fmt::Write;
 
 use cfa::{Choice, Program, plain_name};
 
-use crate::harness::called;
-use crate::inputs::{Input, Origin};
+use crate::inputs::{Input, Origin, called};
 
-/// The allocating functions: name, parameters, arguments, and the condition under which a call makes
-/// a [`Choice::AllocationFailure`].
+/// The allocating functions: name, parameters, arguments, and the condition under which a call
+/// makes a [`Choice::AllocationFailure`].
 const ALLOCATORS: [(&str, &str, &str, &str); 9] = [
     ("malloc", "size_t n", "n", "1"),
     ("calloc", "size_t k, size_t n", "k, n", "1"),
