@@ -166,7 +166,7 @@ fn initialisers_and_sizes_that_are_refused() {
         ),
         (
             "struct { int a[2]; } m[] = { [1].a[0] = 5, 6 }; int main(void) { return m[1].a[1]; }",
-            "array whose initialiser does not tell its length",
+            "array whose initialiser does not determine its length",
         ),
         (
             "int f(int n, int a[n++]) { return n; } int main(void) { int a[9]; return f(3, a); }",

@@ -296,7 +296,7 @@ fn comparators_with_side_effects() {
         let program = crate::try_load(&text, cfa::MachineModel::Lp64).unwrap();
         let refused = unsupported(&program)
             .into_iter()
-            .filter(|what| what.starts_with("'qsort' with a comparison"));
+            .filter(|what| what.starts_with("'qsort' with a comparator"));
         assert_eq!(refused.count(), count, "{compare}");
     }
 }
@@ -310,7 +310,7 @@ fn names_of_the_library_in_programs() {
     );
     let is_choice = |op: &Op| match op {
         Op::Havoc { origin: HavocOrigin::Unmodelled { what }, .. } => {
-            what.starts_with("order of evaluation")
+            what.starts_with("unspecified order of evaluation")
         }
         _ => false,
     };

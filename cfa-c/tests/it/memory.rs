@@ -72,8 +72,9 @@ impl Run<'_> {
                 let value = self.value(*value);
                 self.vars.insert(*var, value);
             }
-            Op::Havoc { var, .. } => {
-                self.vars.insert(*var, 1);
+            Op::Havoc { var, origin } => {
+                // 0 selects the reference placement.
+                self.vars.insert(*var, i128::from(*origin != cfa::HavocOrigin::Placement));
             }
             Op::Load { var, addr, region } => {
                 let ty = program.var(*var).ty;

@@ -49,12 +49,15 @@ fn check_models(statements: &[&str], ilp32: &[&str], lp64: &[&str]) {
 #[test]
 fn order_of_different_objects() {
     check(
+        &["x = p < (int *)n"],
+        &[ORDER, "which object a pointer from outside the program points to"],
+    );
+    check(
         &[
             "x = a < b",
             "x = &a[n] <= &b[1]",
             "if (p < q) x = 1",
             "while (p > r) x++",
-            "x = p < (int *)n",
             "x = (U)p < 1000000",
             "s = n ? p : q; x = s < r",
             // Two nodes of a list, which have the same class.
@@ -72,18 +75,19 @@ fn distances_of_different_objects() {
 
 #[test]
 fn bits_of_addresses() {
-    check(
+    // Under LP64 the assignment to `int` also truncates.
+    check_models(
         &[
             "x = (U)p / 16 % 64",
             "x = (U)r >> 4",
             "x = (U)p % 7",
             "x = (U)p * 31",
             "x = (U)p & 0xff0",
-            "x = ((U)(c + n) & 3) != 0",
-            "d = (U)p",
         ],
         &[BITS],
+        &[BITS, PLACEMENT],
     );
+    check(&["x = ((U)(c + n) & 3) != 0", "d = (U)p"], &[BITS]);
 }
 
 #[test]
@@ -101,10 +105,8 @@ fn placement_independent_values() {
             // One of several objects, but the same one.
             "int *t = n ? a : b, *end = t + 9; while (t < end) x += *t++",
             "x = use(p, q)",
-            // Alignment tests, tagged pointers and plain integers.
-            "x = (U)p & 3",
-            "x = (U)r % 8",
-            "s = (int *)((U)p | 1); x = (U)s & 1; s = (int *)((U)s & ~1ul); x = *s",
+            // Alignment tests and error codes.
+            "x = ((U)p & 3) == 0",
             "x = p != (int *)-1 && (U)p < (U)-4095",
         ],
         &[],
@@ -210,6 +212,17 @@ fn exact_only_in_the_reference_placement() {
 
 #[test]
 fn truncation() {
+    // Sound but imprecise: alignment bits still count as an address when they are truncated.
+    check_models(
+        &[
+            "x = (U)p & 3",
+            "x = (U)r % 8",
+            "s = (int *)((U)p | 1); x = (U)s & 1; s = (int *)((U)s & ~1ul); x = *s",
+        ],
+        &[],
+        &[PLACEMENT],
+    );
+    check(&["if ((char)(U)p) x = 1"], &[BITS]);
     check_models(&["x = (int)(U)p; x = n < 3"], &[], &[PLACEMENT]);
-    check(&["x = (char)(U)p == 0", "if ((char)(U)p) x = 1"], &[BITS, PLACEMENT]);
+    check(&["x = (char)(U)p == 0"], &[BITS, PLACEMENT]);
 }
