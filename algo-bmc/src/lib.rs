@@ -21,14 +21,11 @@
 //! - [`unrolling`]: incremental unrolling, shared with k-induction.
 //! - [`query`]: a sequential portfolio of decision procedures.
 //! - `counterexample`: extraction of a path from a model.
-//! - [`input_bounds`]: intervals of the inputs read before the first loop.
 
 pub mod bmc;
 mod counterexample;
-pub mod input_bounds;
 pub mod query;
 pub mod unrolling;
 
 pub use bmc::{Bmc, Increase, Options, Times};
-pub use input_bounds::{InputBounds, acyclic_prefix, bound_inputs};
 pub use unrolling::{Start, Unrolling};

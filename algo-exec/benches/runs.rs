@@ -6,14 +6,10 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::sync::Arc;
 
-use algo_exec::{
-    Fuzzer, FuzzerOptions, ModelChecker, ModelCheckerOptions,
-};
-use cfa::ir::Op;
+use algo_exec::{Fuzzer, FuzzerOptions, ModelChecker, ModelCheckerOptions};
 use cfa::{NodeId, Program, Property, Source};
 use cpa_core::{Cx, Engine, Verdict};
 use criterion::{BenchmarkId, Criterion};
-
 
 fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
     let text = format!(
@@ -29,7 +25,6 @@ fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
 /// The error requires an input sequence that is too long to guess.
 const LOCK: &str = "int main(void) { int right = 0; for (int i = 0; i < 40; i++) {
     int x = input(); if (x == 3 * i + 1000) right++; else if (x < 0) break; } if (right == 40) reach_error(); return 0; }";
-
 
 /// A state machine that compares its inputs with constants.
 fn machine(states: usize) -> String {

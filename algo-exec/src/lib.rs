@@ -19,15 +19,12 @@
 //! |---|---|
 //! | `fuzzer` | [`Fuzzer`]: coverage-guided fuzzing; dictionary, mutation and restart schedule |
 //! | `explicit_state` | [`ModelChecker`]: state-space search with symbolic inputs and CEGAR |
-//! | `playback` | counterexamples from test vectors |
 //! | `progress`, `verdicts` | reports about running and finished executions |
 
 mod explicit_state;
 mod fuzzer;
-mod playback;
 mod progress;
 mod verdicts;
 
 pub use explicit_state::{ModelChecker, ModelCheckerCounters, ModelCheckerOptions};
 pub use fuzzer::{Fuzzer, FuzzerCounters, FuzzerOptions};
-pub use playback::counterexample;

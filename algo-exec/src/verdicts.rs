@@ -7,10 +7,8 @@ use std::sync::Arc;
 
 use cfa::{EdgeId, NodeId, Op, Program};
 use cfa_interp::replay;
-use cfa_interp::{Code, End, Interpreter, Setup, Storage};
+use cfa_interp::{Code, End, Interpreter, Setup, Storage, counterexample};
 use cpa_core::{Assurance, Cx, Outcome, Reason, Stop, Verdict};
-
-use crate::playback::counterexample;
 
 /// The inputs of an execution, each with the edge that reads it.
 pub(crate) type TestVector = Vec<(EdgeId, i128)>;

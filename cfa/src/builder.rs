@@ -1,44 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The graph while it is built, and its last steps: unreachable nodes go away, skips are contracted where no place is
-//! lost that somebody could ask for, and nodes are numbered densely. Everything is linear up to the inverse Ackermann
-//! function.
+//! Graph construction: removal of unreachable nodes, contraction of skip edges and dense numbering.
 
 use crate::ids::{EdgeId, FuncId, NodeId};
 use crate::ir::{Edge, Function, Node, Op, Span};
 use crate::loops::reverse_postorder;
+use petgraph::unionfind::UnionFind;
 use rustc_hash::FxHashMap;
 
+/// A graph under construction.
 #[derive(Default)]
 pub struct RawGraph {
-    /// The function of each node, and whether the node must stay: labels, call sites, entries and exits.
+    /// Each node's function and whether it is pinned, as labels, call sites, entries and exits are.
     nodes: Vec<(FuncId, bool)>,
+    /// The edges.
     pub edges: Vec<Edge>,
     /// The positions of the calls among them.
     calls: Vec<usize>,
 }
 
+/// A finished graph.
 pub struct Finished {
+    /// The nodes.
     pub nodes: Vec<Node>,
+    /// The edges.
     pub edges: Vec<Edge>,
-    /// Where the raw nodes are now; none for those that are not reachable.
+    /// The new id of each reachable raw node.
     pub map: Vec<Option<NodeId>>,
-    /// Where the raw edges are now; those that went away are missing.
+    /// The new id of each surviving raw edge.
     pub edge_map: FxHashMap<usize, EdgeId>,
 }
 
 impl RawGraph {
+    /// Adds a node; `keep` pins it against skip contraction.
     pub fn node(&mut self, func: FuncId, keep: bool) -> NodeId {
         self.nodes.push((func, keep));
         NodeId::new(self.nodes.len() - 1)
     }
 
-    /// A new node of the same function that stays if the other one does.
+    /// Adds a node with the same function and pinning.
     pub fn node_like(&mut self, other: NodeId) -> NodeId {
         self.nodes.push(self.nodes[other.index()]);
         NodeId::new(self.nodes.len() - 1)
     }
 
-    /// How many nodes there are.
+    /// The number of nodes.
+    #[expect(clippy::len_without_is_empty, reason = "it serves as the next node index")]
     pub fn len(&self) -> usize {
         self.nodes.len()
     }
@@ -53,6 +59,7 @@ impl RawGraph {
         Adjacency::new(self.nodes.len(), self.edges.iter().map(|edge| edge.src.index()))
     }
 
+    /// Adds an edge.
     pub fn edge(&mut self, src: NodeId, dst: NodeId, op: Op, span: Span) {
         if matches!(op, Op::Call { .. }) {
             self.calls.push(self.edges.len());
@@ -67,7 +74,8 @@ impl RawGraph {
             .is_some_and(|call| *call < edges.end)
     }
 
-    /// Finishes the graph; `start` is where the program starts. The ends of the functions are renamed.
+    /// Finishes the graph with program entry `start`, and renumbers the entries and exits in
+    /// `funcs`.
     pub fn finish(
         mut self,
         start: NodeId,
@@ -95,7 +103,7 @@ impl RawGraph {
             reached[node] |= exit;
         }
         let mut classes =
-            Classes { parent: (0..count).collect(), contracted: vec![false; self.edges.len()] };
+            Classes { nodes: UnionFind::new(count), contracted: vec![false; self.edges.len()] };
         if contract_skips {
             self.contract(&mut classes, &reached, &leaving, &exits, &roots);
         }
@@ -110,18 +118,18 @@ impl RawGraph {
         let ends: Vec<(usize, usize)> = (0..self.edges.len())
             .map(|at| {
                 let edge = &self.edges[at];
-                (classes.find(edge.src.index()), classes.find(edge.dst.index()))
+                (classes.nodes.find_mut(edge.src.index()), classes.nodes.find_mut(edge.dst.index()))
             })
             .collect();
         let out = Adjacency::with_items(count, live.iter().map(|at| (ends[*at].0, *at)));
         let mut new_of_class: Vec<Option<NodeId>> = vec![None; count];
         let mut nodes: Vec<Node> = Vec::new();
-        let start_class = classes.find(start.index());
+        let start_class = classes.nodes.find_mut(start.index());
         for (at, function) in funcs.iter_mut().enumerate() {
             let Some(body) = &mut function.body else { continue };
             let func = FuncId::new(at);
-            let entry = classes.find(body.entry.index());
-            let exit = classes.find(body.exit.index());
+            let entry = classes.nodes.find_mut(body.entry.index());
+            let exit = classes.nodes.find_mut(body.exit.index());
             let first = if self.nodes[start.index()].0 == func { start_class } else { entry };
             let order = reverse_postorder(first, exit, |node| {
                 out.of(node).iter().map(|edge| ends[*edge as usize].1).collect::<Vec<_>>()
@@ -163,13 +171,13 @@ impl RawGraph {
             }
         }
         let map = (0..count)
-            .map(|node| new_of_class[classes.find(node)].filter(|_| reached[node]))
+            .map(|node| new_of_class[classes.nodes.find_mut(node)].filter(|_| reached[node]))
             .collect();
         Finished { nodes, edges, map, edge_map }
     }
 
-    /// Unites the ends of skips. A node that must stay keeps its identity: it is only united with a successor that has no
-    /// other predecessor.
+    /// Contracts skip edges. A pinned node is merged only with a successor that has no other
+    /// predecessor.
     fn contract(
         &self,
         classes: &mut Classes,
@@ -184,7 +192,7 @@ impl RawGraph {
         for edge in self.edges.iter().filter(|edge| reached[edge.src.index()]) {
             indegree[edge.dst.index()] += 1;
         }
-        // Being a start is like having another predecessor.
+        // Roots have a virtual predecessor.
         for root in roots {
             indegree[root.index()] += 1;
         }
@@ -193,39 +201,26 @@ impl RawGraph {
             if edge.op != Op::Skip || !reached[src] || leaving.of(src).len() != 1 {
                 continue;
             }
-            let (a, b) = (classes.find(src), classes.find(dst));
+            let (a, b) = (classes.nodes.find_mut(src), classes.nodes.find_mut(dst));
             if a == b || (keep[a] && (indegree[b] != 1 || exits[dst])) {
                 continue;
             }
             classes.contracted[at] = true;
-            classes.parent[a] = b;
-            keep[b] |= keep[a];
-            indegree[b] += indegree[a] - 1;
+            classes.nodes.union(a, b);
+            let root = classes.nodes.find_mut(a);
+            keep[root] = keep[a] || keep[b];
+            indegree[root] = indegree[a] + indegree[b] - 1;
         }
     }
 }
 
-/// Sets of united nodes.
+/// The merged nodes and contracted edges.
 struct Classes {
-    parent: Vec<usize>,
+    nodes: UnionFind<usize>,
     contracted: Vec<bool>,
 }
 
-impl Classes {
-    fn find(&mut self, node: usize) -> usize {
-        let mut root = node;
-        while self.parent[root] != root {
-            root = self.parent[root];
-        }
-        let mut at = node;
-        while self.parent[at] != root {
-            at = std::mem::replace(&mut self.parent[at], root);
-        }
-        root
-    }
-}
-
-/// Lists of items per node in one vector.
+/// Adjacency lists in compressed sparse row form.
 pub struct Adjacency {
     first: Vec<u32>,
     items: Vec<u32>,
@@ -254,6 +249,7 @@ impl Adjacency {
         Self { first, items }
     }
 
+    /// The items of a node.
     pub fn of(&self, node: usize) -> &[u32] {
         &self.items[self.first[node] as usize..self.first[node + 1] as usize]
     }

@@ -1,9 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! From where control flow leads to given locations, whatever the data.
-//!
-//! An analysis need not leave a location from which no target can be reached: cutting there is a slice of the program that
-//! keeps every path to a target. Calls and returns are not matched, so the answer may contain too many locations, never too
-//! few.
+//! Syntactic backward reachability. It is context-insensitive, hence an over-approximation.
 
 use std::collections::BTreeSet;
 
@@ -12,8 +8,7 @@ use crate::ir::{NO_MODEL, ORDER_MATTERS, Op};
 use crate::program::Program;
 
 impl Program {
-    /// The locations from which some path along the edges leads to one of `targets`, the targets included. A path may enter
-    /// a called function, pass over the call, and return from a function to each of its call sites. An unsupported
+    /// The locations with an interprocedural path to `targets`, these included. An unsupported
     /// construct leads to every target unless it is known to execute no code of the program.
     pub fn leading_to(&self, targets: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
         // Only functions whose addresses are taken are objects, and they have no size.

@@ -93,7 +93,7 @@ impl Concretisation<'_> {
         }
         let Some(End::Target(target)) = end else { return Ok(None) };
         let found =
-            algo_exec::counterexample(cx, to, target, &vector.asked, memory, MAX_BYTES, u64::MAX)?;
+            cfa_interp::counterexample(cx, to, target, &vector.asked, memory, MAX_BYTES, u64::MAX)?;
         Ok(found.filter(|run| replay(to, run, target).is_ok()))
     }
 }

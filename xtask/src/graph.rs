@@ -1,63 +1,112 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Who may know whom: arrows point downwards only, domains and algorithms do not know each other,
-//! and each foreign library that could be exchanged is known to one crate.
+//! The permitted crate graph: it is acyclic, domains do not depend on algorithms, and each
+//! replaceable third-party library is confined to one crate.
 
 use std::collections::BTreeSet;
 
 use crate::{Finding, manifests::Workspace};
 
-/// Every crate of the workspace, present or planned, and the crates it may depend on. A new crate
-/// or arrow is a design decision: it is made here and in docs/ARCHITECTURE.md.
+/// Each crate with its permitted dependencies, in topological order. Tests may use any crate.
 const ALLOWED: &[(&str, &[&str])] = &[
-    ("cfa", &[]),
-    ("smt", &[]),
-    ("cpa-core", &["cfa"]),
-    ("cpa-predicate", &["cfa", "smt", "cpa-core"]),
-    ("cpa-value", &["cfa", "cpa-core"]),
-    ("cpa-octagon", &["cfa", "cpa-core"]),
-    ("cpa-shape", &["cfa", "cpa-core"]),
-    ("algo-cegar", &["cfa", "cpa-core"]),
-    ("algo-bam", &["cfa", "cpa-core", "algo-cegar"]),
-    ("algo-bmc", &["cfa", "smt", "cpa-core", "cpa-predicate", "algo-cegar"]),
-    ("algo-exec", &["cfa", "cpa-core", "algo-cegar"]),
-    ("algo-kind", &["cfa", "smt", "cpa-core", "cpa-predicate", "algo-bmc"]),
-    ("algo-contracts", &["cfa", "smt", "cpa-core", "cpa-predicate", "algo-kind"]),
-    ("algo-summaries", &["cfa", "smt", "cpa-core"]),
-    ("loopabs", &["cfa", "cpa-core"]),
-    ("report", &["cfa", "cpa-core"]),
+    ("numeric", &[]),
+    ("smt", &["numeric"]),
+    ("smt-z3", &["smt"]),
+    ("smt-algebra", &["numeric", "smt"]),
+    ("smt-itp", &["numeric", "smt", "smt-z3"]),
+    ("cfa", &["numeric"]),
+    ("cpa-core", &["numeric", "cfa"]),
+    ("cfa-c", &["numeric", "cfa"]),
+    ("cfa-interp", &["cfa", "cpa-core"]),
+    ("cfa-smt", &["numeric", "smt", "smt-z3", "cfa", "cpa-core"]),
+    ("cpa-predicate", &["smt", "smt-z3", "smt-itp", "cfa", "cpa-core", "cfa-smt"]),
+    ("cpa-value", &["numeric", "cfa", "cpa-core"]),
+    ("cpa-interval", &["numeric", "cfa", "cpa-core", "cfa-interp"]),
+    ("cpa-octagon", &["numeric", "cfa", "cpa-core"]),
+    ("cpa-shape", &["numeric", "cfa", "cpa-core"]),
+    ("algo-cegar", &["cfa", "cpa-core", "cfa-interp"]),
+    ("algo-bam", &["cfa", "cpa-core", "cfa-interp"]),
     (
-        "cli",
+        "algo-bmc",
+        &["smt", "smt-algebra", "cfa", "cpa-core", "cfa-interp", "cfa-smt", "cpa-predicate"],
+    ),
+    (
+        "invgen",
         &[
-            "cfa",
+            "numeric",
             "smt",
+            "smt-algebra",
+            "cfa",
             "cpa-core",
+            "cfa-interp",
+            "cfa-smt",
+            "cpa-predicate",
+            "cpa-interval",
+            "algo-bmc",
+        ],
+    ),
+    (
+        "algo-kind",
+        &[
+            "smt",
+            "smt-algebra",
+            "cfa",
+            "cpa-core",
+            "cfa-interp",
+            "cfa-smt",
+            "cpa-predicate",
+            "algo-bmc",
+            "invgen",
+        ],
+    ),
+    (
+        "algo-contracts",
+        &["smt", "cfa", "cpa-core", "cfa-interp", "cfa-smt", "cpa-predicate", "invgen"],
+    ),
+    ("algo-exec", &["numeric", "cfa", "cpa-core", "cfa-interp"]),
+    ("algo-summaries", &["numeric", "smt", "smt-z3", "cfa", "cpa-core"]),
+    ("loopabs", &["numeric", "cfa", "cpa-core", "cfa-c"]),
+    (
+        "verifier",
+        &[
+            "numeric",
+            "smt",
+            "smt-z3",
+            "smt-itp",
+            "cfa",
+            "cpa-core",
+            "cfa-c",
+            "cfa-interp",
+            "cfa-smt",
             "cpa-predicate",
             "cpa-value",
+            "cpa-interval",
             "cpa-octagon",
             "cpa-shape",
             "algo-cegar",
             "algo-bam",
             "algo-bmc",
-            "algo-exec",
+            "invgen",
             "algo-kind",
             "algo-contracts",
+            "algo-exec",
             "algo-summaries",
             "loopabs",
-            "report",
         ],
     ),
+    ("report", &["cfa", "cpa-core", "cfa-c"]),
+    ("cli", &["smt-z3", "cfa", "cpa-core", "cfa-c", "cfa-interp", "loopabs", "verifier", "report"]),
     ("bench-harness", &["report"]),
     ("xtask", &[]),
 ];
 
 /// Foreign crates that only one crate may name, so that they can be replaced.
 const OWNED: &[(&str, &str)] = &[
-    ("tree-sitter", "cfa"),
-    ("lang-c", "cfa"),
-    ("tree-sitter-c", "cfa"),
-    ("cadical", "smt"),
-    ("z3", "smt"),
-    ("z3-sys", "smt"),
+    ("tree-sitter", "cfa-c"),
+    ("lang-c", "cfa-c"),
+    ("tree-sitter-c", "cfa-c"),
+    ("cadical", "smt-z3"),
+    ("z3", "smt-z3"),
+    ("z3-sys", "smt-z3"),
     ("oxidd", "cpa-predicate"),
     ("cudd-sys", "cpa-predicate"),
 ];
@@ -76,7 +125,11 @@ pub(crate) fn check(workspace: &Workspace) -> Vec<Finding> {
         };
         for dependency in &member.dependencies {
             let known = dependency.name.as_str();
-            if members.contains(known) && known != member.name && !allowed.contains(&known) {
+            if !dependency.dev
+                && members.contains(known)
+                && known != member.name
+                && !allowed.contains(&known)
+            {
                 findings.push(Finding::new(
                     &place,
                     format!("{} must not depend on {known}", member.name),
@@ -98,7 +151,8 @@ mod tests {
     use crate::manifests::{Crate, Dependency};
 
     fn workspace(crates: &[(&str, &[&str])]) -> Workspace {
-        let dependency = |name: &&str| Dependency { name: name.to_string(), local: false };
+        let dependency =
+            |name: &&str| Dependency { name: name.to_string(), local: false, dev: false };
         let crates = crates.iter().map(|(name, dependencies)| Crate {
             name: name.to_string(),
             folder: name.to_string(),
@@ -151,7 +205,7 @@ mod tests {
             ]),
             ["algo-cegar/Cargo.toml: algo-cegar must not depend on cpa-predicate"]
         );
-        assert_eq!(messages(&[("cli", &["z3"])]), ["cli/Cargo.toml: only smt may depend on z3"]);
+        assert_eq!(messages(&[("cli", &["z3"])]), ["cli/Cargo.toml: only smt-z3 may depend on z3"]);
         assert_eq!(messages(&[("new", &[])]).len(), 1);
     }
 }

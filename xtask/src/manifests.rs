@@ -38,6 +38,8 @@ pub(crate) struct Dependency {
     pub(crate) name: String,
     /// Whether it is a workspace member.
     pub(crate) local: bool,
+    /// Whether only tests and benchmarks use it.
+    pub(crate) dev: bool,
 }
 
 /// Runs `cargo metadata`.
@@ -76,9 +78,13 @@ fn read_crate(root: &Path, package: &Value) -> Crate {
         Path::new(&path).canonicalize().map_or(path.clone(), |path| relative(&path))
     });
     let mut dependencies: Vec<Dependency> = array(&package["dependencies"])
-        .map(|d| Dependency { name: text(&d["name"]), local: d["path"].is_string() })
+        .map(|d| Dependency {
+            name: text(&d["name"]),
+            local: d["path"].is_string(),
+            dev: d["kind"] == "dev",
+        })
         .collect();
-    dependencies.sort_by(|a, b| a.name.cmp(&b.name));
+    dependencies.sort_by(|a, b| (&a.name, a.dev).cmp(&(&b.name, b.dev)));
     dependencies.dedup_by(|a, b| a.name == b.name);
     Crate { name: text(&package["name"]), folder: relative(folder), dependencies, build_script }
 }
@@ -166,9 +172,11 @@ mod tests {
     use super::*;
 
     fn member(name: &str, dependencies: &[(&str, bool)], build_script: Option<&str>) -> Crate {
-        let dependencies = dependencies
-            .iter()
-            .map(|(name, local)| Dependency { name: name.to_string(), local: *local });
+        let dependencies = dependencies.iter().map(|(name, local)| Dependency {
+            name: name.to_string(),
+            local: *local,
+            dev: false,
+        });
         Crate {
             name: name.into(),
             folder: name.into(),

@@ -18,8 +18,10 @@ use super::state::State;
 use super::symbolic_execution::{Decisions, Path, StepResult, SymbolicExecutor};
 use super::thresholds::Thresholds;
 use super::widening::Widening;
-use crate::playback::GUESSED_STEPS;
 use crate::verdicts::Problem;
+
+/// The step limit for a test vector that is not yet known to reach a target.
+const GUESSED_STEPS: u64 = 1 << 22;
 
 /// Steps between two budget checks.
 const SLICE: u32 = 1 << 12;

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use crate::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cfa::{EdgeId, IntTy, NodeId, Program};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::{Counterexample, Cx, Rest, Step, Stop};
 
 /// The maximum number of steps listed in a counterexample.
@@ -14,9 +14,6 @@ const MAX_STEPS: usize = 100_000;
 const FIRST_STEPS: usize = 10_000;
 /// Back edges and calls between two budget checks.
 const SLICE: u64 = 1 << 16;
-
-/// The step limit for a test vector that is not yet known to reach a target.
-pub(crate) const GUESSED_STEPS: u64 = 1 << 22;
 
 /// The trace of the execution with the given inputs, if it reaches `target` within about
 /// `max_steps` steps and `max_bytes` bytes. Missing inputs are 0.
