@@ -17,6 +17,7 @@ struct Run<'p> {
     bytes: BTreeMap<u64, u8>,
     regions: BTreeMap<u64, RegionId>,
     next: u64,
+    hash: u64,
 }
 
 impl Run<'_> {
@@ -105,6 +106,10 @@ impl Run<'_> {
                 let size = u64::try_from(self.value(*size)).expect("sizes are not negative");
                 self.bytes.extend((start..start + size).map(|at| (at, 0)));
             }
+            // Hash outside the program: the lowering abstracts products of possible addresses.
+            Op::Call { callee, args, .. } if &*program.func(*callee).name == "mix" => {
+                self.hash = self.hash.wrapping_mul(31).wrapping_add(self.value(args[0]) as u64);
+            }
             Op::Call { callee, args, result } => {
                 let function = program.func(*callee);
                 let body = function.body.expect("called functions have bodies");
@@ -125,7 +130,7 @@ impl Run<'_> {
     }
 }
 
-/// The value of `observed` at the end.
+/// The hash of the values passed to `mix`.
 fn observed(text: &str, machine: MachineModel) -> u64 {
     let program = crate::try_load(text, machine).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let next = program.heap_start();
@@ -135,11 +140,11 @@ fn observed(text: &str, machine: MachineModel) -> u64 {
         bytes: BTreeMap::new(),
         regions: BTreeMap::new(),
         next,
+        hash: 0,
     };
     let body = program.func(program.main).body.expect("main has a body");
     run.function(program.entry, body.exit);
-    let var = program.vars.iter().position(|var| &*var.name == "observed").expect("it is declared");
-    run.vars[&VarId::new(var)] as u64
+    run.hash
 }
 
 fn check(name: &str, text: &str, narrow: u64, wide: u64) {

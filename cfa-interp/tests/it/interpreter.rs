@@ -48,16 +48,10 @@ fn agree(name: &str, text: &str) {
             Storage::Poison => machine.run(&mut NoInputs, u64::MAX),
             Storage::Inputs => machine.run(&mut Always(0, Vec::new()), u64::MAX),
         };
-        // This program truncates a field that may hold an address, which needs a concrete placement.
-        if name == "cil_lists" && storage == Storage::Poison {
-            let Some(End::NeedsValue(edge, _)) = end else { panic!("{name}: {end:?}") };
-            assert!(program.text(program.edge(edge).span).contains("d->driver_data"));
-            continue;
-        }
         assert_eq!(end, Some(End::Returned), "{name}");
         results.push(machine.variable(&program, checksum).unwrap());
     }
-    assert_eq!(results.first(), results.last(), "{name}");
+    assert_eq!(results[0], results[1], "{name}");
     if let Some(expected) = compiled(name, text) {
         assert_eq!(results[0], i128::from(expected), "{name}");
     }

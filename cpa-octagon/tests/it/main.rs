@@ -12,8 +12,7 @@ use cfa::{ExprKind, IntTy, Options, Program, Property, Source, VarId};
 use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
-    CallstackCpa, Composite, Cx, Exploration, LocationCpa, Remerge, ReversePostOrder, Status,
-    run,
+    CallstackCpa, Composite, Cx, Exploration, LocationCpa, Remerge, ReversePostOrder, Status, run,
 };
 use cpa_octagon::{MergeKind, OctagonCpa, OctagonOptions, Transfer};
 use rand::prelude::*;
