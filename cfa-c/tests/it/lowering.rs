@@ -89,7 +89,7 @@ fn globals_and_static_locals() {
               n8 -> n9: c = 44
               n9 -> n10: d = 8
               n10 -> n11: fl = 1.5
-              n11 -> n12: s = 536870944
+              n11 -> n12: s = 557152816
               n12 -> n13: st.i = 1
               n13 -> n14: f::n = 5
               n14 -> n15: f::m = 0
@@ -414,7 +414,7 @@ fn side_effects_in_order() {
 }
 
 #[test]
-fn short_circuit_keeps_effects_apart() {
+fn short_circuit_guards_side_effects() {
     check_body(
         "if (x++ && y++) z = 1; z = x++ || y; x && f(2);",
         expect![[r#"

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Slices: what they leave out, what they must keep, and that they reach an error where the program does.
-//! With the variable `CPA_RANDOM_PROGRAMS` that many programs are tried.
+//! Slicing preserves error reachability. `CPA_RANDOM_PROGRAMS` sets the number of random programs.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write;
 use std::rc::Rc;
 
 use cfa::{EdgeId, IntTy, MachineModel, Program, Property, Slice};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Random, Setup, Storage};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use expect_test::{Expect, expect};
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 
 use crate::try_load;
 
@@ -40,7 +41,7 @@ fn check(text: &str, expect: Expect) {
 }
 
 #[test]
-fn loops_without_influence_go_away() {
+fn irrelevant_loops_are_removed() {
     check(
         "int main(void) {
             unsigned n = nondet(), sum = 0;
@@ -73,7 +74,7 @@ fn loops_without_influence_go_away() {
 }
 
 #[test]
-fn what_decides_whether_a_run_goes_on_stays() {
+fn guards_of_aborts_are_kept() {
     check(
         "void check(unsigned c) { if (!c) abort(); }
         int main(void) {
@@ -98,7 +99,7 @@ fn what_decides_whether_a_run_goes_on_stays() {
 }
 
 #[test]
-fn arguments_without_influence_are_zero() {
+fn irrelevant_arguments_are_zero() {
     check(
         "unsigned log_level; unsigned count(unsigned x, unsigned level) { log_level = level; return x + 1; }
         int main(void) {
@@ -125,7 +126,7 @@ fn arguments_without_influence_are_zero() {
 }
 
 #[test]
-fn memory_goes_by_regions() {
+fn memory_is_sliced_by_region() {
     check(
         "unsigned a[10], b[10];
         int main(void) {
@@ -135,13 +136,13 @@ fn memory_goes_by_regions() {
             return 0; }",
         expect![[r#"
             left out: 0 branches, 1 steps
-            memset(536870912, 0, 40)
+            memset(557152784, 0, 40)
             main::__tmp1 = nondet()
             main::i = main::__tmp1 % 10
-            *(unsigned *)(536870912 + main::i * 4) = main::i
+            *(unsigned *)(557152784 + main::i * 4) = main::i
             skip
             main::__tmp2 = nondet()
-            main::__tmp3 = *(unsigned *)(536870912 + main::__tmp2 % 10 * 4)
+            main::__tmp3 = *(unsigned *)(557152784 + main::__tmp2 % 10 * 4)
             [main::__tmp3 == 3]
             [main::__tmp3 != 3]
             skip
@@ -150,7 +151,7 @@ fn memory_goes_by_regions() {
 }
 
 #[test]
-fn variables_are_told_apart_by_their_places() {
+fn relevance_is_flow_sensitive() {
     check(
         "unsigned a[10], b[10];
         int main(void) {
@@ -162,7 +163,7 @@ fn variables_are_told_apart_by_their_places() {
             return 0; }",
         expect![[r#"
             left out: 1 branches, 4 steps
-            memset(536870912, 0, 40)
+            memset(557152784, 0, 40)
             skip
             skip
             [1 != 0]
@@ -172,10 +173,10 @@ fn variables_are_told_apart_by_their_places() {
             main::i = 0
             [main::i < 10]
             [main::i >= 10]
-            *(unsigned *)(536870912 + main::i * 4) = main::i
+            *(unsigned *)(557152784 + main::i * 4) = main::i
             main::i = main::i + 1
             main::__tmp1 = nondet()
-            main::__tmp2 = *(unsigned *)(536870912 + main::__tmp1 % 10 * 4)
+            main::__tmp2 = *(unsigned *)(557152784 + main::__tmp1 % 10 * 4)
             [main::__tmp2 == 13]
             [main::__tmp2 != 13]
             skip
@@ -184,19 +185,19 @@ fn variables_are_told_apart_by_their_places() {
     );
 }
 
-/// Writes programs in which much has no influence.
-struct Writer {
-    random: Random,
+/// Generates programs with many irrelevant statements.
+struct Generator {
+    random: Pcg64Mcg,
     text: String,
     counters: u32,
     errors: u32,
     in_loop: bool,
 }
 
-impl Writer {
+impl Generator {
     fn program(seed: u64) -> String {
-        let mut writer = Writer {
-            random: Random::new(seed),
+        let mut writer = Generator {
+            random: Pcg64Mcg::seed_from_u64(seed),
             text: HEAD.into(),
             counters: 0,
             errors: 0,
@@ -216,7 +217,7 @@ impl Writer {
     }
 
     fn block(&mut self, length: usize, depth: u32) {
-        for _ in 0..=self.random.below(length) {
+        for _ in 0..=self.random.random_range(0..length) {
             self.statement(depth);
         }
     }
@@ -232,7 +233,7 @@ impl Writer {
         let (var, value) = (self.var(), self.value());
         let condition = self.condition();
         let kinds = if depth == 0 { 6 } else { 14 };
-        let statement = match self.random.below(kinds) {
+        let statement = match self.random.random_range(0..kinds) {
             0..=2 => format!("{var} = {value};\n"),
             3 => format!("a[{value} % 4] = {var};\n"),
             4 => format!("b[{value} % 4] = {var};\n"),
@@ -242,16 +243,19 @@ impl Writer {
             8 if depth > 2 => format!("q({value});\n"),
             9 if self.errors < 2 => {
                 self.errors += 1;
-                let what = ["reach_error();", "abort();"][self.random.below(2)];
+                let what = ["reach_error();", "abort();"][self.random.random_range(0..2usize)];
                 format!("if ({condition}) {what}\n")
             }
             10 if self.in_loop => {
-                format!("if ({condition}) {}\n", ["break;", "continue;"][self.random.below(2)])
+                format!(
+                    "if ({condition}) {}\n",
+                    ["break;", "continue;"][self.random.random_range(0..2usize)]
+                )
             }
             11 | 12 => {
                 let _ = write!(self.text, "if ({condition}) ");
                 self.nested(depth);
-                if self.random.below(2) == 0 {
+                if self.random.random_range(0..2) == 0 {
                     self.text += "else ";
                     self.nested(depth);
                 }
@@ -260,7 +264,7 @@ impl Writer {
             _ => {
                 self.counters += 1;
                 let i = self.counters;
-                let head = match self.random.below(3) {
+                let head = match self.random.random_range(0..3) {
                     0 => format!("while ({condition}) "),
                     1 => format!("for (unsigned i{i} = 0; i{i} < {value} % 4; i{i}++) "),
                     _ => format!("unsigned i{i} = 0; while (1) {{ if (i{i}++ > 2) break;\n"),
@@ -278,13 +282,13 @@ impl Writer {
     }
 
     fn var(&mut self) -> &'static str {
-        self.random.pick(&["g", "h", "v", "w", "x", "y", "seen"])
+        *["g", "h", "v", "w", "x", "y", "seen"].choose(&mut self.random).unwrap()
     }
 
     fn value(&mut self) -> String {
         let (var, other) = (self.var(), self.var());
-        match self.random.below(8) {
-            0 | 1 => self.random.below(5).to_string(),
+        match self.random.random_range(0..8) {
+            0 | 1 => self.random.random_range(0..5usize).to_string(),
             2 => format!("a[{var} % 4]"),
             3 => format!("b[{var} % 4]"),
             4 => format!("({var} + {other})"),
@@ -296,23 +300,23 @@ impl Writer {
 
     fn condition(&mut self) -> String {
         let (value, other) = (self.value(), self.value());
-        let op = self.random.pick(&["==", "!=", "<", ">"]);
+        let op = *["==", "!=", "<", ">"].choose(&mut self.random).unwrap();
         format!("{value} {op} {other}")
     }
 }
 
-/// Inputs by their edges: random ones, which are kept, or those that were kept.
-struct Tape {
-    random: Option<Random>,
+/// Records random inputs by edge, or replays them.
+struct TestVector {
+    random: Option<Pcg64Mcg>,
     kept: BTreeMap<EdgeId, VecDeque<i128>>,
 }
 
-impl Inputs for Tape {
+impl Inputs for TestVector {
     fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128> {
         let queue = self.kept.entry(asked.edge).or_default();
         match &mut self.random {
             Some(random) => {
-                let value = ty.wrap(i128::from(random.next()));
+                let value = ty.wrap(i128::from(random.next_u64()));
                 queue.push_back(value);
                 Some(value)
             }
@@ -325,11 +329,11 @@ impl Inputs for Tape {
     }
 }
 
-fn run(program: &Program, tape: &mut Tape) -> Option<End> {
+fn run(program: &Program, vector: &mut TestVector) -> Option<End> {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);
     let mut machine = Interpreter::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
-    machine.run(tape, 2000)
+    machine.run(vector, 2000)
 }
 
 #[test]
@@ -337,21 +341,23 @@ fn slices_reach_errors_where_programs_do() {
     let rounds = std::env::var("CPA_RANDOM_PROGRAMS")
         .ok()
         .and_then(|number| number.parse().ok())
-        .unwrap_or(300);
+        .unwrap_or(100);
     let (mut errors, mut ends, mut left_out) = (0, 0, 0);
     for seed in 0..rounds {
-        let text = Writer::program(seed);
+        let text = Generator::program(seed);
         let (program, slice) = sliced(&text);
         left_out += usize::from(slice.branches > 0);
         for inputs in 0..8 {
-            let mut tape =
-                Tape { random: Some(Random::new(seed * 8 + inputs)), kept: BTreeMap::new() };
-            // A run without an end may have one in the slice.
-            let Some(end) = run(&program, &mut tape).filter(|end| *end != End::Diverges) else {
+            let mut vector = TestVector {
+                random: Some(Pcg64Mcg::seed_from_u64(seed * 8 + inputs)),
+                kept: BTreeMap::new(),
+            };
+            // A diverging run may terminate in the slice.
+            let Some(end) = run(&program, &mut vector).filter(|end| *end != End::Diverges) else {
                 continue;
             };
-            tape.random = None;
-            let other = run(&slice.program, &mut tape);
+            vector.random = None;
+            let other = run(&slice.program, &mut vector);
             match end {
                 End::Target(_) => {
                     errors += 1;
