@@ -3,8 +3,8 @@
 //!
 //! One iteration is traced symbolically, with each register an affine function `base + slope * t`
 //! of the iteration number. Each instruction bounds the `t` for which its result is exact: no value
-//! wraps around and no comparison changes. If the loop-carried registers end at their values for `t
-//! + 1`, then by induction all iterations below the least bound follow the traced path and can be
+//! wraps around and no comparison changes. If the loop-carried registers end at their values for
+//! `t + 1`, then by induction all iterations below the least bound follow the traced path and can be
 //! skipped. Loops with effects outside registers are not accelerated.
 
 use rustc_hash::{FxHashMap, FxHashSet};

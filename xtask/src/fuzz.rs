@@ -161,12 +161,9 @@ fn keep(seed: u64, text: &str) -> Result<(), String> {
 #[cfg(test)]
 mod tests {
     /// Uses other seeds than a default run of `cargo xtask fuzz`.
-    ///
-    /// Seed 1000005 is a known UNKNOWN: the front end treats a bitwise operation on the pointer
-    /// difference `&a[3] - &a[i]` as dependent on object placement.
     #[test]
     fn interpreter_gcc_and_verifier_agree() {
-        match super::compare(&crate::root(), 18, 1_000_006, &["default"]) {
+        match super::compare(&crate::root(), 24, 1_000_000, &["default"]) {
             Ok(summary) => assert!(summary.contains(" 0 too slow"), "{summary}"),
             Err(problems) => panic!("{problems}"),
         }

@@ -546,7 +546,11 @@ impl<'p> PointsTo<'p> {
             exposed,
             unknown,
         };
-        let (Some(x), Some(y)) = (a.at, b.at) else { return Value { class, ..Value::NONE } };
+        let (Some(x), Some(y)) = (a.at, b.at) else {
+            // An operand without a value yet may turn a subtraction into a pointer difference.
+            let may_be_difference = op == BinOp::Sub && (both || !self.settled);
+            return Value { class: class.filter(|_| !may_be_difference), ..Value::NONE };
+        };
         match op {
             BinOp::Add if !both => combined(x + y),
             BinOp::Sub if !both && b.class.is_none() => combined(x + -y),

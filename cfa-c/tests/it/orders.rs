@@ -46,7 +46,7 @@ struct State {
 fn random_tree(random: &mut Pcg64Mcg, depth: usize) -> Tree {
     let below = |random: &mut Pcg64Mcg| Box::new(random_tree(random, depth - 1));
     match random.random_range(0..if depth == 0 { 4 } else { 9 }) {
-        0 => Tree::Read(*["g", "h", "a[0]", "*p"].choose(random).unwrap()),
+        0 => Tree::Read(["g", "h", "a[0]", "*p"].choose(random).unwrap()),
         1 => Tree::Number(random.random_range(0..4usize) as i64),
         2 | 3 => match *["next", "get", "other", "set", "store", "load"].choose(random).unwrap() {
             "set" => Tree::Call("set", vec![Tree::Number(random.random_range(0..8usize) as i64)]),
@@ -56,7 +56,7 @@ fn random_tree(random: &mut Pcg64Mcg, depth: usize) -> Tree {
         5 => Tree::Call("two", vec![*below(random), *below(random)]),
         6 => Tree::Comma(below(random), below(random)),
         _ => Tree::Binary(
-            *["-", "+", "<", "=="].choose(random).unwrap(),
+            ["-", "+", "<", "=="].choose(random).unwrap(),
             below(random),
             below(random),
         ),

@@ -282,7 +282,7 @@ impl Generator {
     }
 
     fn var(&mut self) -> &'static str {
-        *["g", "h", "v", "w", "x", "y", "seen"].choose(&mut self.random).unwrap()
+        ["g", "h", "v", "w", "x", "y", "seen"].choose(&mut self.random).unwrap()
     }
 
     fn value(&mut self) -> String {
