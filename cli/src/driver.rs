@@ -35,6 +35,7 @@ const WRITING_GRACE: Duration = Duration::from_secs(15);
 /// ends the process instead of returning.
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     limits::bound_reservations();
+    crate::crash::report_fatal_signals();
     let args = match Args::try_parse_from(arguments.map(expand_preset)) {
         Ok(args) => args,
         Err(error) if error.kind() == ErrorKind::DisplayVersion => {

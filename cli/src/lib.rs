@@ -7,7 +7,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | [`driver`], `args`, `limits` | the process of `cpa-verify` and its watchdog |
+//! | [`driver`], `args`, `limits`, `crash` | the process of `cpa-verify` and its watchdog |
 //! | `input`, `preprocess` | reading the program and the property |
 //! | `session` | one invocation, from the input to the summary |
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
@@ -17,6 +17,7 @@
 
 mod args;
 mod confirm;
+mod crash;
 pub mod driver;
 mod dump;
 mod explain;

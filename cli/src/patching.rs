@@ -73,6 +73,7 @@ struct LoopArgs {
 /// Runs `cpa-loopabs` with the given arguments, the first of which is the name of the program.
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     limits::bound_reservations();
+    crate::crash::report_fatal_signals();
     let args = match LoopArgs::try_parse_from(arguments) {
         Ok(args) => args,
         Err(error) => {

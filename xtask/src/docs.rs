@@ -27,7 +27,8 @@ pub(crate) fn check(root: &Path) -> Result<String, String> {
 }
 
 fn page(root: &Path) -> Result<String, String> {
-    let command = "run --quiet --locked --package cli --bin cpa-verify -- --print-options";
-    let options = system::output(system::cargo(root, command))?;
+    let mut command = std::process::Command::new(crate::execute::built(root, "cpa-verify", false)?);
+    command.arg("--print-options");
+    let options = system::output(command)?;
     Ok(format!("{HEADER}```text\n{}\n```\n", options.trim_end()))
 }

@@ -25,8 +25,7 @@ pub(crate) enum RunResult {
 }
 
 pub(crate) fn compare(root: &Path, set: &Path) -> Result<String, String> {
-    let runner =
-        built(root, &["--package", "cfa-interp", "--example", "run"], "examples/run", true)?;
+    let runner = built(root, "examples/run", true)?;
     let folder = set.parent().unwrap_or(Path::new("."));
     let list = system::read(set)?;
     let scratch = system::temp_dir()?;
@@ -58,15 +57,12 @@ pub(crate) fn compare(root: &Path, set: &Path) -> Result<String, String> {
     }
 }
 
-/// Builds a workspace binary and returns its location; `path` is relative to the profile directory.
-pub(crate) fn built(
-    root: &Path,
-    what: &[&str],
-    path: &str,
-    optimised: bool,
-) -> Result<PathBuf, String> {
-    let mut command = system::cargo(root, "build --quiet");
-    command.args(what).args(optimised.then_some("--release"));
+/// Builds `cpa-verify` and the interpreter, and resolves `path` in the profile directory.
+pub(crate) fn built(root: &Path, path: &str, optimised: bool) -> Result<PathBuf, String> {
+    // This selection resolves the same features as `cargo test --workspace`, and so shares its build.
+    let mut command =
+        system::cargo(root, "build --quiet --workspace --bin cpa-verify --example run");
+    command.args(optimised.then_some("--release"));
     if !command.status().is_ok_and(|status| status.success()) {
         return Err(format!("{path} cannot be built"));
     }

@@ -45,11 +45,10 @@ pub(crate) fn compare(
     presets: &[&str],
 ) -> Result<String, String> {
     let scratch = system::temp_dir()?;
-    let interpreter =
-        built(root, &["--package", "cfa-interp", "--example", "run"], "examples/run", false)?;
+    let interpreter = built(root, "examples/run", false)?;
     let verifier = match presets.is_empty() {
         true => PathBuf::new(),
-        false => built(root, &["--package", "cli", "--bin", "cpa-verify"], "cpa-verify", false)?,
+        false => built(root, "cpa-verify", false)?,
     };
     let presets: Vec<String> = presets.iter().map(ToString::to_string).collect();
     let tools = Tools { interpreter, verifier, presets, scratch };

@@ -153,3 +153,18 @@ fn an_unknown_verdict_is_explained() {
         "{printed}"
     );
 }
+
+#[test]
+fn a_fatal_signal_is_an_internal_error() {
+    let pipe = folder("fatal-signal", SAFE).join("pipe.c");
+    assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    let child = command.arg(&pipe).stderr(Stdio::piped()).spawn().unwrap();
+    // Handshake: the pipe opens when the program is read, after the handlers are installed.
+    let _writer = std::fs::File::create(&pipe).unwrap();
+    let signal = format!("kill -SEGV {}", child.id());
+    assert!(Command::new("sh").args(["-c", &signal]).status().unwrap().success());
+    let output = child.wait_with_output().unwrap();
+    assert_eq!(output.status.code(), Some(3));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("internal error"));
+}

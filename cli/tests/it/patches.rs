@@ -187,3 +187,11 @@ fn the_data_model_is_guarded() {
     assert!(printed.contains("Data model: ILP32"), "{printed}");
     assert!(verdict.contains("out.c:1:1") && verdict.contains("static assertion"), "{verdict}");
 }
+
+#[test]
+fn a_write_to_errno_that_another_file_may_read_is_kept() {
+    let source = "int check_errno(void); double sqrt(double); double x = -1;
+        int main(void) { for (int i = 0; i < 3; i++) sqrt(x); return check_errno(); }";
+    let [printed, emitted, _] = emit_and_verify(source, "c", "--64");
+    assert!(printed.contains("a call of 'sqrt'") && emitted.contains("sqrt(x)"), "{printed}");
+}
