@@ -57,11 +57,10 @@ pub(crate) fn compare(root: &Path, set: &Path) -> Result<String, String> {
     }
 }
 
-/// Builds `cpa-verify` and the interpreter, and resolves `path` in the profile directory.
+/// Builds the tools and the interpreter, and resolves `path` in the profile directory.
 pub(crate) fn built(root: &Path, path: &str, optimised: bool) -> Result<PathBuf, String> {
     // This selection resolves the same features as `cargo test --workspace`, and so shares its build.
-    let mut command =
-        system::cargo(root, "build --quiet --workspace --bin cpa-verify --example run");
+    let mut command = system::cargo(root, "build --quiet --workspace --bin cpa-* --example run");
     command.args(optimised.then_some("--release"));
     if !command.status().is_ok_and(|status| status.success()) {
         return Err(format!("{path} cannot be built"));

@@ -206,13 +206,6 @@ impl DependenceFinder<'_, '_, '_> {
         self.span.file as usize >= self.input.library
     }
 
-    fn is_pointer(&self, id: ExprId) -> bool {
-        match self.input.exprs.get(id).kind {
-            ExprKind::Cast(arg) => self.is_pointer(arg),
-            _ => self.input.typing.pointers.contains(&id),
-        }
-    }
-
     fn is_narrow(&self, id: ExprId) -> bool {
         self.input.exprs.ty(id).bits < self.input.pointer_bits
     }
@@ -405,7 +398,7 @@ impl DependenceFinder<'_, '_, '_> {
 
     fn within_one(&mut self, a: usize, b: usize, left: ExprId, right: ExprId) -> bool {
         // Library models relate pointers to different objects only to choose a direction of copying.
-        if self.in_library() && [left, right].iter().all(|id| self.is_pointer(*id)) {
+        if self.in_library() && [left, right].iter().all(|id| self.found.is_pointer(*id)) {
             return true;
         }
         if a != b {
@@ -440,6 +433,13 @@ impl DependenceFinder<'_, '_, '_> {
         let classes = (self.found.pointed(left), self.found.pointed(right));
         if let (BinOp::Sub, (Some(a), Some(b))) = (op, classes) {
             return if self.within_one(a, b, left, right) {
+                None
+            } else if self.found.is_pointer(id)
+                && !self.found.is_pointer(right)
+                && self.found.value(right).number
+            {
+                // As for sums, the offset is a number that shares storage with addresses.
+                self.assume(Assumption::Representation);
                 None
             } else {
                 self.observe_either(id, left, right, DISTANCE)

@@ -195,6 +195,12 @@ impl<'p> PointsTo<'p> {
         self.value(addr).class.map(|class| self.find(class))
     }
 
+    /// Whether an expression is a pointer, possibly converted to an integer.
+    pub(super) fn is_pointer(&self, id: ExprId) -> bool {
+        self.program.typing.pointers.contains(&id)
+            || matches!(self.program.exprs.get(id).kind, ExprKind::Cast(arg) if self.is_pointer(arg))
+    }
+
     /// Whether an address may come from the environment.
     pub(super) fn is_unknown(&mut self, addr: ExprId) -> bool {
         let value = self.value(addr);
@@ -460,7 +466,18 @@ impl<'p> PointsTo<'p> {
             }
             ExprKind::Binary(op, left, right) => {
                 let (a, b) = (self.value(left), self.value(right));
-                self.binary(op, a, b, right)
+                let result = self.binary(op, a, b, right);
+                // A subtrahend that may be an address may also be an offset, so keep the provenance.
+                let pointers = &self.program.typing.pointers;
+                if op == BinOp::Sub
+                    && a.class.is_some()
+                    && b.class.is_some()
+                    && (pointers.contains(&id) || (b.number && !self.is_pointer(right)))
+                {
+                    Value { at: result.at, number: true, ..a }
+                } else {
+                    result
+                }
             }
             ExprKind::Ite(_, yes, no) => {
                 let (a, b) = (self.value(yes), self.value(no));

@@ -334,3 +334,14 @@ void make(struct buffer *b) { b->count = 9; b->bytes = malloc(9); b->bytes[0] = 
         assert_eq!(widths(&program, "b"), [None]);
     }
 }
+
+#[test]
+fn subtracting_an_offset_that_may_be_an_address_keeps_the_region() {
+    for access in ["*(int *)((char *)p - t)", "u = (U)p; u -= t; *(int *)u"] {
+        let text = format!(
+            "typedef unsigned long U; int a[2];
+             int main(void) {{ int *p = &a[1]; U u, t = 4; {access} = 7; t = (U)a; MIX(a[0]); }}"
+        );
+        check(access, &text, 7, 7);
+    }
+}

@@ -58,7 +58,7 @@ int main(void)
   }
   while_break: ;
   mix(count); mix(devs[1].parent == devs);
-  unsigned long __cil_tmp10 = (unsigned long )(& devs[1]); *((int *)(__cil_tmp10 + (unsigned long)&((struct device *)0)->name)) = 66; mix(devs[1].name[0]);
+  __cil_tmp9 = (unsigned long )(& devs[1]); *((int *)(__cil_tmp9 + (unsigned long)&((struct device *)0)->name)) = 66; mix(devs[1].name[0]);
   return (0);
   }
 }

@@ -181,7 +181,7 @@ fn random_programs() {
         .ok()
         .and_then(|number| number.parse().ok())
         .unwrap_or(40);
-    let mut random = Pcg64Mcg::seed_from_u64(7);
+    let mut random = Pcg64Mcg::seed_from_u64(2026);
     let (mut excluded, mut violated) = (0, 0);
     for number in 0..programs {
         let text = program(&mut random);

@@ -124,12 +124,7 @@ impl Translator {
     ) -> Result<A, Error> {
         let (c, sort) = (self.context.raw(), self.sort(sort)?);
         // SAFETY: the sort is alive, and the string outlives the call.
-        unsafe {
-            self.context.wrap(match value.try_into() {
-                Ok(small) => Z3_mk_unsigned_int64(c, small, sort),
-                Err(_) => Z3_mk_numeral(c, c_string(&value.to_string()).as_ptr(), sort),
-            })
-        }
+        unsafe { self.context.wrap(Z3_mk_numeral(c, c_string(&value.to_string()).as_ptr(), sort)) }
     }
 
     fn int(&self, value: i128) -> Result<Int, Error> {

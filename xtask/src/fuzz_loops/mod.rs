@@ -48,7 +48,7 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
         }
     }
     let count = number(count)?;
-    let binaries = binaries.map_or_else(|| built(root, &["--package", "cli"], "", true), Ok)?;
+    let binaries = binaries.map_or_else(|| built(root, "", true), Ok)?;
     let scratch = crate::system::temp_dir()?;
     let mut fuzzer =
         Fuzzer { binaries, per_program, scratch: scratch.path().to_owned(), ..Fuzzer::default() };
