@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Data models and the reference placement: the addresses that objects have in the automaton.
 //!
-//! The placement resembles the address space of a Linux process. Addresses have no byte pattern
-//! that programs are likely to use as a number, and under LP64 they exceed 32 bits, have bit 31 set
-//! and differ in their upper halves. A program that truncates a pointer therefore fails here as it
-//! does when compiled. Proofs cover other placements through [`crate::HavocOrigin::Placement`].
+//! As in a Linux process, LP64 addresses exceed 32 bits; they also have bit 31 set and differ in
+//! their upper halves. A program that truncates a pointer therefore fails here as it does when
+//! compiled. The low bits of the base addresses are zero, which keeps bit-blasted address arithmetic
+//! small. Proofs cover other placements through [`crate::HavocOrigin::Placement`].
 
 use crate::ir::IntTy;
 
@@ -57,8 +57,8 @@ impl MachineModel {
     /// The lowest address of an object.
     pub fn first_address(self) -> u64 {
         match self {
-            MachineModel::Ilp32 => 0x2135_7a10,
-            MachineModel::Lp64 => 0x2b47_a135_7a10,
+            MachineModel::Ilp32 => 0x2000_0000,
+            MachineModel::Lp64 => 0x2b47_a000_0000,
         }
     }
 
@@ -82,9 +82,9 @@ impl MachineModel {
     pub fn heap_start(self, fixed_end: Option<u64>) -> u64 {
         match self {
             MachineModel::Ilp32 => {
-                fixed_end.unwrap_or(self.first_address()).next_multiple_of(GRANULE) + 4096
+                fixed_end.map_or(self.first_address(), |end| end + GRANULE).next_multiple_of(4096)
             }
-            MachineModel::Lp64 => 0x55d3_c4e9_12a0,
+            MachineModel::Lp64 => 0x55d3_c000_0000,
         }
     }
 }

@@ -29,30 +29,30 @@ fn calls() {
             main(): n10 .. n32
               n10: call f
               n10 -> n11: main::__tmp1 = call f(16960, 44)
-              n11 -> n12: *(int *)557152784 = main::__tmp1
+              n11 -> n12: *(int *)536870912 = main::__tmp1
               n12 -> n13: main::y = ?
-              n13 -> n14: main::__tmp2 = *(int *)557152784
-              n14 -> n15: main::__tmp3 = *(int *)557152784
+              n13 -> n14: main::__tmp2 = *(int *)536870912
+              n14 -> n15: main::__tmp3 = *(int *)536870912
               n15: call f
               n15 -> n16: main::__tmp4 = call f((int16_t)main::__tmp3, (uint8_t)main::y)
               n16: call f
               n16 -> n17: main::__tmp5 = call f((int16_t)main::__tmp2, (uint8_t)main::__tmp4)
-              n17 -> n18: *(int *)557152784 = main::__tmp5
+              n17 -> n18: *(int *)536870912 = main::__tmp5
               n18: call f
               n18 -> n19: call f(1, 2)
               n19: call g
               n19 -> n20: call g(1, 1073741824, 3)
-              n20 -> n21: main::__tmp6 = *(int *)557152784
-              n21 -> n22: *(int *)557152784 = main::__tmp6 + 1
+              n20 -> n21: main::__tmp6 = *(int *)536870912
+              n21 -> n22: *(int *)536870912 = main::__tmp6 + 1
               n22: call h
               n22 -> n23: main::__tmp7 = h()
-              n23 -> n24: *(int *)557152784 = main::__tmp7
+              n23 -> n24: *(int *)536870912 = main::__tmp7
               n24: call q
               n24 -> n25: call q()
               n25: call r
               n25 -> n26: call r(0)
               n26: call r
-              n26 -> n27: call r(557152784)
+              n26 -> n27: call r(536870912)
               n27 -> n28: main::__tmp8 = main::y
               n28 -> n29: main::y = main::y + 1
               n29: call f
@@ -195,85 +195,85 @@ fn unsupported_constructs() {
             f(f::x): n0 .. n1
               n0 -> n1: f::__ret = f::x
             main(): n7 .. n66
-              n2 -> n3: memset(557152784, 0, 12)
+              n2 -> n3: memset(536870912, 0, 12)
               n3 -> n4: v = 0.0
               n4 -> n5: s.i = 0
               n5 -> n6: p = 0
               n6 -> n7: fp = 0
-              n7 -> n8: *(int *)557152816 = 1
+              n7 -> n8: *(int *)536870944 = 1
               n8 -> n9: main::w = mulf32(v, 2.0)
-              n9 -> n10: main::__tmp1 = *(int *)557152816
+              n9 -> n10: main::__tmp1 = *(int *)536870944
               n10 -> n11: main::w = tof32(main::__tmp1)
               n11 -> n12: main::w = addf32(main::w, 1.0)
-              n12 -> n13: p = 557152816
-              n13 -> n14: p = 557152788
+              n12 -> n13: p = 536870944
+              n13 -> n14: p = 536870916
               n14 -> n15: s.i = s.i
-              n15 -> n16: main::t = 557152880
-              n16 -> n17: main::__tmp2 = *(int *)557152816
+              n15 -> n16: main::t = 536871008
+              n16 -> n17: main::__tmp2 = *(int *)536870944
               n17 -> n18: [main::__tmp2 == 1]
               n17 -> n19: [main::__tmp2 != 1]
-              n18 -> n19: *(int *)557152816 = (int)fromf32(v)
-              n19 -> n20: main::__tmp3 = *(int *)557152816
+              n18 -> n19: *(int *)536870944 = (int)fromf32(v)
+              n19 -> n20: main::__tmp3 = *(int *)536870944
               n20 -> n21: [main::__tmp3 == 2]
               n20 -> n23: [main::__tmp3 != 2]
-              n21 -> n22: main::__tmp4 = *(int *)557152788
-              n22 -> n23: *(int *)557152816 = main::__tmp4
-              n23 -> n24: main::__tmp5 = *(int *)557152816
+              n21 -> n22: main::__tmp4 = *(int *)536870916
+              n22 -> n23: *(int *)536870944 = main::__tmp4
+              n23 -> n24: main::__tmp5 = *(int *)536870944
               n24 -> n25: [main::__tmp5 == 3]
               n24 -> n29: [main::__tmp5 != 3]
-              n25 -> n26: main::__tmp6 = *(int *)557152816
-              n26 -> n27: *(int *)557152816 = main::__tmp6 + 1
+              n25 -> n26: main::__tmp6 = *(int *)536870944
+              n26 -> n27: *(int *)536870944 = main::__tmp6 + 1
               n27: call f
               n27 -> n28: main::__tmp7 = call f(2)
-              n28 -> n29: *(int *)(557152784 + (unsigned)main::__tmp6 * 4) = main::__tmp7
-              n29 -> n30: main::__tmp8 = *(int *)557152816
+              n28 -> n29: *(int *)(536870912 + (unsigned)main::__tmp6 * 4) = main::__tmp7
+              n29 -> n30: main::__tmp8 = *(int *)536870944
               n30 -> n31: [main::__tmp8 == 4]
               n30 -> n32: [main::__tmp8 != 4]
               n31 -> n32: *(int *)p = 1
-              n32 -> n33: main::__tmp9 = *(int *)557152816
+              n32 -> n33: main::__tmp9 = *(int *)536870944
               n33 -> n34: [main::__tmp9 == 5]
               n33 -> n35: [main::__tmp9 != 5]
               n34 -> n35: s.i = s.i + 1
-              n35 -> n36: main::__tmp10 = *(int *)557152816
+              n35 -> n36: main::__tmp10 = *(int *)536870944
               n36 -> n37: [main::__tmp10 == 6]
               n36 -> n38: [main::__tmp10 != 6]
-              n37 -> n38: *(int *)557152816 = s.i
-              n38 -> n39: main::__tmp11 = *(int *)557152816
+              n37 -> n38: *(int *)536870944 = s.i
+              n38 -> n39: main::__tmp11 = *(int *)536870944
               n39 -> n40: [main::__tmp11 == 7]
               n39 -> n41: [main::__tmp11 != 7]
-              n40 -> n41: *(int *)557152816 = p != 0
-              n41 -> n42: main::__tmp12 = *(int *)557152816
+              n40 -> n41: *(int *)536870944 = p != 0
+              n41 -> n42: main::__tmp12 = *(int *)536870944
               n42 -> n43: [main::__tmp12 == 8]
               n42 -> n46: [main::__tmp12 != 8]
               n43 -> n44: main::__tmp13 = fp
               n44 -> n45: unsupported: call through an invalid or incompatible function pointer
-              n45 -> n46: *(int *)557152816 = main::__tmp14
-              n46 -> n47: main::__tmp15 = *(int *)557152816
+              n45 -> n46: *(int *)536870944 = main::__tmp14
+              n46 -> n47: main::__tmp15 = *(int *)536870944
               n47 -> n48: [main::__tmp15 == 9]
               n47 -> n49: [main::__tmp15 != 9]
               n48: call malloc
               n48 -> n49: p = malloc(4)
               n49 -> n50: [ltf32(1.0, v)]
               n49 -> n51: [!ltf32(1.0, v)]
-              n50 -> n51: *(int *)557152816 = 1
-              n51 -> n52: main::__tmp16 = *(int *)557152816
+              n50 -> n51: *(int *)536870944 = 1
+              n51 -> n52: main::__tmp16 = *(int *)536870944
               n52 -> n53: [main::__tmp16 == 10]
               n52 -> n56: [main::__tmp16 != 10]
               n53 -> n54: main::__tmp17 = fp
               n54 -> n55: unsupported: call through an invalid or incompatible function pointer
-              n55 -> n56: *(int *)557152816 = main::__tmp18
-              n56 -> n57: main::__tmp19 = *(int *)557152816
+              n55 -> n56: *(int *)536870944 = main::__tmp18
+              n56 -> n57: main::__tmp19 = *(int *)536870944
               n57 -> n58: [main::__tmp19 == 11]
               n57 -> n60: [main::__tmp19 != 11]
               n58 -> n59: unsupported: the undeclared identifier 'undeclared'
-              n59 -> n60: *(int *)557152816 = main::__tmp20
-              n60 -> n61: main::__tmp21 = *(int *)557152816
+              n59 -> n60: *(int *)536870944 = main::__tmp20
+              n60 -> n61: main::__tmp21 = *(int *)536870944
               n61 -> n62: [main::__tmp21 == 12]
               n61 -> n63: [main::__tmp21 != 12]
-              n62 -> n63: *(int *)557152816 = 7
-              n63 -> n64: main::__tmp22 = *(int *)557152788
+              n62 -> n63: *(int *)536870944 = 7
+              n63 -> n64: main::__tmp22 = *(int *)536870916
               n64 -> n65: main::__tmp23 = *(int *)p
-              n65 -> n66: main::__ret = *(int *)557152816
+              n65 -> n66: main::__ret = *(int *)536870944
         "#]],
     );
 }
@@ -287,10 +287,10 @@ fn dead_code_is_removed() {
             entry n6
             unused(): n0 .. n5
               n0 -> n1: unused::__tmp1 = ?
-              n1 -> n2: *(int *)557152784 = unused::__tmp1
+              n1 -> n2: *(int *)536870912 = unused::__tmp1
               n2 -> n3: unused::__tmp2 = ?
-              n3 -> n4: *(int *)557152788 = unused::__tmp2
-              n4 -> n5: *(int *)557152784 = 1
+              n3 -> n4: *(int *)536870916 = unused::__tmp2
+              n4 -> n5: *(int *)536870912 = 1
             main(): n6 .. n7
               n6 -> n7: main::__ret = 0
         "#]],
@@ -414,10 +414,10 @@ fn empty_parentheses_take_any_arguments() {
             g(g::a): n2 .. n3
               n2 -> n3: skip
             main(): n4 .. n10
-              n4 -> n5: main::fp = 557152784
+              n4 -> n5: main::fp = 536870912
               n5 -> n6: main::__tmp1 = main::fp
-              n6 -> n7: [main::__tmp1 == 557152784]
-              n6 -> n8: [main::__tmp1 != 557152784]
+              n6 -> n7: [main::__tmp1 == 536870912]
+              n6 -> n8: [main::__tmp1 != 536870912]
               n7: call f
               n7 -> n9: main::__tmp2 = call f()
               n8 -> n9: unsupported: call through an invalid or incompatible function pointer
@@ -459,13 +459,13 @@ fn tail_recursion_becomes_a_loop() {
               n14: call g
               n14 -> n10: skip
             main(): n16 .. n21
-              n16 -> n17: *(int *)557152784 = 0
+              n16 -> n17: *(int *)536870912 = 0
               n17: call g
-              n17 -> n18: call g(557152784)
+              n17 -> n18: call g(536870912)
               n18: call u
               n18 -> n19: main::__tmp1 = u()
               n19: call f
-              n19 -> n20: call f(main::__tmp1, 2, 557152784)
+              n19 -> n20: call f(main::__tmp1, 2, 536870912)
               n20 -> n21: main::__ret = 0
         "#]],
     );

@@ -89,7 +89,7 @@ fn globals_and_static_locals() {
               n8 -> n9: c = 44
               n9 -> n10: d = 8
               n10 -> n11: fl = 1.5
-              n11 -> n12: s = 557152816
+              n11 -> n12: s = 536870944
               n12 -> n13: st.i = 1
               n13 -> n14: f::n = 5
               n14 -> n15: f::m = 0

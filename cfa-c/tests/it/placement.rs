@@ -155,12 +155,12 @@ fn a_branch_that_depends_on_the_layout() {
         expect_test::expect![[r#"
             entry n0
             main(): n2 .. n10
-              n0 -> n1: *(int *)557152784 = 0
-              n1 -> n2: *(int *)557152816 = 0
-              n2 -> n3: main::p = 557152784
-              n3 -> n4: main::q = 557152816
-              n4 -> n5: *(int *)557152784 = 1
-              n5 -> n6: *(int *)557152816 = 2
+              n0 -> n1: *(int *)536870912 = 0
+              n1 -> n2: *(int *)536870944 = 0
+              n2 -> n3: main::p = 536870912
+              n3 -> n4: main::q = 536870944
+              n4 -> n5: *(int *)536870912 = 1
+              n5 -> n6: *(int *)536870944 = 2
               n6 -> n7: main::__layout = ? (order of addresses of different objects)
               n7 -> n8: [main::__layout != 0]
               n7 -> n9: [main::__layout == 0]

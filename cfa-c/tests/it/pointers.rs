@@ -177,50 +177,50 @@ fn addresses() {
             g(g::t): n2 .. n3
               n2 -> n3: g::__ret = g::t != 0
             main(): n9 .. n43
-              n4 -> n5: memset(557152816, 0, 8)
-              n5 -> n6: *(int *)557152784 = 0
-              n6 -> n7: s = 557152848
-              n7 -> n8: u = 557152784
+              n4 -> n5: memset(536870944, 0, 8)
+              n5 -> n6: *(int *)536870912 = 0
+              n6 -> n7: s = 536870976
+              n7 -> n8: u = 536870912
               n8 -> n9: r.m = 0
-              n9 -> n10: *(unsigned *)557152880 = 557152784
+              n9 -> n10: *(unsigned *)536871008 = 536870912
               n10 -> n11: main::q = ?
-              n11 -> n12: main::w = 557152816
-              n12 -> n13: main::q = *(unsigned *)557152880
+              n11 -> n12: main::w = 536870944
+              n12 -> n13: main::q = *(unsigned *)536871008
               n13 -> n14: main::q = main::q + 4
-              n14 -> n15: *(unsigned *)557152880 = main::q + 4
-              n15 -> n16: *(unsigned *)557152880 = r.m
-              n16 -> n17: main::__tmp1 = *(unsigned *)557152880
+              n14 -> n15: *(unsigned *)536871008 = main::q + 4
+              n15 -> n16: *(unsigned *)536871008 = r.m
+              n16 -> n17: main::__tmp1 = *(unsigned *)536871008
               n17: call f
-              n17 -> n18: call f(main::__tmp1, 557152912, 0)
+              n17 -> n18: call f(main::__tmp1, 536871040, 0)
               n18: call f
               n18 -> n19: call f(0, 0, main::q)
               n19 -> n20: [s != 0]
               n19 -> n21: [s == 0]
-              n20 -> n21: *(int *)557152784 = 1
+              n20 -> n21: *(int *)536870912 = 1
               n21 -> n22: [u == main::w]
               n21 -> n23: [u != main::w]
-              n22 -> n23: *(int *)557152784 = 2
+              n22 -> n23: *(int *)536870912 = 2
               n23: call g
-              n23 -> n24: call g(557152912)
-              n24 -> n25: main::__tmp2 = *(unsigned *)557152880
-              n25 -> n26: *(unsigned *)557152880 = main::__tmp2
-              n26 -> n27: main::__tmp3 = *(unsigned *)557152880
-              n27 -> n28: *(int *)557152784 = ((int)main::__tmp3 - (int)main::q) / 4
-              n28 -> n29: *(int *)557152784 = main::w == 557152784
+              n23 -> n24: call g(536871040)
+              n24 -> n25: main::__tmp2 = *(unsigned *)536871008
+              n25 -> n26: *(unsigned *)536871008 = main::__tmp2
+              n26 -> n27: main::__tmp3 = *(unsigned *)536871008
+              n27 -> n28: *(int *)536870912 = ((int)main::__tmp3 - (int)main::q) / 4
+              n28 -> n29: *(int *)536870912 = main::w == 536870912
               n29 -> n30: main::__tmp4 = *(int *)main::w
-              n30 -> n31: *(int *)557152784 = main::__tmp4
+              n30 -> n31: *(int *)536870912 = main::__tmp4
               n31 -> n32: main::__tmp5 = *(int *)(main::w + 4)
-              n32 -> n33: *(int *)557152784 = main::__tmp5
-              n33 -> n34: main::__tmp6 = *(unsigned *)557152880
+              n32 -> n33: *(int *)536870912 = main::__tmp5
+              n33 -> n34: main::__tmp6 = *(unsigned *)536871008
               n34 -> n35: unsupported: the member 'm'
               n35 -> n36: unsupported: member
-              n36 -> n37: *(int *)557152784 = main::__tmp7
-              n37 -> n38: main::__tmp8 = 557152784
-              n38 -> n39: *(int *)557152784 = (int)main::__tmp8
-              n39 -> n40: main::__tmp9 = *(int *)557152784
-              n40 -> n41: *(int *)557152784 = (main::__tmp9 ? main::w : 557152816) == main::q
+              n36 -> n37: *(int *)536870912 = main::__tmp7
+              n37 -> n38: main::__tmp8 = 536870912
+              n38 -> n39: *(int *)536870912 = (int)main::__tmp8
+              n39 -> n40: main::__tmp9 = *(int *)536870912
+              n40 -> n41: *(int *)536870912 = (main::__tmp9 ? main::w : 536870944) == main::q
               n41 -> n42: main::w = main::w + 4
-              n42 -> n43: main::__ret = *(int *)557152784
+              n42 -> n43: main::__ret = *(int *)536870912
         "#]],
     );
 }
@@ -239,39 +239,39 @@ fn pointers_in_memory() {
               n0 -> n3: [dead::p == 0]
               n1 -> n2: [name != 0]
               n1 -> n3: [name == 0]
-              n2 -> n3: *(int *)557152784 = 3
+              n2 -> n3: *(int *)536870912 = 3
             id(id::p, id::unused, id::n): n4 .. n6
               n4 -> n5: id::copy = id::p
               n5 -> n6: id::__ret = id::copy
             twice(twice::p): n7 .. n11
               n7 -> n8: skip
               n8: loop
-              n8 -> n9: twice::__tmp1 = *(int *)557152784
+              n8 -> n9: twice::__tmp1 = *(int *)536870912
               n9 -> n10: [twice::__tmp1 != 0]
               n9 -> n11: [twice::__tmp1 == 0]
               n10: call twice
               n10 -> n8: skip
             main(main::argc, main::argv): n17 .. n33
-              n12 -> n13: *(int *)557152784 = 0
-              n13 -> n14: name = 557152816
+              n12 -> n13: *(int *)536870912 = 0
+              n13 -> n14: name = 536870944
               n14 -> n15: e = ?
               n15 -> n16: main::argc = ?
               n16 -> n17: main::argv = malloc(((unsigned)main::argc + 1) * 4)
-              n17 -> n18: main::p = 557152784
-              n18 -> n19: *(unsigned *)557152880 = main::p + 4
-              n19 -> n20: main::p = *(unsigned *)557152880
-              n20 -> n21: main::__tmp1 = *(unsigned *)557152880
+              n17 -> n18: main::p = 536870912
+              n18 -> n19: *(unsigned *)536871008 = main::p + 4
+              n19 -> n20: main::p = *(unsigned *)536871008
+              n20 -> n21: main::__tmp1 = *(unsigned *)536871008
               n21: call id
-              n21 -> n22: main::__tmp2 = call id(main::p, 557152912, 1)
-              n22 -> n23: *(unsigned *)557152880 = main::__tmp2
+              n21 -> n22: main::__tmp2 = call id(main::p, 536871040, 1)
+              n22 -> n23: *(unsigned *)536871008 = main::__tmp2
               n23 -> n24: main::v = main::argv
               n24 -> n25: main::v = main::v + 4
-              n25 -> n26: main::__tmp3 = *(int *)557152784
-              n26 -> n27: *(unsigned *)557152880 = main::__tmp3 ? main::p : 557152784
-              n27 -> n28: main::__tmp4 = *(unsigned *)557152880
+              n25 -> n26: main::__tmp3 = *(int *)536870912
+              n26 -> n27: *(unsigned *)536871008 = main::__tmp3 ? main::p : 536870912
+              n27 -> n28: main::__tmp4 = *(unsigned *)536871008
               n28: call twice
               n28 -> n29: call twice(main::__tmp4)
-              n29 -> n30: name = 557152944
+              n29 -> n30: name = 536871072
               n30 -> n31: main::p = e
               n31: call id
               n31 -> n32: e = call id(0, 0, 2)
@@ -306,15 +306,15 @@ fn pointers_from_outside() {
         expect![[r#"
             entry n0
             main(): n2 .. n7
-              n0 -> n1: *(int *)557152784 = 0
-              n1 -> n2: *(unsigned *)557152816 = 557152784
+              n0 -> n1: *(int *)536870912 = 0
+              n1 -> n2: *(unsigned *)536870944 = 536870912
               n2: call get
               n2 -> n3: main::q = get()
               n3 -> n4: main::__foreign = ? (which object a pointer from outside the program points to)
               n4 -> n5: [main::__foreign == 0]
               n4 -> n5: [main::__foreign != 0]
               n5 -> n6: *(int *)main::q = 1
-              n6 -> n7: main::__ret = *(int *)557152784
+              n6 -> n7: main::__ret = *(int *)536870912
         "#]],
     );
     check(
@@ -322,16 +322,16 @@ fn pointers_from_outside() {
         expect![[r#"
             entry n0
             main(): n1 .. n7
-              n0 -> n1: *(int *)557152784 = 0
+              n0 -> n1: *(int *)536870912 = 0
               n1: call get
               n1 -> n2: main::q = get()
-              n2 -> n3: [main::q == 557152784]
-              n2 -> n6: [main::q != 557152784]
+              n2 -> n3: [main::q == 536870912]
+              n2 -> n6: [main::q != 536870912]
               n3 -> n4: main::__foreign = ? (which object a pointer from outside the program points to)
-              n4 -> n5: [(557152784 <= main::q && main::q <= 557152788 || main::__foreign == 0) != 0]
-              n4 -> n5: [(557152784 <= main::q && main::q <= 557152788 || main::__foreign == 0) == 0]
+              n4 -> n5: [(536870912 <= main::q && main::q <= 536870916 || main::__foreign == 0) != 0]
+              n4 -> n5: [(536870912 <= main::q && main::q <= 536870916 || main::__foreign == 0) == 0]
               n5 -> n6: *(int *)main::q = 1
-              n6 -> n7: main::__ret = *(int *)557152784
+              n6 -> n7: main::__ret = *(int *)536870912
         "#]],
     );
 }

@@ -136,13 +136,13 @@ fn memory_is_sliced_by_region() {
             return 0; }",
         expect![[r#"
             left out: 0 branches, 1 steps
-            memset(557152784, 0, 40)
+            memset(536870912, 0, 40)
             main::__tmp1 = nondet()
             main::i = main::__tmp1 % 10
-            *(unsigned *)(557152784 + main::i * 4) = main::i
+            *(unsigned *)(536870912 + main::i * 4) = main::i
             skip
             main::__tmp2 = nondet()
-            main::__tmp3 = *(unsigned *)(557152784 + main::__tmp2 % 10 * 4)
+            main::__tmp3 = *(unsigned *)(536870912 + main::__tmp2 % 10 * 4)
             [main::__tmp3 == 3]
             [main::__tmp3 != 3]
             skip
@@ -163,7 +163,7 @@ fn relevance_is_flow_sensitive() {
             return 0; }",
         expect![[r#"
             left out: 1 branches, 4 steps
-            memset(557152784, 0, 40)
+            memset(536870912, 0, 40)
             skip
             skip
             [1 != 0]
@@ -173,10 +173,10 @@ fn relevance_is_flow_sensitive() {
             main::i = 0
             [main::i < 10]
             [main::i >= 10]
-            *(unsigned *)(557152784 + main::i * 4) = main::i
+            *(unsigned *)(536870912 + main::i * 4) = main::i
             main::i = main::i + 1
             main::__tmp1 = nondet()
-            main::__tmp2 = *(unsigned *)(557152784 + main::__tmp1 % 10 * 4)
+            main::__tmp2 = *(unsigned *)(536870912 + main::__tmp1 % 10 * 4)
             [main::__tmp2 == 13]
             [main::__tmp2 != 13]
             skip

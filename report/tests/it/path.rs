@@ -30,7 +30,7 @@ fn the_slice_is_shown_with_values() {
                      noise = half(noise);\n\
                      if (v[1] == 42) reach_error();\n}");
     let expected = [
-        "t.c:4:5: p = 557152788",
+        "t.c:4:5: p = 536870916",
         "t.c:5:6: half() is called   (x = 86)",
         "t.c:1:43: return x / 2   (x = 86)",
         "t.c:5:6: half() returns 43",

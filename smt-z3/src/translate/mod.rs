@@ -117,11 +117,7 @@ impl Translator {
         Ok(new)
     }
 
-    fn numeral<A: Ast>(
-        &self,
-        value: impl TryInto<u64> + ToString + Copy,
-        sort: Sort,
-    ) -> Result<A, Error> {
+    fn numeral<A: Ast>(&self, value: impl ToString, sort: Sort) -> Result<A, Error> {
         let (c, sort) = (self.context.raw(), self.sort(sort)?);
         // SAFETY: the sort is alive, and the string outlives the call.
         unsafe { self.context.wrap(Z3_mk_numeral(c, c_string(&value.to_string()).as_ptr(), sort)) }
