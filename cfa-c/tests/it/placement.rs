@@ -50,7 +50,7 @@ fn check_models(statements: &[&str], ilp32: &[&str], lp64: &[&str]) {
 fn order_of_different_objects() {
     check(
         &["x = p < (int *)n"],
-        &[ORDER, "which object a pointer from outside the program points to"],
+        &[BITS, "which object a pointer from outside the program points to"],
     );
     check(
         &[

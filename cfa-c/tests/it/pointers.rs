@@ -312,7 +312,7 @@ fn pointers_from_outside() {
               n2 -> n3: main::q = get()
               n3 -> n4: main::__foreign = ? (which object a pointer from outside the program points to)
               n4 -> n5: [main::__foreign == 0]
-              n4 -> n5: [main::__foreign != 0]
+              n4 -> n8: [main::__foreign != 0]
               n5 -> n6: *(int *)main::q = 1
               n6 -> n7: main::__ret = *(int *)536870912
         "#]],

@@ -234,7 +234,7 @@ fn verdicts_hold_for_all_layouts() {
         ("bits", "if ((unsigned long)p / 16 % 2) reach_error();"),
         (
             "heap",
-            "p = malloc(16); q = malloc(16); if ((unsigned long)p > (unsigned long)q) reach_error();",
+            "p = malloc(16); q = malloc(16); if (q && (unsigned long)p > (unsigned long)q) reach_error();",
         ),
     ] {
         let lines = with(name, statements);

@@ -74,7 +74,7 @@ fn malformed_input_gets_one_clear_error() {
         ("deep.c", deep.as_bytes(), "nested more than 1000 levels"),
         ("include.c", b"#include \"missing.h\"\nint main(void) { }", "missing.h"),
         ("words.c", b"This is a letter to my aunt.", "'This' is not the name of a type"),
-        ("latin.c", b"int main(void) { return \xe4; }", "syntax error"),
+        ("latin.c", b"int main(void) { return \xe4; }", "a stray character"),
         ("line.c", line.as_bytes(), "syntax error"),
         ("junk.c", b"int main(void) { return \x01; }", "a stray character"),
     ];
