@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! How fast loops get their strategies, are printed with one of them, and become the strategy-augmented automaton.
-//! The size is the number of loops.
+//! Benchmarks loop analysis, C emission and CFA augmentation, by number of loops.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -10,7 +9,7 @@ use cfa::{Options, Property, Source};
 use criterion::{BenchmarkId, Criterion};
 use loopabs::{Augmented, Emitter, Loops, Purpose, Strategy};
 
-/// By turns a loop with a closed form, one with branches, and two nested ones that write to an array.
+/// Alternates a loop with a closed form, a branching loop, and a loop nest that writes an array.
 fn program(loops: usize) -> String {
     let mut text = String::from("extern int input(void); void reach_error(void); int a[100];\n");
     for at in 0..loops {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The order of strategies by how abstract they are, and the choice by it (section 3.2, equations 1 and 3).
+//! The abstraction order on strategies, and strategy selection (section 3.2, equations 1 and 3).
 //!
-//! As printed, equation 1 takes the maximal elements of a reflexive order, which has none; the strict order is meant.
+//! As printed, equation 1 uses the reflexive order and selects nothing; the strict order is meant.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +21,8 @@ impl Default for Order {
 }
 
 impl Order {
-    /// Reads chains of letters or names: `b<o<c<n<h`, `b<c,b<n<h`. None if the text is no order.
+    /// Parses chains of letters or names: `b<o<c<n<h`, `b<c,b<n<h`. `None` unless they define a
+    /// strict partial order.
     pub fn parse(text: &str) -> Option<Self> {
         let mut less = BTreeSet::new();
         for chain in text.split(',').filter(|chain| !chain.trim().is_empty()) {
@@ -50,7 +51,7 @@ impl Order {
         self.less.contains(&(one, other))
     }
 
-    /// The most abstract ones of some strategies.
+    /// The maximal, that is most abstract, of the given strategies.
     pub fn select(&self, available: &BTreeSet<Strategy>) -> BTreeSet<Strategy> {
         let maximal = |one: &&Strategy| !available.iter().any(|other| self.less(**one, *other));
         available.iter().filter(maximal).copied().collect()

@@ -16,7 +16,7 @@ use crate::augment::{Augmented, ChoiceId};
 use crate::cpa::{Exclusions, StrategyCpa};
 use crate::strategy::Strategy;
 
-/// The strategy refiner around the refiner of an analysis.
+/// Wraps the refiner of an analysis with strategy refinement.
 pub struct StrategyRefiner {
     wrapped: Box<dyn Refiner>,
     augmented: Arc<Augmented>,
@@ -26,7 +26,7 @@ pub struct StrategyRefiner {
 }
 
 impl StrategyRefiner {
-    /// Asks `wrapped` first. `cpa` is the analysis that has the handle.
+    /// Runs `wrapped` first. The handle must refer to `cpa`.
     pub fn new(
         wrapped: Box<dyn Refiner>,
         augmented: Arc<Augmented>,
@@ -36,7 +36,7 @@ impl StrategyRefiner {
         Self { wrapped, augmented, handle, exclusions: cpa.exclusions(), answered: false }
     }
 
-    /// The first over-approximating strategy on a path of steps: position of the step that enters it.
+    /// Finds the first step of a path that enters an over-approximating summary.
     fn first_abstract(&self, steps: &[Step]) -> Option<(usize, ChoiceId, Strategy)> {
         steps.iter().enumerate().find_map(|(at, step)| {
             let (choice, strategy) = self.augmented.entered(step.edge())?;
@@ -71,8 +71,8 @@ impl Refiner for StrategyRefiner {
     }
 }
 
-/// The node that a path to `target` reaches by its step at a position. Nodes may have several parents, so the path is
-/// followed backwards along all that fit.
+/// The ARG node after the given step of a path to `target`. Nodes may have several parents, so the
+/// path is traced backwards through all matching ones.
 fn node_after(arg: &Arg, target: ArgId, steps: &[Step], at: usize) -> Option<ArgId> {
     // For each step, the nodes after it from which the remaining steps reach the target.
     let mut layers: Vec<BTreeMap<ArgId, ArgId>> = vec![BTreeMap::from([(target, target)])];

@@ -30,7 +30,7 @@ impl LinearForm {
         Self { affine: Affine::var(var), bits }
     }
 
-    /// The same modulo a smaller power of two.
+    /// Truncates to a smaller width.
     pub(crate) fn narrowed(&self, bits: u32) -> Self {
         Self::constant(0, bits.min(self.bits)).add_scaled(1, self)
     }
@@ -151,7 +151,7 @@ impl Updates {
         linear(program, self.at.get(&node)?, expr)
     }
 
-    /// Whether all variables of a form have the same value at the beginning of each iteration.
+    /// Whether all variables of a form are loop-invariant.
     pub(crate) fn is_invariant(&self, program: &Program, form: &LinearForm) -> bool {
         form.affine.terms.iter().all(|(var, _)| {
             self.after(program, *var) == Some(LinearForm::var(*var, program.var(*var).ty.bits))
@@ -209,7 +209,7 @@ fn join(program: &Program, one: &Env, other: &Env) -> Env {
     result
 }
 
-/// A linear form with the value of an expression modulo 2^bits; none if it is not linear or narrower.
+/// An expression as a linear form modulo 2^bits; `None` if it is nonlinear or has fewer bits.
 pub(crate) fn linear_in(
     program: &Program,
     env: &Env,
@@ -219,7 +219,7 @@ pub(crate) fn linear_in(
     linear(program, env, expr).filter(|sum| sum.bits >= bits).map(|sum| sum.narrowed(bits))
 }
 
-/// A linear form with the value of an expression; none if it is not linear.
+/// An expression as a linear form; `None` if it is nonlinear.
 pub(crate) fn linear(program: &Program, env: &Env, expr: ExprId) -> Option<LinearForm> {
     let bits = program.exprs.ty(expr).bits;
     match program.exprs.get(expr).kind {

@@ -92,7 +92,8 @@ impl<'t> File<'t> {
         self.tokens.get(index).map_or("", |token| token.text)
     }
 
-    /// The first token from `from` on that is `stop` outside brackets, or an unmatched closing bracket.
+    /// The first token at or after `from` that is `stop` outside brackets, or an unmatched closing
+    /// bracket.
     fn find(&self, from: usize, stop: &str) -> Option<usize> {
         let mut depth = 0;
         (from..self.tokens.len()).find(|index| {

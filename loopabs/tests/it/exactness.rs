@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Summaries against their loops, by execution: constant extrapolation ends with the same values, and the others can be
-//! given inputs such that they do.
+//! Differential tests of summaries against their loops: exact strategies yield the same final
+//! values, and over-approximating ones do for some inputs.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -19,7 +19,7 @@ fn load(text: &str) -> Program {
     cfa_c::load(&[source], &options).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
-/// Runs a program for a while.
+/// Runs a program with a step limit.
 fn execute(program: &Program, inputs: &mut impl Inputs) -> Option<End> {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);
@@ -36,7 +36,7 @@ fn execute_both(emitted: &str, grafted: &Augmented) -> Option<End> {
     end
 }
 
-/// The text with another name for a variable.
+/// Renames a variable in source text.
 fn renamed(text: &str, from: &str, to: &str) -> String {
     let mut result = String::new();
     let mut rest = text;
@@ -69,7 +69,7 @@ fn twice(ty: &str, header: &str, body: &str, [start, bound]: [i128; 2]) -> Strin
     )
 }
 
-/// Compares the second loop after an exact strategy with the first one; says whether both ended.
+/// Compares the summarised second loop with the first; returns whether both terminated.
 fn compare(text: &str, strategy: Strategy) -> bool {
     let program = load(text);
     let loops = Loops::new(&program, &BTreeSet::new(), Purpose::Emission);
@@ -110,7 +110,7 @@ fn constant_extrapolation_is_exact_in_machine_arithmetic() {
         let step = [1, 1, 2, 3, 4, 7, 12, 64][next(8) as usize];
         let body = bodies[next(bodies.len() as u64) as usize].replace('K', &step.to_string());
         let int = IntTy { bits, signed: !ty.starts_with("unsigned") };
-        // Near to each other, often near to the ends of the type.
+        // Close to each other, and often to the limits of the type.
         let base = [0, int.min() + 40, int.max() - 40, 1000][next(4) as usize];
         let (start, bound) = (base + i128::from(next(300)) - 40, base + i128::from(next(300)) - 40);
         let text = twice(ty, header, &body, [int.wrap(start), int.wrap(bound)]);
@@ -165,7 +165,7 @@ fn phase_extrapolation_is_exact_in_machine_arithmetic() {
             ),
         );
         let program = load(&text);
-        // The second loop of the two, not what is within the first one.
+        // The second top-level loop, not one nested in the first.
         let outer: Vec<usize> = (0..program.loop_sites.sites.len())
             .filter(|at| program.loop_sites.sites[*at].parent.is_none())
             .collect();
@@ -193,7 +193,7 @@ fn phase_extrapolation_is_exact_in_machine_arithmetic() {
     assert!(all > 400 && ended > 250, "{ended} of {all}");
 }
 
-/// Only the loop with extrapolation, from a start that is far away: it must end soon, and with the right values.
+/// Extrapolation alone, with a large trip count: it must terminate quickly with the right values.
 #[test]
 fn phases_are_made_at_once() {
     for (body, expected) in [
@@ -243,7 +243,7 @@ fn a_loop_that_never_ends_ends_the_execution() {
     assert!(matches!(end, Some(End::Halted(_))), "{end:?}\n{printed}");
 }
 
-/// The given values in their order.
+/// A test vector.
 struct Given(Vec<i128>);
 
 impl Inputs for Given {
@@ -257,14 +257,14 @@ impl Inputs for Given {
 
 #[test]
 fn abstractions_contain_every_run_of_the_loop() {
-    // For each loop: its text, and inputs with which havoc, naive and output abstraction end like the loop itself.
+    // Each loop, with inputs for which havoc, naive and output abstraction reproduce its result.
     let cases: [(&str, [&[i128]; 3]); 5] = [
         ("while (i < 9) { i += 2; s += i; }", [&[10, 30], &[8, 20], &[4, 20]]),
         ("do { i += 2; s += i; } while (i < 9);", [&[10, 30], &[8, 20], &[4, 20]]),
         ("for (i = 0; i < 9; i += 2) { s += i; }", [&[10, 20], &[8, 12], &[4, 12]]),
-        // Left while the condition holds.
+        // Exits while the condition holds.
         ("while (i < 9) { i += 2; s += i; if (s > 10) break; }", [&[6, 12], &[4, 6], &[2, 6]]),
-        // The last iteration is one that is cut short.
+        // The last iteration is partial.
         (
             "for (i = 0; i < 9; i += 2) { if (i == 8) continue; s += i; }",
             [&[10, 12], &[8, 12], &[4, 12]],

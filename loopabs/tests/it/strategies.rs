@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What strategies make of loops, and when they do not apply.
+//! The summaries and applicability conditions of the strategies.
 
 use std::collections::BTreeSet;
 
@@ -130,7 +130,7 @@ fn figure_1d_naive() {
     );
 }
 
-/// Figure 2: the number of iterations is a variable; a `for` whose counter lives in it.
+/// Figure 2: a symbolic trip count, and a `for` loop that declares its counter.
 #[test]
 fn figure_2_constant_extrapolation() {
     printed(
@@ -199,7 +199,7 @@ fn ways_out_of_the_loop() {
     );
     assert_eq!(with("goto L;"), with("return 1;"));
     assert_eq!(with("{ M: i = 3; }"), "none; not applicable: h n c o p (the loop contains labels)");
-    // A `break` of a `switch` leaves only that.
+    // A `break` in a `switch` does not exit the loop.
     assert_eq!(with("switch (i) { case 7: break; }"), "h n c o p");
     // After a `break` the condition may hold.
     let program = load(&format!(
@@ -235,7 +235,7 @@ fn what_is_modified_needs_a_name() {
         "extern void *malloc(unsigned); int main(void) { int *p = malloc(40); for (int i = 0; i < 9; i++) p[i] = 1; }",
         "the loop may write to allocated or unknown memory",
     );
-    // What lives within the loop needs none.
+    // Variables local to the loop are exempt.
     assert!(
         report(
             "int main(void) { int i = 0; while (i < 9) { int j = i; int *p = &j; ++*p; i = j; } }",
@@ -291,13 +291,13 @@ fn no_name_is_special() {
         [Strategy::Havoc, Strategy::Naive, Strategy::Output, Strategy::Constant, Strategy::Phases]
     {
         let text = emit(&program, &loops(&program), |_| strategy);
-        // Beside its initialisation.
+        // One assignment besides the initialisation.
         assert_eq!(text.matches("__retres = ").count(), 2, "{text}");
     }
     let record = "struct s { int a; }; struct s f(int x) { struct s r; r.a = x; return r; }
         int main(void) { int i = 0; while (i < 9) { struct s r = f(i); i = r.a + 1; } }";
     assert!(report(record, 0).starts_with("h"), "what passes a returned structure needs no name");
-    // Objects that the loop writes without their names, which stand in it for something else.
+    // Objects written indirectly, whose names denote something else in the loop.
     for text in [
         "struct s { int __literal, literal; }; int main(void) { int *p = (int[]){ 0, 0 }; struct s t; int i = 0;
             while (i < 9) { i++; t.__literal = t.literal = 1; p[0] = 7; } return p[0]; }",
@@ -368,7 +368,8 @@ int main(void) {
     assert_eq!(loops.summary(0, Strategy::Invariant).unwrap().fidelity, Fidelity::Over);
     let rendered = emit(&program, &loops, |_| Strategy::Invariant);
     load(&rendered);
-    // At the head of the second loop the condition was not evaluated; the one of the last loop changes the variable.
+    // The second loop's head is reached before its condition is evaluated; the last loop's
+    // condition modifies the variable.
     expect![[r#"
         _Static_assert(sizeof(int) == 4 && sizeof(long) == 4 && sizeof(void *) == 4 && (char)-1 < 0,
                        "the loops were abstracted for ILP32 with signed char");
