@@ -184,6 +184,10 @@ fn replay_with(
             return Err(match (step, taken) {
                 (Step::Leave(_), Step::Leave(_)) => ReplayError::Calls { index, step },
                 _ if step.source(program) != at => ReplayError::Disconnected { index, step, at },
+                _ if changes_placement(program, cex, index) => ReplayError::Unmodelled {
+                    what: "bits of an address".into(),
+                    place: place(program, step.edge()),
+                },
                 _ => ReplayError::Assumption { index, step, place: place(program, step.edge()) },
             });
         }
@@ -241,6 +245,14 @@ fn replay_with(
             what: format!("{}: not enough {what}", place(program, edge)),
         }),
     }
+}
+
+/// Whether the steps before `end` assume another placement than the reference placement.
+fn changes_placement(program: &Program, cex: &Counterexample, end: usize) -> bool {
+    cex.inputs.iter().filter(|&&(index, value)| index < end && value != 0).any(|&(index, _)| {
+        let op = &program.edge(cex.steps[index].edge()).op;
+        matches!(op, Op::Havoc { origin: HavocOrigin::Placement, .. })
+    })
 }
 
 /// Checks that the steps form an interprocedurally valid path, and returns its end.

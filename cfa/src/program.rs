@@ -143,9 +143,20 @@ impl Program {
             .any(|edge| matches!(edge.op, Op::Havoc { origin: HavocOrigin::NanBits, .. }))
     }
 
-    /// What a verdict assumes about allocation, if the program allocates and some failures are
-    /// excluded.
-    pub fn allocation_assumption(&self) -> Option<&'static str> {
+    /// What a proof assumes about allocation.
+    pub fn allocation_assumptions(&self) -> impl Iterator<Item = String> + use<> {
+        let ops = || self.edges.iter().map(|edge| &edge.op);
+        let small = 1 << (self.machine.long_bits() - 32).min(16);
+        let is_large = |size| self.exprs.as_const(size).is_none_or(|size| size > small);
+        // Addresses are never reused, so the model can run out of them although the program does not.
+        let may_wrap = ops().any(|op| matches!(op, Op::Free { .. }))
+            && ops().any(|op| matches!(*op, Op::Alloc { size, .. } if is_large(size)));
+        let fits = "all objects of an execution, also the freed ones, fit into the address space";
+        self.excluded_failures().into_iter().chain(may_wrap.then_some(fits)).map(str::to_owned)
+    }
+
+    /// The failures of allocation that are excluded, if the program allocates.
+    fn excluded_failures(&self) -> Option<&'static str> {
         let is_allocator = |name: &str| {
             matches!(
                 crate::plain_name(name),

@@ -153,7 +153,7 @@ impl Session {
         let mut summary =
             Summary::unknown(VERSION, &self.input.name, &format!("the witness is {text}"));
         if verdict == VerdictLine::True {
-            summary.assumptions.extend(program.allocation_assumption().map(str::to_owned));
+            summary.assumptions.extend(program.allocation_assumptions());
         }
         summary.notes.extend(summary.reason.take_if(|_| verdict != VerdictLine::Unknown));
         Ok(Summary { verdict, data_model: Some(program.machine), ..summary })

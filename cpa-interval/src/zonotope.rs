@@ -78,7 +78,7 @@ impl IntervalState {
             };
             let form = match (theirs.get(new.number, sort), new.interval.as_constant(), sort) {
                 (Some(form), ..) => form,
-                (None, Some(value), Sort::Float(ty)) => {
+                (None, Some(value), Sort::Float(ty)) if ty.decode(value).is_finite() => {
                     let value = ty.decode(value);
                     Rc::new(AffineForm::constant(value, value))
                 }

@@ -20,17 +20,17 @@ macro_rules! presets {
 }
 
 presets! {
-    "bmc" "bmc-incremental" "bmc-la" "contracts" "default" "execution" "impact"
-    "impact-abelf" "impact-sbe" "kinduction" "kinduction-dfInvariants" "kinduction-la"
-    "kinduction-octagon" "kinduction-plain" "numeric-box" "numeric-eq" "numeric-oct" "numeric-poly"
-    "octagon" "octagon-bam" "octagon-box" "octagon-float" "octagon-join" "octagon-join-cex"
-    "octagon-join-lh" "octagon-la" "octagon-refiner" "octagon-refiner-float" "octagon-restart-100"
-    "octagon-restart-100-float" "octagon-restart-250" "octagon-restart-250-float"
-    "octagon-restart-jr" "octagon-widening" "octagon-widening-cex" "octagon-widening-cex-float"
-    "octagon-widening-float" "octagon-widening-lh" "predicate" "predicate-abelf" "predicate-bam"
-    "predicate-bam-inplace" "predicate-la" "predicate-sbe" "ranges" "shape" "shape-coarse"
-    "shape-intervals" "states" "states-cegar" "subdivision" "summaries" "symexec" "ufo" "value"
-    "value-bam" "value-bam-inplace" "value-la" "value-nocegar" "value-predicate"
+    "bmc" "bmc-incremental" "bmc-la" "branch-and-bound" "contracts" "default" "execution"
+    "explicit-state" "explicit-state-cegar" "impact" "impact-abelf" "impact-sbe" "interval"
+    "kinduction" "kinduction-dfInvariants" "kinduction-la" "kinduction-octagon" "kinduction-plain"
+    "numeric-box" "numeric-eq" "numeric-oct" "numeric-poly" "octagon" "octagon-bam" "octagon-box"
+    "octagon-float" "octagon-join" "octagon-join-cex" "octagon-join-lh" "octagon-la"
+    "octagon-refiner" "octagon-refiner-float" "octagon-restart-100" "octagon-restart-100-float"
+    "octagon-restart-250" "octagon-restart-250-float" "octagon-restart-jr" "octagon-widening"
+    "octagon-widening-cex" "octagon-widening-cex-float" "octagon-widening-float"
+    "octagon-widening-lh" "predicate" "predicate-abelf" "predicate-bam" "predicate-bam-inplace"
+    "predicate-la" "predicate-sbe" "shape" "shape-coarse" "shape-intervals" "summaries" "symexec"
+    "ufo" "value" "value-bam" "value-bam-inplace" "value-la" "value-nocegar" "value-predicate"
 }
 
 impl Config {

@@ -4,6 +4,7 @@
 //! A domain installs its CPA, and optionally a reducer, refiners and an invariant exporter, into an
 //! [`Assembly`]. The CPA algorithm, CEGAR and BAM all run on what was assembled.
 
+mod interval;
 pub(crate) mod octagon;
 pub(crate) mod predicate;
 mod shape;
@@ -29,6 +30,7 @@ use crate::{Config, Error, Task};
 pub const DOMAINS: &[Domain] = &[
     Domain { name: "predicate", install: predicate::install },
     Domain { name: "value", install: value::install },
+    Domain { name: "interval", install: interval::install },
     Domain { name: "octagon", install: octagon::install },
     Domain { name: "shape", install: shape::install },
     Domain { name: "sign", install: sign::install },

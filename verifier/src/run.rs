@@ -132,7 +132,7 @@ impl Algorithm for Run<'_> {
         let (verdict, assurance) = (report.outcome.verdict(), report.outcome.assurance());
         let mut assumptions = [report.outcome.assumptions(), &program.assumptions].concat();
         if *verdict == Verdict::True {
-            assumptions.extend(program.allocation_assumption().map(str::to_owned));
+            assumptions.extend(program.allocation_assumptions());
         }
         let outcome = Outcome::conclude(verdict.clone(), assurance.clone(), assumptions);
         report.outcome = outcome.clone();

@@ -48,6 +48,7 @@ fn check_models(statements: &[&str], ilp32: &[&str], lp64: &[&str]) {
 
 #[test]
 fn order_of_different_objects() {
+    check(&["x = (U)p < 1000000"], &[BITS]);
     check(
         &["x = p < (int *)n"],
         &[BITS, "which object a pointer from outside the program points to"],
@@ -58,7 +59,6 @@ fn order_of_different_objects() {
             "x = &a[n] <= &b[1]",
             "if (p < q) x = 1",
             "while (p > r) x++",
-            "x = (U)p < 1000000",
             "s = n ? p : q; x = s < r",
             // Two nodes of a list, which have the same class.
             "for (n = 0; n < 2; n++) { struct node *m = malloc(16); m->next = list; list = m; } x = list < list->next",

@@ -225,7 +225,7 @@ fn verdicts_hold_for_all_layouts() {
             "void reach_error(void); void *malloc(unsigned long); int __VERIFIER_nondet_int(void); int a[4], b[4];\n\
              int main(void) {{ int *p = a, *q = b; a[0] = 1; b[0] = 2; {statements} }}"
         );
-        verify(name, &text, &[])
+        verify(name, &text, &["--no-malloc-may-fail"])
     };
     for (name, statements) in [
         ("order", "if (p < q) reach_error();"),
@@ -234,7 +234,7 @@ fn verdicts_hold_for_all_layouts() {
         ("bits", "if ((unsigned long)p / 16 % 2) reach_error();"),
         (
             "heap",
-            "p = malloc(16); q = malloc(16); if (q && (unsigned long)p > (unsigned long)q) reach_error();",
+            "p = malloc(16); q = malloc(16); if ((unsigned long)p > (unsigned long)q) reach_error();",
         ),
     ] {
         let lines = with(name, statements);
