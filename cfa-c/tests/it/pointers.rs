@@ -321,17 +321,17 @@ fn pointers_from_outside() {
         "int g, *get(void); int main(void) { int *q = get(); if (q == &g) *q = 1; return g; }",
         expect![[r#"
             entry n0
-            main(): n1 .. n7
+            main(): n1 .. n8
               n0 -> n1: *(int *)536870912 = 0
               n1: call get
               n1 -> n2: main::q = get()
               n2 -> n3: [main::q == 536870912]
-              n2 -> n6: [main::q != 536870912]
+              n2 -> n7: [main::q != 536870912]
               n3 -> n4: main::__foreign = ? (which object a pointer from outside the program points to)
               n4 -> n5: [(536870912 <= main::q && main::q <= 536870916 || main::__foreign == 0) != 0]
-              n4 -> n5: [(536870912 <= main::q && main::q <= 536870916 || main::__foreign == 0) == 0]
-              n5 -> n6: *(int *)main::q = 1
-              n6 -> n7: main::__ret = *(int *)536870912
+              n4 -> n6: [(536870912 <= main::q && main::q <= 536870916 || main::__foreign == 0) == 0]
+              n5 -> n7: *(int *)main::q = 1
+              n7 -> n8: main::__ret = *(int *)536870912
         "#]],
     );
 }

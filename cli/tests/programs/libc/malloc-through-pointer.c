@@ -1,6 +1,6 @@
 // expect: TRUE
 // run: --64
-// no-output: Assumed:
+// no-output: Assumed: allocation
 /* TRUE. Allocator hooks that point to the C library. */
 #include <assert.h>
 #include <stdlib.h>
