@@ -7,8 +7,8 @@
 
 use cfa::Program;
 use cfa::Step;
-use cfa::ids::{EdgeId, FuncId, NodeId, VarId};
-use cfa::ir::{FloatFn, FloatOp, FloatTy, IntTy, Scope};
+use cfa::ids::{EdgeId, FuncId, NodeId, RegionId, VarId};
+use cfa::ir::{FloatFn, FloatOp, FloatTy, IntTy, Roots, Scope};
 use rustc_hash::FxHashMap;
 
 use crate::TooLarge;
@@ -107,6 +107,7 @@ pub(crate) enum Instr {
     And(Reg, Reg, Reg),
     Or(Reg, Reg, Reg),
     Xor(Reg, Reg, Reg),
+    MulOverflows(RegTy, Reg, Reg, Reg),
     Div(RegTy, Reg, Reg, Reg),
     Rem(RegTy, Reg, Reg, Reg),
     Shl(RegTy, Reg, Reg, Reg),
@@ -156,7 +157,14 @@ pub(crate) enum Instr {
     Store(RegTy, Reg, Reg),
     /// Marks the bytes at the address as uninitialised.
     StorePoison(RegTy, Reg),
-    Alloc(Reg, Reg),
+    /// As `Load`, `Store` and `Zero`, in a shadow region.
+    ShadowLoad(RegTy, Reg, Reg, RegionId),
+    ShadowStore(RegTy, Reg, Reg, RegionId),
+    ShadowZero(Reg, Reg, RegionId),
+    /// Target, size, and whether the object is on the heap.
+    Alloc(Reg, Reg, bool),
+    /// Finds a leaked object, in the given function.
+    FindLeak(Reg, Roots, FuncId),
     /// Initialises `argv`: pointer type, address, size.
     Arguments(RegTy, Reg, Reg),
     Free(Reg),

@@ -99,7 +99,7 @@ impl DefiniteAssignment {
 /// Whether a havoc initialises its variable. Unmodelled values are poison.
 pub(crate) fn gives_value(origin: &HavocOrigin, storage: Storage, nans: bool) -> bool {
     match origin {
-        HavocOrigin::Nondet { .. } => true,
+        HavocOrigin::Nondet { .. } | HavocOrigin::LeakedObject(_) => true,
         HavocOrigin::Uninitialised | HavocOrigin::Placement => storage == Storage::Inputs,
         HavocOrigin::Unmodelled { .. } => false,
         HavocOrigin::NanBits => nans,
@@ -128,6 +128,7 @@ fn carriers(program: &Program) -> FxHashSet<VarId> {
     let mut other = FxHashSet::default();
     for edge in &program.edges {
         if let Op::Load { var, .. } = &edge.op
+            && !program.is_shadow(&edge.op)
             && matches!(program.var(*var).scope, Scope::Local(_))
         {
             loaded.insert(*var);

@@ -202,6 +202,7 @@ impl Compiler<'_> {
             (BinOp::Mul, RegTy::I32) => Instr::MulI32(target, a, b),
             (BinOp::Mul, RegTy::U32) => Instr::MulU32(target, a, b),
             (BinOp::Mul, _) => Instr::Mul64(target, a, b),
+            (BinOp::MulOverflows, _) => Instr::MulOverflows(kind, target, a, b),
             (BinOp::Div, _) => Instr::Div(kind, target, a, b),
             (BinOp::Rem, _) => Instr::Rem(kind, target, a, b),
             (BinOp::Shl, _) => Instr::Shl(kind, target, a, b),

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The bytecode interpreter.
 
+mod operations;
+
 use std::rc::Rc;
 
 use cfa::Step;
-use cfa::eval::Undefined;
 use cfa::floats;
 use cfa::ids::{EdgeId, NodeId, VarId};
-use cfa::ir::{CmpOp, FloatTy, IntTy};
+use cfa::ir::{CmpOp, IntTy};
 
+use self::operations::{compare, is_signed, load, store};
+pub(crate) use self::operations::{divide, shift_amount};
 use crate::acceleration::accelerate;
 use crate::backoff::Backoff;
 use crate::code::{Instr, REGISTERS, Reg, RegTy};
@@ -30,10 +33,10 @@ const MIN_FUEL: u64 = 1 << 10;
 pub struct Interpreter {
     pub(crate) code: Rc<Code>,
     registers: Box<[u64; REGISTERS]>,
-    memory: Memory,
+    pub(crate) memory: Memory,
     pub(crate) pc: usize,
     calls: Vec<u32>,
-    saved: Vec<u64>,
+    pub(crate) saved: Vec<u64>,
     steps: Vec<Step>,
     max_steps: usize,
     step_count: u64,
@@ -272,7 +275,10 @@ impl Interpreter {
 
     #[cold]
     fn undefined(&self, pc: usize, fault: impl Into<Fault>) -> Pause {
-        Pause::Ended(End::Undefined(self.place(pc), fault.into()))
+        match fault.into() {
+            _ if self.memory.exhausted => self.exhausted(pc, "memory"),
+            fault => Pause::Ended(End::Undefined(self.place(pc), fault)),
+        }
     }
 
     #[cold]
@@ -314,9 +320,15 @@ impl Interpreter {
     }
 
     /// A new object.
-    fn alloc(&mut self, pc: usize, size: u64, inputs: &mut dyn Inputs) -> Result<u64, Pause> {
+    fn alloc(
+        &mut self,
+        pc: usize,
+        size: u64,
+        on_heap: bool,
+        inputs: &mut dyn Inputs,
+    ) -> Result<u64, Pause> {
         let wanted = inputs.address(self.request(pc), size);
-        match self.memory.alloc(size, wanted) {
+        match self.memory.alloc(size, on_heap, wanted) {
             Ok(Ok(addr)) => Ok(addr),
             Ok(Err(error)) => Err(self.undefined(pc, error)),
             Err(OutOfMemory) => Err(self.exhausted(pc, "memory")),
@@ -340,7 +352,7 @@ impl Interpreter {
                 text.push(inputs.character(self.request(pc)).unwrap_or(0));
             }
             text.push(0);
-            let addr = self.alloc(pc, text.len() as u64, inputs)?;
+            let addr = self.alloc(pc, text.len() as u64, false, inputs)?;
             let characters = text
                 .into_iter()
                 .map(u64::from)
@@ -423,6 +435,10 @@ impl Interpreter {
                 Instr::And(d, a, b) => binary!(d, a, b, |x, y| x & y),
                 Instr::Or(d, a, b) => binary!(d, a, b, |x, y| x | y),
                 Instr::Xor(d, a, b) => binary!(d, a, b, |x, y| x ^ y),
+                Instr::MulOverflows(kind, d, a, b) => {
+                    let exact = kind.value(reg!(a)).saturating_mul(kind.value(reg!(b)));
+                    reg!(d) = u64::from(kind.value(kind.wrap(exact as u64)) != exact);
+                }
                 Instr::Div(kind, d, a, b) => {
                     reg!(d) = attempt!(divide(kind, reg!(a), reg!(b)), at).0
                 }
@@ -525,8 +541,23 @@ impl Interpreter {
                 Instr::StorePoison(kind, a) => {
                     attempt!(self.memory.undefine(reg!(a), kind.bytes()), at)
                 }
-                Instr::Alloc(d, size) => {
-                    reg!(d) = or_end!(self.alloc(at, reg!(size), inputs));
+                Instr::ShadowLoad(kind, d, a, region) => {
+                    reg!(d) = kind.wrap(self.memory.shadow.load(region, reg!(a), kind.bytes()))
+                }
+                Instr::ShadowStore(kind, a, value, region) => {
+                    self.memory.version += 1;
+                    self.memory.shadow.store(region, reg!(a), kind.bytes(), reg!(value));
+                }
+                Instr::ShadowZero(a, size, region) => {
+                    self.memory.version += 1;
+                    self.memory.shadow.zero(region, reg!(a), reg!(size));
+                }
+                Instr::FindLeak(d, roots, func) => {
+                    reg!(d) = self.find_leak(roots, func);
+                    fuel = fuel.saturating_sub(64 * self.memory.allocated.len() as u64);
+                }
+                Instr::Alloc(d, size, on_heap) => {
+                    reg!(d) = or_end!(self.alloc(at, reg!(size), on_heap, inputs));
                 }
                 Instr::Arguments(pointer, a, size) => {
                     or_end!(self.arguments(at, pointer, (reg!(a), reg!(size)), inputs));
@@ -609,56 +640,5 @@ impl std::fmt::Debug for Interpreter {
             .field("pc", &self.pc)
             .field("end", &self.end)
             .finish_non_exhaustive()
-    }
-}
-
-#[inline]
-fn is_signed(kind: RegTy) -> bool {
-    matches!(kind, RegTy::I8 | RegTy::I16 | RegTy::I32 | RegTy::I64)
-}
-
-fn compare(op: CmpOp, ty: FloatTy, a: u64, b: u64) -> u64 {
-    u64::from(floats::compare(op, ty, i128::from(a), i128::from(b)))
-}
-
-/// Quotient and remainder.
-#[inline]
-pub(crate) fn divide(kind: RegTy, a: u64, b: u64) -> Result<(u64, u64), Undefined> {
-    if b == 0 {
-        return Err(Undefined::DivisionByZero);
-    }
-    if !is_signed(kind) {
-        return Ok((a / b, a % b));
-    }
-    let (a, b) = (a as i64, b as i64);
-    if b == -1 && a == i64::MIN >> (64 - kind.ty().bits) {
-        return Err(Undefined::DivisionOverflow);
-    }
-    Ok(((a / b) as u64, (a % b) as u64))
-}
-
-#[inline]
-pub(crate) fn shift_amount(kind: RegTy, amount: u64) -> Result<u64, Undefined> {
-    // A negative amount is a large number here.
-    if amount < u64::from(kind.ty().bits) { Ok(amount) } else { Err(Undefined::ShiftOutOfRange) }
-}
-
-#[inline]
-fn load(memory: &Memory, kind: RegTy, addr: u64) -> Result<Loaded, AccessError> {
-    match kind {
-        RegTy::I8 | RegTy::U8 => memory.load::<1>(addr),
-        RegTy::I16 | RegTy::U16 => memory.load::<2>(addr),
-        RegTy::I32 | RegTy::U32 => memory.load::<4>(addr),
-        RegTy::I64 | RegTy::U64 => memory.load::<8>(addr),
-    }
-}
-
-#[inline]
-fn store(memory: &mut Memory, kind: RegTy, addr: u64, value: u64) -> Result<(), AccessError> {
-    match kind {
-        RegTy::I8 | RegTy::U8 => memory.store::<1>(addr, value),
-        RegTy::I16 | RegTy::U16 => memory.store::<2>(addr, value),
-        RegTy::I32 | RegTy::U32 => memory.store::<4>(addr, value),
-        RegTy::I64 | RegTy::U64 => memory.store::<8>(addr, value),
     }
 }

@@ -18,7 +18,7 @@
 //! object is detected only if one access spans both or the base address is a constant.
 //!
 //! - Compilation: `code` (bytecode), `compile`, `exprs`, `definite_assignment`.
-//! - Execution: `interpreter`, `memory`, `acceleration` of affine loops and its `backoff`.
+//! - Execution: `interpreter`, `memory`, `shadow`, `leaks`, `acceleration` of affine loops and its `backoff`.
 //! - Validation: `replay`.
 
 mod acceleration;
@@ -28,9 +28,11 @@ mod compile;
 mod definite_assignment;
 mod exprs;
 mod interpreter;
+mod leaks;
 mod memory;
 mod playback;
 mod replay;
+mod shadow;
 
 use std::collections::BTreeSet;
 

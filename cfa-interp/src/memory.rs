@@ -6,6 +6,8 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashMap;
 use thiserror::Error;
 
+use crate::shadow::ShadowMemory;
+
 const PAGE: usize = 1 << 14;
 /// The byte belongs to a live object.
 const LIVE: u8 = 1;
@@ -18,7 +20,9 @@ const FIRST: u8 = 8;
 /// The minimum gap between allocations, in bytes.
 const GAP: u64 = 16;
 /// The upper bound of allocated addresses.
-const LAST: u64 = 1 << 47;
+const LAST: u64 = u64::MAX - 2 * PAGE as u64;
+/// The inner pages of an object of this many bytes are mapped on demand.
+const LARGE: u64 = 8 * PAGE as u64;
 
 /// Why an access to memory is not allowed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
@@ -63,14 +67,25 @@ pub(crate) enum Loaded {
 #[derive(Debug)]
 pub(crate) struct OutOfMemory;
 
+/// A live dynamic object.
+pub(crate) struct Allocation {
+    pub(crate) size: u64,
+    pub(crate) on_heap: bool,
+}
+
 /// All objects and their contents.
 pub(crate) struct Memory {
     pages: FxHashMap<u64, Box<Page>>,
     /// Pages that are not in use.
     spare: Vec<Box<Page>>,
     max_pages: usize,
-    /// The live allocations: address and size.
-    allocated: BTreeMap<u64, u64>,
+    /// Runs of pages that are mapped on demand, by first page: the end, and the state of their bytes.
+    on_demand: BTreeMap<u64, (u64, u8)>,
+    /// Whether such a page could not be mapped. All accesses to it fail.
+    pub(crate) exhausted: bool,
+    pub(crate) shadow: ShadowMemory,
+    /// The live allocations by address.
+    pub(crate) allocated: BTreeMap<u64, Allocation>,
     /// The ranges of all allocations, live or freed, whose addresses were inputs.
     placed: BTreeMap<u64, u64>,
     heap_start: u64,
@@ -91,6 +106,9 @@ impl Memory {
             pages: FxHashMap::default(),
             spare: Vec::new(),
             max_pages: max_bytes / (2 * PAGE),
+            on_demand: BTreeMap::new(),
+            exhausted: false,
+            shadow: ShadowMemory::default(),
             allocated: BTreeMap::new(),
             placed: BTreeMap::new(),
             heap_start,
@@ -104,6 +122,8 @@ impl Memory {
     /// Removes all objects.
     pub(crate) fn clear(&mut self) {
         self.spare.extend(self.pages.drain().map(|(_, page)| page));
+        self.on_demand.clear();
+        (self.exhausted, self.shadow) = Default::default();
         self.allocated.clear();
         self.placed.clear();
         self.next = self.heap_start;
@@ -124,18 +144,67 @@ impl Memory {
     /// The page of the number, made if it is missing.
     fn page_or_new(&mut self, number: u64) -> Result<&mut Page, OutOfMemory> {
         if self.page(number).is_none() {
-            if self.pages.len() >= self.max_pages {
+            if self.pages.len() + self.shadow.bytes() / (2 * PAGE) >= self.max_pages {
                 return Err(OutOfMemory);
             }
             let mut page = self
                 .spare
                 .pop()
                 .unwrap_or_else(|| Box::new(Page { bytes: [0; PAGE], state: [0; PAGE], live: 0 }));
-            page.state.fill(0);
-            page.live = 0;
+            let state = self.unmapped_state(number);
+            page.state.fill(state.unwrap_or(0));
+            page.live = state.map_or(0, |_| PAGE);
+            if state.is_some() {
+                page.bytes.fill(0);
+            }
             self.pages.insert(number, page);
         }
         Ok(self.page_mut(number).expect("it was just made"))
+    }
+
+    /// The state of all bytes of a page that is mapped on demand.
+    fn unmapped_state(&self, number: u64) -> Option<u8> {
+        let (_, &(end, state)) = self.on_demand.range(..=number).next_back()?;
+        (number < end && !self.exhausted).then_some(state)
+    }
+
+    /// The pages of a large object other than its first and last one.
+    fn inner_pages(addr: u64, size: u64) -> Option<std::ops::Range<u64>> {
+        (size >= LARGE).then(|| addr / PAGE as u64 + 1..(addr + size - 1) / PAGE as u64)
+    }
+
+    /// The [`Memory::parts`] of an object outside of its inner pages.
+    fn outer_parts(addr: u64, size: u64) -> impl Iterator<Item = (u64, usize, usize)> {
+        let inner = Self::inner_pages(addr, size);
+        let [from, to] =
+            inner.map_or([addr; 2], |at| [at.start, at.end].map(|at| at * PAGE as u64));
+        Self::parts(addr, from - addr).chain(Self::parts(to, addr + size - to))
+    }
+
+    /// Unmaps the inner pages of an object, and gives their bytes a state unless the object ends.
+    fn reset_inner_pages(&mut self, addr: u64, size: u64, state: Option<u8>) {
+        let Some(inner) = Self::inner_pages(addr, size) else { return };
+        self.pages.retain(|number, _| !inner.contains(number));
+        match state {
+            Some(state) => self.on_demand.insert(inner.start, (inner.end, state)),
+            None => self.on_demand.remove(&inner.start),
+        };
+    }
+
+    /// The initialised words of `bits` bits in an object, at any alignment.
+    pub(crate) fn words(&self, addr: u64, size: u64, bits: u32) -> impl Iterator<Item = u64> {
+        let inner = Self::inner_pages(addr, size).into_iter().flat_map(|inner| {
+            self.pages.keys().filter(move |at| inner.contains(at)).map(|&at| (at, 0, PAGE))
+        });
+        let parts = Self::outer_parts(addr, size).chain(inner);
+        let addresses = parts
+            .flat_map(|(page, from, to)| (from..to).map(move |at| page * PAGE as u64 + at as u64));
+        addresses.filter_map(move |at| {
+            match if bits == 32 { self.load::<4>(at) } else { self.load::<8>(at) } {
+                Ok(Loaded::Value(word @ 1..)) => Some(word),
+                _ => None,
+            }
+        })
     }
 
     fn drop_page(&mut self, number: u64) {
@@ -163,10 +232,8 @@ impl Memory {
     /// Starts the lifetime of an uninitialised object.
     pub(crate) fn storage_live(&mut self, addr: u64, size: u64) -> Result<(), OutOfMemory> {
         self.version += 1;
-        if size.div_ceil(PAGE as u64) > self.max_pages as u64 {
-            return Err(OutOfMemory);
-        }
-        for (number, from, to) in Self::parts(addr, size) {
+        self.reset_inner_pages(addr, size, Some(LIVE | WRITABLE));
+        for (number, from, to) in Self::outer_parts(addr, size) {
             let page = self.page_or_new(number)?;
             page.live += page.state[from..to].iter().filter(|state| **state & LIVE == 0).count();
             page.state[from..to].fill(LIVE | WRITABLE);
@@ -180,7 +247,8 @@ impl Memory {
     /// Ends the lifetime of an object.
     pub(crate) fn storage_dead(&mut self, addr: u64, size: u64) {
         self.version += 1;
-        for (number, from, to) in Self::parts(addr, size) {
+        self.reset_inner_pages(addr, size, None);
+        for (number, from, to) in Self::outer_parts(addr, size) {
             let Some(page) = self.page_mut(number) else { continue };
             page.live -= page.state[from..to].iter().filter(|state| **state & LIVE != 0).count();
             page.state[from..to].fill(0);
@@ -203,6 +271,7 @@ impl Memory {
     pub(crate) fn alloc(
         &mut self,
         size: u64,
+        on_heap: bool,
         wanted: Option<u64>,
     ) -> Result<Result<u64, AccessError>, OutOfMemory> {
         let addr = wanted.unwrap_or(self.next);
@@ -228,7 +297,7 @@ impl Memory {
             self.own_end = end;
         }
         self.storage_live(addr, size)?;
-        self.allocated.insert(addr, size);
+        self.allocated.insert(addr, Allocation { size, on_heap });
         self.next = self.next.max((end + GAP).next_multiple_of(16));
         Ok(Ok(addr))
     }
@@ -237,7 +306,7 @@ impl Memory {
         if addr == 0 {
             return Ok(());
         }
-        let size = self.allocated.remove(&addr).ok_or(AccessError::BadFree)?;
+        let size = self.allocated.remove(&addr).ok_or(AccessError::BadFree)?.size;
         self.storage_dead(addr, size);
         Ok(())
     }
@@ -273,7 +342,16 @@ impl Memory {
 
     fn byte(&self, addr: u64) -> Option<(u8, u8)> {
         let offset = (addr % PAGE as u64) as usize;
-        self.page(addr / PAGE as u64).map(|page| (page.bytes[offset], page.state[offset]))
+        let mapped =
+            self.page(addr / PAGE as u64).map(|page| (page.bytes[offset], page.state[offset]));
+        mapped.or_else(|| Some((0, self.unmapped_state(addr / PAGE as u64)?)))
+    }
+
+    /// A page of a live object, mapped on demand.
+    fn page_for_write(&mut self, number: u64) -> Option<&mut Page> {
+        self.exhausted |=
+            self.unmapped_state(number).is_some() && self.page_or_new(number).is_err();
+        self.page_mut(number)
     }
 
     /// Whether an access may happen: all bytes live, have the bits of `need`, and are of one
@@ -340,7 +418,7 @@ impl Memory {
     /// Gives a value to a byte of a live object.
     fn define(&mut self, addr: u64, byte: u8) {
         let offset = (addr % PAGE as u64) as usize;
-        if let Some(page) = self.page_mut(addr / PAGE as u64) {
+        if let Some(page) = self.page_for_write(addr / PAGE as u64) {
             page.bytes[offset] = byte;
             page.state[offset] |= DEFINED;
         }
@@ -351,7 +429,7 @@ impl Memory {
         self.version += 1;
         self.check(addr, size, WRITABLE)?;
         for at in addr..addr + size as u64 {
-            if let Some(page) = self.page_mut(at / PAGE as u64) {
+            if let Some(page) = self.page_for_write(at / PAGE as u64) {
                 page.state[(at % PAGE as u64) as usize] &= !DEFINED;
             }
         }
@@ -385,8 +463,15 @@ impl Memory {
         if addr.checked_add(size).is_none_or(|end| end > self.top) {
             return Err(AccessError::Outside);
         }
-        for (number, from, to) in Self::parts(addr, size) {
-            let Some(page) = self.page_mut(number) else { return Err(AccessError::Outside) };
+        let inner = Self::inner_pages(addr, size);
+        let is_whole = inner
+            .is_some_and(|at| self.on_demand.get(&at.start).is_some_and(|run| run.0 == at.end));
+        if is_whole {
+            self.reset_inner_pages(addr, size, Some(LIVE | WRITABLE | DEFINED));
+        }
+        let (outer, all) = if is_whole { (size, 0) } else { (0, size) };
+        for (number, from, to) in Self::outer_parts(addr, outer).chain(Self::parts(addr, all)) {
+            let Some(page) = self.page_for_write(number) else { return Err(AccessError::Outside) };
             let within = if number == addr / PAGE as u64 { from + 1 } else { from };
             if page.state[from..to].iter().any(|state| state & LIVE == 0) {
                 return Err(AccessError::Outside);

@@ -317,7 +317,9 @@ fn unmodelled(program: &Program, var: VarId) -> Option<String> {
 /// The last unmodelled value on a path. These are the only source of poison during replay.
 fn last_unmodelled(program: &Program, passed: &[Step]) -> Option<String> {
     passed.iter().rev().find_map(|step| match &program.edge(step.edge()).op {
-        Op::Havoc { origin, .. } if *origin != HavocOrigin::Placement => {
+        Op::Havoc { origin, .. }
+            if !matches!(origin, HavocOrigin::Placement | HavocOrigin::LeakedObject(_)) =>
+        {
             origin.unmodelled().map(str::to_owned)
         }
         _ => None,

@@ -21,6 +21,12 @@ impl Encoder {
                 };
                 terms.bv_un(op, arg)
             }
+            ExprKind::Binary(BinOp::MulOverflows, left, right) => {
+                let (left, right) = (self.value(terms, left)?, self.value(terms, right)?);
+                let fits = product_fits(terms, data.ty, left, right);
+                let [zero, one] = [0, 1].map(|value| terms.bv(data.ty.bits, value));
+                terms.ite(fits, zero, one)
+            }
             ExprKind::Binary(op, left, right) => {
                 let left = self.value(terms, left)?;
                 let right = self.value(terms, right)?;
@@ -44,11 +50,23 @@ impl Encoder {
     }
 }
 
+/// Whether the product at twice the width is a value of `ty`.
+fn product_fits(terms: &mut Terms, ty: cfa::IntTy, left: TermId, right: TermId) -> TermId {
+    let extend = if ty.signed { Terms::sext } else { Terms::zext };
+    let [left, right] = [left, right].map(|factor| extend(terms, 2 * ty.bits, factor));
+    let exact = terms.bv_bin(BvBin::Mul, left, right);
+    let bias = terms.bv(2 * ty.bits, ty.min().unsigned_abs());
+    let biased = terms.bv_bin(BvBin::Add, exact, bias);
+    let (high, zero) = (terms.extract(2 * ty.bits - 1, ty.bits, biased), terms.bv(ty.bits, 0));
+    terms.eq(high, zero)
+}
+
 fn operator(op: BinOp, signed: bool) -> BvBin {
     match (op, signed) {
         (BinOp::Add, _) => BvBin::Add,
         (BinOp::Sub, _) => BvBin::Sub,
         (BinOp::Mul, _) => BvBin::Mul,
+        (BinOp::MulOverflows, _) => unreachable!("it has its own encoding"),
         (BinOp::Div, true) => BvBin::Sdiv,
         (BinOp::Div, false) => BvBin::Udiv,
         (BinOp::Rem, true) => BvBin::Srem,

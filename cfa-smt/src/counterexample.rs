@@ -74,7 +74,7 @@ struct PathState<'a> {
     /// The call stack, with the saved locals of outer activations.
     active: Vec<(FuncId, Vec<(VarId, i128)>)>,
     /// Bytes in memory that were written or read.
-    written: FxHashMap<u64, u8>,
+    written: FxHashMap<(Option<RegionId>, u64), u8>,
     /// The initial contents of each region.
     arrays: BTreeMap<RegionId, ArrayValue>,
     heap: u64,
@@ -91,8 +91,14 @@ impl PathState<'_> {
         u64::try_from(self.eval(expr)?).ok()
     }
 
+    /// The address space of a region; only shadow regions have their own.
+    fn space(&self, region: RegionId) -> Option<RegionId> {
+        self.program.region(region).shadow.then_some(region)
+    }
+
     fn byte(&mut self, addr: u64, region: RegionId) -> u8 {
-        if let Some(&byte) = self.written.get(&addr) {
+        let space = self.space(region);
+        if let Some(&byte) = self.written.get(&(space, addr)).or(space.map(|_| &0)) {
             return byte;
         }
         let byte = self.arrays.get(&region).map_or(0, |array| {
@@ -100,7 +106,7 @@ impl PathState<'_> {
             let cell = array.get(u128::from(addr / bytes));
             (cell >> (8 * (addr % bytes))) as u8
         });
-        self.written.insert(addr, byte);
+        self.written.insert((space, addr), byte);
         self.read.insert(addr, byte);
         byte
     }
@@ -151,12 +157,15 @@ impl PathState<'_> {
                 }
                 self.values.insert(var, ty.wrap(bits));
             }
-            (_, &Op::Store { addr, value, .. }) => {
+            (_, &Op::Store { addr, value, region }) => {
                 let addr = self.address(addr)?;
                 let bytes = u64::from(self.program.exprs.get(value).ty.bits / 8);
                 let value = self.eval(value)?;
                 for i in 0..bytes {
-                    self.written.insert(addr.wrapping_add(i), (value >> (8 * i)) as u8);
+                    self.written.insert(
+                        (self.space(region), addr.wrapping_add(i)),
+                        (value >> (8 * i)) as u8,
+                    );
                 }
             }
             (_, &Op::Alloc { var, size, .. }) => {
@@ -166,10 +175,10 @@ impl PathState<'_> {
                 self.values.insert(var, i128::from(here));
                 return Some(Some(i128::from(here)));
             }
-            (_, &Op::Zero { addr, size, .. }) => {
+            (_, &Op::Zero { addr, size, region }) => {
                 let (addr, size) = (self.address(addr)?, self.eval(size)?);
                 for i in 0..u64::try_from(size.min(MAX_ZERO)).ok()? {
-                    self.written.insert(addr.wrapping_add(i), 0);
+                    self.written.insert((self.space(region), addr.wrapping_add(i)), 0);
                 }
             }
             (

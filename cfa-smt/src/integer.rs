@@ -91,7 +91,7 @@ fn binary(
         }
         (BinOp::Mul, Some(factor), _) => product(terms, factor, right, ty),
         (BinOp::Mul, _, Some(factor)) => product(terms, factor, left, ty),
-        (BinOp::Mul, ..) => return inexact("a product of variables"),
+        (BinOp::Mul | BinOp::MulOverflows, ..) => return inexact("a product of variables"),
         (BinOp::Div, _, Some(by)) if by != 0 => {
             let term = truncated(terms, Terms::int_div, left, by.abs());
             let quotient =

@@ -67,6 +67,15 @@ impl RawGraph {
         self.edges.push(Edge { src, dst, op, span });
     }
 
+    /// Appends a sequence of operations to a node and returns its end.
+    pub fn chain(&mut self, start: NodeId, ops: Vec<Op>, span: Span) -> NodeId {
+        ops.into_iter().fold(start, |src, op| {
+            let dst = self.node(self.func(src), false);
+            self.edge(src, dst, op, span);
+            dst
+        })
+    }
+
     /// Whether there is a call among some edges.
     pub fn has_call(&self, edges: std::ops::Range<usize>) -> bool {
         self.calls

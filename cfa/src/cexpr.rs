@@ -296,6 +296,7 @@ impl Writer<'_> {
             BinOp::Add => ("+", precedence::ADD),
             BinOp::Sub => ("-", precedence::ADD),
             BinOp::Mul => ("*", precedence::MUL),
+            BinOp::MulOverflows => return None,
             BinOp::Div => ("/", precedence::MUL),
             BinOp::Rem => ("%", precedence::MUL),
             BinOp::Shl => ("<<", precedence::SHIFT),

@@ -44,6 +44,14 @@ impl Program {
                     result.map(|var| format!("{} = ", self.var(var).name)).unwrap_or_default();
                 format!("{result}call {}({})", self.func(*callee).name, args.join(", "))
             }
+            Op::Load { var, addr, region } if self.region(*region).shadow => {
+                let (var, addr) = (&self.var(*var).name, self.display_expr(*addr));
+                format!("{var} = shadow{}[{addr}]", region.index())
+            }
+            Op::Store { addr, value, region } if self.region(*region).shadow => {
+                let [addr, value] = [addr, value].map(|expr| self.display_expr(*expr));
+                format!("shadow{}[{addr}] = {value}", region.index())
+            }
             Op::Load { var, addr, .. } => {
                 let var = self.var(*var);
                 format!("{} = *({} *){}", var.name, var.ty, self.display_operand(*addr))
@@ -321,7 +329,7 @@ fn level(kind: &ExprKind) -> u32 {
         ExprKind::Const(_) | ExprKind::Var(_) => 15,
         ExprKind::Unary(..) | ExprKind::Not(_) | ExprKind::Cast(_) => 13,
         ExprKind::Binary(op, ..) => match op {
-            BinOp::Mul | BinOp::Div | BinOp::Rem => 12,
+            BinOp::Mul | BinOp::MulOverflows | BinOp::Div | BinOp::Rem => 12,
             BinOp::Add | BinOp::Sub => 11,
             BinOp::Shl | BinOp::Shr => 10,
             BinOp::BitAnd => 5,
@@ -356,6 +364,7 @@ fn binop(op: BinOp) -> &'static str {
         BinOp::Sub => "-",
         BinOp::Mul => "*",
         BinOp::Div => "/",
+        BinOp::MulOverflows => "*overflows",
         BinOp::Rem => "%",
         BinOp::Shl => "<<",
         BinOp::Shr => ">>",

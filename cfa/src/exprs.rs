@@ -274,6 +274,11 @@ impl Exprs {
         }
     }
 
+    /// `left + right`, even if both are constants.
+    pub fn unfolded_sum(&mut self, left: ExprId, right: ExprId) -> ExprId {
+        self.intern(ExprKind::Binary(BinOp::Add, left, right), self.ty(left))
+    }
+
     /// A comparison of two operands of one type, as an `int`.
     pub fn cmp(&mut self, op: CmpOp, left: ExprId, right: ExprId) -> ExprId {
         let ty = self.ty(left);

@@ -104,6 +104,20 @@ pub enum HavocOrigin {
     /// placement of the automaton. A proof covers every value. A counterexample is replayed with 0,
     /// that is, in the reference placement.
     Placement,
+    /// The address of a live heap object that is unreachable from the roots, or 0 if there is none.
+    /// It is no input: an analysis either computes it or over-approximates it by any value.
+    LeakedObject(Roots),
+}
+
+/// The roots of a leak check.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Roots {
+    /// None, so that every live heap object is leaked.
+    None,
+    /// Objects with static storage duration.
+    Static,
+    /// Those, and the locals of all active functions.
+    StaticAndStack,
 }
 
 impl HavocOrigin {
@@ -114,6 +128,7 @@ impl HavocOrigin {
             HavocOrigin::Unmodelled { what } => Some(what),
             HavocOrigin::NanBits => Some("bits of a result that is not a number"),
             HavocOrigin::Placement => Some("bits of an address"),
+            HavocOrigin::LeakedObject(_) => Some("leaked object"),
         }
     }
 }
@@ -147,6 +162,9 @@ pub struct Region {
     pub others: bool,
     /// The bytes of each object that belong to it.
     pub offsets: Offsets,
+    /// Whether it is shadow memory for checks: an address space of its own, initially zero, in which
+    /// every access is valid.
+    pub shadow: bool,
 }
 
 /// The byte offsets in `start..end` plus any multiple of `stride`.
@@ -295,6 +313,16 @@ impl Op {
         }
     }
 
+    /// The region that the operation reads or writes.
+    pub fn accessed(&self) -> Option<RegionId> {
+        match *self {
+            Op::Load { region, .. } | Op::Store { region, .. } | Op::Zero { region, .. } => {
+                Some(region)
+            }
+            _ => None,
+        }
+    }
+
     /// The variable that the operation writes.
     pub fn written(&self) -> Option<VarId> {
         match self {
@@ -389,6 +417,8 @@ pub struct Var {
     pub temporary: bool,
     /// Whether it holds a Boolean result that the program only compares with 0.
     pub truth: bool,
+    /// Whether it is a temporary that only holds the state of checks, such as the bounds of a pointer.
+    pub ghost: bool,
 }
 
 /// The body of a function.

@@ -11,7 +11,7 @@
 //! ```
 //!
 //! - IR: [`ir`], [`ids`], [`exprs`], `program`, `step`; [`verify`] checks its invariants.
-//! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`property`].
+//! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`checks`], [`property`].
 //! - Analyses: [`loops`], [`liveness`], [`postdominators`], [`blocks`], `scc`, `relevance`.
 //! - Transformations: [`builder`], `rewrite`, `slice`, `path_program`, `summarized`.
 //! - Source mapping: [`location`], [`encoding`], [`names`], [`sites`], [`cexpr`], [`dump`].
@@ -20,6 +20,7 @@ pub mod assertions;
 pub mod blocks;
 pub mod builder;
 pub mod cexpr;
+pub mod checks;
 pub mod dump;
 pub mod encoding;
 pub mod eval;
@@ -46,12 +47,13 @@ mod summarized;
 pub mod verify;
 
 pub use blocks::{Block, BlockKind, Blocks, Partitioning};
+pub use checks::{Category, Fault, Faults, Guard, Operands};
 pub use eval::{Undefined, eval};
 pub use exprs::Exprs;
 pub use ids::{BlockId, EdgeId, ExprId, FuncId, LoopId, NodeId, RegionId, VarId};
 pub use ir::{
     AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function,
-    HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Scope, Span, UnOp, Var,
+    HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Roots, Scope, Span, UnOp, Var,
 };
 pub use libc::{Choice, VERSIONS, plain_name};
 pub use location::Location;

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use crate::checks::{Faults, Guard};
 use crate::exprs::Exprs;
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, RegionId, VarId};
 use crate::ir::{Edge, Function, HavocOrigin, Linkage, Node, Object, Op, Region, Scope, Span, Var};
@@ -63,6 +64,8 @@ pub struct Options {
     /// Whether [`Program::loop_sites`] is filled. Skip edges are then not contracted, so that
     /// every loop statement keeps locations of its own.
     pub loop_sites: bool,
+    /// The faults that get guards; usually [`crate::Property::faults`].
+    pub faults: Faults,
 }
 
 impl Default for Options {
@@ -74,6 +77,7 @@ impl Default for Options {
             allocation: Allocation::default(),
             line_markers: false,
             loop_sites: false,
+            faults: Faults::new(),
         }
     }
 }
@@ -120,6 +124,10 @@ pub struct Program {
     pub mentions: Vec<(Arc<str>, FuncId)>,
     /// All reachable labels.
     pub labels: Vec<(Arc<str>, NodeId)>,
+    /// The guards in the functions that the entry function may call.
+    pub guards: Vec<Guard>,
+    /// The ghost variable that counts the live heap objects, if leaks are checked.
+    pub heap_counter: Option<VarId>,
     /// The loop statements; empty unless [`Options::loop_sites`] is set.
     pub loop_sites: LoopSites,
     /// The assumptions made beyond the C standard.
@@ -194,6 +202,11 @@ impl Program {
     /// A memory region.
     pub fn region(&self, id: RegionId) -> &Region {
         &self.regions[id.index()]
+    }
+
+    /// Whether an operation accesses shadow memory.
+    pub fn is_shadow(&self, op: &Op) -> bool {
+        op.accessed().is_some_and(|region| self.region(region).shadow)
     }
 
     /// The address where new objects begin: above all objects with fixed addresses, a multiple of

@@ -7,24 +7,62 @@ use std::fmt;
 use thiserror::Error;
 
 use crate::assertions::REPLACEABLE_HANDLERS;
+use crate::checks::{Category, Fault, Faults};
 use crate::ids::NodeId;
 use crate::ir::Op;
 use crate::program::Program;
 
-/// A reachability property: none of the calls and labels is ever reached.
+/// The SV-COMP formulas about faults. `valid-deref` bounds accesses by whole objects and permits any
+/// pointer arithmetic.
+const FORMULAS: [(&str, &[Fault]); 5] = {
+    use Fault::*;
+    [
+        ("valid-free", &[InvalidFree, DoubleFree, UnknownPointer]),
+        (
+            "valid-deref",
+            &[
+                NullDereference,
+                InvalidPointer,
+                UnknownPointer,
+                UseAfterFree,
+                UseAfterScope,
+                OutOfBoundsRead,
+                OutOfBoundsWrite,
+                WriteToConstant,
+            ],
+        ),
+        ("valid-memtrack", &[MemoryLeak]),
+        ("valid-memcleanup", &[UnfreedMemory]),
+        ("! overflow", &[SignedOverflow, DivisionOverflow, ShiftOverflow]),
+    ]
+};
+
+impl Fault {
+    /// The SV-COMP property or subproperty that the fault violates, if there is one.
+    pub fn subproperty(self) -> Option<&'static str> {
+        let (formula, _) = FORMULAS.iter().find(|(_, faults)| faults.contains(&self))?;
+        Some(if *formula == "! overflow" { "no-overflow" } else { formula })
+    }
+}
+
+/// A safety property: none of the calls, labels and faults is ever reached.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Property {
     /// Functions that must not be called.
     pub calls: Vec<String>,
     /// Labels that must not be reached.
     pub labels: Vec<String>,
+    /// Faults that must not occur. The program must be loaded with them in [`crate::Options`].
+    pub faults: Faults,
 }
 
 /// Why a property cannot be used.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum PropertyError {
-    /// A property that is known but is not about reachability.
-    #[error("property {0} is not supported; only the reachability of calls and labels is")]
+    /// A property that is known but not supported.
+    #[error(
+        "property {0} is not supported; use unreach-call, valid-memsafety, valid-memcleanup or no-overflow"
+    )]
     NotSupported(String),
     /// A syntax error.
     #[error("'{0}' is not a property such as CHECK( init(main()), LTL(G ! call(reach_error())) )")]
@@ -36,7 +74,7 @@ impl Property {
     ///
     /// # Errors
     ///
-    /// If a line is malformed or is not a reachability property.
+    /// If a line is malformed or names an unsupported property.
     pub fn parse(text: &str) -> Result<Self, PropertyError> {
         let mut property = Property::default();
         for line in text.lines() {
@@ -64,6 +102,11 @@ impl Property {
                     return Err(malformed());
                 }
                 property.labels.push(label.to_owned());
+            } else if let Some((_, faults)) = FORMULAS
+                .iter()
+                .find(|(formula, _)| format!("G{}", formula.replace(' ', "")) == body)
+            {
+                property.faults.extend(*faults);
             } else {
                 return Err(PropertyError::NotSupported(property_name(body)));
             }
@@ -74,15 +117,27 @@ impl Property {
         Ok(property)
     }
 
-    /// The failure of any assertion, the usual error functions and the label `ERROR`.
-    pub fn default_errors() -> Self {
+    /// The checks of some categories.
+    pub fn of(categories: &[Category]) -> Self {
         let calls = ["reach_error", "__VERIFIER_error"].into_iter().chain(REPLACEABLE_HANDLERS);
-        Self { calls: calls.map(str::to_owned).collect(), labels: vec!["ERROR".to_owned()] }
+        let calls = calls.filter(|_| categories.contains(&Category::Assertions));
+        let faults = categories.iter().flat_map(|category| category.faults()).collect();
+        Self { calls: calls.map(str::to_owned).collect(), labels: Vec::new(), faults }
     }
 
-    /// Short name: `unreach-call` or `unreach-label`.
+    /// The errors of verification benchmarks: assertions, error functions and the label `ERROR`.
+    pub fn default_errors() -> Self {
+        let labels = vec!["ERROR".to_owned()];
+        Self { labels, faults: Faults::new(), ..Self::of(&[Category::Assertions]) }
+    }
+
+    /// The SV-COMP name of its first part, such as `unreach-call` or `valid-memsafety`.
     pub fn name(&self) -> &'static str {
-        if self.calls.is_empty() { "unreach-label" } else { "unreach-call" }
+        match self.faults.iter().find_map(|fault| fault.subproperty()) {
+            _ if !self.calls.is_empty() => "unreach-call",
+            Some("valid-free" | "valid-deref" | "valid-memtrack") => "valid-memsafety",
+            name => name.unwrap_or("unreach-label"),
+        }
     }
 }
 
@@ -90,8 +145,14 @@ impl fmt::Display for Property {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let calls = self.calls.iter().map(|name| format!("G ! call({name}())"));
         let labels = self.labels.iter().map(|name| format!("G ! label({name})"));
-        let all: Vec<String> =
-            calls.chain(labels).map(|ltl| format!("CHECK( init(main()), LTL({ltl}) )")).collect();
+        let formulas =
+            FORMULAS.iter().filter(|(_, all)| all.iter().all(|f| self.faults.contains(f)));
+        let formulas = formulas.map(|(formula, _)| format!("G {formula}"));
+        let all: Vec<String> = calls
+            .chain(labels)
+            .chain(formulas)
+            .map(|ltl| format!("CHECK( init(main()), LTL({ltl}) )"))
+            .collect();
         f.write_str(&all.join("\n"))
     }
 }
@@ -103,9 +164,6 @@ fn is_name(text: &str) -> bool {
 /// The competition's name of a property.
 fn property_name(ltl: &str) -> String {
     match ltl {
-        "Gvalid-free" | "Gvalid-deref" | "Gvalid-memtrack" => "valid-memsafety".into(),
-        "Gvalid-memcleanup" => "valid-memcleanup".into(),
-        "G!overflow" => "no-overflow".into(),
         "G!data-race" => "no-data-race".into(),
         "Fend" => "termination".into(),
         other => other.into(),
@@ -114,7 +172,7 @@ fn property_name(ltl: &str) -> String {
 
 impl Program {
     /// Whether the property holds vacuously: no function that the entry function may call contains
-    /// one of its calls or labels. An assertion that constant folding has discharged counts.
+    /// one of its calls, labels or guards. An assertion that constant folding has discharged counts.
     pub fn is_vacuous(&self, property: &Property) -> bool {
         let mut callees = vec![Vec::new(); self.funcs.len()];
         for edge in &self.edges {
@@ -130,9 +188,10 @@ impl Program {
         let is_checked =
             |name: &str| property.calls.iter().chain(&property.labels).any(|wanted| wanted == name);
         !self.mentions.iter().any(|(name, func)| reachable.contains(func) && is_checked(name))
+            && !self.guards.iter().any(|guard| property.faults.contains(&guard.fault))
     }
 
-    /// The nodes where the property is violated: call sites and labels.
+    /// The nodes where the property is violated: call sites, labels and the targets of guards.
     pub fn targets(&self, property: &Property) -> BTreeSet<NodeId> {
         let calls = self
             .calls
@@ -142,7 +201,9 @@ impl Program {
             .labels
             .iter()
             .filter(|(name, _)| property.labels.iter().any(|wanted| **wanted == **name));
-        calls.map(|(_, node, _)| *node).chain(labels.map(|(_, node)| *node)).collect()
+        let guards = self.guards.iter().filter(|guard| property.faults.contains(&guard.fault));
+        let named = calls.map(|(_, node, _)| *node).chain(labels.map(|(_, node)| *node));
+        named.chain(guards.filter_map(|guard| guard.target)).collect()
     }
 }
 
@@ -159,12 +220,15 @@ mod tests {
         assert_eq!(property.to_string(), "CHECK( init(main()), LTL(G ! call(reach_error())) )");
         let property = Property::parse("CHECK( init(main()), LTL(G ! label(ERROR)) )").unwrap();
         assert_eq!(property.labels, ["ERROR"]);
+        for (formula, name) in [("! overflow", "no-overflow"), ("valid-deref", "valid-memsafety")] {
+            let text = format!("CHECK( init(main()), LTL(G {formula}) )");
+            let property = Property::parse(&text).unwrap();
+            assert_eq!((property.name(), property.to_string()), (name, text));
+        }
     }
 
     #[test]
     fn names_what_is_not_supported() {
-        let error = Property::parse("CHECK( init(main()), LTL(G ! overflow) )").unwrap_err();
-        assert_eq!(error, PropertyError::NotSupported("no-overflow".into()));
         let error = Property::parse("CHECK( init(main()), LTL(F end) )").unwrap_err();
         assert_eq!(error, PropertyError::NotSupported("termination".into()));
         assert!(matches!(Property::parse("hello"), Err(PropertyError::Malformed(_))));

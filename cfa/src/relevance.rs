@@ -9,10 +9,13 @@ use crate::program::Program;
 
 impl Program {
     /// The locations with an interprocedural path to `targets`, these included. An unsupported
-    /// construct leads to every target unless it is known to execute no code of the program.
+    /// construct leads to every target unless it is known to execute no code of the program, and
+    /// only assertions are checked.
     pub fn leading_to(&self, targets: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
         // Only functions whose addresses are taken are objects, and they have no size.
         let indirect = self.objects.iter().any(|object| object.size == 0);
+        let may_fault =
+            self.options.faults.iter().any(|f| f.category() != crate::Category::Assertions);
         let mut before: Vec<Vec<NodeId>> = vec![Vec::new(); self.nodes.len()];
         let mut found = targets.clone();
         for edge in &self.edges {
@@ -24,7 +27,7 @@ impl Program {
                         before[edge.dst.index()].push(body.exit);
                     }
                 }
-                Op::Unsupported { construct } if may_call(construct, indirect) => {
+                Op::Unsupported { construct } if may_fault || may_call(construct, indirect) => {
                     found.insert(edge.src);
                 }
                 Op::Unsupported { .. }

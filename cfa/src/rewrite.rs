@@ -34,6 +34,7 @@ impl<T: Copy> Rewriter<T> {
         let mut pinned: FxHashSet<NodeId> = program.boundaries().collect();
         pinned.extend(program.calls.iter().map(|(_, node, _)| *node));
         pinned.extend(program.labels.iter().map(|(_, node)| *node));
+        pinned.extend(program.guards.iter().filter_map(|guard| guard.target));
         let copies = vec![Vec::new(); program.nodes.len()];
         Self {
             program: program.clone(),
@@ -140,6 +141,12 @@ impl<T: Copy> Rewriter<T> {
             .iter()
             .flat_map(|(name, node)| images(*node).map(|node| (name.clone(), node)))
             .collect();
+        for guard in std::mem::take(&mut program.guards) {
+            for node in guard.node.into_iter().flat_map(images).map(Some).chain([None]) {
+                let targets = guard.target.into_iter().flat_map(images).map(Some).chain([None]);
+                program.guards.extend(targets.map(|target| crate::Guard { node, target, ..guard }));
+            }
+        }
         (program.nodes, program.edges) = (finished.nodes, finished.edges);
         program.loops = Loops::find(&program);
         program.loop_statements = (program.loop_statements.iter())

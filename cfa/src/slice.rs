@@ -48,8 +48,11 @@ impl Program {
         let postdominators = Postdominators::new(&program);
         let mut relevant = Relevance::new(&program, &postdominators);
         relevant.close(targets);
-        let Relevance { nodes, edges, results, globals, locals, .. } = relevant;
+        let Relevance { nodes, edges, results, globals, locals, everything, .. } = relevant;
         let (mut branches, mut steps) = (0, 0);
+        if everything {
+            return Slice { program: Arc::new(self.clone()), branches, steps, globals, locals };
+        }
         for id in self.edge_ids() {
             let (src, op) = (program.edge(id).src, program.edge(id).op.clone());
             match op {
@@ -59,10 +62,8 @@ impl Program {
                     branches += usize::from(truth);
                     let always = program.exprs.truth_const(true);
                     let next = postdominators.immediate[src.index()];
-                    program.redirect(
-                        id,
-                        next.expect("who decides how a run goes on for good has influence"),
-                    );
+                    program
+                        .redirect(id, next.expect("a branch without a post-dominator is relevant"));
                     program.edges[id.index()].op = Op::Assume { cond: always, truth };
                 }
                 Op::Call { callee, args, result } if edges[id.index()] => {
@@ -91,6 +92,32 @@ impl Program {
         program.cut(&program.taken());
         program.loops = Loops::find(&program);
         Slice { program: Arc::new(program), branches, steps, globals, locals }
+    }
+
+    /// The program without the guards that cannot fail, given a superset `is_taken` of the edges on
+    /// its executions. Ids and executions are preserved.
+    pub fn without_proved_guards(&self, is_taken: impl Fn(EdgeId) -> bool) -> Program {
+        let mut program = self.clone();
+        let mut open: Vec<NodeId> = self.guards.iter().filter_map(|guard| guard.target).collect();
+        let mut seen = FxHashSet::default();
+        while let Some(node) = open.pop() {
+            for &id in self.node(node).entering.iter().filter(|&&id| !is_taken(id)) {
+                let src = self.edge(id).src;
+                let [yes, no] = self.node(src).leaving[..] else { continue };
+                let sibling = if id == yes { no } else { yes };
+                if is_taken(sibling) {
+                    let cond = program.exprs.truth_const(sibling == yes);
+                    program.edges[yes.index()].op = Op::Assume { cond, truth: true };
+                    program.edges[no.index()].op = Op::Assume { cond, truth: false };
+                    program.redirect(id, self.edge(sibling).dst);
+                } else if seen.insert(src) {
+                    open.push(src);
+                }
+            }
+        }
+        program.cut(&program.taken());
+        program.loops = Loops::find(&program);
+        program
     }
 
     /// The edges reachable under constant conditions, and their siblings.
@@ -136,6 +163,8 @@ struct Relevance<'a> {
     frees: Vec<EdgeId>,
     calls: FxHashMap<FuncId, Vec<EdgeId>>,
     open: Vec<Item>,
+    /// Whether the whole program is relevant.
+    everything: bool,
 }
 
 enum Item {
@@ -180,6 +209,7 @@ impl<'a> Relevance<'a> {
             frees,
             calls,
             open: Vec::new(),
+            everything: false,
         }
     }
 
@@ -232,6 +262,8 @@ impl<'a> Relevance<'a> {
                     self.open.extend(stores.chain(std::mem::take(&mut self.frees)).map(Item::Edge));
                 }
             }
+            // Reachability in the heap depends on every pointer and every deallocation.
+            Op::Havoc { origin: crate::HavocOrigin::LeakedObject(_), .. } => self.everything = true,
             _ => self.operands(id),
         }
     }

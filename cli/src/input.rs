@@ -45,7 +45,7 @@ impl Input {
                 (None, false) => Allocation::MayFail,
             },
             line_markers: false,
-            loop_sites: false,
+            ..Options::default()
         };
         let mut sources = Vec::new();
         for path in paths {
@@ -63,6 +63,7 @@ impl Input {
             property =
                 Property::parse(&read(path)?).map_err(|e| format!("{}: {e}", path.display()))?;
         }
+        options.faults = property.faults.clone();
         Ok(Self { sources, options, property, name })
     }
 }

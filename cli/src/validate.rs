@@ -76,7 +76,7 @@ impl Validator<'_> {
             Ok(program) => program,
             Err(error) => return Ok(Validity::Rejected(format!("an invariant is not C: {error}"))),
         };
-        let invariants = Property { calls: vec![VIOLATED.to_string()], labels: Vec::new() };
+        let invariants = Property { calls: vec![VIOLATED.to_string()], ..Property::default() };
         let mut both = self.session.input.property.clone();
         both.calls.extend(invariants.calls.iter().cloned());
         match self.decide(&program, &both, 4)? {

@@ -93,6 +93,9 @@ impl Transfer {
                 }
                 state.release(program, &self.locals[callee.index()]);
             }
+            op if program.is_shadow(op) => {
+                op.written().into_iter().for_each(|var| state.havoc(program, var))
+            }
             op @ (Op::Load { .. } | Op::Store { .. } | Op::Alloc { .. } | Op::Zero { .. }) => {
                 state.access(program, op)?
             }

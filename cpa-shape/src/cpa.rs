@@ -266,7 +266,11 @@ impl Cpa for ShapeCpa {
     }
 
     fn initial(&mut self, _cx: &mut Cx) -> Result<(ShapeState, ()), Stop> {
-        Ok((ShapeState::new(Graph::default(), false), ()))
+        let edges = &self.semantics.program.edges;
+        let complete = edges.iter().any(|edge| {
+            matches!(edge.op, cfa::Op::Havoc { origin: cfa::HavocOrigin::LeakedObject(_), .. })
+        });
+        Ok((ShapeState::new(Graph { complete, ..Graph::default() }, false), ()))
     }
 
     fn transfer(

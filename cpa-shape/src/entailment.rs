@@ -20,6 +20,11 @@ impl Graph {
         }) && fixed.into_iter().all(|&id| mapping.object(id, id))
             && mapping.contents()
             && mapping.order()
+            && (!self.complete
+                || lesser.complete
+                    && lesser.objects.iter().all(|(id, object)| {
+                        object.kind == ObjectKind::Dead || mapping.taken.contains_key(id)
+                    }))
     }
 }
 

@@ -22,12 +22,13 @@
 //! | Concern | Modules |
 //! |---|---|
 //! | States and their order | `memory_graph`, `entailment` |
-//! | Semantics | `transfer`, `eval`, `assume`, `materialisation` |
+//! | Semantics | `transfer`, `eval`, `assume`, `materialisation`, `checks` |
 //! | Heap abstraction | `list_abstraction`, `nested_objects`, `summary_nodes` |
 //! | Data abstraction | `content_language`, `difference_constraints` |
 //! | Precision levels and widening | `cpa` |
 
 mod assume;
+mod checks;
 mod content_language;
 mod cpa;
 mod difference_constraints;

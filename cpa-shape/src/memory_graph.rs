@@ -228,6 +228,8 @@ pub(crate) struct Graph {
     pub(crate) order: BTreeMap<(Symbol, Symbol), i128>,
     /// Disequalities, with the smaller symbol first.
     pub(crate) unequal: BTreeSet<(Symbol, Symbol)>,
+    /// Whether the graph certainly contains all live heap objects; false unless leaks are checked.
+    pub(crate) complete: bool,
     /// The counter for fresh IDs.
     pub(crate) next: u32,
 }
@@ -329,7 +331,7 @@ impl Graph {
     }
 
     /// Garbage collection: drops unreachable objects and unconstrained symbols.
-    pub(crate) fn collect(&mut self, ty: impl Fn(VarId) -> IntTy) {
+    pub(crate) fn collect(&mut self, program: &cfa::Program) {
         let mut reached = BTreeSet::new();
         let mut open: Vec<ObjectId> = self.vars.values().filter_map(target).collect();
         open.extend(self.objects.keys().filter(|id| matches!(id, ObjectId::Fixed(_))));
@@ -345,6 +347,13 @@ impl Graph {
                 );
             }
         }
+        // The pointers of a value set are only possible edges.
+        self.complete = self.complete
+            && self.objects.iter().all(|(id, object)| {
+                (reached.contains(id) || !crate::checks::is_allocated(program, *id, object))
+                    && object.kind != ObjectKind::Summary
+                    && object.value_sets.values().all(|values| values.pointers.is_empty())
+            });
         self.objects.retain(|id, _| reached.contains(id));
         let mut uses: BTreeMap<Symbol, u32> = BTreeMap::new();
         let cells =
@@ -364,7 +373,7 @@ impl Graph {
             }
             Value::Unknown(_) | Value::Int(_) | Value::Pointer(_) => false,
         };
-        self.vars.retain(|&var, value| !is_top(*value, &[ty(var)]));
+        self.vars.retain(|&var, value| !is_top(*value, &[program.var(var).ty]));
         for object in self.objects.values_mut() {
             let is_top = |cell: &Cell| is_top(cell.value, &types(cell.bytes));
             if object.cells.values().any(is_top) {

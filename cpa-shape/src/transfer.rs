@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::liveness::DeadVars;
-use cfa::{EdgeId, ExprId, ExprKind, FuncId, Op, Program, Scope, VarId};
+use cfa::{EdgeId, ExprId, ExprKind, FuncId, HavocOrigin, Op, Program, Scope, VarId};
 use cpa_core::{Step, Stop};
 
+use crate::checks::{is_leak_free, shadow_place};
 use crate::cpa::ShapeOptions;
 use crate::eval::{Computed, Eval, Place, place};
 use crate::memory_graph::{Cell, End, Graph, Object, ObjectId, ObjectKind, Pointer, Symbol, Value};
@@ -199,6 +200,13 @@ impl Transfer {
                 self.assume(&graph, *cond, *truth, &mut graphs);
                 return Ok(graphs);
             }
+            // The graph itself shows which objects are live.
+            Op::Assign { var, .. } if self.program.heap_counter == Some(*var) => {}
+            Op::Havoc { var, origin: HavocOrigin::LeakedObject(roots) }
+                if is_leak_free(&self.program, graph.clone(), *roots) =>
+            {
+                graph.vars.insert(*var, Value::Int(0));
+            }
             Op::Assign { var, value } => {
                 let mut graphs = self.decided(graph, &[*value]);
                 for graph in &mut graphs {
@@ -282,7 +290,15 @@ impl Transfer {
         bytes: u64,
     ) -> Result<Option<Place>, Stop> {
         let addr = self.eval(graph).value(addr);
-        place(&self.program, graph, addr, bytes).map_err(|why| self.gave_up(edge, why))
+        let (program, op) = (&self.program, &self.program.edge(edge).op);
+        let place = match op.accessed().filter(|_| program.is_shadow(op)) {
+            Some(region) if op.written().is_some() => {
+                shadow_place(program, graph, addr, region).or(Ok(None))
+            }
+            Some(region) => shadow_place(program, graph, addr, region),
+            None => place(program, graph, addr, bytes),
+        };
+        place.map_err(|why| self.gave_up(edge, why))
     }
 
     /// Adds a fixed-address object to the graph if it is absent.
@@ -349,7 +365,7 @@ impl Transfer {
 
     /// Garbage-collects the graph.
     pub(crate) fn collect(&self, graph: &mut Graph) {
-        graph.collect(|var| self.program.var(var).ty);
+        graph.collect(&self.program);
     }
 
     /// Sorted widening thresholds: the constants in comparisons and their neighbours.

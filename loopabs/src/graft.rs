@@ -310,6 +310,7 @@ impl<'p> Grafter<'p> {
         let func = cx.statement.func;
         let name = format!("{}::{name}", self.program.func(func).name).into();
         let var = self.out.var(Var {
+            ghost: false,
             name,
             ty,
             float: None,

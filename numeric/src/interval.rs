@@ -171,6 +171,11 @@ impl Interval {
             BinOp::Add => self + right,
             BinOp::Sub => self - right,
             BinOp::Mul => self * right,
+            BinOp::MulOverflows => {
+                let product = self * right;
+                let always = product.meet(Self::of_type(ty)).is_empty();
+                Self::new(always.into(), (!product.fits(ty)).into())
+            }
             BinOp::Div | BinOp::Rem if right.contains(0) => return Err(Undefined::DivisionByZero),
             BinOp::Div | BinOp::Rem if self.contains(ty.min()) && right.contains(-1) => {
                 return Err(Undefined::DivisionOverflow);

@@ -74,6 +74,8 @@ pub enum BinOp {
     Sub,
     /// Wrapping multiplication.
     Mul,
+    /// 1 if the mathematical product is outside of the type, else 0.
+    MulOverflows,
     /// Division that truncates towards zero; undefined for a zero divisor.
     Div,
     /// Remainder with the sign of the dividend; undefined for a zero divisor.
@@ -260,6 +262,9 @@ pub fn binary_value(op: BinOp, ty: IntTy, left: i128, right: i128) -> Result<i12
         BinOp::Sub => left - right,
         // 64-bit operands have a product of at most 128 bits; wrapping keeps the low bits exact.
         BinOp::Mul => left.wrapping_mul(right),
+        BinOp::MulOverflows => {
+            i128::from(!(ty.min()..=ty.max()).contains(&left.saturating_mul(right)))
+        }
         BinOp::Div | BinOp::Rem if right == 0 => return Err(Undefined::DivisionByZero),
         BinOp::Div | BinOp::Rem if ty.signed && right == -1 && left == ty.min() => {
             return Err(Undefined::DivisionOverflow);

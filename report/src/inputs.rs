@@ -64,7 +64,10 @@ fn input(program: &Program, edge: EdgeId, step: Option<usize>, value: i128) -> O
         HavocOrigin::Nondet { function } => Choice::of(function)
             .map_or_else(|| Origin::Function(Arc::clone(function)), Origin::Library),
         HavocOrigin::Uninitialised => Origin::Uninitialised,
-        HavocOrigin::Unmodelled { .. } | HavocOrigin::NanBits | HavocOrigin::Placement => {
+        HavocOrigin::Unmodelled { .. }
+        | HavocOrigin::NanBits
+        | HavocOrigin::Placement
+        | HavocOrigin::LeakedObject(_) => {
             return None;
         }
     };

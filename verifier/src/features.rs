@@ -127,7 +127,10 @@ impl Scanner<'_> {
             Op::Havoc { origin: HavocOrigin::Uninitialised, .. } => Some(Feature::Uninitialised),
             Op::Havoc {
                 origin:
-                    HavocOrigin::Unmodelled { .. } | HavocOrigin::NanBits | HavocOrigin::Placement,
+                    HavocOrigin::Unmodelled { .. }
+                    | HavocOrigin::NanBits
+                    | HavocOrigin::Placement
+                    | HavocOrigin::LeakedObject(_),
                 ..
             } => None,
             Op::Alloc { .. } => {
@@ -163,7 +166,7 @@ impl Scanner<'_> {
                 continue;
             }
             match exprs.get(id).kind {
-                ExprKind::Binary(BinOp::Mul, a, b)
+                ExprKind::Binary(BinOp::Mul | BinOp::MulOverflows, a, b)
                     if exprs.as_const(a).is_none() && exprs.as_const(b).is_none() =>
                 {
                     self.found.insert(Feature::Nonlinear);

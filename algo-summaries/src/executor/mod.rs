@@ -254,6 +254,7 @@ impl<'a> Executor<'a> {
                 state.calls.push(id);
                 return Ok(Some(body.entry));
             }
+            op if program.is_shadow(op) => return gave_up("shadow memory is not summarised"),
             Op::Load { var, addr, region } => {
                 let ty = program.var(*var).ty;
                 let (cells, index) = self.locate(state, *addr, ty.bits, *region)?;

@@ -39,6 +39,8 @@ impl Lower<'_> {
         // them.
         if kind == AssertionFunction::Conditional && name != "assert" {
             self.flow_to(after, range);
+        } else {
+            self.check_exit(cfa::Roots::StaticAndStack, range);
         }
         self.cur = after;
         let ret = signature.map_or(Type::INT, |signature| signature.ret);

@@ -7,6 +7,7 @@ use cfa::ir::Op;
 use crate::ast::{Binary, Expr, ExprRef, Range};
 use crate::types::Type;
 
+use super::checks::Use;
 use super::lvalue::Place;
 use super::{Binding, Lower, Val};
 
@@ -52,10 +53,11 @@ impl Lower<'_> {
             None => value,
             Some(op) => {
                 let old = self.read(var, &ty);
-                self.arithmetic(op, old, value, range)
+                self.check_read(left, &old);
+                self.checked_arithmetic(op, old, value, range)
             }
         };
-        let value = self.convert_int(value, &ty, range);
+        let value = self.convert_implicitly(value, &ty, range);
         self.store(var, value, range);
         self.read(var, &ty)
     }
@@ -71,6 +73,12 @@ impl Lower<'_> {
     fn redirect(&mut self, var: VarId, value: ExprId, range: Range) -> bool {
         let Some(edge) = self.last_result(value) else { return false };
         if self.exprs.ty(value) != self.vars[var.index()].ty {
+            return false;
+        }
+        // The size of an object is still needed after its allocation.
+        if let Op::Alloc { size, .. } = self.graph.edges[edge].op
+            && self.exprs.vars(size).contains(&var)
+        {
             return false;
         }
         let span = self.span(range);
@@ -96,7 +104,12 @@ impl Lower<'_> {
         range: Range,
     ) -> Val {
         let begin = self.begin();
+        self.mark_use(left, Use::Write);
         let mut target = self.lvalue(left);
+        if op.is_none() && matches!(target.ty, Type::Int(ty) if ty.bits == 8) {
+            // Object representations may be copied byte by byte (C17 6.2.6.1p4).
+            self.mark_unread(right);
+        }
         let address = match &target.place {
             Place::Memory(addr) => Val::Int(*addr, Type::Pointer(Type::Void.into())),
             _ => Val::Void,
@@ -126,14 +139,15 @@ impl Lower<'_> {
                     None => value,
                     Some(op) => {
                         let old = self.rvalue(target.clone(), range);
-                        self.arithmetic(op, old, value, range)
+                        self.check_read(left, &old);
+                        self.checked_arithmetic(op, old, value, range)
                     }
                 };
                 if ty.storage(self.machine).is_none() {
                     self.unsupported(format!("assignment to a {}", ty.describe()), range);
                     return opaque(ty);
                 }
-                let value = self.convert_int(value, &ty, range);
+                let value = self.convert_implicitly(value, &ty, range);
                 self.write(&target, value, range)
             }
         }
@@ -150,6 +164,7 @@ impl Lower<'_> {
         let op = if increment { Binary::Add } else { Binary::Sub };
         let one = self.constant(1, Type::INT);
         let Some((var, ty)) = self.target(target) else {
+            self.mark_use(target, Use::Write);
             let lvalue = self.lvalue(target);
             let ty = lvalue.ty.clone();
             if ty.storage(self.machine).is_none() || matches!(lvalue.place, Place::Unmodelled(_)) {
@@ -165,8 +180,9 @@ impl Lower<'_> {
             {
                 old = Val::Int(self.saved_as(*expr, old_ty, range), old_ty.clone());
             }
-            let new = self.arithmetic(op, old.clone(), one, range);
-            let new = self.convert_int(new, &ty, range);
+            self.check_read(target, &old);
+            let new = self.checked_arithmetic(op, old.clone(), one, range);
+            let new = self.convert_implicitly(new, &ty, range);
             let new = self.write(&lvalue, new, range);
             return if prefix { new } else { old };
         };
@@ -175,8 +191,9 @@ impl Lower<'_> {
             Val::Int(expr, _) if used && !prefix => Some(self.saved_as(*expr, &ty, range)),
             _ => None,
         };
-        let new = self.arithmetic(op, old, one, range);
-        let new = self.convert_int(new, &ty, range);
+        self.check_read(target, &old);
+        let new = self.checked_arithmetic(op, old, one, range);
+        let new = self.convert_implicitly(new, &ty, range);
         self.emit(Op::Assign { var, value: new }, range);
         match kept {
             Some(kept) => Val::Int(kept, ty),

@@ -5,10 +5,10 @@
 use std::sync::Arc;
 
 use cfa::MachineModel;
-use cfa::UndefinedFunctions;
 use cfa::assertions::AssertionFunction;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{CmpOp, FloatTy, HavocOrigin, IntTy, NO_BODY, NO_MODEL, Op};
+use cfa::{Fault, Operands, Roots, UndefinedFunctions};
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
 use crate::library::Usage;
@@ -167,6 +167,8 @@ impl<'a> Lower<'a> {
             self.edge(self.cur, after, Op::Skip, range);
             self.cur = no;
         }
+        let is_null = self.exprs.not(pointer);
+        self.guard(Fault::NullDereference, is_null, Operands::None, range);
         self.unsupported(NO_FUNCTION, range);
         self.edge(self.cur, after, Op::Skip, range);
         self.cur = after;
@@ -239,6 +241,7 @@ impl<'a> Lower<'a> {
                 && ty.storage(self.machine).is_some()
             {
                 let arg_range = self.expr_range(*arg);
+                self.check_conversion(&value, ty, arg_range);
                 value = self.convert(value, ty, arg_range);
             }
             values.push(value);
@@ -399,7 +402,12 @@ impl<'a> Lower<'a> {
         }
         self.call_site(name, range);
         if self.links.is_noreturn(name) {
+            if name == "__builtin_unreachable" {
+                let always = self.exprs.truth_const(true);
+                self.guard(Fault::UnreachableReached, always, Operands::None, range);
+            }
             self.run_exit_handlers(name, range);
+            self.check_exit(Roots::StaticAndStack, range);
             self.cur = self.fresh();
             return match func.map(|func| self.signatures[func.index()].ret.clone()) {
                 Some(ty) if ty.storage(self.machine).is_some() => self.constant(0, ty),

@@ -121,6 +121,8 @@ pub(super) struct Feedback {
     /// Whether all objects with external linkage lie in memory, because the program dereferences a
     /// pointer from the environment, which may point to any of them.
     pub(super) externals_in_memory: bool,
+    /// The locals, by function and source offset, whose address may outlive them.
+    pub(super) escaping: rustc_hash::FxHashSet<(FuncId, u32)>,
 }
 
 impl Feedback {
@@ -134,6 +136,8 @@ impl Feedback {
             self.externals_in_memory = true;
         } else if self.early.is_empty() && !wanted.early.is_empty() {
             self.early = wanted.early;
+        } else if !wanted.escaping.is_subset(&self.escaping) {
+            self.escaping.extend(wanted.escaping);
         } else {
             return false;
         }

@@ -43,6 +43,9 @@ impl<'a> Lower<'a> {
                 let range = self.expr_range(cond);
                 let value = self.value(cond);
                 let expr = self.condition(value, range);
+                if self.file >= self.library {
+                    self.check_initialised(expr, range);
+                }
                 self.assume(expr, yes, no, range);
             }
         }

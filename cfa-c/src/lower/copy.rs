@@ -51,9 +51,9 @@ impl Lower<'_> {
     ) {
         let unit = IntTy { bits: (align.clamp(1, 8) * 8) as u32, signed: false };
         self.emit_counted_loop(size, u64::from(unit.bits / 8), range, |lower, at| {
-            let source = lower.exprs.binary(BinOp::Add, from, at);
+            let source = lower.displace(BinOp::Add, from, at);
             let value = lower.load(&Place::Memory(source), unit, None, range);
-            let target = lower.exprs.binary(BinOp::Add, to, at);
+            let target = lower.displace(BinOp::Add, to, at);
             lower.store_at(&Place::Memory(target), value, range);
         });
     }

@@ -214,7 +214,7 @@ impl<'a> Lower<'a> {
             },
             _ => self.value(init),
         };
-        self.convert_int(value, ty, range)
+        self.convert_implicitly(value, ty, range)
     }
 
     /// A declaration in a block.
@@ -533,6 +533,7 @@ impl<'a> Lower<'a> {
             Val::Int(expr, Type::Int(_) | Type::Bool) => match self.exprs.as_const(expr) {
                 Some(length) => Type::Array(element.into(), u64::try_from(length).ok()),
                 None => {
+                    self.check_array_length(expr, &element, range);
                     let length = self.exprs.cast(expr, size_type);
                     let length = self.saved(length, range);
                     Type::Vla(element.into(), length)

@@ -19,6 +19,7 @@ impl<'a> Lower<'a> {
         let value = self.evaluate(at);
         self.memory.note_type(&value);
         self.note_access(at, &value);
+        self.check_read(at, &value);
         value
     }
 
@@ -93,6 +94,7 @@ impl<'a> Lower<'a> {
 
     /// Evaluates an expression for its side effects.
     pub(super) fn discard(&mut self, at: ExprRef) {
+        self.mark_unread(at);
         match self.ast().expr(at) {
             Expr::Update { increment, prefix, target } => {
                 self.update(*increment, *prefix, *target, self.expr_range(at), false);
@@ -334,6 +336,9 @@ impl<'a> Lower<'a> {
                 let (expr, from) = self.integer(value, range);
                 let storage = to.storage(self.machine).expect("an integer type");
                 if let Some(format) = from.format() {
+                    if *to != Type::Bool {
+                        self.check_truncation(expr, format, storage, range);
+                    }
                     return Val::Int(self.float_as_integer(expr, format, to, storage), to.clone());
                 }
                 let expr = match from {
@@ -553,7 +558,10 @@ impl<'a> Lower<'a> {
                 }
                 let expr = self.promoted(value, range);
                 let expr = match op {
-                    Unary::Neg => self.exprs.unary(UnOp::Neg, expr),
+                    Unary::Neg => {
+                        self.check_negation(expr, range);
+                        self.exprs.unary(UnOp::Neg, expr)
+                    }
                     Unary::BitNot => self.exprs.unary(UnOp::BitNot, expr),
                     _ => expr,
                 };
@@ -561,6 +569,7 @@ impl<'a> Lower<'a> {
                 Val::Int(expr, Type::Int(self.exprs.ty(expr)))
             }
             Unary::Deref => {
+                self.mark_use(at, super::checks::Use::Read);
                 let lvalue = self.lvalue(at);
                 self.rvalue(lvalue, range)
             }

@@ -92,9 +92,10 @@ impl<'a> Lower<'a> {
         let function = &self.funcs[func.index()];
         self.cx =
             Cx::new(func, function.name.clone(), signature.ret.clone(), function.ret, body.exit);
-        if is_main && self.has_exit_handlers() {
+        if is_main && (self.has_exit_handlers() || self.checks.has_leaks()) {
             self.cx.exit = self.graph.node(func, false);
         }
+        self.checks.returns.insert(self.cx.exit);
         self.cur = body.entry;
         self.enter_function(pending.params, pending.range);
         self.cx.start = pending.range.0;

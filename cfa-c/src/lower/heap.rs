@@ -1,24 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Memory management functions (C11 7.22.3).
-//!
-//! In programs that call `realloc`, each heap object has a header with its size, which determines
-//! how many bytes are copied.
 
 use cfa::Allocation;
 use cfa::ids::{ExprId, RegionId};
 use cfa::ir::{AllocKind, BinOp, CmpOp, Op};
 use cfa::{Choice, plain_name};
 
-use crate::ast::{Ast, Expr, ExprRef, Range};
+use crate::ast::{Expr, ExprRef, Range};
 use crate::layout::size_align;
 use crate::types::Type;
 
 use super::call::Call;
 use super::lvalue::Place;
 use super::{Lower, Val};
-
-/// The size of the header in bytes, which preserves maximal alignment. Its first word is the size.
-const HEADER: i128 = 16;
 
 const ENOMEM: i128 = 12;
 
@@ -32,12 +26,6 @@ pub(super) const FUNCTIONS: [(&str, usize); 7] = [
     ("alloca", 1),
     ("free", 1),
 ];
-
-/// Whether a program may call `realloc`.
-pub(super) fn reallocates(asts: &[Ast<'_>]) -> bool {
-    let mut exprs = asts.iter().flat_map(|ast| &ast.exprs);
-    exprs.any(|(expr, _)| matches!(expr, Expr::Ident("realloc" | "__builtin_realloc")))
-}
 
 impl<'a> Lower<'a> {
     /// Lowers a call of one of [`FUNCTIONS`]; `None` for other functions.
@@ -61,7 +49,7 @@ impl<'a> Lower<'a> {
         let (first, size) = (exprs[0], exprs[exprs.len() - 1]);
         let addr = match name {
             "free" => {
-                self.release(first, range);
+                self.emit(Op::Free { addr: first }, range);
                 return Some(Val::Void);
             }
             "alloca" => self.fresh_object(size, AllocKind::Stack, false, range),
@@ -76,7 +64,7 @@ impl<'a> Lower<'a> {
                 let is_empty = self.exprs.not(size);
                 let frees = self.exprs.and(is_empty, first);
                 let resize = |lower: &mut Self| lower.reallocation(first, size, &of, range);
-                let free = |lower: &mut Self| lower.release(first, range);
+                let free = |lower: &mut Self| lower.emit(Op::Free { addr: first }, range);
                 self.null_if(frees, range, free, |lower| lower.fallible(None, size, range, resize))
             }
             _ => self.fallible(None, size, range, |lower| {
@@ -159,38 +147,12 @@ impl<'a> Lower<'a> {
     ) -> ExprId {
         let ty = self.machine.size_type();
         let var = self.temporary(ty);
-        let whole = self.exprs.var(var, ty);
-        let addr = if self.size_headers && kind == AllocKind::Heap {
-            // A larger object would not fit into the address space.
-            let most = self.exprs.constant(ty, ty.max() - HEADER);
-            let fits = self.exprs.cmp(CmpOp::Le, size, most);
-            self.only_if(fits, range);
-            let with_header = self.offset_address(size, HEADER);
-            self.alloc(var, with_header, kind, range);
-            self.store_at(&Place::Memory(whole), size, range);
-            self.offset_address(whole, HEADER)
-        } else {
-            self.alloc(var, size, kind, range);
-            whole
-        };
+        let addr = self.exprs.var(var, ty);
+        self.alloc(var, size, kind, range);
         if zeroed {
             self.emit(Op::Zero { addr, size, region: RegionId::new(0) }, range);
         }
         addr
-    }
-
-    /// Frees the object at `addr`, unless that is null.
-    fn release(&mut self, addr: ExprId, range: Range) {
-        if !self.size_headers {
-            self.emit(Op::Free { addr }, range);
-            return;
-        }
-        let (free, after) = (self.fresh(), self.fresh());
-        self.assume(addr, free, after, range);
-        self.cur = free;
-        let addr = self.offset_address(addr, -HEADER);
-        self.emit(Op::Free { addr }, range);
-        self.flow_to(after, range);
     }
 
     /// The pointee type of an argument before its conversion to `void *`.
@@ -207,18 +169,16 @@ impl<'a> Lower<'a> {
 
     /// Allocates a new object and copies the common prefix as elements of type `of`.
     fn reallocation(&mut self, old: ExprId, size: ExprId, of: &Type, range: Range) -> ExprId {
-        let ty = self.machine.size_type();
         let new = self.fresh_object(size, AllocKind::Heap, false, range);
         let (copy, after) = (self.fresh(), self.fresh());
         self.assume(old, copy, after, range);
         self.cur = copy;
-        let header = self.offset_address(old, -HEADER);
-        let before = self.load(&Place::Memory(header), ty, None, range);
+        let before = self.object_size(old, range);
         let fewer = self.exprs.cmp(CmpOp::Lt, before, size);
         let kept = self.exprs.ite(fewer, before, size);
         let kept = self.saved(kept, range);
         self.copy_elements(new, old, kept, of, range);
-        self.emit(Op::Free { addr: header }, range);
+        self.emit(Op::Free { addr: old }, range);
         self.flow_to(after, range);
         new
     }
@@ -242,7 +202,7 @@ impl<'a> Lower<'a> {
         self.cur = whole;
         self.emit_counted_loop(bytes, step, range, |lower, at| {
             let [to, from] =
-                [to, from].map(|base| Place::Memory(lower.exprs.binary(BinOp::Add, base, at)));
+                [to, from].map(|base| Place::Memory(lower.displace(BinOp::Add, base, at)));
             lower.copy(&to, &from, of, range);
         });
     }

@@ -203,7 +203,7 @@ impl<'a> Lower<'a> {
                     // The value cannot be read either.
                     return;
                 }
-                let value = self.convert_int(value, &ty, range);
+                let value = self.convert_implicitly(value, &ty, range);
                 self.fill_scalar(target, value, filled, range);
             }
         }

@@ -315,10 +315,17 @@ impl<'a> Lower<'a> {
         }
         if &*self.cx.name == "main" {
             if self.preanalysis.is_recursive("main", self.file) {
-                self.unsupported("an exit handler in a program that calls 'main'", range);
+                self.unsupported(
+                    "an exit handler or leak check in a program that calls 'main'",
+                    range,
+                );
             }
             self.run_exit_handlers("exit", range);
         }
+        // The result and the parameters of another entry function belong to its caller.
+        let roots =
+            if &*self.cx.name == "main" { cfa::Roots::Static } else { cfa::Roots::StaticAndStack };
+        self.check_exit(roots, range);
         self.edge(self.cur, exit, Op::Skip, range);
     }
 }

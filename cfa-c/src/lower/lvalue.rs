@@ -68,6 +68,12 @@ impl Lvalue {
 impl<'a> Lower<'a> {
     /// Lowers an expression as an lvalue.
     pub(super) fn lvalue(&mut self, at: ExprRef) -> Lvalue {
+        let lvalue = self.designated(at);
+        self.note_lvalue(at, &lvalue);
+        lvalue
+    }
+
+    fn designated(&mut self, at: ExprRef) -> Lvalue {
         if let Some(errno) = self.as_errno(at) {
             return errno;
         }
@@ -92,12 +98,15 @@ impl<'a> Lower<'a> {
             Expr::Index(array, index) => {
                 let begin = self.begin();
                 let mut pending = [self.value(*array)];
-                let index = self.sequence(begin, &mut pending, *index, range);
+                let (length, second) = (self.array_length(*array), *index);
+                let index = self.sequence(begin, &mut pending, second, range);
+                let length = length.or_else(|| self.array_length(second));
                 let [array] = pending;
                 let (array, index) =
                     if array.pointee().is_some() { (array, index) } else { (index, array) };
                 match array {
                     Val::Int(base, Type::Pointer(element)) => {
+                        self.check_subscript(&index, length, &element, range);
                         let addr = self.element(base, index, &element, false, range);
                         Lvalue::new(Place::Memory(addr), (*element).clone())
                     }
@@ -243,92 +252,6 @@ impl<'a> Lower<'a> {
         Lvalue { place, ty, bits: Some(Bits { unit, shift: (bit % step) as u32, width }) }
     }
 
-    /// Adds a byte offset to a storage location.
-    pub(super) fn offset_place(&mut self, place: &Place, bytes: u64) -> Place {
-        match place {
-            Place::Vars(slots, offset) => Place::Vars(slots.clone(), offset + bytes),
-            Place::Memory(addr) => Place::Memory(self.offset_address(*addr, i128::from(bytes))),
-            Place::Unmodelled(why) => Place::Unmodelled(why.clone()),
-        }
-    }
-
-    /// Adds a byte offset to an address.
-    pub(super) fn offset_address(&mut self, addr: ExprId, bytes: i128) -> ExprId {
-        let ty = self.machine.size_type();
-        let (base, bytes) = match self.exprs.get(addr).kind {
-            cfa::ir::ExprKind::Binary(BinOp::Add, base, by) => match self.exprs.as_const(by) {
-                Some(by) => (base, by + bytes),
-                None => (addr, bytes),
-            },
-            _ => (addr, bytes),
-        };
-        let bytes = self.exprs.constant(ty, bytes);
-        self.exprs.binary(BinOp::Add, base, bytes)
-    }
-
-    /// The size of a type in bytes as an expression; `None` if it has no known size.
-    pub(super) fn size_of(&mut self, ty: &Type) -> Option<ExprId> {
-        let size_ty = self.machine.size_type();
-        if let Some((size, _)) = size_align(ty, &self.records, self.machine) {
-            return Some(self.exprs.constant(size_ty, i128::from(size)));
-        }
-        match ty {
-            Type::Vla(element, length) => {
-                let size = self.size_of(element)?;
-                Some(self.exprs.binary(BinOp::Mul, *length, size))
-            }
-            Type::Array(element, Some(length)) => {
-                let size = self.size_of(element)?;
-                let length = self.exprs.constant(size_ty, i128::from(*length));
-                Some(self.exprs.binary(BinOp::Mul, length, size))
-            }
-            _ => None,
-        }
-    }
-
-    /// The address `base + index`, or `base - index` with `back`, scaled by the element size.
-    pub(super) fn element(
-        &mut self,
-        base: ExprId,
-        index: Val,
-        of: &Type,
-        back: bool,
-        range: Range,
-    ) -> ExprId {
-        let ty = self.machine.size_type();
-        let index = self.promoted(index, range);
-        let index = self.exprs.cast(index, ty);
-        let Some(size) = self.size_of(of) else {
-            self.unsupported(
-                format!("arithmetic with a pointer to a {} of unknown size", of.describe()),
-                range,
-            );
-            return base;
-        };
-        if let (Some(index), Some(size)) = (self.exprs.as_const(index), self.exprs.as_const(size)) {
-            let bytes = if back { -(index * size) } else { index * size };
-            let leaves = self.exprs.as_const(base).is_some_and(|base| {
-                self.object_at(base)
-                    .is_some_and(|(start, end)| !(start..=end).contains(&(base + bytes)))
-            });
-            let base = if leaves { self.saved(base, range) } else { base };
-            return self.offset_address(base, bytes);
-        }
-        let bytes = self.exprs.binary(BinOp::Mul, index, size);
-        let op = if back { BinOp::Sub } else { BinOp::Add };
-        let addr = match (self.exprs.get(base).kind.clone(), back) {
-            // Move the constant outwards, where it can be folded.
-            (cfa::ir::ExprKind::Binary(BinOp::Add, left, by), _)
-                if self.exprs.as_const(by).is_some() =>
-            {
-                let sum = self.exprs.binary(op, left, bytes);
-                self.exprs.binary(BinOp::Add, sum, by)
-            }
-            _ => self.exprs.binary(op, base, bytes),
-        };
-        self.bounded(addr, range)
-    }
-
     /// The value at an lvalue: a scalar is loaded, an array or function becomes its address.
     pub(super) fn rvalue(&mut self, lvalue: Lvalue, range: Range) -> Val {
         let Lvalue { place, ty, bits } = lvalue;
@@ -345,6 +268,7 @@ impl<'a> Lower<'a> {
                 Val::Int(expr, ty)
             }
             (Type::Array(..) | Type::Vla(..) | Type::Function(_), Place::Memory(addr), ..) => {
+                self.note_decay(&ty, range);
                 Val::Int(addr, ty.decayed())
             }
             // An array in a value that has no address, such as a returned structure: the array
@@ -363,6 +287,12 @@ impl<'a> Lower<'a> {
             }
             (Type::Record(_), place, ..) => Val::Aggregate(place, ty),
             (Type::Void, ..) => Val::Void,
+            (_, Place::Memory(addr), ..) => {
+                self.size_of(&ty)
+                    .into_iter()
+                    .for_each(|bytes| self.check_range(addr, bytes, false, range));
+                Val::Opaque(ty.decayed(), ty.describe().into())
+            }
             _ => Val::Opaque(ty.decayed(), ty.describe().into()),
         }
     }
@@ -566,6 +496,7 @@ impl<'a> Lower<'a> {
                 if overwritten { self.load(&lvalue.place, ty, format, range) } else { value };
             return Val::Int(value, lvalue.ty.clone());
         };
+        self.check_narrowing(value, IntTy { bits: bits.width, ..self.exprs.ty(value) }, range);
         let overwritten = self.is_overwritten(value, &lvalue.place);
         let old = self.load(&lvalue.place, bits.unit, None, range);
         let new = self.insert_bits(old, value, bits.shift, bits.width);
@@ -624,6 +555,7 @@ impl<'a> Lower<'a> {
 
     /// `&arg`.
     pub(super) fn address(&mut self, arg: ExprRef, range: Range) -> Val {
+        self.mark_use(arg, super::checks::Use::Address);
         let lvalue = self.lvalue(arg);
         let ty = Type::Pointer(lvalue.ty.into());
         match (lvalue.place, lvalue.bits) {

@@ -6,12 +6,14 @@
 //! unmodelled type such as `long double` is *opaque*: it may be declared and copied, but any other
 //! use becomes an [`Op::Unsupported`] edge.
 
+mod addresses;
 mod assertion;
 mod assign;
 mod assumptions;
 mod atomic;
 mod builtin;
 mod call;
+mod checks;
 mod context;
 mod control;
 mod copy;
@@ -248,8 +250,7 @@ struct Lower<'a> {
     scans: Vec<std::ops::Range<usize>>,
     /// The first file that defines library functions.
     library: usize,
-    /// Whether heap objects have size headers.
-    size_headers: bool,
+    checks: checks::Checks,
     libc: libc::Libc,
     undefined_functions: UndefinedFunctions,
     line_markers: bool,
@@ -353,7 +354,7 @@ fn lowering<'a>(
         atomic_writes: Vec::new(),
         scans: Vec::new(),
         library,
-        size_headers: heap::reallocates(asts),
+        checks: checks::Checks::new(&options.faults),
         libc: libc::Libc::new(asts, options),
         undefined_functions: options.undefined_functions,
         line_markers: options.line_markers,
@@ -413,8 +414,10 @@ impl<'a> Lower<'a> {
         let relied_on = self.reachable_assumptions(start);
         self.sites.seal(self.graph.len());
         self.tail_calls(main);
-        let regions = self.partition_memory(start, main);
+        let mut regions = self.partition_memory(start, main);
         self.havoc_observed_nans(&regions, start, main);
+        let start = self.instrument(start, main, &mut regions);
+        let guards = self.expand_markers(start, main);
         let wanted = std::mem::take(&mut self.wanted);
         let Lower {
             machine,
@@ -462,7 +465,18 @@ impl<'a> Lower<'a> {
         let statement =
             |found: LoopStatement| Some(LoopStatement { head: map(found.head)?, ..found });
         let loop_statements = self.loop_statements.into_iter().filter_map(statement).collect();
+        // A guard behind one that always fails has no location.
+        let guards = guards
+            .into_iter()
+            .map(|guard| cfa::Guard {
+                node: guard.node.and_then(map),
+                target: guard.target.and_then(map),
+                ..guard
+            })
+            .collect();
         let mut program = Program {
+            guards,
+            heap_counter: self.checks.heap_counter,
             machine,
             options: options.clone(),
             sources: sources.to_vec(),

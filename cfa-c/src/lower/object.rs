@@ -211,6 +211,23 @@ impl<'a> Lower<'a> {
         taken: bool,
         at: u32,
     ) -> (Binding, LifetimeStart) {
+        let first = self.vars.len();
+        let (binding, lifetime) = self.allocate_local(name, ty, filled, taken, at);
+        self.checks.declared_at.extend((first..self.vars.len()).map(|var| (VarId::new(var), at)));
+        if let Binding::Place(Place::Memory(address), _) = binding {
+            self.note_local(address, at);
+        }
+        (binding, lifetime)
+    }
+
+    fn allocate_local(
+        &mut self,
+        name: &str,
+        ty: Type,
+        filled: bool,
+        taken: bool,
+        at: u32,
+    ) -> (Binding, LifetimeStart) {
         let full = format!("{}::{name}", self.cx.name);
         let scope = VarScope::Local(self.cx.func);
         if !taken {
@@ -238,6 +255,7 @@ impl<'a> Lower<'a> {
         let parts = leaves(&ty, &self.records, self.machine, MAX_HAVOCS);
         if let Some(size) = constant
             && !recursive
+            && !self.feedback.escaping.contains(&(self.cx.func, at))
             && (filled || !repeats || parts.is_some())
         {
             let unique = self.unique_name(&full);

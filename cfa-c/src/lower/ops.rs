@@ -34,7 +34,7 @@ impl<'a> Lower<'a> {
                 let mut pending = [value];
                 let right = self.sequence(begin, &mut pending, right, range);
                 let [left] = pending;
-                self.arithmetic(op, left, right, range)
+                self.checked_arithmetic(op, left, right, range)
             };
         }
         value
@@ -341,6 +341,7 @@ impl<'a> Lower<'a> {
         let no_end = self.cur;
         self.cur = before;
         let pure = yes_start == yes_end
+            && !self.is_checked(cfa::Fault::LossyConversion)
             && no_start == no_end
             && matches!((&yes_value, &no_value), (Val::Int(..), Val::Int(..)));
         let result = self.common_type(&yes_value, &no_value);
@@ -355,10 +356,10 @@ impl<'a> Lower<'a> {
         self.branch(cond, yes_start, no_start);
         if let Some(ty) = result {
             self.cur = yes_end;
-            let a = self.convert_int(yes_value, &ty, range);
+            let a = self.convert_implicitly(yes_value, &ty, range);
             let yes_end = self.cur;
             self.cur = no_end;
-            let b = self.convert_int(no_value, &ty, range);
+            let b = self.convert_implicitly(no_value, &ty, range);
             let no_end = self.cur;
             let expr = self.join((yes_end, a), (no_end, b), &ty, range);
             return Val::Int(expr, ty);

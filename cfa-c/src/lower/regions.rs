@@ -40,6 +40,7 @@ impl Lower<'_> {
             pointer_bits: self.machine.long_bits(),
             typing: &self.memory.typing,
             library: self.library,
+            scanned: self.checks.has_leaks(),
             wants_fresh: !self.unsequenced.is_empty() || !self.sorts.is_empty(),
         });
         self.abstract_placement(&found.placement, &live);

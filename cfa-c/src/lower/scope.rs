@@ -22,7 +22,9 @@ pub(super) struct Scope<'a> {
     /// Enumeration constants of type `int` that have the type of their enumeration in C23.
     pub(super) retyped_in_c23: FxHashSet<&'a str>,
     /// The source range of the scope.
-    range: Range,
+    pub(super) range: Range,
+    /// Whether it is the block of a statement expression.
+    pub(super) has_value: bool,
 }
 
 impl Scope<'_> {

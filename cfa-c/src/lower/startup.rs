@@ -46,7 +46,7 @@ impl Lower<'_> {
                     let number = self.exprs.binary(BinOp::Add, number, one);
                     let width = self.exprs.constant(size_type, i128::from(size_type.bits / 8));
                     let size = self.exprs.binary(BinOp::Mul, number, width);
-                    let kind = if at == 1 { AllocKind::Arguments } else { AllocKind::Heap };
+                    let kind = if at == 1 { AllocKind::Arguments } else { AllocKind::Stack };
                     Op::Alloc { var, size, kind, region: RegionId::new(0) }
                 }
                 _ => {

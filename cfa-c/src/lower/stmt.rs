@@ -83,6 +83,10 @@ impl<'a> Lower<'a> {
             }
             Stmt::Labeled(name, inner) => {
                 self.place_label(*name, range)?;
+                if self.checks.has_memory() {
+                    // A jump to the label leaves the labelled block.
+                    self.emit(Op::Skip, range);
+                }
                 self.stmt(*inner)?;
             }
             Stmt::Goto(name) => {
@@ -289,7 +293,7 @@ impl<'a> Lower<'a> {
             (Some(value), Some(var)) => {
                 let ty = self.cx.ret.clone();
                 let value = self.value(value);
-                let value = self.convert_int(value, &ty, range);
+                let value = self.convert_implicitly(value, &ty, range);
                 self.store(var, value, range);
             }
             (Some(value), None) => self.return_record(value, range),
@@ -344,7 +348,7 @@ impl<'a> Lower<'a> {
         let range = stmts.first().zip(stmts.last());
         let range = range
             .map(|(first, last)| (self.ast().stmt_range(*first).0, self.ast().stmt_range(*last).1));
-        self.scopes.push(Scope::of(range.unwrap_or_default()));
+        self.scopes.push(Scope { has_value: true, ..Scope::of(range.unwrap_or_default()) });
         let mut value = Val::Void;
         for (at, stmt) in stmts.iter().enumerate() {
             if at + 1 == stmts.len() {

@@ -26,7 +26,7 @@ impl Lower<'_> {
         temporary: bool,
     ) -> VarId {
         let name = self.unique_name(name);
-        self.vars.push(Var { name, ty, float: None, scope, temporary, truth: false });
+        self.vars.push(Var { name, ty, float: None, scope, temporary, truth: false, ghost: false });
         VarId::new(self.vars.len() - 1)
     }
 

@@ -50,6 +50,8 @@ pub(crate) struct Input<'p> {
     pub(crate) typing: &'p Typing,
     /// The first source file that holds library models.
     pub(crate) library: usize,
+    /// Whether leak checks scan memory, so that no store is dead.
+    pub(crate) scanned: bool,
     /// Whether to compute [`Regions::fresh`].
     pub(crate) wants_fresh: bool,
 }
@@ -80,6 +82,7 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
             objects: Vec::new(),
             others: true,
             offsets: Offsets::ALL,
+            shadow: false,
         }],
         of_edges: BTreeMap::new(),
         of_objects: vec![RegionId::new(0); input.objects.len()],
@@ -135,6 +138,7 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
                 objects: objects.get(&root).cloned().unwrap_or_default(),
                 others: made.contains(&root),
                 offsets: Offsets { start: field.start, end: field.end, stride: class.stride },
+                shadow: false,
             });
             of_fields.insert((root, field.start), (id, field.loaded));
             ids.push((id, field.loaded));
@@ -157,7 +161,9 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
                 let bits = input.exprs.ty(*value).bits;
                 match accessed(*addr, bits) {
                     Some((_, false))
-                        if is_fixed(input, *at, *addr, bits) && input.exprs.is_total(*value) =>
+                        if !input.scanned
+                            && is_fixed(input, *at, *addr, bits)
+                            && input.exprs.is_total(*value) =>
                     {
                         Vec::new()
                     }
@@ -166,9 +172,11 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
             }
             Op::Zero { addr, .. } => match found.pointed(*addr).map(|class| of_classes.get(&class))
             {
-                Some(Some(ids)) => {
-                    ids.iter().filter(|(_, loaded)| *loaded).map(|(id, _)| *id).collect()
-                }
+                Some(Some(ids)) => ids
+                    .iter()
+                    .filter(|(_, loaded)| *loaded || input.scanned)
+                    .map(|(id, _)| *id)
+                    .collect(),
                 _ => vec![nowhere],
             },
             _ => continue,

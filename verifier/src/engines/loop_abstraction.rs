@@ -349,6 +349,12 @@ pub(super) fn property_of(program: &Program, targets: &BTreeSet<NodeId>) -> Prop
         names.into_iter().map(str::to_owned).collect()
     };
     Property {
+        faults: program
+            .guards
+            .iter()
+            .filter(|guard| guard.target.is_some_and(|target| targets.contains(&target)))
+            .map(|guard| guard.fault)
+            .collect(),
         calls: named(program.calls.iter().map(|(name, node, _)| (&**name, *node)).collect()),
         labels: named(program.labels.iter().map(|(name, node)| (&**name, *node)).collect()),
     }

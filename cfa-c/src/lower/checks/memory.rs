@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Guards of accesses and deallocations.
+
+use cfa::{BinOp, CmpOp, ExprId, Fault, Op, Operands, Span};
+
+use super::instrumenter::Instrumenter;
+use super::provenance::{Pointer, Tag};
+use super::shadow::{Field, TAG};
+use super::{Marker, Use};
+
+/// An operation through a pointer.
+struct Access {
+    edge: usize,
+    span: Span,
+    pointer: Pointer,
+    tag: ExprId,
+    base: ExprId,
+    operands: Operands,
+}
+
+impl Instrumenter<'_, '_> {
+    pub(super) fn guard_accesses(&mut self) {
+        for at in self.edges.clone() {
+            let (address, bits, usage) = match (self.op(at), self.marker(at)) {
+                _ if self.startup.contains(&at) => continue,
+                (Op::Load { var, addr, .. }, _) => {
+                    (addr, self.lower.vars[var.index()].ty.bits, Use::Read)
+                }
+                (Op::Store { addr, value, .. }, _) => {
+                    (addr, self.lower.exprs.ty(value).bits, Use::Write)
+                }
+                (op, marker) => {
+                    self.guard_other(at, &op, marker);
+                    continue;
+                }
+            };
+            let bytes = self.word((bits / 8).into());
+            self.guard_access(at, address, bytes, usage);
+        }
+    }
+
+    fn guard_other(&mut self, at: usize, op: &Op, marker: Option<(Marker, ExprId)>) {
+        match (op, marker) {
+            (&Op::Free { addr }, _) if self.lower.checks.has(Fault::InvalidFree) => {
+                self.guard_free(at, addr)
+            }
+            (_, Some((Marker::Access { bytes, write }, address))) => {
+                self.guard_access(at, address, bytes, if write { Use::Write } else { Use::Read })
+            }
+            (_, Some((Marker::ObjectSize(var), pointer))) => {
+                if self.pointer(pointer).may_be_unknown() {
+                    let tag = self.metadata(pointer, Field::Tag);
+                    let is_unknown = self.lower.equals(tag, Tag::Unknown as i128);
+                    let marker = Marker::Unsupported("size of an unknown object");
+                    let op = self.lower.marker(marker, is_unknown, self.func(at));
+                    self.before(at, op);
+                }
+                let value = self.metadata(pointer, Field::Size);
+                self.before(at, Op::Assign { var, value });
+            }
+            _ => {}
+        }
+    }
+
+    fn access(&mut self, edge: usize, span: Span, address: ExprId, bytes: ExprId) -> Access {
+        let [tag, base] = [Field::Tag, Field::Base].map(|field| self.metadata(address, field));
+        let operands = Operands::Access { address, base, bytes };
+        Access { edge, span, pointer: self.pointer(address), tag, base, operands }
+    }
+
+    /// The lvalue that an edge accesses: the first one in its span that has the address.
+    fn lvalue_span(&self, at: usize, address: ExprId) -> Span {
+        let outer = self.lower.graph.edges[at].span;
+        let lvalues = self.lower.checks.lvalues.get(&address);
+        let first = lvalues
+            .and_then(|all| all.range((outer.file, outer.start)..(outer.file, outer.end)).next());
+        first.map_or(outer, |(&(file, start), &end)| Span { file, start, end: end.min(outer.end) })
+    }
+
+    /// Whether the pointer has a tag; constantly false if none of its abstract objects has it.
+    fn has_tag(&mut self, access: &Access, tag: Tag) -> ExprId {
+        if access.pointer.targets.ones().any(|object| self.provenance.objects[object].tag == tag) {
+            self.lower.equals(access.tag, tag as i128)
+        } else {
+            self.lower.exprs.truth_const(false)
+        }
+    }
+
+    fn fail_if(&mut self, access: &Access, cond: ExprId, fault: Fault) {
+        if self.lower.exprs.as_const(cond) != Some(0) {
+            self.guard(access.edge, access.span, fault, cond, access.operands);
+        }
+    }
+
+    /// Guards against an object of the `live` kind whose table entry has become `dead`.
+    fn fail_if_dead(&mut self, access: &Access, [live, dead]: [Tag; 2], fault: Fault) {
+        let may_die = |&object: &usize| {
+            self.mortal.contains(object) && self.provenance.objects[object].tag == live
+        };
+        let Some(object) = access.pointer.objects().find(may_die) else { return };
+        let table = self.table(object, Field::Tag);
+        let (load, state) = self.load(access.edge, table, access.base, TAG);
+        self.before(access.edge, load);
+        let is_dynamic = self.lower.outside(access.tag, 0, Tag::Fixed as i128);
+        let is_dead = self.lower.equals(state, dead as i128);
+        let cond = self.lower.exprs.and(is_dynamic, is_dead);
+        self.fail_if(access, cond, fault);
+    }
+
+    fn guard_access(&mut self, at: usize, address: ExprId, bytes: ExprId, usage: Use) {
+        if !self.lower.checks.has_memory() {
+            return;
+        }
+        let access = &self.access(at, self.lvalue_span(at, address), address, bytes);
+        let [null, invalid, unknown, constant] =
+            [Tag::Null, Tag::Invalid, Tag::Unknown, Tag::Constant]
+                .map(|tag| self.has_tag(access, tag));
+        self.fail_if(access, null, Fault::NullDereference);
+        self.fail_if(access, invalid, Fault::InvalidPointer);
+        self.fail_if(access, unknown, Fault::UnknownPointer);
+        self.fail_if_dead(access, [Tag::Heap, Tag::Freed], Fault::UseAfterFree);
+        self.fail_if_dead(access, [Tag::Stack, Tag::OutOfScope], Fault::UseAfterScope);
+
+        let (offset, size) = (self.offset(address), self.metadata(address, Field::Size));
+        let exprs = &mut self.lower.exprs;
+        let exceeds = match (exprs.as_const(bytes), exprs.as_const(offset)) {
+            (Some(1), _) => exprs.cmp(CmpOp::Le, size, offset),
+            (_, Some(0)) => exprs.cmp(CmpOp::Lt, size, bytes),
+            _ => {
+                let last = exprs.binary(BinOp::Sub, size, bytes);
+                let (small, beyond) =
+                    (exprs.cmp(CmpOp::Lt, size, bytes), exprs.cmp(CmpOp::Lt, last, offset));
+                exprs.or(small, beyond)
+            }
+        };
+        let known = exprs.not(unknown);
+        let cond = exprs.and(known, exceeds);
+        // A valid access to a named object is no check.
+        if exprs.as_const(address).is_some() || self.lower.checks.locals.contains_key(&address) {
+            self.fail_if(access, cond, usage.fault());
+        } else {
+            self.guard(at, access.span, usage.fault(), cond, access.operands);
+        }
+        if usage == Use::Write {
+            self.fail_if(access, constant, Fault::WriteToConstant);
+        }
+    }
+
+    fn guard_free(&mut self, at: usize, address: ExprId) {
+        let zero = self.word(0);
+        let access = &self.access(at, self.lower.graph.edges[at].span, address, zero);
+        let [unknown, invalid, heap] =
+            [Tag::Unknown, Tag::Invalid, Tag::Heap].map(|tag| self.has_tag(access, tag));
+        let cond = self.lower.exprs.and(unknown, address);
+        self.fail_if(access, cond, Fault::UnknownPointer);
+        self.fail_if_dead(access, [Tag::Heap, Tag::Freed], Fault::DoubleFree);
+
+        let offset = self.offset(address);
+        let exprs = &mut self.lower.exprs;
+        let (at_start, null) = (exprs.not(offset), exprs.not(address));
+        let allocated = exprs.and(heap, at_start);
+        let valid =
+            [unknown, null].into_iter().fold(allocated, |valid, case| exprs.or(valid, case));
+        let cond = exprs.not(valid);
+        let cond = exprs.or(invalid, cond);
+        self.guard(at, access.span, Fault::InvalidFree, cond, access.operands);
+    }
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Guards that need C types: array subscripts, the scaling of indices, and array lengths.
+
+use cfa::{Allocation, CmpOp, ExprId, Fault, IntTy, Operands};
+
+use crate::ast::{Expr, ExprRef, Range, Unary};
+use crate::lower::lvalue::{Lvalue, Place};
+use crate::lower::{Lower, Val};
+use crate::types::Type;
+
+/// What happens to an lvalue.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(in crate::lower) enum Use {
+    Read,
+    Write,
+    /// Only its address is computed.
+    Address,
+}
+
+impl Use {
+    pub(super) fn fault(self) -> Fault {
+        match self {
+            Use::Read => Fault::OutOfBoundsRead,
+            Use::Write => Fault::OutOfBoundsWrite,
+            Use::Address => Fault::OutOfBoundsPointer,
+        }
+    }
+}
+
+impl Lower<'_> {
+    /// Records the use of an lvalue that is about to be lowered, and of the subscripts it is part of.
+    pub(in crate::lower) fn mark_use(&mut self, mut at: ExprRef, usage: Use) {
+        while self.checks.has_memory() {
+            self.checks.uses.insert(self.span(self.expr_range(at)), usage);
+            at = match *self.ast().expr(at) {
+                Expr::Member { object, arrow: false, .. } => object,
+                Expr::Index(array, _)
+                    if !matches!(self.ast().expr(array), Expr::Ident(_))
+                        && matches!(self.type_of(array), Type::Array(..) | Type::Vla(..)) =>
+                {
+                    array
+                }
+                Expr::Unary(Unary::Deref, sum)
+                    if matches!(self.ast().expr(sum), Expr::Binary(..)) =>
+                {
+                    sum
+                }
+                _ => return,
+            };
+        }
+    }
+
+    /// Records the source of an lvalue, which its accesses are attributed to.
+    pub(in crate::lower) fn note_lvalue(&mut self, at: ExprRef, lvalue: &Lvalue) {
+        if let Place::Memory(address) = lvalue.place
+            && self.checks.has_memory()
+        {
+            let span = self.span(self.expr_range(at));
+            self.checks
+                .lvalues
+                .entry(address)
+                .or_default()
+                .insert((span.file, span.start), span.end);
+        }
+    }
+
+    /// Records the length of an array that is converted to a pointer.
+    pub(in crate::lower) fn note_decay(&mut self, ty: &Type, range: Range) {
+        self.checks.decayed = match *ty {
+            _ if !self.checks.has(Fault::OutOfBoundsPointer) => None,
+            Type::Array(_, Some(length)) => {
+                Some((range, self.exprs.constant(self.machine.size_type(), length.into())))
+            }
+            Type::Vla(_, length) => Some((range, length)),
+            _ => None,
+        };
+    }
+
+    /// The length of the expression just evaluated, if it is an array. A member of length 0 or 1 is
+    /// taken to be a flexible array member.
+    pub(in crate::lower) fn array_length(&mut self, at: ExprRef) -> Option<ExprId> {
+        let (range, length) = self.checks.decayed.take()?;
+        let is_flexible = matches!(self.ast().expr(at), Expr::Member { .. })
+            && matches!(self.exprs.as_const(length), Some(0 | 1));
+        (range == self.expr_range(at) && !is_flexible).then_some(length)
+    }
+
+    /// Guards the subscript of an array of known `length`, or else of a pointer.
+    pub(in crate::lower) fn check_subscript(
+        &mut self,
+        index: &Val,
+        length: Option<ExprId>,
+        of: &Type,
+        range: Range,
+    ) {
+        if !self.is_checked(Fault::OutOfBoundsRead) {
+            return;
+        }
+        let usage = *self.checks.uses.entry(self.span(range)).or_insert(Use::Read);
+        let (Some(length), &Val::Int(index, Type::Int(_) | Type::Bool)) = (length, index) else {
+            return self.check_scaling(index, of, range);
+        };
+        let one_past = usage == Use::Address;
+        let cond = match self.exprs.as_const(length) {
+            Some(length @ 1..) => self.outside(index, 0, length - i128::from(!one_past)),
+            _ => {
+                let negative = self.outside(index, 0, i128::MAX);
+                let wide = IntTy {
+                    bits: self.exprs.ty(index).bits.max(self.machine.long_bits()),
+                    signed: false,
+                };
+                let [length, index] = [length, index].map(|value| self.exprs.cast(value, wide));
+                let beyond =
+                    self.exprs.cmp(if one_past { CmpOp::Lt } else { CmpOp::Le }, length, index);
+                self.exprs.or(negative, beyond)
+            }
+        };
+        self.guard(usage.fault(), cond, Operands::Index { index, length }, range);
+    }
+
+    /// Guards against a byte offset that wraps around, and so may seem to be in bounds.
+    pub(super) fn check_scaling(&mut self, index: &Val, of: &Type, range: Range) {
+        let fault = self.checks.uses.get(&self.span(range)).unwrap_or(&Use::Address).fault();
+        let (&Val::Int(index, Type::Int(ty)), true) = (index, self.is_checked(fault)) else {
+            return;
+        };
+        let Some(size @ 1..) = self.size_of(of).and_then(|size| self.exprs.as_const(size)) else {
+            return;
+        };
+        let all = self.machine.size_type().max();
+        // Only an allocator that never fails makes objects of more than `PTRDIFF_MAX` bytes.
+        let most = if self.libc.allocation == Allocation::NeverFails { all } else { all / 2 };
+        // An index of the width of pointers is read as signed, as compilers do.
+        let signed = ty.signed || ty.bits >= self.machine.long_bits();
+        let value = self.exprs.cast(index, IntTy { signed, ..ty });
+        let cond = self.outside(value, -(all / 2 + 1) / size, most / size);
+        self.guard_if_possible(fault, cond, Operands::Value(index), range);
+    }
+
+    /// Guards the length of a variable-length array (C17 6.7.6.2p5).
+    pub(in crate::lower) fn check_array_length(&mut self, length: ExprId, of: &Type, range: Range) {
+        if self.is_checked(Fault::ArrayLength) {
+            let size = self.size_of(of).and_then(|size| self.exprs.as_const(size)).unwrap_or(1);
+            let cond = self.outside(length, 1, self.machine.size_type().max() / 2 / size.max(1));
+            self.guard(Fault::ArrayLength, cond, Operands::Value(length), range);
+        }
+    }
+}

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Run-time errors that the front end can check, and the locations that stand for them.
+//!
+//! Every check reduces to reachability: a *guard* before the operation branches to a *target* if
+//! the operation is faulty. After undefined behaviour the execution ends, so a check is decided for
+//! the executions that have passed all earlier guards.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::str::FromStr;
+
+use crate::ids::{ExprId, NodeId};
+use crate::ir::Span;
+
+/// A group of checks that users select by name.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum Category {
+    /// Assertions, error functions and `__builtin_unreachable`.
+    Assertions,
+    /// Invalid accesses and deallocations, and the preconditions of library functions.
+    Memory,
+    /// Signed overflow, and conversions from floating point that are out of range.
+    Overflow,
+    /// Integer division by zero, and of the least value by -1.
+    Division,
+    /// Invalid operands of shifts.
+    Shift,
+    /// Heap objects that become unreachable.
+    Leaks,
+    /// Reads of indeterminate values.
+    Uninitialized,
+    /// Unsigned arithmetic that wraps around.
+    UnsignedOverflow,
+    /// Implicit integer conversions that change the value.
+    Conversion,
+}
+
+impl Category {
+    /// All categories with their names on the command line.
+    pub const ALL: [(Self, &str); 9] = [
+        (Self::Assertions, "assertions"),
+        (Self::Memory, "memory"),
+        (Self::Overflow, "overflow"),
+        (Self::Division, "division"),
+        (Self::Shift, "shift"),
+        (Self::Leaks, "leaks"),
+        (Self::Uninitialized, "uninitialized"),
+        (Self::UnsignedOverflow, "unsigned-overflow"),
+        (Self::Conversion, "conversion"),
+    ];
+
+    /// The categories that are checked unless the user selects others.
+    pub const DEFAULT: [Self; 5] =
+        [Self::Assertions, Self::Memory, Self::Overflow, Self::Division, Self::Shift];
+
+    /// The faults that the category selects.
+    pub fn faults(self) -> impl Iterator<Item = Fault> {
+        Fault::ALL.iter().copied().filter(move |&fault| match fault {
+            Fault::UnfreedMemory => false,
+            Fault::DivisionOverflow if self == Self::Overflow => true,
+            _ => fault.category() == self,
+        })
+    }
+}
+
+impl fmt::Display for Category {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(Self::ALL[*self as usize].1)
+    }
+}
+
+impl FromStr for Category {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let found = Self::ALL.iter().find(|(_, name)| *name == text);
+        let names = || Self::ALL.map(|(_, name)| name).join(", ");
+        found.map(|found| found.0).ok_or_else(|| format!("expected one of {}", names()))
+    }
+}
+
+macro_rules! faults {
+    ($($variant:ident: $category:ident, $name:literal, $cwe:literal, $description:literal;)*) => {
+        /// A kind of run-time error.
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+        pub enum Fault {
+            $(#[doc = $description] $variant,)*
+        }
+
+        impl Fault {
+            /// All faults.
+            pub const ALL: &[Self] = &[$(Self::$variant),*];
+
+            /// The category under which it is reported.
+            pub fn category(self) -> Category {
+                [$(Category::$category),*][self as usize]
+            }
+
+            /// A stable identifier, such as `use-after-free`.
+            pub fn name(self) -> &'static str {
+                [$($name),*][self as usize]
+            }
+
+            /// Its number in MITRE's Common Weakness Enumeration.
+            pub fn cwe(self) -> u32 {
+                [$($cwe),*][self as usize]
+            }
+
+            /// A noun phrase for messages.
+            pub fn description(self) -> &'static str {
+                [$($description),*][self as usize]
+            }
+        }
+    };
+}
+
+faults! {
+    UnreachableReached: Assertions, "unreachable-reached", 617, "execution of code marked unreachable";
+    NullDereference: Memory, "null-dereference", 476, "null pointer dereference";
+    InvalidPointer: Memory, "invalid-pointer", 824, "access through an invalid pointer";
+    UnknownPointer: Memory, "unknown-pointer", 822, "use of a pointer whose object is unknown";
+    UseAfterFree: Memory, "use-after-free", 416, "use after free";
+    UseAfterScope: Memory, "use-after-scope", 825, "access to an object that is out of scope";
+    OutOfBoundsRead: Memory, "out-of-bounds-read", 125, "out-of-bounds read";
+    OutOfBoundsWrite: Memory, "out-of-bounds-write", 787, "out-of-bounds write";
+    OutOfBoundsPointer: Memory, "out-of-bounds-pointer", 823, "out-of-bounds pointer arithmetic";
+    WriteToConstant: Memory, "write-to-constant", 758, "write to read-only memory";
+    InvalidFree: Memory, "invalid-free", 763, "invalid free";
+    DoubleFree: Memory, "double-free", 415, "double free";
+    ArrayLength: Memory, "array-length", 131, "invalid length of a variable-length array";
+    OverlappingCopy: Memory, "overlapping-copy", 475, "copy between overlapping objects";
+    Precondition: Memory, "precondition", 628, "invalid argument of a library function";
+    SignedOverflow: Overflow, "signed-overflow", 190, "signed integer overflow";
+    FloatToInteger: Overflow, "float-to-integer", 681, "floating-point value out of integer range";
+    DivisionByZero: Division, "division-by-zero", 369, "division by zero";
+    DivisionOverflow: Division, "division-overflow", 190, "signed division overflow";
+    ShiftCount: Shift, "shift-count", 1335, "shift count out of range";
+    ShiftNegative: Shift, "shift-negative", 1335, "left shift of a negative value";
+    ShiftOverflow: Shift, "shift-overflow", 190, "signed left shift overflow";
+    MemoryLeak: Leaks, "memory-leak", 401, "memory leak";
+    UnfreedMemory: Leaks, "unfreed-memory", 401, "memory still allocated at exit";
+    UninitializedRead: Uninitialized, "uninitialized-read", 457, "use of an uninitialized value";
+    UnsignedOverflow: UnsignedOverflow, "unsigned-overflow", 190, "unsigned integer wrap-around";
+    LossyConversion: Conversion, "lossy-conversion", 681, "implicit conversion that changes the value";
+}
+
+impl Fault {
+    /// The faults that `-fwrapv` defines.
+    pub const WRAPPING: [Self; 3] =
+        [Self::SignedOverflow, Self::ShiftNegative, Self::ShiftOverflow];
+
+    /// Whether the execution ends at the fault.
+    pub fn is_fatal(self) -> bool {
+        Category::DEFAULT.contains(&self.category()) && self.is_conclusive()
+    }
+
+    /// Whether reaching the target is an error. Otherwise it only shows that an operation cannot be
+    /// checked.
+    pub fn is_conclusive(self) -> bool {
+        self != Self::UnknownPointer
+    }
+}
+
+/// The faults for which the front end emits guards.
+pub type Faults = BTreeSet<Fault>;
+
+/// The test for a fault before one operation. Guards with the same fault and span form one check.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Guard {
+    /// What it detects.
+    pub fault: Fault,
+    /// The operation in the user's code; for a guard in a library model, the call.
+    pub span: Span,
+    /// A location that is reachable if the operation is; `None` if constant folding shows it is not.
+    pub node: Option<NodeId>,
+    /// The location that is reached exactly on a fault; `None` if constant folding excludes one.
+    pub target: Option<NodeId>,
+    /// The values that explain a fault, to be evaluated at the target.
+    pub operands: Operands,
+}
+
+/// The operands of a guarded operation.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Operands {
+    /// There are none to show.
+    None,
+    /// A negated number, an array length, or the address of a leaked object.
+    Value(ExprId),
+    /// The C operator and its converted operands.
+    Binary(&'static str, ExprId, ExprId),
+    /// A conversion to an integer type.
+    Conversion {
+        /// The operand.
+        value: ExprId,
+        /// Its format, if it is a floating-point number.
+        format: Option<crate::FloatTy>,
+        /// The type of the result.
+        to: crate::IntTy,
+    },
+    /// A subscript of an array.
+    Index {
+        /// The subscript.
+        index: ExprId,
+        /// The number of elements.
+        length: ExprId,
+    },
+    /// An access or a deallocation.
+    Access {
+        /// The first byte.
+        address: ExprId,
+        /// The address of the object that the pointer is derived from; arbitrary if there is none.
+        base: ExprId,
+        /// The number of bytes; 0 for a deallocation.
+        bytes: ExprId,
+    },
+}

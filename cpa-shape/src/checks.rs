@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Shadow memory and leak checks on symbolic memory graphs.
+//!
+//! The shadow of an object is stored in the object itself, at offsets beyond its end, so list
+//! abstraction and entailment apply to it unchanged.
+
+use cfa::{AllocKind, Op, Program, RegionId, Roots, Scope};
+
+use crate::eval::{Place, place};
+use crate::memory_graph::{Graph, Object, ObjectId, ObjectKind, Value};
+
+/// The distance between the shadows of an object, in bytes.
+const SHADOW_STRIDE: u64 = 1 << 40;
+
+/// Resolves an access to a shadow region; `None` if it is the shadow of no live object.
+pub(crate) fn shadow_place(
+    program: &Program,
+    graph: &Graph,
+    addr: Value,
+    region: RegionId,
+) -> Result<Option<Place>, &'static str> {
+    let Some(Place { object, offset }) = place(program, graph, addr, 0)? else { return Ok(None) };
+    if graph.objects.get(&object).is_some_and(|object| object.size >= SHADOW_STRIDE / 2) {
+        return Err("an object is too large");
+    }
+    Ok(Some(Place { object, offset: offset + region.index() as u64 * SHADOW_STRIDE }))
+}
+
+/// Whether an object may be a heap object that has not been freed.
+pub(crate) fn is_allocated(program: &Program, id: ObjectId, object: &Object) -> bool {
+    let on_heap = |site| matches!(program.edge(site).op, Op::Alloc { kind: AllocKind::Heap, .. });
+    matches!(id, ObjectId::Heap(_))
+        && object.kind != ObjectKind::Dead
+        && object.site.is_none_or(on_heap)
+}
+
+/// Whether every live heap object is certainly reachable from the roots.
+pub(crate) fn is_leak_free(program: &Program, mut graph: Graph, roots: Roots) -> bool {
+    let is_root = |scope| match roots {
+        Roots::None => false,
+        Roots::Static => scope == Scope::Global,
+        Roots::StaticAndStack => true,
+    };
+    graph.vars.retain(|&var, _| !program.var(var).temporary && is_root(program.var(var).scope));
+    graph.objects.retain(|id, _| match *id {
+        ObjectId::Fixed(number) => is_root(program.objects[number as usize].scope),
+        ObjectId::Heap(_) => true,
+    });
+    graph.collect(program);
+    graph.complete
+}
