@@ -5,37 +5,75 @@
 //! is live at the exit.
 
 use crate::ids::{EdgeId, FuncId, NodeId, VarId};
+use crate::ir::Scope;
 use crate::program::Program;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// Functions that need more bits of data-flow facts are skipped.
-const LIMIT: usize = 1 << 28;
+/// Calls `visit` with each local, and the nodes at which it is live. The
+/// backward search from its uses takes time proportional to that range.
+fn live_ranges(
+    program: &Program,
+    mut visit: impl FnMut(VarId, &[NodeId], &dyn Fn(NodeId) -> bool),
+) {
+    let mut uses = vec![Vec::new(); program.vars.len()];
+    for edge in &program.edges {
+        program.read_by(&edge.op).iter().for_each(|var| uses[var.index()].push(edge.src));
+    }
+    for (ret, body) in program.funcs.iter().filter_map(|func| func.ret.zip(func.body)) {
+        uses[ret.index()].push(body.exit);
+    }
+    let mut last_live = vec![None; program.nodes.len()];
+    for (var, mut open) in
+        (0..).map(VarId::new).zip(uses).filter(|(var, _)| program.var(*var).scope != Scope::Global)
+    {
+        let mut range = Vec::new();
+        while let Some(node) = open.pop() {
+            if last_live[node.index()].replace(var) != Some(var) {
+                range.push(node);
+                let entering = program.node(node).entering.iter().map(|&edge| program.edge(edge));
+                open.extend(
+                    entering.filter(|edge| edge.op.written() != Some(var)).map(|edge| edge.src),
+                );
+            }
+        }
+        visit(var, &range, &|node| last_live[node.index()] == Some(var));
+    }
+}
 
 /// The locals that die on each edge, and the unused parameters of each function.
 #[derive(Debug)]
 pub struct DeadVars {
-    edges: Vec<Box<[VarId]>>,
-    params: Vec<Box<[VarId]>>,
+    edges: Vec<Vec<VarId>>,
+    params: Vec<Vec<VarId>>,
 }
 
 impl DeadVars {
     /// Solves the data-flow equations of all functions.
     pub fn new(program: &Program) -> Self {
-        let mut nodes: Vec<Vec<NodeId>> = vec![Vec::new(); program.funcs.len()];
-        for node in program.node_ids() {
-            nodes[program.node(node).func.index()].push(node);
+        let mut writes = vec![Vec::new(); program.vars.len()];
+        for id in program.edge_ids() {
+            program.edge(id).op.written().iter().for_each(|var| writes[var.index()].push(id));
         }
-        let locals = program.locals();
-        let edges = vec![Box::default(); program.edges.len()];
-        let mut dying = Self { edges, params: vec![Box::default(); program.funcs.len()] };
-        for (index, (nodes, locals)) in nodes.iter().zip(&locals).enumerate() {
-            if !locals.is_empty() && nodes.len().saturating_mul(locals.len()) <= LIMIT {
-                let mut function = Function::new(program, FuncId::new(index), nodes, locals);
-                function.solve();
-                function.dying(&mut dying);
+        let (mut edges, mut params) =
+            (vec![Vec::new(); program.edges.len()], vec![Vec::new(); program.funcs.len()]);
+        live_ranges(program, |var, range, is_live| {
+            let leaving = range.iter().flat_map(|&node| &program.node(node).leaving);
+            for &edge in leaving
+                .chain(&writes[var.index()])
+                .filter(|&&edge| !is_live(program.edge(edge).dst))
+            {
+                if edges[edge.index()].last() != Some(&var) {
+                    edges[edge.index()].push(var);
+                }
             }
-        }
-        dying
+            if let Scope::Local(func) = program.var(var).scope
+                && program.func(func).params.contains(&var)
+                && program.func(func).body.is_some_and(|body| !is_live(body.entry))
+            {
+                params[func.index()].push(var);
+            }
+        });
+        Self { edges, params }
     }
 
     /// The locals that die on an edge; for a call, after the return.
@@ -56,30 +94,16 @@ pub struct Current(FxHashMap<NodeId, FxHashSet<VarId>>);
 impl Current {
     /// Analyses the functions of `nodes`.
     pub fn at(program: &Program, nodes: impl IntoIterator<Item = NodeId>) -> Self {
-        let mut wanted: FxHashMap<FuncId, FxHashSet<NodeId>> = FxHashMap::default();
-        for node in nodes {
-            wanted.entry(program.node(node).func).or_default().insert(node);
-        }
         let locals = program.locals();
-        let mut current = Self::default();
-        for (func, wanted) in wanted {
-            let nodes: Vec<NodeId> =
-                program.node_ids().filter(|&node| program.node(node).func == func).collect();
-            let locals = &locals[func.index()];
-            if nodes.len().saturating_mul(locals.len().max(wanted.len())) > LIMIT {
-                continue;
-            }
-            let mut function = Function::new(program, func, &nodes, locals);
-            function.solve();
-            for node in wanted {
-                let words = &function.live[function.position[&node]];
-                let live =
-                    (0..locals.len()).filter(|&bit| contains(words, bit)).map(|bit| locals[bit]);
-                let vars = live.chain(function.written_last(node)).collect();
-                current.0.insert(node, vars);
-            }
-        }
-        current
+        let finished =
+            |node| (node, written_last(program, &locals[program.node(node).func.index()], node));
+        let mut current: FxHashMap<_, _> = nodes.into_iter().map(finished).collect();
+        live_ranges(program, |var, range, _| {
+            range.iter().for_each(|node| {
+                current.get_mut(node).into_iter().for_each(|vars| _ = vars.insert(var))
+            })
+        });
+        Self(current)
     }
 
     /// Whether the value of a local variable of a node's function is current there, or that is not
@@ -89,129 +113,26 @@ impl Current {
     }
 }
 
-struct Function<'a> {
-    program: &'a Program,
-    func: FuncId,
-    nodes: &'a [NodeId],
-    locals: &'a [VarId],
-    bit: FxHashMap<VarId, usize>,
-    /// For each node, by its position in the function, the live variables.
-    live: Vec<Vec<u64>>,
-    position: FxHashMap<NodeId, usize>,
-}
-
-impl<'a> Function<'a> {
-    fn new(program: &'a Program, func: FuncId, nodes: &'a [NodeId], locals: &'a [VarId]) -> Self {
-        let bit: FxHashMap<VarId, usize> =
-            locals.iter().enumerate().map(|(bit, &var)| (var, bit)).collect();
-        let position = nodes.iter().enumerate().map(|(position, &node)| (node, position)).collect();
-        let mut live = vec![vec![0; locals.len().div_ceil(64)]; nodes.len()];
-        let function = program.func(func);
-        if let (Some(body), Some(ret)) = (function.body, function.ret) {
-            let positions: &FxHashMap<NodeId, usize> = &position;
-            if let (Some(&exit), Some(&bit)) = (positions.get(&body.exit), bit.get(&ret)) {
-                let words: &mut Vec<u64> = &mut live[exit];
-                words[bit / 64] |= 1 << (bit % 64);
-            }
-        }
-        Self { program, func, nodes, locals, bit, live, position }
-    }
-
-    /// What is live before an edge.
-    fn before(&self, edge: EdgeId) -> Vec<u64> {
-        let edge = self.program.edge(edge);
-        let mut live = self.live[self.position[&edge.dst]].clone();
-        if let Some(&bit) = edge.op.written().and_then(|var| self.bit.get(&var)) {
-            live[bit / 64] &= !(1 << (bit % 64));
-        }
-        for bit in self.program.read_by(&edge.op).iter().filter_map(|var| self.bit.get(var)) {
-            live[bit / 64] |= 1 << (bit % 64);
-        }
-        live
-    }
-
-    fn solve(&mut self) {
-        // Nodes of a function are in reverse post-order, so the last ones come first here.
-        let mut queued = vec![true; self.nodes.len()];
-        let mut stack: Vec<usize> = (0..self.nodes.len()).collect();
-        while let Some(position) = stack.pop() {
-            queued[position] = false;
-            let node = self.program.node(self.nodes[position]);
-            let mut changed = false;
-            for &edge in &node.leaving {
-                let before = self.before(edge);
-                for (word, more) in self.live[position].iter_mut().zip(before) {
-                    changed |= more & !*word != 0;
-                    *word |= more;
-                }
-            }
-            if changed {
-                for &edge in &node.entering {
-                    let source = self.position[&self.program.edge(edge).src];
-                    if !queued[source] {
-                        queued[source] = true;
-                        stack.push(source);
-                    }
-                }
-            }
-        }
-    }
-
-    /// The variables that may be written before a node but not after it.
-    fn written_last(&self, node: NodeId) -> Vec<VarId> {
-        let program = self.program;
-        let before = reached(node, |node, found| {
-            found.extend(program.node(node).entering.iter().map(|&edge| program.edge(edge).src));
-        });
-        let after = reached(node, |node, found| {
-            found.extend(program.node(node).leaving.iter().map(|&edge| program.edge(edge).dst));
-        });
-        let written = |from: &FxHashSet<NodeId>, to: &FxHashSet<NodeId>| -> FxHashSet<VarId> {
-            let edges = from
-                .iter()
-                .flat_map(|&node| &program.node(node).leaving)
-                .map(|&edge| program.edge(edge));
-            edges
-                .filter(|edge| to.contains(&edge.dst))
-                .filter_map(|edge| edge.op.written())
-                .collect()
-        };
-        let (earlier, later) = (written(&before, &before), written(&after, &after));
-        let params = &program.func(self.func).params;
-        let is_last =
-            |var: &VarId| (earlier.contains(var) || params.contains(var)) && !later.contains(var);
-        self.locals.iter().copied().filter(is_last).collect()
-    }
-
-    /// Records the variables that die on each edge.
-    fn dying(&self, dying: &mut DeadVars) {
-        for (position, &node) in self.nodes.iter().enumerate() {
-            for &edge in &self.program.node(node).leaving {
-                let there = &self.live[self.position[&self.program.edge(edge).dst]];
-                let mut here = self.live[position].clone();
-                if let Some(&bit) =
-                    self.program.edge(edge).op.written().and_then(|var| self.bit.get(&var))
-                {
-                    here[bit / 64] |= 1 << (bit % 64);
-                }
-                let gone = |&bit: &usize| contains(&here, bit) && !contains(there, bit);
-                dying.edges[edge.index()] =
-                    (0..self.locals.len()).filter(gone).map(|bit| self.locals[bit]).collect();
-            }
-        }
-        let function = self.program.func(self.func);
-        if let Some(entry) = function.body.and_then(|body| self.position.get(&body.entry)) {
-            let live = &self.live[*entry];
-            let unread = |var: &VarId| self.bit.get(var).is_some_and(|&bit| !contains(live, bit));
-            dying.params[self.func.index()] =
-                function.params.iter().copied().filter(unread).collect();
-        }
-    }
-}
-
-/// Bit-set membership.
-fn contains(words: &[u64], bit: usize) -> bool {
-    words[bit / 64] >> (bit % 64) & 1 == 1
+/// The variables that may be written before a node but not after it.
+fn written_last(program: &Program, locals: &[VarId], node: NodeId) -> FxHashSet<VarId> {
+    let before = reached(node, |node, found| {
+        found.extend(program.node(node).entering.iter().map(|&edge| program.edge(edge).src));
+    });
+    let after = reached(node, |node, found| {
+        found.extend(program.node(node).leaving.iter().map(|&edge| program.edge(edge).dst));
+    });
+    let written = |from: &FxHashSet<NodeId>, to: &FxHashSet<NodeId>| -> FxHashSet<VarId> {
+        let edges = from
+            .iter()
+            .flat_map(|&node| &program.node(node).leaving)
+            .map(|&edge| program.edge(edge));
+        edges.filter(|edge| to.contains(&edge.dst)).filter_map(|edge| edge.op.written()).collect()
+    };
+    let (earlier, later) = (written(&before, &before), written(&after, &after));
+    let params = &program.func(program.node(node).func).params;
+    let is_last =
+        |var: &VarId| (earlier.contains(var) || params.contains(var)) && !later.contains(var);
+    locals.iter().copied().filter(is_last).collect()
 }
 
 /// All nodes that are reached from one, itself included.

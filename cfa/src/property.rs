@@ -171,9 +171,8 @@ fn property_name(ltl: &str) -> String {
 }
 
 impl Program {
-    /// Whether the property holds vacuously: no function that the entry function may call contains
-    /// one of its calls, labels or guards. An assertion that constant folding has discharged counts.
-    pub fn is_vacuous(&self, property: &Property) -> bool {
+    /// The entry function and its transitive callees.
+    pub fn called_functions(&self) -> BTreeSet<crate::FuncId> {
         let mut callees = vec![Vec::new(); self.funcs.len()];
         for edge in &self.edges {
             if let Op::Call { callee, .. } = edge.op {
@@ -185,6 +184,18 @@ impl Program {
             reachable.insert(func);
             todo.append(&mut callees[func.index()]);
         }
+        reachable
+    }
+
+    /// Whether the program was loaded with guards for more than assertions.
+    pub fn checks_run_time_errors(&self) -> bool {
+        self.options.faults.iter().any(|fault| fault.category() != Category::Assertions)
+    }
+
+    /// Whether the property holds vacuously: no function that the entry function may call contains
+    /// one of its calls, labels or guards. An assertion that constant folding has discharged counts.
+    pub fn is_vacuous(&self, property: &Property) -> bool {
+        let reachable = self.called_functions();
         let is_checked =
             |name: &str| property.calls.iter().chain(&property.labels).any(|wanted| wanted == name);
         !self.mentions.iter().any(|(name, func)| reachable.contains(func) && is_checked(name))

@@ -185,10 +185,13 @@ pub(crate) fn expand_preset(argument: String) -> String {
 // The arguments, shared by both commands, that determine how the program is read.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct InputArgs {
-    /// The property: a .prp file. Without it, no assertion may fail, and no call of reach_error or
-    /// __VERIFIER_error and no label ERROR may be reached.
+    /// An SV-COMP property file, to be checked by the rules of the competition.
     #[arg(long, value_name = "FILE")]
     pub(crate) spec: Option<PathBuf>,
+    /// What to check, separated by commas: assertions, memory, overflow, division, shift (these five
+    /// by default), leaks, uninitialized, unsigned-overflow, conversion.
+    #[arg(long, value_name = "LIST", value_delimiter = ',', conflicts_with = "spec")]
+    pub(crate) checks: Option<Vec<cfa::Category>>,
     /// Use the ILP32 data model. The default is the host's data model.
     #[arg(long = "32", conflicts_with = "lp64")]
     pub(crate) ilp32: bool,

@@ -57,7 +57,10 @@ impl Input {
             }
             sources.push(Source { name: path.display().to_string(), text });
         }
-        let (mut name, mut property) = ("unreach-call".into(), Property::default_errors());
+        let (mut name, mut property) = (
+            "unreach-call".into(),
+            Property::of(args.checks.as_deref().unwrap_or(&cfa::Category::DEFAULT)),
+        );
         if let Some(path) = &args.spec {
             name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
             property =

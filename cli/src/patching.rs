@@ -310,7 +310,7 @@ impl<'a> Job<'a> {
             Verifier { until: Until::FirstViolation, ..Verifier::new(self.config.clone()) };
         let checks = Check::all(&program, &self.input.property);
         let result = verifier.verify(&program, &checks, &CancelToken::new())?;
-        let line = match result.searches[0].outcome.verdict() {
+        let line = match result.outcome.verdict() {
             Verdict::True => VerdictLine::True,
             Verdict::False(_) => VerdictLine::False { property: Some(self.input.name.clone()) },
             Verdict::Unknown(_) => VerdictLine::Unknown,

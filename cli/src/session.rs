@@ -94,7 +94,7 @@ impl Session {
         property: &Property,
     ) -> Result<SearchReport, Failure> {
         let checks = Check::all(program, property);
-        Ok(verifier.verify(program, &checks, &self.cancel)?.searches.remove(0))
+        Ok(verifier.verify(program, &checks, &self.cancel)?.into_decisive())
     }
 
     fn verify(&self, program: &Arc<Program>) -> Result<Summary, Failure> {

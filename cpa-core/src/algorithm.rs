@@ -8,8 +8,9 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::convert::Infallible;
 use std::sync::Arc;
+use std::time::Duration;
 
-use cfa::{NodeId, Program};
+use cfa::{Category, NodeId, Program};
 
 use crate::{Arg, Check, CheckId, Cx, Invariants, Outcome, Reason, Statistics, Stop, Verdict};
 
@@ -50,7 +51,7 @@ pub enum Until {
     /// When every check is decided or has been tried on its own.
     #[default]
     AllDecided,
-    /// After one joint search: the checks beside a violated one stay unknown.
+    /// At the first violation. Checks are only searched jointly.
     FirstViolation,
 }
 
@@ -70,11 +71,15 @@ pub trait Algorithm {
         targets: &BTreeSet<NodeId>,
     ) -> Result<Outcome, Self::Error>;
 
+    /// Called by [`decide`](Algorithm::decide) as soon as checks have an outcome. An unknown one
+    /// may be followed by another.
+    fn decided(&mut self, _checks: &[&Check], _outcome: &Outcome) {}
+
     /// Answers for each check: proved, violated by a counterexample, or unknown for a reason.
     ///
-    /// All open checks are searched jointly; a violated one is removed and the search repeated. If
-    /// a joint search is inconclusive in half of the remaining time, its checks are tried one by
-    /// one in equal shares (Apel, Beyer, Mordan, Mutilin, Stahlbauer, 2016).
+    /// Open checks are searched jointly; a violated one is removed and the search repeated. A group
+    /// whose search is inconclusive in its share of the time is bisected (compare Apel, Beyer, Mordan,
+    /// Mutilin, Stahlbauer, 2016). Leaks and limitations start in groups of their own.
     ///
     /// # Errors
     /// The first error of [`search`](Algorithm::search).
@@ -85,36 +90,82 @@ pub trait Algorithm {
         checks: &[Check],
         until: Until,
     ) -> Result<BTreeMap<CheckId, Outcome>, Self::Error> {
-        let all = until == Until::AllDecided;
-        let mut outcomes = BTreeMap::new();
-        let mut open = VecDeque::from([BTreeSet::from_iter(checks.iter().map(|c| c.target))]);
-        while let Some(mut targets) = open.pop_front() {
-            let splits = all && targets.len() > 1;
+        let mut outcomes = BTreeMap::from_iter(
+            checks.iter().map(|check| (check.id, Outcome::unknown(Reason::Skipped))),
+        );
+        let mut open = groups(checks);
+        while let Some((mut group, spent)) = open.pop_front() {
+            let splits = until == Until::AllDecided && group.len() > 1;
             let shares = open.len() as u32 + 1 + u32::from(splits);
-            let mut share = cx.remaining().filter(|_| shares > 1).map(|t| cx.share(t / shares));
-            let mut outcome = self.search(share.as_mut().unwrap_or(cx), program, &targets)?;
-            match outcome.verdict() {
-                Verdict::False(cex) if targets.remove(&cex.end(program)) => {
-                    outcomes.insert(cex.end(program), outcome);
-                    outcome = Outcome::unknown(Reason::Skipped);
-                    open.extend(splits.then(|| targets.clone()));
-                }
-                Verdict::False(_) => {
-                    let broken = Stop::Internal("a counterexample ends at no target".into());
-                    outcome = Outcome::unknown(Reason::Stopped(broken));
-                }
-                Verdict::Unknown(_) if cx.check().is_err() => {
-                    targets.extend(open.drain(..).flatten());
-                }
-                Verdict::Unknown(_) if splits => {
-                    open.extend(targets.iter().map(|&target| BTreeSet::from([target])));
-                }
-                Verdict::True | Verdict::Unknown(_) => {}
+            let fair = cx.remaining().map_or(Duration::MAX, |left| (left / shares).max(MIN_SHARE));
+            let time =
+                if shares > 1 { fair.min(FIRST_SHARE.max(spent.saturating_mul(4))) } else { fair };
+            if time <= spent {
+                continue;
             }
-            outcomes.extend(targets.into_iter().map(|target| (target, outcome.clone())));
+            let targets = group.iter().flat_map(|check| &check.targets).copied().collect();
+            let mut outcome = match cx.check() {
+                Err(stop) if !checks.is_empty() => Outcome::unknown(Reason::Stopped(stop)),
+                _ if shares > 1 => self.search(&mut cx.share(time), program, &targets)?,
+                _ => self.search(cx, program, &targets)?,
+            };
+            match outcome.verdict() {
+                Verdict::False(run) => {
+                    let rest;
+                    (group, rest) =
+                        group.iter().partition(|check| check.targets.contains(&run.end(program)));
+                    let first = group.first().expect("a counterexample ends at a target");
+                    if let Some(construct) = first.kind.limitation() {
+                        let (construct, place) =
+                            (construct.into(), program.location(first.span).to_string());
+                        outcome = Outcome::unknown(Reason::Unsupported { construct, place });
+                    } else if until == Until::FirstViolation {
+                        open.clear();
+                    }
+                    if until == Until::AllDecided && !rest.is_empty() {
+                        open.push_front((rest, Duration::ZERO));
+                    }
+                }
+                Verdict::True | Verdict::Unknown(Reason::Unsupported { .. }) => {}
+                // An earlier reason says more than the limit.
+                Verdict::Unknown(_) if cx.check().is_err() => group.retain(|check| {
+                    matches!(
+                        outcomes[&check.id].verdict(),
+                        Verdict::Unknown(Reason::Skipped | Reason::Stopped(_))
+                    )
+                }),
+                Verdict::Unknown(_) if splits => open.extend(
+                    group
+                        .chunks(group.len().div_ceil(2))
+                        .map(|half| (half.to_vec(), Duration::ZERO)),
+                ),
+                Verdict::Unknown(Reason::Stopped(Stop::Timeout)) => {
+                    open.push_back((group.clone(), time))
+                }
+                Verdict::Unknown(_) => {}
+            }
+            self.decided(&group, &outcome);
+            outcomes.extend(group.iter().map(|check| (check.id, outcome.clone())));
         }
-        Ok(checks.iter().map(|check| (check.id, outcomes[&check.target].clone())).collect())
+        Ok(outcomes)
     }
+}
+
+/// The least and the greatest time for the first search of one of several groups.
+const MIN_SHARE: Duration = Duration::from_millis(250);
+const FIRST_SHARE: Duration = Duration::from_secs(20);
+
+/// The initial groups, each with the time in which it has failed. Without checks there is one, since
+/// an unsupported construct may still hide an error.
+fn groups(checks: &[Check]) -> VecDeque<(Vec<&Check>, Duration)> {
+    let mut groups: BTreeMap<_, Vec<&Check>> = BTreeMap::new();
+    for check in checks {
+        let key =
+            (check.kind.limitation().is_some(), check.kind.category() == Some(Category::Leaks));
+        groups.entry(key).or_default().push(check);
+    }
+    let groups = groups.into_values().chain(checks.is_empty().then(Vec::new));
+    groups.map(|group| (group, Duration::ZERO)).collect()
 }
 
 impl<E: Engine, F: FnMut(Arc<Program>, BTreeSet<NodeId>) -> E> Algorithm for F {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Checks: the individual proof obligations of a program.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use cfa::{NodeId, Program, Property, Span};
+use cfa::{Category, Fault, NodeId, Op, Program, Property, Span};
 
 /// Identifies a check among those of one program.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -17,45 +18,136 @@ impl fmt::Display for CheckId {
 }
 
 /// What a check forbids.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum CheckKind {
     /// Calling the named error function or assertion handler.
     Call(Arc<str>),
     /// Reaching the named label.
     Label(Arc<str>),
+    /// A run-time error.
+    Fault(Fault),
+    /// Reaching the described construct, which cannot be checked for run-time errors.
+    Unsupported(Arc<str>),
 }
 
-/// The obligation that no execution reaches `target`.
+impl CheckKind {
+    /// The category; `None` for an unsupported construct.
+    pub fn category(&self) -> Option<Category> {
+        match self {
+            CheckKind::Call(_) | CheckKind::Label(_) => Some(Category::Assertions),
+            CheckKind::Fault(fault) => Some(fault.category()),
+            CheckKind::Unsupported(_) => None,
+        }
+    }
+
+    /// What is not supported, if reaching the target makes the check unknown instead of violated.
+    pub fn limitation(&self) -> Option<&str> {
+        match self {
+            CheckKind::Fault(fault) if !fault.is_conclusive() => Some(fault.description()),
+            CheckKind::Unsupported(construct) => Some(construct),
+            _ => None,
+        }
+    }
+}
+
+/// The obligation that no execution reaches one of `targets`.
 ///
-/// Checks are independent: whether one holds does not depend on which others are checked with it.
+/// Checks are independent: whether one holds does not depend on which others are decided with it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Check {
     /// Identifies the check in results.
     pub id: CheckId,
     /// What is forbidden.
     pub kind: CheckKind,
-    /// The source text of the call or the labelled statement.
+    /// The source text of the operation, call or labelled statement.
     pub span: Span,
-    /// The location that must be unreachable.
-    pub target: NodeId,
+    /// The locations that must be unreachable; none if constant folding has proved the check.
+    pub targets: Vec<NodeId>,
+    /// The locations at which the check is tested. If all are unreachable, it holds vacuously.
+    pub tests: Vec<NodeId>,
 }
 
 impl Check {
-    /// One check for each call and label that `property` forbids, in source order.
+    /// The checks of a property in the functions that the entry function may call, in source order.
     pub fn all(program: &Program, property: &Property) -> Vec<Check> {
+        let called = program.called_functions();
+        let mut sites: BTreeMap<_, [Vec<NodeId>; 2]> = BTreeMap::new();
+        let mut add = |kind, span: Span, target: Option<NodeId>, tests: Vec<NodeId>| {
+            if target.is_none_or(|node| called.contains(&program.node(node).func)) {
+                let site = sites.entry((span.file, span.start, span.end, kind)).or_default();
+                site[0].extend(target);
+                site[1].extend(tests);
+            }
+        };
         let listed = |names: &[String], name: &str| names.iter().any(|listed| listed == name);
-        let calls = program.calls.iter().filter(|call| listed(&property.calls, &call.0));
-        let calls = calls.map(|(name, node, span)| (CheckKind::Call(name.clone()), *span, *node));
-        let labels = program.labels.iter().filter(|label| listed(&property.labels, &label.0));
-        let labels = labels.map(|(name, id)| {
+        for (name, node, span) in
+            program.calls.iter().filter(|call| listed(&property.calls, &call.0))
+        {
+            // A call within an error function repeats the check of its callers.
+            let func = program.node(*node).func;
+            if func == program.main || !listed(&property.calls, &program.func(func).name) {
+                add(
+                    CheckKind::Call(name.clone()),
+                    *span,
+                    Some(*node),
+                    branches_before(program, *node),
+                );
+            }
+        }
+        for (name, id) in program.labels.iter().filter(|label| listed(&property.labels, &label.0)) {
             let node = program.node(*id);
             let edge = node.leaving.first().or(node.entering.first());
             let span = edge.map_or(Span { file: 0, start: 0, end: 0 }, |&id| program.edge(id).span);
-            (CheckKind::Label(name.clone()), span, *id)
-        });
-        let mut sites: Vec<_> = calls.chain(labels).collect();
-        sites.sort_by_key(|(_, span, _)| (span.file, span.start));
-        let check = |(id, (kind, span, target))| Check { id: CheckId(id), kind, span, target };
+            add(CheckKind::Label(name.clone()), span, Some(*id), branches_before(program, *id));
+        }
+        for guard in program.guards.iter().filter(|guard| property.faults.contains(&guard.fault)) {
+            add(
+                CheckKind::Fault(guard.fault),
+                guard.span,
+                guard.target,
+                Vec::from_iter(guard.node),
+            );
+        }
+        for edge in program.edges.iter().filter(|_| program.checks_run_time_errors()) {
+            if let Op::Unsupported { construct } = &edge.op {
+                add(
+                    CheckKind::Unsupported(construct.clone()),
+                    edge.span,
+                    Some(edge.src),
+                    vec![edge.src],
+                );
+            }
+        }
+        let check = |(id, ((file, start, end, kind), [targets, tests])): (_, (_, [_; 2]))| Check {
+            id: CheckId(id),
+            kind,
+            span: Span { file, start, end },
+            targets,
+            tests,
+        };
         (0..).zip(sites).map(check).collect()
     }
+}
+
+/// The branches of the condition that leads to a location, or else the entry of its function.
+fn branches_before(program: &Program, target: NodeId) -> Vec<NodeId> {
+    let (mut found, mut next) = (vec![(target, false)], 0);
+    while let Some(&(node, has_branched)) = found.get(next) {
+        next += 1;
+        for edge in program.node(node).entering.iter().map(|&edge| program.edge(edge)) {
+            let is_branch = matches!(edge.op, Op::Assume { .. });
+            // The parts of one condition are on one line.
+            let line =
+                |span: Span| (span.file, program.lines[span.file as usize].place(span.start).1);
+            let continues =
+                || line(program.edge(program.node(node).leaving[0]).span) == line(edge.span);
+            if found.len() < 32
+                && (!has_branched || continues())
+                && found.iter().all(|known| known.0 != edge.src)
+            {
+                found.push((edge.src, has_branched || is_branch));
+            }
+        }
+    }
+    found.into_iter().map(|(node, _)| node).collect()
 }

@@ -139,6 +139,25 @@ impl Outcome {
         Self::conclude(Verdict::Unknown(reason), Assurance::full(), Vec::new())
     }
 
+    /// The outcome of several checks together: the first violation, or else the most informative
+    /// unknown outcome, or else a proof under all their assumptions.
+    pub fn conjunction<'a>(outcomes: impl Iterator<Item = &'a Self> + Clone) -> Self {
+        let rank = |outcome: &&Self| match outcome.verdict {
+            Verdict::False(_) => 0,
+            Verdict::Unknown(Reason::Unsupported { .. }) => 1,
+            Verdict::Unknown(Reason::Stopped(_)) => 3,
+            Verdict::Unknown(Reason::Skipped) => 4,
+            Verdict::Unknown(_) => 2,
+            Verdict::True => 5,
+        };
+        let open =
+            outcomes.clone().min_by_key(rank).filter(|outcome| outcome.verdict != Verdict::True);
+        open.cloned().unwrap_or_else(|| {
+            let all = std::collections::BTreeSet::from_iter(outcomes.flat_map(Self::assumptions));
+            Self::conclude(Verdict::True, Assurance::full(), all.into_iter().cloned().collect())
+        })
+    }
+
     /// The verdict.
     pub fn verdict(&self) -> &Verdict {
         &self.verdict

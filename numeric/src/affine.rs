@@ -4,7 +4,7 @@
 use crate::ring::Ring;
 
 /// The form `c1 * x1 + ... + cn * xn + constant` with variables `V` and coefficients `C`.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Affine<V, C> {
     /// Variables in strictly ascending order, with non-zero canonical coefficients.
     pub terms: Vec<(V, C)>,

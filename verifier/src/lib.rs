@@ -31,6 +31,7 @@
 //! | [`config`] | typed options, presets, TOML files |
 //! | [`schedule`], [`features`] | portfolio schedules; the program features that select stages |
 //! | `run` | [`Verifier`]; slicing around the portfolio |
+//! | `discharge` | abstract interpretation that proves most checks at once |
 //! | `portfolio` | time slicing of stages, one thread each |
 //! | [`engines`] | builds the engine that a configuration describes |
 //! | [`domains`] | the registry of abstract domains for the CPA algorithm, CEGAR and BAM |
@@ -39,6 +40,7 @@
 
 mod concretise;
 pub mod config;
+mod discharge;
 pub mod domains;
 pub mod engines;
 mod error;

@@ -2,14 +2,17 @@
 //! Callbacks for watching a run.
 
 use cfa::Program;
-use cpa_core::{Engine, Progress};
+use cpa_core::{Check, Engine, Outcome, Progress};
 
 /// Creates the sink for the SMT-LIB script of a solver, given the role of that solver.
 pub type QueryLog = std::rc::Rc<dyn Fn(&str) -> Box<dyn FnMut(&str)>>;
 
-/// Watches a run. All methods are called on the threads of stages, possibly concurrently, and count
+/// Watches a run. Most methods are called on the threads of stages, possibly concurrently, and count
 /// towards their time. The program passed to them may be a slice of the verified one.
 pub trait Observer: Send + Sync {
+    /// Checks have an outcome, which is final unless it is unknown. Called on the caller's thread.
+    fn decided(&self, _checks: &[&Check], _outcome: &Outcome) {}
+
     /// A stage reports progress.
     fn progress(&self, _stage: &str, _program: &Program, _progress: &Progress) {}
 

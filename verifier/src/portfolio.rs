@@ -129,14 +129,8 @@ impl<'a> Portfolio<'a> {
             };
             threads.push(thread.spawn(work).map_err(Error::Thread)?);
         }
-        let result = SearchReport {
-            targets: targets.clone(),
-            outcome: Outcome::unknown(Reason::Stopped(Stop::Cancelled)),
-            found_by: None,
-            invariants: Invariants::new(),
-            stages: Vec::new(),
-            log,
-        };
+        let cancelled = Outcome::unknown(Reason::Stopped(Stop::Cancelled));
+        let result = SearchReport { log, ..SearchReport::new(targets.clone(), cancelled) };
         Ok(Self {
             verifier,
             meter,

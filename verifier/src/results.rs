@@ -12,10 +12,29 @@ use cpa_core::{CheckId, Invariants, Outcome, Statistics};
 pub struct Verification {
     /// For each check: proved, violated by a replayed counterexample, or unknown for a reason.
     pub checks: BTreeMap<CheckId, Outcome>,
-    /// The portfolio runs in order. The first always exists and covers all checks jointly.
+    /// The proved checks that were found to be in dead code.
+    pub unreachable: BTreeSet<CheckId>,
+    /// The first violation, or else the first reason for an unknown check, or else a proof with the
+    /// assumptions of all checks.
+    pub outcome: Outcome,
+    /// The searches in order; there is at least one.
     pub searches: Vec<SearchReport>,
     /// The CPU time of the run's own threads.
     pub cpu_time: Duration,
+}
+
+impl Verification {
+    /// The search that explains [`Verification::outcome`] best, with that outcome.
+    pub fn into_decisive(mut self) -> SearchReport {
+        let same = self
+            .searches
+            .iter()
+            .rposition(|search| search.outcome.verdict() == self.outcome.verdict());
+        SearchReport {
+            outcome: self.outcome,
+            ..self.searches.remove(same.unwrap_or(self.searches.len() - 1))
+        }
+    }
 }
 
 /// One run of the portfolio on a set of targets.
@@ -48,4 +67,11 @@ pub struct StageReport {
     pub statistics: Statistics,
     /// The CPU time of all its time slices.
     pub cpu_time: Duration,
+}
+
+impl SearchReport {
+    pub(crate) fn new(targets: BTreeSet<NodeId>, outcome: Outcome) -> Self {
+        let (found_by, invariants, stages, log) = Default::default();
+        Self { targets, outcome, found_by, invariants, stages, log }
+    }
 }

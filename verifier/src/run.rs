@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The entry point: decides checks by repeated runs of the portfolio on slices of the program.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::features::features;
 use crate::portfolio::Portfolio;
 use crate::resources::Meter;
 use crate::schedule::Schedule;
-use crate::{Config, Error, Observer, SearchReport, Verification};
+use crate::{Config, Error, Observer, SearchReport, Verification, discharge};
 
 /// Default timeout for reproducing a slice's counterexample on the original program.
 const CONCRETISATION_TIMEOUT: Duration = Duration::from_secs(60);
@@ -56,8 +56,57 @@ impl Verifier {
         let mut cx = Cx::new(Box::new(meter.attach()), cancel.clone());
         let schedule = Schedule::of(&self.config)?;
         let mut run = Run { verifier: self, schedule, meter, searches: Vec::new() };
-        let checks = run.decide(&mut cx, program, checks, self.until)?;
-        Ok(Verification { checks, searches: run.searches, cpu_time: cx.elapsed() })
+        let mut outcomes = BTreeMap::new();
+        let (mut open, mut unreachable, mut residual) =
+            (checks.to_vec(), BTreeSet::new(), Arc::clone(program));
+        // Witnesses of plain reachability need the invariants of the other engines.
+        let is_wanted = self.config.discharge
+            && (program.checks_run_time_errors() || std::env::var("ABSINT").is_ok());
+        let feasible = is_wanted.then(|| discharge::analyse(&cx, program, checks)).flatten();
+        let feasible = feasible
+            .filter(|f| program.checks_run_time_errors() || !discharge::is_partial(program, f));
+        if let Some(feasible) = &feasible {
+            let proved = Vec::from_iter(
+                open.extract_if(.., |check| discharge::is_proved(program, feasible, check)),
+            );
+            let is_dead =
+                |check: &&Check| !check.tests.iter().any(|&node| feasible.reaches(program, node));
+            unreachable.extend(proved.iter().filter(is_dead).map(|check| check.id));
+            let proof = discharge::proof(program);
+            run.decided(&Vec::from_iter(&proved), &proof);
+            outcomes.extend(proved.iter().map(|check| (check.id, proof.clone())));
+            let event = format!(
+                "Abstract interpretation proves {} of {} checks",
+                proved.len(),
+                checks.len()
+            );
+            let (found_by, log) =
+                (Some(discharge::NAME.into()), vec![(run.meter.start.elapsed(), event)]);
+            run.searches.push(SearchReport {
+                found_by,
+                log,
+                ..SearchReport::new(targets(&proved), proof)
+            });
+            if !open.is_empty() {
+                residual = program.without_proved_guards(|edge| feasible.contains(edge)).into();
+            }
+        }
+        if feasible.is_none() || !open.is_empty() {
+            outcomes.extend(run.decide(&mut cx, &residual, &open, self.until)?);
+        }
+        let unchecked =
+            run.searches.iter().filter(|_| checks.is_empty()).map(|search| &search.outcome);
+        let outcome = Outcome::conjunction(outcomes.values().chain(unchecked));
+        if run.searches.is_empty() {
+            run.searches.push(SearchReport::new(targets(checks), outcome.clone()));
+        }
+        Ok(Verification {
+            checks: outcomes,
+            unreachable,
+            outcome,
+            searches: run.searches,
+            cpu_time: cx.elapsed(),
+        })
     }
 
     /// Describes which stages would run on `program`, and why the others would not.
@@ -66,7 +115,7 @@ impl Verifier {
     /// If the schedule is invalid.
     pub fn explain(&self, program: &Program, checks: &[Check]) -> Result<Vec<String>, Error> {
         let schedule = Schedule::of(&self.config)?;
-        let targets = checks.iter().map(|check| check.target).collect();
+        let targets = targets(checks);
         let slice = self.slice(&schedule, program, &targets);
         Ok(schedule.explain(&features(slice.as_ref().map_or(program, |s| &s.program), &targets)))
     }
@@ -85,6 +134,10 @@ impl Verifier {
     }
 }
 
+fn targets(checks: &[Check]) -> BTreeSet<NodeId> {
+    checks.iter().flat_map(|check| &check.targets).copied().collect()
+}
+
 struct Run<'a> {
     verifier: &'a Verifier,
     schedule: Schedule,
@@ -94,6 +147,10 @@ struct Run<'a> {
 
 impl Algorithm for Run<'_> {
     type Error = Error;
+
+    fn decided(&mut self, checks: &[&Check], outcome: &Outcome) {
+        self.verifier.observer.decided(checks, outcome);
+    }
 
     fn search(
         &mut self,

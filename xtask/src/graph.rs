@@ -23,6 +23,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cpa-interval", &["numeric", "cfa", "cpa-core", "cfa-interp"]),
     ("cpa-octagon", &["numeric", "cfa", "cpa-core"]),
     ("cpa-shape", &["numeric", "cfa", "cpa-core"]),
+    ("algo-absint", &["numeric", "cfa", "cpa-core"]),
     ("algo-cegar", &["cfa", "cpa-core", "cfa-interp"]),
     ("algo-bam", &["cfa", "cpa-core", "cfa-interp"]),
     (
@@ -82,6 +83,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cpa-interval",
             "cpa-octagon",
             "cpa-shape",
+            "algo-absint",
             "algo-cegar",
             "algo-bam",
             "algo-bmc",

@@ -48,6 +48,7 @@ fn every_model_has_the_behaviours_of_glibc() {
                 });
             }
             let targets = program.targets(&Property {
+                faults: Default::default(),
                 calls: vec!["reach_error".into()],
                 ..Property::default_errors()
             });

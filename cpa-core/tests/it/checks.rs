@@ -37,7 +37,8 @@ fn decide(targets: &[usize], until: Until) -> String {
         id: CheckId(id),
         kind: CheckKind::Label("L".into()),
         span: Span { file: 0, start: 0, end: 0 },
-        target: NodeId::new(target),
+        targets: vec![NodeId::new(target)],
+        tests: Vec::new(),
     };
     let checks: Vec<_> = (0..).zip(targets).map(check).collect();
     let program = Builder::new(5).build().program;

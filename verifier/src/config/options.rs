@@ -89,6 +89,9 @@ options! {
     /// Analyse a backward slice of the program. If a counterexample cannot be reproduced on the
     /// original, the analysis restarts there. Ignored with loop abstraction.
     "cfa.slice" slice: bool = "false";
+    /// Prove as many checks as possible by relational abstract interpretation, and analyse only the
+    /// others.
+    "analysis.discharge" discharge: bool = "false";
     /// Replace loops by abstractions, and refine those that are too coarse.
     "loopabs.enabled" loop_abstraction: bool = "false";
     /// The allowed loop abstractions: h (havoc), n (naive), c (constant extrapolation), o (output
