@@ -57,6 +57,9 @@ impl Default for FuzzerOptions {
     }
 }
 
+/// The blocked runs without new coverage after which a campaign ends.
+const MAX_BLOCKED: u64 = 100_000;
+
 /// Counters of the [`Fuzzer`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct FuzzerCounters {
@@ -81,6 +84,8 @@ struct Campaign {
     corpus: Vec<Rc<[(EdgeId, i128)]>>,
     /// The total length of the corpus.
     kept: usize,
+    /// The runs since the last new branch that ended at something unsupported or unmodelled.
+    blocked: u64,
     /// An interrupted run.
     running: Option<Run>,
 }
@@ -200,7 +205,7 @@ impl Campaign {
             random: Pcg64Mcg::seed_from_u64(options.seed),
             lengths: RestartSchedule::new(options.max_length, InputGenerator::SEEDS),
             corpus: Vec::new(),
-            kept: 0,
+kept: 0, blocked: 0,
             running: None,
         })
     }
@@ -258,16 +263,21 @@ impl Campaign {
                 }
             }
             None => counters.cut += 1,
+            Some(end @ (End::Returned | End::Halted(_))) if !run.inputs.read_input() => {
+                return Ok(Some(problem.inconclusive(end)));
+            }
             Some(End::Returned | End::Halted(_) | End::Diverges | End::NeedsInput(_)) => {}
             Some(end) => {
                 counters.failed += 1;
-                if !run.inputs.read_input() {
+                self.blocked += u64::from(matches!(end, End::Unsupported(_) | End::NeedsValue(..)));
+                if !run.inputs.read_input() || self.blocked > MAX_BLOCKED {
                     return Ok(Some(problem.inconclusive(end)));
                 }
             }
         }
         self.lengths.ended(run.length - run.left, run.end.is_none());
         let new = self.machine.take_newly_covered();
+        self.blocked *= u64::from(new == 0);
         counters.branches += u64::from(new);
         let room = self.corpus.len() < MAX_CORPUS && self.kept + values.len() <= MAX_CORPUS_INPUTS;
         if new > 0 && room && !values.is_empty() {

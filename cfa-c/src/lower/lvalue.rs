@@ -12,7 +12,7 @@ use cfa::ids::{ExprId, RegionId, VarId};
 use cfa::ir::{BinOp, FloatTy, IntTy, Op};
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
-use crate::layout::{Leaf, leaves, size_align};
+use crate::layout::{Leaf, leaves};
 use crate::types::{Type, int};
 
 use super::{Binding, Lower, Val};
@@ -68,12 +68,12 @@ impl Lvalue {
 impl<'a> Lower<'a> {
     /// Lowers an expression as an lvalue.
     pub(super) fn lvalue(&mut self, at: ExprRef) -> Lvalue {
-        let lvalue = self.designated(at);
+        let lvalue = self.designated_object(at);
         self.note_lvalue(at, &lvalue);
         lvalue
     }
 
-    fn designated(&mut self, at: ExprRef) -> Lvalue {
+    fn designated_object(&mut self, at: ExprRef) -> Lvalue {
         if let Some(errno) = self.as_errno(at) {
             return errno;
         }
