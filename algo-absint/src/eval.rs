@@ -168,7 +168,7 @@ impl State<'_> {
     }
 
     /// Adds a fact that always holds. Ignoring a contradiction only loses precision.
-    fn learn(&mut self, form: &Linear, range: Interval) {
+    pub(crate) fn learn(&mut self, form: &Linear, range: Interval) {
         let _ = self.constraints.restrict(form, range);
     }
 
@@ -189,7 +189,10 @@ impl State<'_> {
                 a.times(1 << count)
             }
             _ => {
-                let operands = [a, b].map(|form| self.exact(form, ty));
+                let mut operands = [a, b].map(|form| self.exact(form, ty));
+                if op == BinOp::Mul {
+                    operands.sort();
+                }
                 self.nonlinear(op, ty, operands)
             }
         }
@@ -221,6 +224,7 @@ impl State<'_> {
             BinOp::Div | BinOp::Shr if x.low >= 0 && y.low >= 0 && divisor.is_none() => {
                 at_most(&a, 0)
             }
+            BinOp::Mul if (x * y).fits(ty) => self.relate_product([&a, &b], &result),
             BinOp::BitAnd => [(&a, x), (&b, y)]
                 .into_iter()
                 .filter(|side| side.1.low >= 0)

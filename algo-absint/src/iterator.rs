@@ -7,11 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use cfa::liveness::DeadVars;
-use cfa::{EdgeId, ExprId, FuncId, Loop, NodeId, Op, Program, RegionId, Scope, VarId};
+use cfa::{EdgeId, ExprId, FuncId, Loop, NodeId, Op, Program, RegionId, VarId};
 use cpa_core::{Cx, Stop};
 use fixedbitset::FixedBitSet;
 use numeric::Interval;
 
+use crate::effects::Effects;
 use crate::memory::{Cell, Contents};
 use crate::state::{Context, State};
 use crate::widening::LoopHead;
@@ -69,12 +70,12 @@ impl Feasible {
 /// # Errors
 /// If the budget of `cx` or the step limit is exhausted.
 pub fn feasible_edges(cx: &Cx, program: &Program, precision: Precision) -> Result<Feasible, Stop> {
-    let (next_symbol, pinned, comparisons, steps, heads, calls, visited, detached) =
+    let (next_symbol, pinned, comparisons, steps, heads, calls, visited, detached, reentries, effects) =
         Default::default();
     let context = &Context { program, next_symbol, pinned, comparisons };
     let (dead, budget) = (DeadVars::new(program), STEPS + 20 * program.edges.len() as u64);
     let mut analysis =
-        Analysis { cx, context, precision, dead, steps, budget, heads, calls, visited, detached };
+        Analysis { cx, context, precision, dead, steps, budget, heads, calls, visited, detached, reentries, effects, recursive: program.recursive() };
     let mut initial = State::top(context);
     let zeros = Rc::new(Contents { summary: Some(Interval::constant(0)), ..Contents::default() });
     let zeroed = (0..program.regions.len())
@@ -113,6 +114,10 @@ struct Analysis<'c> {
     visited: Vec<usize>,
     /// The functions that must be analysed for arbitrary states.
     detached: BTreeSet<FuncId>,
+    recursive: BTreeSet<FuncId>,
+    /// The states in which the active recursive functions are called again.
+    reentries: BTreeMap<FuncId, Vec<State<'c>>>,
+    effects: BTreeMap<FuncId, Effects>,
 }
 
 impl<'c> Analysis<'c> {
@@ -205,19 +210,21 @@ impl<'c> Analysis<'c> {
             states = State::merge(states, 1, 2);
         }
         for state in states {
-            leave(self.fixpoint(it, state)?);
+            leave(self.fixpoint(state, |this, states| this.iteration(it, states))?);
         }
         Ok(())
     }
 
-    fn fixpoint(&mut self, it: &Loop, entry: State<'c>) -> Result<Frontier<'c>, Stop> {
+    /// The result of `iteration` from an inductive state. An iteration also returns the states from
+    /// which the next one starts.
+    fn fixpoint<T>(&mut self, entry: State<'c>, iteration: impl Fn(&mut Self, Vec<State<'c>>) -> Result<(Vec<State<'c>>, T), Stop>) -> Result<T, Stop> {
         let (context, mark, mut head) = (self.context, self.visited.len(), LoopHead::new(entry));
         let (pinned, mut outer) = (context.pinned.get(), context.comparisons.take());
         let mut is_final = false;
         loop {
             self.visited.truncate(mark);
             context.pinned.set(context.fresh() + 1);
-            let (arrivals, exits) = self.iteration(it, vec![head.state.clone()])?;
+            let (arrivals, exits) = iteration(self, vec![head.state.clone()])?;
             let comparisons = context.comparisons.take();
             outer.extend(comparisons.iter().filter(|form| form.is_older(pinned)).cloned());
             if is_final || head.update(State::merge(arrivals, MAX_STATES, MAX_STATES), &comparisons)
@@ -273,6 +280,32 @@ impl<'c> Analysis<'c> {
         Ok(())
     }
 
+    /// Analyses a recursive function for all the states in which it is entered, like a loop.
+    fn recursion(&mut self, func: FuncId, states: Vec<State<'c>>) -> Result<Vec<State<'c>>, Stop> {
+        let mut exits = Vec::new();
+        for state in State::merge(states, 1, 2) {
+            exits.extend(self.fixpoint(state, |this, states| {
+                this.reentries.insert(func, Vec::new());
+                let exits = this.function(entry(this.context.program, func), states)?;
+                Ok((this.reentries.remove(&func).unwrap_or_default(), exits))
+            })?);
+        }
+        Ok(exits)
+    }
+
+    /// Ensures that the callee of a call which is not followed is analysed elsewhere.
+    fn defer(&mut self, callee: FuncId, args: &[ExprId], states: &[State<'c>]) {
+        let Some(reentries) = self.reentries.get_mut(&callee) else {
+            self.detached.insert(callee);
+            return;
+        };
+        for mut state in states.iter().cloned() {
+            let values = Vec::from_iter(args.iter().map(|&arg| state.value(arg)));
+            state.vars.extend(self.context.program.func(callee).params.iter().copied().zip(values));
+            reentries.push(state);
+        }
+    }
+
     fn call(
         &mut self,
         callee: FuncId,
@@ -283,12 +316,11 @@ impl<'c> Analysis<'c> {
         let (program, function) = (self.context.program, self.context.program.func(callee));
         if self.calls.contains(&callee) || self.calls.len() > MAX_DEPTH || self.steps > self.budget
         {
-            self.detached.insert(callee);
+            self.defer(callee, args, &states);
+            let effects = self.effects.entry(callee).or_insert_with(|| Effects::of(program, callee));
             for state in &mut states {
-                state.vars.retain(|&var, _| {
-                    program.var(var).scope != Scope::Global && Some(var) != result
-                });
-                state.memory.clear();
+                effects.apply(state);
+                result.into_iter().for_each(|result| state.havoc(result));
             }
             return Ok(states);
         }
@@ -297,7 +329,9 @@ impl<'c> Analysis<'c> {
                 states = State::merge(assign(states, *param, arg), 2 * MAX_STATES, MAX_STATES);
             }
         }
-        if !states.is_empty() {
+        if self.recursive.contains(&callee) {
+            states = self.recursion(callee, states)?;
+        } else if !states.is_empty() {
             states = self.function(entry(program, callee), states)?;
         }
         for state in &mut states {

@@ -23,17 +23,19 @@
 //! |---|---|
 //! | `linear`, `constraints` | linear forms; their bounds by Fourier-Motzkin steps |
 //! | `state`, `memory` | abstract states and their garbage collection |
-//! | `eval`, `assume` | machine arithmetic and conditions |
+//! | `eval`, `assume`, `products` | machine arithmetic and conditions |
 //! | `join`, `widening` | anti-unification; loop invariants from templates |
-//! | `iterator` | the iteration strategy, calls and trace partitioning |
+//! | `iterator`, `effects` | the iteration strategy, calls and trace partitioning |
 
 mod assume;
 mod constraints;
+mod effects;
 mod eval;
 mod iterator;
 mod join;
 mod linear;
 mod memory;
+mod products;
 mod state;
 mod widening;
 

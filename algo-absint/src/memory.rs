@@ -211,15 +211,29 @@ impl State<'_> {
         }
     }
 
+    /// Makes the cells constant whose value is a form that has been found to be zero.
+    pub(crate) fn note_terminators(&mut self, zero: &Linear) {
+        let first_free = self.context.pinned.get();
+        let is_zero = |cell: &Cell| !zero.is_older(first_free) && !cell.address.terms().is_empty() && (cell.value == *zero || cell.value == zero.negated());
+        for contents in self.memory.values_mut().filter(|contents| contents.cells.iter().any(is_zero)) {
+            let cells = Rc::make_mut(contents).cells.iter_mut().filter(|cell| is_zero(cell));
+            cells.for_each(|cell| cell.value = Linear::constant(0));
+        }
+    }
+
     /// After a condition on `tested`, concludes that cells with different values have different
     /// addresses. This keeps a scan of a string before its terminator.
     pub(crate) fn separate_cells(&mut self, tested: &Linear) -> Result<(), Infeasible> {
+        let equalities = self.constraints.relations.iter().filter(|(_, range)| range.low == range.high);
+        let linked = equalities.filter(|(form, _)| form.symbols().any(|s| tested.coefficient(s) != 0));
+        let tested = Vec::from_iter(tested.symbols().chain(linked.flat_map(|(form, _)| form.symbols())));
+        let is_tested = |cell: &&Cell| cell.value.symbols().any(|symbol| tested.contains(&symbol));
         let mut distances = Vec::new();
         for contents in self.memory.values() {
             for cell in contents
                 .cells
                 .iter()
-                .filter(|cell| cell.value.symbols().any(|s| tested.coefficient(s) != 0))
+                .filter(is_tested)
             {
                 let (owner, range) =
                     (self.owner(&cell.address), self.constraints.interval(&cell.address));
@@ -237,7 +251,7 @@ impl State<'_> {
                     .cells
                     .iter()
                     .chain(&next)
-                    .filter(|other| other.value.as_constant().is_some())
+                    .filter(|other| other.value.as_constant().is_some() || is_tested(other))
                 {
                     let (difference, most) =
                         (cell.value.minus(&other.value), (1 << cell.ty.bits) - 1);

@@ -611,6 +611,11 @@ impl Interpreter {
                     }
                     self.calls.push(pc as u32);
                     pc = to as usize;
+                    // Deep recursion must pause even if it has no loop.
+                    if fuel == 0 && self.calls.len().is_multiple_of(1 << 12) {
+                        self.pc = pc;
+                        return Pause::OutOfFuel;
+                    }
                     fuel = fuel.saturating_sub(1);
                 }
                 Instr::Return => match self.calls.pop() {

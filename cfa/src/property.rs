@@ -171,15 +171,15 @@ fn property_name(ltl: &str) -> String {
 }
 
 impl Program {
-    /// The entry function and its transitive callees.
-    pub fn called_functions(&self) -> BTreeSet<crate::FuncId> {
+    /// A function and its transitive callees.
+    pub fn called_from(&self, func: crate::FuncId) -> BTreeSet<crate::FuncId> {
         let mut callees = vec![Vec::new(); self.funcs.len()];
         for edge in &self.edges {
             if let Op::Call { callee, .. } = edge.op {
                 callees[self.node(edge.src).func.index()].push(callee);
             }
         }
-        let (mut reachable, mut todo) = (BTreeSet::new(), vec![self.main]);
+        let (mut reachable, mut todo) = (BTreeSet::new(), vec![func]);
         while let Some(func) = todo.pop() {
             reachable.insert(func);
             todo.append(&mut callees[func.index()]);
@@ -195,7 +195,7 @@ impl Program {
     /// Whether the property holds vacuously: no function that the entry function may call contains
     /// one of its calls, labels or guards. An assertion that constant folding has discharged counts.
     pub fn is_vacuous(&self, property: &Property) -> bool {
-        let reachable = self.called_functions();
+        let reachable = self.called_from(self.main);
         let is_checked =
             |name: &str| property.calls.iter().chain(&property.labels).any(|wanted| wanted == name);
         !self.mentions.iter().any(|(name, func)| reachable.contains(func) && is_checked(name))

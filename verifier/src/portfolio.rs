@@ -69,6 +69,7 @@ struct Deadline {
 pub(crate) struct Portfolio<'a> {
     verifier: &'a Verifier,
     meter: &'a Meter,
+    program: Arc<Program>,
     cores: usize,
     runners: Vec<Runner>,
     threads: Vec<JoinHandle<()>>,
@@ -133,7 +134,7 @@ impl<'a> Portfolio<'a> {
         let result = SearchReport { log, ..SearchReport::new(targets.clone(), cancelled) };
         Ok(Self {
             verifier,
-            meter,
+            meter, program: Arc::clone(program),
             cores,
             waiting: (0..runners.len()).collect(),
             runners,
@@ -348,7 +349,12 @@ impl<'a> Portfolio<'a> {
             Verdict::Unknown(reason) => Some(reason.clone()),
             Verdict::True | Verdict::False(_) => None,
         });
-        let unsupported = reasons.clone().find(|r| matches!(r, Reason::Unsupported { .. }));
+        // What only some stages lack, such as recursion, does not explain why the others failed.
+        let unsupported = reasons.clone().find(|reason| {
+            let Reason::Unsupported { construct, .. } = reason else { return false };
+            let op = cfa::Op::Unsupported { construct: construct.as_str().into() };
+            self.runners.len() == 1 || self.program.edges.iter().any(|edge| edge.op == op)
+        });
         let expired = (cx.remaining() == Some(Duration::ZERO)).then_some(Stop::Timeout);
         let evicted = self.runners.iter().any(|runner| runner.evicted).then_some(Stop::MemoryOut);
         let limit = expired.or(cx.check().err()).or(evicted).map(Reason::Stopped);

@@ -72,6 +72,7 @@ impl Verifier {
             let is_dead =
                 |check: &&Check| !check.tests.iter().any(|&node| feasible.reaches(program, node));
             unreachable.extend(proved.iter().filter(is_dead).map(|check| check.id));
+            if std::env::var("OPEN").is_ok() { eprintln!("absint {:?} proved {} open {}", cx.elapsed(), proved.len(), open.len()); for c in open.iter().take(8) { eprintln!("  open {:?} {} {}", c.kind, program.location(c.span).line, program.text(c.span).chars().take(60).collect::<String>()); } } // DEBUG
             let proof = discharge::proof(program);
             run.decided(&Vec::from_iter(&proved), &proof);
             outcomes.extend(proved.iter().map(|check| (check.id, proof.clone())));

@@ -171,6 +171,8 @@ impl Fuzzer {
         let state: Vec<String> = STATE
             .iter()
             .zip(values.split(' '))
+            // The twin may be emitted in preprocessed form, where a macro has lost its meaning.
+            .filter(|(name, _)| !(unbounded && template.contains(&format!("#define {name} "))))
             .map(|(name, value)| format!("{name} == {value}"))
             .collect();
         let twin =
