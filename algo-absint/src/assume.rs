@@ -99,7 +99,10 @@ impl<'c> State<'c> {
     fn assume(&mut self, op: CmpOp, difference: &Linear) -> Result<(), Infeasible> {
         match op {
             CmpOp::Ne => self.constraints.exclude_zero(difference)?,
-            CmpOp::Eq => { self.constraints.restrict(difference, Interval::constant(0))?; self.note_terminators(difference); }
+            CmpOp::Eq => {
+                self.constraints.restrict(difference, Interval::constant(0))?;
+                self.note_terminators(difference);
+            }
             CmpOp::Le => self.constraints.restrict(difference, Interval::at_most(0))?,
             CmpOp::Lt => self.constraints.restrict(difference, Interval::at_most(-1))?,
         }

@@ -3,13 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use num_integer::{div_floor, gcd};
 use numeric::Interval;
 
 use crate::linear::{Linear, Symbol, preimage};
-
-/// The most forms that one search for a bound derives.
-const MAX_DERIVED: usize = 48;
 
 /// The constraints have no solution.
 pub(crate) struct Infeasible;
@@ -49,69 +45,15 @@ impl Constraints {
         if plain.leq(goal) || self.relations.is_empty() {
             return plain;
         }
-        let (low, high) =
-            (-self.maximum(&form.negated(), -goal.low), self.maximum(form, goal.high));
+        let (low, high) = (
+            -self.maximum(form, -1, -plain.low, -goal.low),
+            self.maximum(form, 1, plain.high, goal.high),
+        );
         Interval::new(low, high).non_empty().unwrap_or(plain)
     }
 
     pub(crate) fn entails(&self, form: &Linear, range: Interval) -> bool {
         !self.interval(form).meet(range).is_empty() && self.bounds_within(form, range).leq(range)
-    }
-
-    /// An upper bound, by a breadth-first search that eliminates one symbol with one relation in each
-    /// step. It ends as soon as the bound is at most `goal`.
-    fn maximum(&self, form: &Linear, goal: i128) -> i128 {
-        let mut best = self.interval(form).high;
-        if best <= goal {
-            return best;
-        }
-        // Each entry says `scale * form <= bound`.
-        let (mut derived, mut next) = (vec![(form.clone(), 1i128)], 0);
-        while let Some((bound, scale)) = derived.get(next).cloned() {
-            next += 1;
-            for (relation, range) in &self.relations {
-                for &(symbol, theirs) in relation.terms() {
-                    let ours = bound.coefficient(symbol);
-                    let limit =
-                        if (ours > 0) == (theirs > 0) { range.upper() } else { range.lower() };
-                    let Some(limit) = limit.filter(|limit| ours != 0 && limit.abs() < 1 << 100)
-                    else {
-                        continue;
-                    };
-                    let unit = gcd(ours, theirs) * theirs.signum();
-                    let new = bound
-                        .times(theirs / unit)
-                        .and_then(|scaled| scaled.plus(-ours / unit, &relation.shifted(-limit)));
-                    let Some((new, scale)) = new.zip(scale.checked_mul(theirs / unit)) else {
-                        continue;
-                    };
-                    if let Some(high) = self.interval(&new).upper() {
-                        // The form is congruent to its constant modulo its content.
-                        let high = div_floor(high, scale);
-                        best = best.min(
-                            high.checked_sub(form.offset())
-                                .map_or(high, |rest| {
-                                    high.saturating_sub(rest.rem_euclid(form.content()))
-                                })
-                                .max(-i128::MAX),
-                        );
-                    }
-                    if best <= goal {
-                        return best;
-                    }
-                    let subsumes = |(old, by): &(Linear, i128)| {
-                        *by == scale && old.terms() == new.terms() && old.offset() <= new.offset()
-                    };
-                    if derived.len() < MAX_DERIVED
-                        && new.terms().len() <= bound.terms().len().max(3)
-                        && !derived.iter().any(subsumes)
-                    {
-                        derived.push((new, scale));
-                    }
-                }
-            }
-        }
-        best
     }
 
     /// Whether a form is certainly not zero.

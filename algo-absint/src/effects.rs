@@ -19,7 +19,9 @@ pub(crate) struct Effects {
 impl Effects {
     pub(crate) fn of(program: &Program, func: FuncId) -> Self {
         let (called, mut effects) = (program.called_from(func), Self::default());
-        for edge in program.edges.iter().filter(|edge| called.contains(&program.node(edge.src).func)) {
+        for edge in
+            program.edges.iter().filter(|edge| called.contains(&program.node(edge.src).func))
+        {
             match edge.op.written() {
                 Some(var) => _ = effects.vars.insert(var),
                 None => effects.regions.extend(edge.op.accessed()),
@@ -31,7 +33,9 @@ impl Effects {
 
     pub(crate) fn apply(&self, state: &mut State<'_>) {
         let is_global = |var| state.context.program.var(var).scope == Scope::Global;
-        state.vars.retain(|&var, _| !(is_global(var) && (self.anything || self.vars.contains(&var))));
+        state
+            .vars
+            .retain(|&var, _| !(is_global(var) && (self.anything || self.vars.contains(&var))));
         state.memory.retain(|region, _| !(self.anything || self.regions.contains(region)));
     }
 }

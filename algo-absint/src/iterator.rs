@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use cfa::liveness::DeadVars;
 use cfa::{EdgeId, ExprId, FuncId, Loop, NodeId, Op, Program, RegionId, VarId};
-use cpa_core::{Cx, Stop};
+use cpa_core::{Cx, Invariants, Stop};
 use fixedbitset::FixedBitSet;
 use numeric::Interval;
 
@@ -24,22 +24,26 @@ pub struct Precision {
     pub paths: usize,
     /// The most iterations of a loop that are analysed one by one.
     pub unrolled: u32,
+    /// The abstract steps after which a loop is not unrolled further.
+    pub unrolling_steps: u64,
 }
 
 /// Precisions of increasing cost. A later one does not always prove what an earlier one does.
-pub const PRECISIONS: [Precision; 3] = [
-    Precision { paths: 1, unrolled: 0 },
-    Precision { paths: 4, unrolled: 1 },
-    Precision { paths: 2, unrolled: 130 },
+pub const PRECISIONS: [Precision; 5] = [
+    Precision { paths: 1, unrolled: 0, unrolling_steps: 0 },
+    Precision { paths: 2, unrolled: 1, unrolling_steps: 5_000 },
+    Precision { paths: 1, unrolled: 130, unrolling_steps: 10_000 },
+    Precision { paths: 8, unrolled: 300, unrolling_steps: 100_000 },
+    Precision { paths: 128, unrolled: 300, unrolling_steps: 500_000 },
 ];
 
-/// The most states at a location.
+/// The most states at a location after a join.
 const MAX_STATES: usize = 6;
-/// The steps after which a loop is not unrolled further.
-const UNROLLING_STEPS: u64 = 10_000;
 /// The steps, beyond some for each edge, after which calls are analysed without their context. After
 /// twice as many the analysis gives up.
 const STEPS: u64 = 300_000;
+/// The most unrolled iterations of a loop within the fixpoint iteration of another.
+const NESTED_UNROLLING: u32 = 9;
 /// Deeper calls are analysed without their context.
 const MAX_DEPTH: usize = 64;
 
@@ -70,12 +74,57 @@ impl Feasible {
 /// # Errors
 /// If the budget of `cx` or the step limit is exhausted.
 pub fn feasible_edges(cx: &Cx, program: &Program, precision: Precision) -> Result<Feasible, Stop> {
-    let (next_symbol, pinned, comparisons, steps, heads, calls, visited, detached, reentries, effects) =
-        Default::default();
+    Ok(analyse(cx, program, precision, false)?.0)
+}
+
+/// The invariants at loop heads that the first precision finds.
+///
+/// # Errors
+/// As for [`feasible_edges`].
+pub fn loop_invariants(cx: &Cx, program: &Program) -> Result<Invariants, Stop> {
+    Ok(analyse(cx, program, PRECISIONS[0], true)?.1)
+}
+
+fn analyse(
+    cx: &Cx,
+    program: &Program,
+    precision: Precision,
+    exports: bool,
+) -> Result<(Feasible, Invariants), Stop> {
+    let (
+        next_symbol,
+        pinned,
+        comparisons,
+        steps,
+        heads,
+        calls,
+        visited,
+        detached,
+        reentries,
+        effects,
+    ) = Default::default();
     let context = &Context { program, next_symbol, pinned, comparisons };
-    let (dead, budget) = (DeadVars::new(program), STEPS + 20 * program.edges.len() as u64);
-    let mut analysis =
-        Analysis { cx, context, precision, dead, steps, budget, heads, calls, visited, detached, reentries, effects, recursive: program.recursive() };
+    let (dead, budget) = (
+        DeadVars::new(program),
+        STEPS + 2 * precision.unrolling_steps + 20 * program.edges.len() as u64,
+    );
+    let mut analysis = Analysis {
+        cx,
+        context,
+        precision,
+        dead,
+        steps,
+        budget,
+        heads,
+        calls,
+        visited,
+        detached,
+        reentries,
+        effects,
+        recursive: program.recursive(),
+        exports,
+        at_heads: Vec::new(),
+    };
     let mut initial = State::top(context);
     let zeros = Rc::new(Contents { summary: Some(Interval::constant(0)), ..Contents::default() });
     let zeroed = (0..program.regions.len())
@@ -89,7 +138,12 @@ pub fn feasible_edges(cx: &Cx, program: &Program, precision: Precision) -> Resul
             analysis.function(entry(program, func), vec![State::top(context)])?;
         }
     }
-    Ok(Feasible(analysis.visited.into_iter().collect()))
+    let mut invariants = Invariants::new();
+    for (head, state) in analysis.at_heads {
+        let facts = state.facts(program.node(head).func, &mut invariants.exprs);
+        invariants.add_case(head, facts);
+    }
+    Ok((Feasible(analysis.visited.into_iter().collect()), invariants))
 }
 
 fn entry(program: &Program, func: FuncId) -> NodeId {
@@ -112,6 +166,9 @@ struct Analysis<'c> {
     calls: Vec<FuncId>,
     /// The members of [`Feasible`] so far. Those of an iteration that was not the last are removed.
     visited: Vec<usize>,
+    /// Likewise the states at loop heads, if `exports` is set.
+    at_heads: Vec<(NodeId, State<'c>)>,
+    exports: bool,
     /// The functions that must be analysed for arbitrary states.
     detached: BTreeSet<FuncId>,
     recursive: BTreeSet<FuncId>,
@@ -126,8 +183,11 @@ impl<'c> Analysis<'c> {
     }
 
     fn merge(&self, states: Vec<State<'c>>) -> Vec<State<'c>> {
-        let most = if self.steps > self.budget / 2 { 1 } else { MAX_STATES };
-        State::merge(states, self.precision.paths.min(most), most)
+        match self.context.pinned.get() {
+            _ if self.steps > self.budget / 2 => State::merge(states, 1, 1),
+            0 => State::merge(states, self.precision.paths, MAX_STATES),
+            _ => State::merge(states, self.precision.paths.min(4), MAX_STATES),
+        }
     }
 
     /// The states at the exit of the function that is entered at `start`.
@@ -177,6 +237,8 @@ impl<'c> Analysis<'c> {
         states: Vec<State<'c>>,
     ) -> Result<(Vec<State<'c>>, Frontier<'c>), Stop> {
         let mut frontier = Frontier::new();
+        self.at_heads
+            .extend(states.iter().filter(|_| self.exports).map(|state| (it.head, state.clone())));
         self.heads.push(it.head);
         self.step(it.head, states, &mut frontier)?;
         let mut exits = self.propagate(frontier, Some(it))?;
@@ -196,8 +258,13 @@ impl<'c> Analysis<'c> {
                 .into_iter()
                 .for_each(|(key, states)| frontier.entry(key).or_default().extend(states))
         };
-        let end = (self.steps + UNROLLING_STEPS).min(self.budget / 2);
-        for _ in 0..self.precision.unrolled {
+        let end = (self.steps + self.precision.unrolling_steps).min(self.budget / 2);
+        let unrolled = self.precision.unrolled.min(if self.context.pinned.get() > 0 {
+            NESTED_UNROLLING
+        } else {
+            u32::MAX
+        });
+        for _ in 0..unrolled {
             if states.is_empty() || self.steps > end {
                 break;
             }
@@ -205,11 +272,13 @@ impl<'c> Analysis<'c> {
             leave(exits);
             states = self.merge(arrivals);
         }
-        if self.context.pinned.get() > 0 {
-            // The cost of nested fixpoints multiplies.
-            states = State::merge(states, 1, 2);
-        }
-        for state in states {
+        // The cost of nested fixpoints multiplies.
+        let (keep, most) = if self.context.pinned.get() > 0 {
+            (1, 2)
+        } else {
+            (self.precision.paths.min(4), MAX_STATES)
+        };
+        for state in State::merge(states, keep, most) {
             leave(self.fixpoint(state, |this, states| this.iteration(it, states))?);
         }
         Ok(())
@@ -217,12 +286,17 @@ impl<'c> Analysis<'c> {
 
     /// The result of `iteration` from an inductive state. An iteration also returns the states from
     /// which the next one starts.
-    fn fixpoint<T>(&mut self, entry: State<'c>, iteration: impl Fn(&mut Self, Vec<State<'c>>) -> Result<(Vec<State<'c>>, T), Stop>) -> Result<T, Stop> {
+    fn fixpoint<T>(
+        &mut self,
+        entry: State<'c>,
+        iteration: impl Fn(&mut Self, Vec<State<'c>>) -> Result<(Vec<State<'c>>, T), Stop>,
+    ) -> Result<T, Stop> {
         let (context, mark, mut head) = (self.context, self.visited.len(), LoopHead::new(entry));
         let (pinned, mut outer) = (context.pinned.get(), context.comparisons.take());
-        let mut is_final = false;
+        let (exported, mut is_final) = (self.at_heads.len(), false);
         loop {
             self.visited.truncate(mark);
+            self.at_heads.truncate(exported);
             context.pinned.set(context.fresh() + 1);
             let (arrivals, exits) = iteration(self, vec![head.state.clone()])?;
             let comparisons = context.comparisons.take();
@@ -317,7 +391,8 @@ impl<'c> Analysis<'c> {
         if self.calls.contains(&callee) || self.calls.len() > MAX_DEPTH || self.steps > self.budget
         {
             self.defer(callee, args, &states);
-            let effects = self.effects.entry(callee).or_insert_with(|| Effects::of(program, callee));
+            let effects =
+                self.effects.entry(callee).or_insert_with(|| Effects::of(program, callee));
             for state in &mut states {
                 effects.apply(state);
                 result.into_iter().for_each(|result| state.havoc(result));
@@ -326,7 +401,11 @@ impl<'c> Analysis<'c> {
         }
         for (param, &arg) in function.params.iter().zip(args) {
             if !self.dead.unread_params(callee).contains(param) {
-                states = State::merge(assign(states, *param, arg), 2 * MAX_STATES, MAX_STATES);
+                states = State::merge(
+                    assign(states, *param, arg),
+                    2 * MAX_STATES.max(self.precision.paths),
+                    MAX_STATES,
+                );
             }
         }
         if self.recursive.contains(&callee) {

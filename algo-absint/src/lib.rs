@@ -21,16 +21,21 @@
 //!
 //! | Modules | Contents |
 //! |---|---|
-//! | `linear`, `constraints` | linear forms; their bounds by Fourier-Motzkin steps |
+//! | `linear`, `constraints`, `elimination` | linear forms; their bounds by Fourier-Motzkin steps |
 //! | `state`, `memory` | abstract states and their garbage collection |
 //! | `eval`, `assume`, `products` | machine arithmetic and conditions |
 //! | `join`, `widening` | anti-unification; loop invariants from templates |
 //! | `iterator`, `effects` | the iteration strategy, calls and trace partitioning |
+//! | `invariants` | states as conditions, for witnesses |
+//! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |
 
 mod assume;
 mod constraints;
 mod effects;
+mod elimination;
+mod engine;
 mod eval;
+mod invariants;
 mod iterator;
 mod join;
 mod linear;
@@ -39,4 +44,5 @@ mod products;
 mod state;
 mod widening;
 
-pub use iterator::{Feasible, PRECISIONS, Precision, feasible_edges};
+pub use engine::AbstractInterpreter;
+pub use iterator::{Feasible, PRECISIONS, Precision, feasible_edges, loop_invariants};

@@ -96,7 +96,9 @@ impl Linear {
 
     /// The greatest common divisor of the coefficients; 0 for a constant.
     pub(crate) fn content(&self) -> i128 {
-        self.terms().iter().fold(0, |all, term| gcd(all, term.1))
+        self.terms()
+            .iter()
+            .fold(0, |all, term| if all == 1 || term.1.abs() == 1 { 1 } else { gcd(all, term.1) })
     }
 
     /// The form `t` without constant whose coefficients are coprime, the last one positive, and the

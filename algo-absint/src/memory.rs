@@ -214,8 +214,14 @@ impl State<'_> {
     /// Makes the cells constant whose value is a form that has been found to be zero.
     pub(crate) fn note_terminators(&mut self, zero: &Linear) {
         let first_free = self.context.pinned.get();
-        let is_zero = |cell: &Cell| !zero.is_older(first_free) && !cell.address.terms().is_empty() && (cell.value == *zero || cell.value == zero.negated());
-        for contents in self.memory.values_mut().filter(|contents| contents.cells.iter().any(is_zero)) {
+        let is_zero = |cell: &Cell| {
+            !zero.is_older(first_free)
+                && !cell.address.terms().is_empty()
+                && (cell.value == *zero || cell.value == zero.negated())
+        };
+        for contents in
+            self.memory.values_mut().filter(|contents| contents.cells.iter().any(is_zero))
+        {
             let cells = Rc::make_mut(contents).cells.iter_mut().filter(|cell| is_zero(cell));
             cells.for_each(|cell| cell.value = Linear::constant(0));
         }
@@ -224,17 +230,16 @@ impl State<'_> {
     /// After a condition on `tested`, concludes that cells with different values have different
     /// addresses. This keeps a scan of a string before its terminator.
     pub(crate) fn separate_cells(&mut self, tested: &Linear) -> Result<(), Infeasible> {
-        let equalities = self.constraints.relations.iter().filter(|(_, range)| range.low == range.high);
-        let linked = equalities.filter(|(form, _)| form.symbols().any(|s| tested.coefficient(s) != 0));
-        let tested = Vec::from_iter(tested.symbols().chain(linked.flat_map(|(form, _)| form.symbols())));
+        let equalities =
+            self.constraints.relations.iter().filter(|(_, range)| range.low == range.high);
+        let linked =
+            equalities.filter(|(form, _)| form.symbols().any(|s| tested.coefficient(s) != 0));
+        let tested =
+            Vec::from_iter(tested.symbols().chain(linked.flat_map(|(form, _)| form.symbols())));
         let is_tested = |cell: &&Cell| cell.value.symbols().any(|symbol| tested.contains(&symbol));
         let mut distances = Vec::new();
         for contents in self.memory.values() {
-            for cell in contents
-                .cells
-                .iter()
-                .filter(is_tested)
-            {
+            for cell in contents.cells.iter().filter(is_tested) {
                 let (owner, range) =
                     (self.owner(&cell.address), self.constraints.interval(&cell.address));
                 let next = contents

@@ -24,11 +24,14 @@ impl State<'_> {
             return self.learn(product, Interval::NATURAL);
         }
         for ([c, d], other) in self.products().iter().filter(|other| other.1 != *product) {
-            for [shared, ours, same, theirs] in [[a, b, c, d], [a, b, d, c], [b, a, c, d], [b, a, d, c]] {
+            for [shared, ours, same, theirs] in
+                [[a, b, c, d], [a, b, d, c], [b, a, c, d], [b, a, d, c]]
+            {
                 if shared == same && self.constraints.entails(shared, Interval::NATURAL) {
                     let Interval { low, high } = self.constraints.bounds(&theirs.minus(ours));
                     for (gap, side) in [(low, Interval::NATURAL), (high, -Interval::NATURAL)] {
-                        let fact = other.minus(product).plus(-gap, shared).filter(|_| gap.abs() <= 16);
+                        let fact =
+                            other.minus(product).plus(-gap, shared).filter(|_| gap.abs() <= 16);
                         fact.iter().for_each(|fact| self.learn(fact, side));
                     }
                 }
@@ -38,15 +41,22 @@ impl State<'_> {
 
     /// After a condition on `tested`, bounds the factors of the products in it.
     pub(crate) fn narrow_factors(&mut self, tested: &Linear) -> Result<(), Infeasible> {
-        let is_tested = |value: &Linear| value.symbols().any(|symbol| tested.coefficient(symbol) != 0);
+        let is_tested =
+            |value: &Linear| value.symbols().any(|symbol| tested.coefficient(symbol) != 0);
         if !self.operations.values().any(is_tested) {
             return Ok(());
         }
         for ([a, b], product) in self.products().iter().filter(|product| is_tested(&product.1)) {
             let most = self.constraints.interval(product).abs().high;
             for (factor, other) in [(a, b), (b, a)] {
-                let bound = if a == b { Some(most.isqrt()) } else { most.checked_div(self.constraints.interval(other).abs().low) };
-                bound.map_or(Ok(()), |bound| self.constraints.restrict(factor, Interval::new(-bound, bound)))?;
+                let bound = if a == b {
+                    Some(most.isqrt())
+                } else {
+                    most.checked_div(self.constraints.interval(other).abs().low)
+                };
+                bound.map_or(Ok(()), |bound| {
+                    self.constraints.restrict(factor, Interval::new(-bound, bound))
+                })?;
             }
         }
         Ok(())

@@ -4,41 +4,35 @@
 use std::time::Duration;
 
 use algo_absint::{Feasible, PRECISIONS, feasible_edges};
-use cfa::{Op, Program};
+use cfa::Program;
 use cpa_core::{Assurance, Check, Cx, Outcome, Verdict};
 
 /// The name under which the pass is reported.
 pub(crate) const NAME: &str = "abstract interpretation";
 
 /// The greatest part of the remaining time for the first precision, and for each further one.
-const SHARES: [u32; 2] = [3, 20];
+const SHARES: [u32; 2] = [4, 40];
 /// The time that is shared if there is more.
-const MAX_TIME: Duration = Duration::from_secs(60);
+const MAX_TIME: Duration = Duration::from_secs(40);
 
 /// The feasible edges, at increasing precision while checks are open; `None` if time runs out.
 pub(crate) fn analyse(cx: &Cx, program: &Program, checks: &[Check]) -> Option<Feasible> {
     let share =
         |parts| cx.share(cx.remaining().map_or(MAX_TIME, |left| left.min(MAX_TIME)) / parts);
     let mut feasible = feasible_edges(&share(SHARES[0]), program, PRECISIONS[0]).ok()?;
-    for &precision in &PRECISIONS[1..] {
+    for &precision in &PRECISIONS[1..3] {
         if checks.iter().all(|check| is_proved(program, &feasible, check)) {
             break;
         }
-        let Ok(finer) = feasible_edges(&share(SHARES[1]), program, precision) else { break };
-        feasible = feasible.meet(&finer);
+        if let Ok(finer) = feasible_edges(&share(SHARES[1]), program, precision) {
+            feasible = feasible.meet(&finer);
+        }
     }
     Some(feasible)
 }
 
 pub(crate) fn is_proved(program: &Program, feasible: &Feasible, check: &Check) -> bool {
     !check.targets.iter().any(|&target| feasible.reaches(program, target))
-}
-
-/// Whether an unsupported construct may be reached.
-pub(crate) fn is_partial(program: &Program, feasible: &Feasible) -> bool {
-    program
-        .edge_ids()
-        .any(|id| feasible.contains(id) && matches!(program.edge(id).op, Op::Unsupported { .. }))
 }
 
 /// The outcome of the discharged checks.

@@ -45,6 +45,11 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
             Box::new(cpa_interval::BranchAndBound::new(program, targets, max_bytes))
         }
         Technique::Intervals => Box::new(cpa_interval::IntervalProver::new(program, targets)),
+        Technique::AbstractInterpretation => Box::new(algo_absint::AbstractInterpreter::new(
+            program,
+            targets,
+            config.absint_precision as usize,
+        )),
         Technique::Summaries => Box::new(Summaries::new(program, targets)),
         Technique::Contracts => Box::new(Contracts::new(&program, &targets, &task.manager()?)),
         Technique::Execution => {

@@ -26,8 +26,6 @@ choice! {
         Memory = "memory",
         /// Allocates objects dynamically.
         Allocation = "allocation",
-        /// Frees objects.
-        Deallocation = "deallocation",
         /// Uses floating-point arithmetic.
         Floats = "floats",
         /// Multiplies variables or divides by one.
@@ -36,23 +34,23 @@ choice! {
         Reactive = "reactive",
         /// Has more than 10,000 edges.
         Large = "large",
-        /// All targets are syntactically unreachable.
-        Unreachable = "unreachable",
+        /// Is checked for run-time errors.
+        Guards = "guards",
     }
 }
 
 /// The minimum number of comparison edges of a reactive system.
 const MANY_COMPARISONS: usize = 40;
 
-/// The features of a program with these error locations.
-pub fn features(program: &Program, targets: &BTreeSet<NodeId>) -> BTreeSet<Feature> {
+/// The features of a program.
+pub fn features(program: &Program) -> BTreeSet<Feature> {
     let mut found = BTreeSet::new();
     let seen = vec![false; program.exprs.len()];
     let mut scanner = Scanner { program, found: &mut found, seen, branches: 0, comparisons: 0 };
     let (functions, edges) = scanner.reachable();
     let Scanner { branches, comparisons, .. } = scanner;
-    if !program.leading_to(targets).contains(&program.entry) {
-        found.insert(Feature::Unreachable);
+    if program.checks_run_time_errors() {
+        found.insert(Feature::Guards);
     }
     if edges > 10_000 {
         found.insert(Feature::Large);
@@ -93,15 +91,23 @@ impl Scanner<'_> {
         let mut open = vec![program.entry];
         let mut visited = vec![false; program.nodes.len()];
         let mut edges = 0;
+        let faults = BTreeSet::from_iter(program.guards.iter().filter_map(|guard| guard.target));
         while let Some(node) = open.pop() {
             if std::mem::replace(&mut visited[node.index()], true) {
                 continue;
             }
+            let successors =
+                Vec::from_iter(program.node(node).leaving.iter().map(|&id| program.edge(id).dst));
+            let is_guard = !faults.is_empty()
+                && (successors.first() == successors.last()
+                    || successors.iter().any(|next| faults.contains(next)));
             for &edge in &program.node(node).leaving {
                 let edge = program.edge(edge);
                 edges += 1;
                 self.operation(&edge.op);
-                if let Op::Assume { cond, .. } = edge.op {
+                if let Op::Assume { cond, .. } = edge.op
+                    && !is_guard
+                {
                     self.branches += 1;
                     self.comparisons += usize::from(self.compares(cond));
                 }
@@ -137,11 +143,9 @@ impl Scanner<'_> {
                 self.found.insert(Feature::Allocation);
                 Some(Feature::Memory)
             }
-            Op::Free { .. } => {
-                self.found.insert(Feature::Deallocation);
+            Op::Load { .. } | Op::Store { .. } | Op::Zero { .. } | Op::Free { .. } => {
                 Some(Feature::Memory)
             }
-            Op::Load { .. } | Op::Store { .. } | Op::Zero { .. } => Some(Feature::Memory),
         };
         self.found.extend(feature);
         op.operands().into_iter().for_each(|expr| self.expression(expr));
@@ -196,10 +200,7 @@ mod tests {
 
     fn names(text: &str) -> Vec<String> {
         let program = program(text);
-        features(&program, &BTreeSet::from([program.entry]))
-            .iter()
-            .map(crate::config::OptionValue::show)
-            .collect()
+        features(&program).iter().map(crate::config::OptionValue::show).collect()
     }
 
     #[test]
@@ -207,7 +208,7 @@ mod tests {
         let unreachable = |text: &str| {
             let program = program(&format!("void reach_error(void) {{ }} {text}"));
             let targets = program.targets(&Property::default_errors());
-            features(&program, &targets).contains(&Feature::Unreachable)
+            !program.leading_to(&targets).contains(&program.entry)
         };
         assert!(unreachable("int main(void) { int x; while (x) x--; return 0; }"));
         assert!(unreachable("void f(void) { reach_error(); } int main(void) { return 0; }"));
@@ -227,7 +228,7 @@ mod tests {
     fn features_of_small_programs() {
         assert!(names("int main(void) { return 0; }").is_empty());
         let objects = "void *malloc(unsigned long); void free(void *); int main(void) { free(malloc(4)); return 0; }";
-        assert_eq!(names(objects), ["memory", "allocation", "deallocation"]);
+        assert_eq!(names(objects), ["memory", "allocation"]);
         let text = "int __VERIFIER_nondet_int(void); int f(int n) { return n > 0 ? f(n - 1) : 0; }
             int main(void) { int x = __VERIFIER_nondet_int(); while (x > 0) { x = x - f(x * x); } return 0; }";
         assert_eq!(names(text), ["inputs", "loops", "recursion", "cyclic", "nonlinear"]);

@@ -134,7 +134,8 @@ impl<'a> Portfolio<'a> {
         let result = SearchReport { log, ..SearchReport::new(targets.clone(), cancelled) };
         Ok(Self {
             verifier,
-            meter, program: Arc::clone(program),
+            meter,
+            program: Arc::clone(program),
             cores,
             waiting: (0..runners.len()).collect(),
             runners,

@@ -59,12 +59,8 @@ impl Verifier {
         let mut outcomes = BTreeMap::new();
         let (mut open, mut unreachable, mut residual) =
             (checks.to_vec(), BTreeSet::new(), Arc::clone(program));
-        // Witnesses of plain reachability need the invariants of the other engines.
-        let is_wanted = self.config.discharge
-            && (program.checks_run_time_errors() || std::env::var("ABSINT").is_ok());
+        let is_wanted = self.config.discharge && program.checks_run_time_errors();
         let feasible = is_wanted.then(|| discharge::analyse(&cx, program, checks)).flatten();
-        let feasible = feasible
-            .filter(|f| program.checks_run_time_errors() || !discharge::is_partial(program, f));
         if let Some(feasible) = &feasible {
             let proved = Vec::from_iter(
                 open.extract_if(.., |check| discharge::is_proved(program, feasible, check)),
@@ -72,7 +68,17 @@ impl Verifier {
             let is_dead =
                 |check: &&Check| !check.tests.iter().any(|&node| feasible.reaches(program, node));
             unreachable.extend(proved.iter().filter(is_dead).map(|check| check.id));
-            if std::env::var("OPEN").is_ok() { eprintln!("absint {:?} proved {} open {}", cx.elapsed(), proved.len(), open.len()); for c in open.iter().take(8) { eprintln!("  open {:?} {} {}", c.kind, program.location(c.span).line, program.text(c.span).chars().take(60).collect::<String>()); } } // DEBUG
+            if std::env::var("OPEN").is_ok() {
+                eprintln!("absint {:?} proved {} open {}", cx.elapsed(), proved.len(), open.len());
+                for c in open.iter().take(8) {
+                    eprintln!(
+                        "  open {:?} {} {}",
+                        c.kind,
+                        program.location(c.span).line,
+                        program.text(c.span).chars().take(60).collect::<String>()
+                    );
+                }
+            } // DEBUG
             let proof = discharge::proof(program);
             run.decided(&Vec::from_iter(&proved), &proof);
             outcomes.extend(proved.iter().map(|check| (check.id, proof.clone())));
@@ -83,7 +89,13 @@ impl Verifier {
             );
             let (found_by, log) =
                 (Some(discharge::NAME.into()), vec![(run.meter.start.elapsed(), event)]);
+            let exports = self.invariants && open.is_empty() && !program.loops.heads.is_empty();
+            let invariants = exports
+                .then(|| algo_absint::loop_invariants(&cx, program).ok())
+                .flatten()
+                .unwrap_or_default();
             run.searches.push(SearchReport {
+                invariants,
                 found_by,
                 log,
                 ..SearchReport::new(targets(&proved), proof)
@@ -118,7 +130,7 @@ impl Verifier {
         let schedule = Schedule::of(&self.config)?;
         let targets = targets(checks);
         let slice = self.slice(&schedule, program, &targets);
-        Ok(schedule.explain(&features(slice.as_ref().map_or(program, |s| &s.program), &targets)))
+        Ok(schedule.explain(&features(slice.as_ref().map_or(program, |s| &s.program))))
     }
 
     /// The slice to analyse, if slicing is enabled and removes something.
@@ -160,7 +172,7 @@ impl Algorithm for Run<'_> {
         targets: &BTreeSet<NodeId>,
     ) -> Result<Outcome, Error> {
         let portfolio = |program: &Arc<Program>, log| {
-            let stages = self.schedule.applicable(&features(program, targets));
+            let stages = self.schedule.applicable(&features(program));
             Portfolio::spawn(self.verifier, &self.meter, program, targets, stages, log)?.run(cx)
         };
         let event = |text: &str| (self.meter.start.elapsed(), text.to_owned());

@@ -296,7 +296,7 @@ impl ModelChecker {
             }
             if !self.current.widening.widened {
                 let text = "no inputs were found for an abstract error path".to_string();
-                return Ok(Verdict::Unknown(Reason::Unconfirmed(text)));
+                return Ok(Verdict::Unknown(Reason::Imprecise(text)));
             }
             self.begin(self.current.widening.limit.saturating_mul(self.options.factor));
         }

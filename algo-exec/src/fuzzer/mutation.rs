@@ -40,7 +40,7 @@ enum Distribution {
     Constant,
     /// Boundary values of the type.
     Extreme,
-    /// Uniformly random bits.
+    /// Random bits; half of the integers are also of random length.
     Any,
     /// One more than last time.
     Counting,
@@ -227,7 +227,10 @@ impl InputGenerator {
                 2 | 3 => ty.max(),
                 _ => ty.min(),
             },
-            Distribution::Any => i128::from(random.next_u64()),
+            Distribution::Any => {
+                let unused = random.random_range(0..2 * ty.bits).saturating_sub(ty.bits);
+                i128::from(random.next_u64() >> (64 - ty.bits + unused))
+            }
             Distribution::Counting => self.count,
             Distribution::CountingDown => -self.count,
         };

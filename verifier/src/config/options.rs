@@ -89,8 +89,10 @@ options! {
     /// Analyse a backward slice of the program. If a counterexample cannot be reproduced on the
     /// original, the analysis restarts there. Ignored with loop abstraction.
     "cfa.slice" slice: bool = "false";
-    /// Prove as many checks as possible by relational abstract interpretation, and analyse only the
-    /// others.
+    /// The first precision of relational abstract interpretation, from 0 to 4.
+    "absint.precision" absint_precision: u32 = "0";
+    /// If run-time errors are checked, first prove as many checks as possible by abstract
+    /// interpretation, and analyse only the others.
     "analysis.discharge" discharge: bool = "false";
     /// Replace loops by abstractions, and refine those that are too coarse.
     "loopabs.enabled" loop_abstraction: bool = "false";

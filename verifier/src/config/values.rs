@@ -137,6 +137,8 @@ choice! {
         Intervals = "INTERVALS",
         /// Explicit-state model checking.
         ExplicitState = "EXPLICIT_STATE",
+        /// Relational abstract interpretation.
+        AbstractInterpretation = "ABSINT",
         /// Symbolic execution with loop summaries.
         Summaries = "SUMMARIES",
         /// Inference of inductive contracts for recursive functions.

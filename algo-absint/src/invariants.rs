@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Export of abstract states as conditions on program variables.
+
+use cfa::{BinOp, CmpOp, ExprId, Exprs, FuncId, IntTy, Scope};
+use itertools::Itertools;
+use numeric::Interval;
+
+use crate::state::State;
+
+/// The most variables whose pairs are related.
+const MAX_RELATED: usize = 8;
+
+/// Holds a small combination of 32-bit variables exactly.
+const WIDE: IntTy = IntTy { bits: 64, signed: true };
+
+impl State<'_> {
+    /// The bounds of the source variables of a function, and the relations between pairs of them.
+    pub(crate) fn facts(&self, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {
+        let (program, mut facts, mut related) = (self.context.program, Vec::new(), Vec::new());
+        for (&var, value) in &self.vars {
+            let (data, range) = (program.var(var), self.constraints.bounds(value));
+            let is_visible = !data.temporary
+                && !data.truth
+                && [Scope::Global, Scope::Local(func)].contains(&data.scope);
+            // The bounds of an address hold only in the reference placement.
+            let may_be_address = !program.regions.is_empty()
+                && data.ty == program.machine.size_type()
+                && range.high >= program.machine.first_address().into();
+            if is_visible && data.float.is_none() && !may_be_address && range.fits(data.ty) {
+                let var = exprs.var(var, data.ty);
+                facts.extend(within(exprs, var, range, Interval::of_type(data.ty)));
+                if data.ty.bits <= 32 && range.low < range.high && related.len() < MAX_RELATED {
+                    related.push((exprs.cast(var, WIDE), value, range));
+                }
+            }
+        }
+        for pair in related.iter().permutations(2) {
+            let (&(x, a, of_x), &(y, b, of_y)) = (pair[0], pair[1]);
+            let ratio =
+                b.terms().last().map_or(0, |&(symbol, factor)| a.coefficient(symbol) / factor);
+            let factor = if ratio == 0 { 1 } else { ratio };
+            let Some(form) = a
+                .plus(-factor, b)
+                .filter(|_| factor.abs() < 1 << 16 && (x < y || factor.abs() > 1))
+            else {
+                continue;
+            };
+            let scale = exprs.constant(WIDE, factor.abs());
+            let scaled = exprs.binary(BinOp::Mul, scale, y);
+            let sum = exprs.binary(if factor < 0 { BinOp::Add } else { BinOp::Sub }, x, scaled);
+            facts.extend(within(
+                exprs,
+                sum,
+                self.constraints.bounds(&form),
+                of_x - of_y * Interval::constant(factor),
+            ));
+        }
+        facts
+    }
+}
+
+/// The conditions that confine a value to `range`, given that it lies in `known`.
+fn within(exprs: &mut Exprs, value: ExprId, range: Interval, known: Interval) -> Vec<ExprId> {
+    let [low, high] = [range.low.max(known.low), range.high.min(known.high)]
+        .map(|bound| exprs.constant(exprs.ty(value), bound));
+    if low == high {
+        return vec![exprs.cmp(CmpOp::Eq, value, low)];
+    }
+    let sides = [(range.low > known.low, low, value), (range.high < known.high, value, high)];
+    sides
+        .into_iter()
+        .filter(|side| side.0)
+        .map(|(_, left, right)| exprs.cmp(CmpOp::Le, left, right))
+        .collect()
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Every branch that the interpreter takes in a random program must be feasible. `SEEDS=FROM..TO`
+//! selects other programs.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use algo_absint::{PRECISIONS, feasible_edges};
+use cfa::{Category, IntTy, MachineModel};
+use cfa_interp::{Code, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cpa_core::Cx;
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
+
+/// A grammar whose non-terminals are capital letters. The first two alternatives end the recursion.
+fn alternatives(symbol: char) -> Option<&'static [&'static str]> {
+    Some(match symbol {
+        'V' => &["i", "j", "i", "j", "n", "u", "c", "w", "g"],
+        'K' => &["0", "1", "1", "2", "3", "4", "7", "(-1)", "255", "2147483647"],
+        'R' => &["<", "<=", "!=", "==", ">", ">="],
+        'O' => &["+", "-", "+", "-", "*", "&", "|", "^"],
+        'M' => &["a[X]", "h[X]", "*p", "s[X]", "*t", "z[X]", "((char *)a)[X]", "q->x", "r.y"],
+        'X' => &["V & 3", "1", "0", "i", "j", "n - 1", "u % n"],
+        'E' => &[
+            "V",
+            "K",
+            "V",
+            "M",
+            "(E O E)",
+            "(V O K)",
+            "(E / 3)",
+            "(E % 4)",
+            "(E >> 1)",
+            "(E << 2)",
+            "(E % (V | 1))",
+            "(C ? E : E)",
+            "(unsigned char)E",
+            "(long long)E",
+            "~E",
+            "(C)",
+            "nondet_int()",
+        ],
+        'C' => &[
+            "V R V",
+            "V R K",
+            "E R E",
+            "M R K",
+            "M R M",
+            "(C && C)",
+            "(C || C)",
+            "*t",
+            "nondet_int()",
+        ],
+        'S' => &[
+            "V += K; P",
+            "V = E; P",
+            "M = E; P",
+            "V--; M = K;",
+            "S S",
+            "if (C) { S } else { S } P",
+            "if (C) { S }",
+            "for (i = K; i R n; i++) { S } P",
+            "for (j = n; j-- > 0;) { S S } P",
+            "while (C) { S V++; if (C) break; } P",
+            "while (*t) { t++; S } P",
+            "for (p = h; p < h + n - 1; p++) { S } P",
+            "p = C ? a + 1 : z;",
+            "if (C) t = (char *)a;",
+            "V = f(E, V); P",
+            "if (C) q = calloc(1, sizeof r);",
+            "if (C) h = p = malloc(32);",
+            "if (C) goto end;",
+        ],
+        'P' => &["if (V R K) e();", "if (V R V) e();", "if (C) e(); if (M R K) e();"],
+        _ => return None,
+    })
+}
+
+const TEMPLATE: &str = "int g, z[4]; struct pair { int x, y; } r; void e(void) {}
+    int f(int x, int y) { if (x R K) g++, z[1] = y; if (y > 0 && y < 9) return f(x O K, y - 1); return x; }
+    int main(void) { int i = K, j = K, n = nondet_int(), a[4] = {1, 2}; unsigned u = K; char c = K; long w = nondet_int();
+      if (n < 1 || n > 8) return 0;
+      int *h = calloc(n + 3, 4), *p = h; char *s = malloc(n + 3), *t = s; struct pair *q = &r; s[n] = 0;
+      S S S end: P }";
+
+fn expand(text: &str, depth: u32, random: &mut Pcg64Mcg) -> String {
+    let symbol = |symbol: char| match alternatives(symbol) {
+        Some(all) => {
+            let count = if depth > 2 && "SEC".contains(symbol) { 2 } else { all.len() };
+            expand(all[random.random_range(0..count)], depth + 1, random)
+        }
+        None => symbol.to_string(),
+    };
+    text.chars().map(symbol).collect()
+}
+
+struct RandomInputs(Pcg64Mcg);
+
+impl Inputs for RandomInputs {
+    fn value(&mut self, _: InputRequest, ty: IntTy) -> Option<i128> {
+        [0, 0, 1, 1, 2, 3, 4, 8, -1, 255, ty.min(), ty.max()].choose(&mut self.0).copied()
+    }
+
+    fn byte(&mut self, _: InputRequest, _: u64) -> Option<u8> {
+        [0, 1, 2, 255].choose(&mut self.0).copied()
+    }
+}
+
+#[test]
+fn executions_are_contained() {
+    let seeds = std::env::var("SEEDS").unwrap_or("0..60".into());
+    let (from, to) = seeds.split_once("..").unwrap();
+    let mut infeasible = 0;
+    for seed in from.parse().unwrap()..to.parse().unwrap() {
+        let mut inputs = RandomInputs(Pcg64Mcg::seed_from_u64(seed));
+        let text = expand(TEMPLATE, 0, &mut inputs.0);
+        let categories = if seed % 5 == 0 { &Category::DEFAULT[..] } else { &[Category::Memory] };
+        let program = crate::load(
+            &text,
+            categories,
+            [MachineModel::Ilp32, MachineModel::Lp64][seed as usize % 2],
+        );
+        let precision =
+            algo_absint::Precision { unrolling_steps: 300, ..PRECISIONS[seed as usize % 3] };
+        let feasible = feasible_edges(&Cx::unlimited(), &program, precision)
+            .unwrap_or_else(|stop| panic!("{stop} for seed {seed}:\n{text}"));
+        let code = Code::new(
+            &program,
+            &Setup { coverage: true, ..Setup::new(&BTreeSet::new(), Storage::Inputs) },
+        );
+        let mut interpreter = Interpreter::new(Rc::new(code.unwrap()), 1 << 24);
+        for _ in 0..200 {
+            interpreter.reset();
+            interpreter.run(&mut inputs, 300);
+        }
+        for edge in program.edge_ids().filter(|&edge| !feasible.contains(edge)) {
+            infeasible += 1;
+            let span = program.edge(edge).span;
+            assert!(
+                !interpreter.is_covered(edge),
+                "seed {seed}: {} {}\n{text}",
+                program.location(span),
+                program.text(span)
+            );
+        }
+    }
+    assert!(infeasible > 0);
+}
