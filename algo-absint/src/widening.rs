@@ -115,10 +115,15 @@ impl<'c> LoopHead<'c> {
             );
         }
         for (&region, ours) in &self.state.memory {
-            let theirs = &other.memory.get(&region)?.constants;
-            (Rc::ptr_eq(&ours.constants, theirs)
-                || ours.constants.iter().all(|(at, cell)| theirs.get(at) == Some(cell)))
-            .then_some(())?;
+            let theirs = Rc::clone(&other.memory.get(&region)?.constants);
+            if !Rc::ptr_eq(&ours.constants, &theirs) {
+                for (&at, &(ty, value)) in
+                    ours.constants.iter().filter(|(at, cell)| theirs.get(at) != Some(cell))
+                {
+                    let found = other.peek(region, &Linear::constant(at), ty)?.as_constant()?;
+                    (ty.wrap(found) == ty.wrap(value)).then_some(())?;
+                }
+            }
             for cell in &ours.cells {
                 equations.push((&cell.value, other.peek(region, &cell.address, cell.ty)?));
             }

@@ -179,6 +179,8 @@ impl<'a> Lower<'a> {
         let cfa::ir::ExprKind::Var(temporary) = self.exprs.get(value).kind else { return None };
         let last = self.graph.edges.last().filter(|edge| edge.dst == self.cur)?;
         let target = match &last.op {
+            // The address of a local is used again.
+            Op::Alloc { .. } if self.checks.is_local(value) => return None,
             Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. } => *var,
             Op::Call { result: Some(result), .. } => *result,
             _ => return None,

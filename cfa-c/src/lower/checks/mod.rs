@@ -84,6 +84,11 @@ impl Checks {
         self.has(Fault::OutOfBoundsRead)
     }
 
+    /// Whether an expression is the address of a local object.
+    pub(super) fn is_local(&self, address: ExprId) -> bool {
+        self.locals.contains_key(&address)
+    }
+
     pub(super) fn has_leaks(&self) -> bool {
         self.has(Fault::MemoryLeak) || self.has(Fault::UnfreedMemory)
     }

@@ -1,0 +1,4 @@
+// expect: TRUE
+int main(void) {
+  ERROR: return 0;
+}

@@ -1,0 +1,7 @@
+// expect: FALSE
+// run: --checks conversion
+// output: implicit conversion
+int input(void);
+int main(void) {
+  char c = input() & 255;
+}

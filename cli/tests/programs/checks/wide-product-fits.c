@@ -1,0 +1,6 @@
+// expect: TRUE
+int input(void);
+int main(void) {
+  long long a = input(), b = input();
+  return a * b + a - b > 0;
+}
