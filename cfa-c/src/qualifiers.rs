@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Type qualifiers (C17 6.7.3). They do not affect values, so they are stored separately from
-//! `Type`: `_Atomic` affects alignment, and `volatile` the reported assumptions.
+//! `Type`: `_Atomic` affects alignment, `const` the checks, and `volatile` the reported assumptions.
 
 use std::rc::Rc;
 
@@ -8,6 +8,7 @@ use crate::ast::Declarator;
 
 #[derive(Clone, Copy, PartialEq, Default, Debug)]
 pub(crate) struct Qualifiers {
+    pub(crate) constant: bool,
     pub(crate) volatile: bool,
     pub(crate) atomic: bool,
 }
@@ -41,6 +42,7 @@ impl Qualification {
     pub(crate) fn with(&self, more: Qualifiers) -> Self {
         let own = self.top();
         let all = Qualifiers {
+            constant: own.constant || more.constant,
             volatile: own.volatile || more.volatile,
             atomic: own.atomic || more.atomic,
         };

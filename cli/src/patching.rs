@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::thread;
 
 use cfa::encoding::encode;
-use cfa::{MachineModel, Program};
+use cfa::{Category, MachineModel, Program};
 use clap::Parser;
 use cpa_core::{CancelToken, Check, Engine, Until, Verdict};
 use loopabs::{Augmented, Emitter, Loops, Purpose, Report, Strategy, unified_diff};
@@ -30,7 +30,8 @@ use crate::{Failure, limits};
 ///
 /// Reports which strategies apply to each loop. h (havoc), n (naive), o (output abstraction) and i
 /// (invariants from k-induction) over-approximate the loop; c (constant extrapolation) and p (phase
-/// extrapolation) are exact. If an emitted program is safe, so is the original. Exit codes: 0, 1
+/// extrapolation) are exact. If an emitted program passes the selected checks, so does the
+/// original; without --checks or --spec, these are only the assertions. Exit codes: 0, 1
 /// for invalid arguments or input, 2 if no abstraction leads to a proof.
 #[derive(Clone, Parser, Debug)]
 #[command(name = "cpa-loopabs", version, max_term_width = 100)]
@@ -128,6 +129,12 @@ impl<'a> Job<'a> {
             Err(format!("--loops {missing}: no loop statement begins there"))?;
         }
         print(&format!("Data model: {}", job.program.machine))?;
+        let checks = match (&args.input.spec, &args.input.checks) {
+            (Some(_), _) => job.input.property.name().to_string(),
+            (_, Some(list)) => Vec::from_iter(list.iter().map(ToString::to_string)).join(", "),
+            _ => Category::Assertions.to_string(),
+        };
+        print(&format!("Abstractions are valid for these checks only: {checks}"))?;
         // Summaries do not rely on the front end's model of undefined functions, unless asked to.
         let skip = job.input.options.undefined_functions == cfa::UndefinedFunctions::Skip;
         let is_about_undefined = |text: &str| {
@@ -156,7 +163,11 @@ impl<'a> Job<'a> {
         let mut config = Config::preset(&args.preset)?;
         config.set("limits.time.cpu", &args.timelimit)?;
         args.strategies.iter().try_for_each(|list| config.set("loopabs.strategies", list))?;
-        let input = Input::read(&args.programs, &args.input, &config)?;
+        let mut selection = args.input.clone();
+        if selection.spec.is_none() {
+            selection.checks.get_or_insert_with(|| vec![Category::Assertions]);
+        }
+        let input = Input::read(&args.programs, &selection, &config)?;
         let originals = args.programs.iter().map(|p| input::read(p)).collect::<Result<_, _>>()?;
         let options = cfa::Options { loop_sites: true, ..input.options.clone() };
         let program = input::load(&input.sources, &options)?;

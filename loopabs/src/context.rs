@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::{Edge, LoopGraph, LoopSite, NodeId, Op, Program};
+use cfa::{Edge, HavocOrigin, LoopGraph, LoopSite, NodeId, Op, Program};
 use cpa_core::Invariants;
 
 use crate::effects::{Effects, Facts};
@@ -52,6 +52,20 @@ impl<'p> Site<'p> {
                 .any(|edge| graph.nodes.contains(&program.edge(*edge).src))
         };
         let graph = statement.graph.as_ref().filter(iterates).ok_or("the loop never repeats")?;
+        let effects = facts.effects(graph);
+        if facts.changes_shadow_state(graph, &effects) {
+            return Err(
+                "the loop changes provenance, lifetimes or initialisation, which are checked"
+                    .to_owned(),
+            );
+        }
+        // An endless loop has a leak check only as long as it is a loop.
+        let mut edges = graph.nodes.iter().flat_map(|node| &program.node(*node).leaving);
+        if edges.any(|edge| {
+            matches!(facts.op(*edge), Op::Havoc { origin: HavocOrigin::LeakedObject(_), .. })
+        }) {
+            return Err("leaks are checked within the loop".to_owned());
+        }
         let mut condition = BTreeSet::new();
         let mut worklist = vec![graph.test];
         while let Some(node) = worklist.pop() {
@@ -60,15 +74,7 @@ impl<'p> Site<'p> {
                     .extend(program.node(node).leaving.iter().map(|edge| program.edge(*edge).dst));
             }
         }
-        Ok(Self {
-            program,
-            facts,
-            statement,
-            graph,
-            invariants,
-            effects: facts.effects(graph),
-            condition,
-        })
+        Ok(Self { program, facts, statement, graph, invariants, effects, condition })
     }
 
     pub(crate) fn file(&self) -> &'p File<'p> {

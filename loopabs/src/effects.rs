@@ -63,6 +63,8 @@ pub(crate) struct Facts<'p> {
     pub(crate) asynchronous: Option<String>,
     /// An unsupported attribute or pragma, which may affect any statement.
     pub(crate) pervasive: Option<String>,
+    /// The locations at which each ghost variable is read.
+    ghost_reads: BTreeMap<VarId, Vec<NodeId>>,
     /// The locations of each function.
     nodes: Vec<Vec<NodeId>>,
     /// The direct callees of each function.
@@ -82,7 +84,11 @@ impl<'p> Facts<'p> {
         let mut calls = vec![BTreeSet::new(); program.funcs.len()];
         let mut unknown = BTreeMap::new();
         let mut pervasive = None;
+        let mut ghost_reads: BTreeMap<VarId, Vec<NodeId>> = BTreeMap::new();
         for edge in &program.edges {
+            for var in program.read_by(&edge.op).into_iter().filter(|var| program.var(*var).ghost) {
+                ghost_reads.entry(var).or_default().push(edge.src);
+            }
             if let Op::Call { callee, .. } = edge.op {
                 calls[program.node(edge.src).func.index()].insert(callee);
             } else if let Op::Unsupported { construct } = &edge.op {
@@ -109,6 +115,7 @@ impl<'p> Facts<'p> {
             missing_code: None,
             asynchronous: None,
             pervasive,
+            ghost_reads,
             nodes,
             calls,
         };
@@ -221,6 +228,31 @@ impl<'p> Facts<'p> {
             }
         }
         found
+    }
+
+    /// Whether a loop changes shadow state that a later iteration or the code after it may read.
+    pub(crate) fn changes_shadow_state(&self, graph: &LoopGraph, effects: &Effects) -> bool {
+        let program = self.program;
+        let mut ghosts = effects.vars.iter().filter(|var| program.var(**var).ghost);
+        effects.stores.iter().any(|edge| program.is_shadow(&program.edge(*edge).op))
+            || ghosts
+                .any(|&var| program.var(var).scope == Scope::Global || self.is_live(var, graph))
+    }
+
+    /// Whether a local ghost variable is live at the head or the exit of a loop.
+    fn is_live(&self, var: VarId, graph: &LoopGraph) -> bool {
+        let mut worklist = self.ghost_reads.get(&var).cloned().unwrap_or_default();
+        let mut live = BTreeSet::new();
+        while let Some(node) = worklist.pop() {
+            if live.insert(node) {
+                let edges =
+                    self.program.node(node).entering.iter().map(|id| self.program.edge(*id));
+                worklist.extend(
+                    edges.filter(|edge| edge.op.written() != Some(var)).map(|edge| edge.src),
+                );
+            }
+        }
+        live.contains(&graph.head) || graph.exit.is_some_and(|exit| live.contains(&exit))
     }
 
     pub(crate) fn effects(&self, graph: &LoopGraph) -> Effects {

@@ -26,6 +26,7 @@ pub(super) enum Assumption {
     /// One of [`crate::library::names::assumption`].
     Library(&'static str),
     NoModel(String),
+    ValidArguments(String),
     Interposed(&'static str),
     GlibcResult(String),
 }
@@ -44,6 +45,9 @@ impl fmt::Display for Assumption {
                 "'{name}' of the C library, which is not modelled, returns, changes only \
                  variables of the library, and does not call back"
             ),
+            Self::ValidArguments(name) => {
+                write!(f, "'{name}' makes no invalid access through its arguments and frees none")
+            }
             Self::Interposed(name) => write!(
                 f,
                 "the program's own '{name}' is not called by internals of the C library or by \

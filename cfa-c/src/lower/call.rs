@@ -394,7 +394,9 @@ impl<'a> Lower<'a> {
             Expr::Ident(name) => name.starts_with("__") && self.lookup(name).is_none(),
             _ => false,
         };
-        let texts: Vec<bool> = args.iter().map(is_text).collect();
+        let texts: Vec<bool> = (args.iter().enumerate())
+            .map(|(at, arg)| is_text(arg) && !self.needs_literal(name, at))
+            .collect();
         let has_condition = AssertionFunction::named(name) == Some(AssertionFunction::Conditional);
         let values = self.values_except(call, |at| texts[at] && !(has_condition && at == 0));
         if let Some(value) = self.assertion(name, func, &values, range) {
@@ -483,6 +485,9 @@ impl<'a> Lower<'a> {
             UndefinedFunctions::Havoc => !may_write,
             UndefinedFunctions::Skip => true,
         };
+        if supported {
+            self.check_skipped_call(call, values);
+        }
         if !supported {
             self.unsupported(
                 format!("call of '{name}'{}", if in_library { NO_MODEL } else { NO_BODY }),

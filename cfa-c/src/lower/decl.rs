@@ -238,6 +238,7 @@ impl<'a> Lower<'a> {
                     let binding = self.static_binding(&full, name, ty, taken, more);
                     self.bind(name, binding.clone(), Some(name_range.1));
                     self.static_init(&binding, false, *init, *range);
+                    self.protect_constant(name, &binding);
                 }
                 (Storage::None, ty) => self.local(name, ty, *init, *range),
             }

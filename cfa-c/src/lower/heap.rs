@@ -41,6 +41,7 @@ impl<'a> Lower<'a> {
         let params = [first.clone(), size_type];
         let values = self.values(call, &params);
         self.call_site(call.name, range);
+        self.check_preconditions(call, &values);
         let exprs: Vec<ExprId> = values
             .into_iter()
             .zip(&params)
@@ -59,6 +60,7 @@ impl<'a> Lower<'a> {
                 lower.fresh_object(size, AllocKind::Heap, true, range)
             }),
             "realloc" => {
+                self.check_freeable(first, range);
                 let of = self.element_type(args[0]);
                 // glibc frees an object that is resized to 0 bytes.
                 let is_empty = self.exprs.not(size);
@@ -177,7 +179,11 @@ impl<'a> Lower<'a> {
         let fewer = self.exprs.cmp(CmpOp::Lt, before, size);
         let kept = self.exprs.ite(fewer, before, size);
         let kept = self.saved(kept, range);
+        let first = self.graph.edges.len();
         self.copy_elements(new, old, kept, of, range);
+        if self.is_checked(cfa::Fault::InvalidFree) {
+            self.checks.valid_edges.extend(first..self.graph.edges.len());
+        }
         self.emit(Op::Free { addr: old }, range);
         self.flow_to(after, range);
         new

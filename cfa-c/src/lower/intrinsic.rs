@@ -10,8 +10,8 @@
 //! | `__new_stream()` | a pointer to a new `FILE` |
 //! | `__unsupported("what")` | an unsupported edge |
 
-use cfa::Choice;
 use cfa::ir::{AllocKind, HavocOrigin, Op};
+use cfa::{Choice, Scope, VarId};
 
 use crate::ast::Range;
 use crate::library;
@@ -20,7 +20,8 @@ use crate::types::Type;
 use super::call::{Call, nondet_type};
 use super::format::literal_format;
 use super::globals::STREAM_SIZE;
-use super::{Lower, Val};
+use super::lvalue::Place;
+use super::{Init, Lower, Rank, Val};
 
 impl<'a> Lower<'a> {
     /// Lowers a call of an intrinsic; `None` for other functions and outside the library.
@@ -57,11 +58,26 @@ impl<'a> Lower<'a> {
                 let var = self.typed_temporary(&pointer);
                 let size = self.exprs.constant(self.machine.size_type(), STREAM_SIZE.into());
                 self.alloc(var, size, AllocKind::Heap, range);
+                if self.checks.has_leaks() {
+                    self.register_stream(var, range);
+                }
                 return Some(self.read(var, &pointer));
             }
             _ => return None,
         }
         Some(Val::Void)
+    }
+
+    /// Links a new stream into a global list, as glibc does, so that it never leaks.
+    fn register_stream(&mut self, stream: VarId, range: Range) {
+        self.checks.new_stream = Some(stream);
+        let ty = self.machine.size_type();
+        let var = self.new_var("(streams)", ty, Scope::Global, false);
+        let ops = vec![Op::Assign { var, value: self.exprs.constant(ty, 0) }];
+        self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
+        let [previous, value] = [var, stream].map(|var| self.exprs.var(var, ty));
+        self.store_at(&Place::Memory(value), previous, range);
+        self.emit(Op::Assign { var, value }, range);
     }
 
     /// Lets the environment make a choice.

@@ -88,6 +88,7 @@ impl<'a> Lower<'a> {
                 call.range,
             );
         }
+        self.check_preconditions(call, &values);
         names::assumption(&name)
             .into_iter()
             .for_each(|text| self.rely_on(Assumption::Library(text), call.range));
@@ -248,7 +249,7 @@ impl<'a> Lower<'a> {
         self.call_site(name, range);
         let [left, right] = values.try_into().ok()?;
         for (op, target) in [(Binary::Div, quot), (Binary::Rem, rem)] {
-            let value = self.arithmetic(op, left.clone(), right.clone(), range);
+            let value = self.checked_arithmetic(op, left.clone(), right.clone(), range);
             let value = self.convert_int(value, &target.ty, range);
             self.write(&target, value, range);
         }
@@ -276,6 +277,9 @@ impl<'a> Lower<'a> {
         let func = self.character_table(table)?;
         let params = self.signatures[func.index()].params.clone();
         let values = self.arguments(std::slice::from_ref(index), &params, range);
+        if let [Val::Int(index, _)] = values[..] {
+            self.check_character(index, range);
+        }
         Some(self.call_values(func, values, range))
     }
 

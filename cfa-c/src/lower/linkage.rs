@@ -203,6 +203,9 @@ impl<'a> Lower<'a> {
         };
         self.bind(name, binding.clone(), Some(range.1));
         self.static_init(&binding, !prevails, init.filter(|_| prevails), range);
+        if prevails {
+            self.protect_constant(name, &binding);
+        }
     }
 
     /// Allocates a symbol at its first declaration, whose type may be incomplete or overridden.

@@ -132,6 +132,7 @@ impl<'a> Lower<'a> {
         }
         let mut values = self.values_except(call, |other| other == at);
         self.call_site(name, range);
+        self.check_preconditions(call, &values);
         let arguments = values.split_off(at + 1);
         let (size_type, pointer) =
             (Type::Int(self.machine.size_type()), Type::Pointer(int(8, true).into()));

@@ -25,6 +25,18 @@ impl<'a> Lower<'a> {
         self.scopes.last_mut().expect("there is a scope").qualifications.insert(name, found);
     }
 
+    /// Makes a static object read-only if it is defined as `const` and writes are checked.
+    pub(super) fn protect_constant(&mut self, name: &str, binding: &Binding) {
+        if self.checks.has(cfa::Fault::WriteToConstant)
+            && self.name_qualification(name).top().constant
+            && let Binding::Place(super::Place::Memory(address), _) = *binding
+            && let Some(address) = self.exprs.as_const(address)
+            && let Ok(at) = self.memory.objects.binary_search_by_key(&address, |o| o.addr.into())
+        {
+            self.memory.objects[at].constant = true;
+        }
+    }
+
     fn name_qualification(&self, name: &str) -> Qualification {
         self.scopes
             .iter()

@@ -246,6 +246,7 @@ impl<'a> Lower<'a> {
             |at: usize| at + 1 != scan.first && variables.iter().all(|(other, _)| *other != at);
         let values = self.values_except(call, |at| !is_evaluated(at));
         self.call_site(name, range);
+        self.check_preconditions(call, &values);
         let begin = self.graph.edges.len();
         if args.len() < scan.first + format.conversions.len() {
             return Some(

@@ -32,6 +32,7 @@ impl<'a> Lower<'a> {
         let special = size.and_then(|size| self.library_function(&format!("__qsort_{size}")));
         let params = self.signatures[func.index()].params.clone();
         let mut values = self.values(call, &params);
+        self.check_preconditions(call, &values);
         let called = special.filter(|_| values.len() == 4).unwrap_or(func);
         if called != func {
             values.remove(2);

@@ -7,6 +7,12 @@ use cfa::ir::{AllocKind, BinOp, CmpOp, HavocOrigin, IntTy, Op, Span};
 use crate::types::Type;
 
 use super::Lower;
+use super::lvalue::Place;
+
+/// The number of strings of `argv` that are objects when memory is checked.
+const KNOWN_ARGUMENTS: i128 = 4;
+/// Linux's `MAX_ARG_STRLEN`, which includes the terminator.
+const MAX_ARGUMENT_SIZE: i128 = 1 << 17;
 
 impl Lower<'_> {
     /// Emits the startup edges: string literals, zero-initialisation, static initialisers in source
@@ -33,10 +39,20 @@ impl Lower<'_> {
             }
         }
         ops.sort_by_key(|(op, _)| !matches!(op, Op::Zero { .. }));
+        let has_strings = self.has_argument_strings(main);
+        let entry = if has_strings { self.argument_strings(main, entry) } else { entry };
         let mut count = None;
         for (at, var) in params.into_iter().enumerate() {
             let ty = self.vars[var.index()].ty;
             let op = match (count, self.signatures[main.index()].params.get(at)) {
+                (Some(_), Some(Type::Pointer(_)))
+                    if at > 1
+                        && self.checks.has_memory()
+                        && &*self.funcs[main.index()].name == "main" =>
+                {
+                    let what = "environment of the program".into();
+                    Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } }
+                }
                 // `argv`: an array of pointers to arbitrary strings.
                 (Some(count), Some(Type::Pointer(_)))
                     if &*self.funcs[main.index()].name == "main" =>
@@ -56,9 +72,9 @@ impl Lower<'_> {
             };
             ops.push((op, main_span));
             if at == 0 && self.is_argument_count(main) {
-                let zero = self.exprs.constant(ty, 0);
+                let least = self.exprs.constant(ty, has_strings.into());
                 let argc = self.exprs.var(var, ty);
-                let cond = self.exprs.cmp(CmpOp::Le, zero, argc);
+                let cond = self.exprs.cmp(CmpOp::Le, least, argc);
                 ops.push((Op::Assume { cond, truth: true }, main_span));
                 // The size of the array must fit into `size_t`.
                 let most = size_type.max() / i128::from(size_type.bits / 8) - 1;
@@ -91,6 +107,54 @@ impl Lower<'_> {
             }
             at = to;
         }
+        start
+    }
+
+    /// Whether accesses to the strings of `argv` may have to be checked.
+    fn has_argument_strings(&self, main: FuncId) -> bool {
+        self.checks.has_memory()
+            && &*self.funcs[main.index()].name == "main"
+            && matches!(
+                self.signatures[main.index()].params[..],
+                [Type::Int(IntTy { signed: true, .. }), Type::Pointer(_), ..]
+            )
+            && self.is_used(main, 1)
+    }
+
+    /// Allocates the first strings of `argv` on the way to `entry`, and returns where that starts.
+    ///
+    /// A string may end before its object does. No fault is lost, since the exact size is possible too.
+    fn argument_strings(&mut self, main: FuncId, entry: NodeId) -> NodeId {
+        self.assumptions.push(format!(
+            "argc is at least 1, and an argument has at most {MAX_ARGUMENT_SIZE} bytes, as on Linux"
+        ));
+        let cfa::Function { name, span, params, .. } = self.funcs[main.index()].clone();
+        (self.file, self.cx.func, self.cx.name) = (span.file as usize, main, name);
+        let (start, range, word) = (self.fresh(), (span.start, span.end), self.machine.size_type());
+        self.cur = start;
+        let [argc, argv] =
+            [params[0], params[1]].map(|var| self.exprs.var(var, self.vars[var.index()].ty));
+        let [one, mask] = [1, MAX_ARGUMENT_SIZE - 1].map(|value| self.exprs.constant(word, value));
+        let terminator = self.exprs.constant(IntTy { bits: 8, signed: true }, 0);
+        let done = self.fresh();
+        for index in 0..KNOWN_ARGUMENTS {
+            let (exists, next) = (self.outside(argc, i128::MIN, index), self.fresh());
+            self.assume(exists, next, done, range);
+            self.cur = next;
+            let [input, string] = [(); 2].map(|()| self.temporary(word));
+            self.emit(Op::Havoc { var: input, origin: HavocOrigin::Uninitialised }, range);
+            let [input, address] = [input, string].map(|var| self.exprs.var(var, word));
+            let length = self.exprs.binary(BinOp::BitAnd, input, mask);
+            let length = self.saved(length, range);
+            let size = self.exprs.binary(BinOp::Add, length, one);
+            self.alloc(string, size, AllocKind::Stack, range);
+            let end = self.displace(BinOp::Add, address, length);
+            self.store_at(&Place::Memory(end), terminator, range);
+            let element = self.offset_address(argv, index * i128::from(word.bits / 8));
+            self.store_at(&Place::Memory(element), address, range);
+        }
+        self.flow_to(done, range);
+        self.flow_to(entry, range);
         start
     }
 

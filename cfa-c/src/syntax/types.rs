@@ -64,7 +64,7 @@ impl<'a> Builder<'a, '_> {
         let has = |word| {
             qualifier_nodes(node).flat_map(Node::children).any(|keyword| keyword.kind() == word)
         };
-        Qualifiers { volatile: has("volatile"), atomic: has("_Atomic") }
+        Qualifiers { constant: has("const"), volatile: has("volatile"), atomic: has("_Atomic") }
     }
 
     fn qualified(&self, spec: TypeSpec<'a>, node: Node<'_>) -> TypeSpec<'a> {
@@ -279,7 +279,7 @@ impl<'a> Builder<'a, '_> {
                         .unwrap_or(TypeSpec::Unknown("value of an atomic type"));
                     return Ok(TypeSpec::Qualified(
                         spec.into(),
-                        Qualifiers { atomic: true, volatile: false },
+                        Qualifiers { atomic: true, ..Qualifiers::default() },
                     ));
                 }
                 if matches!(name, "typeof" | "__typeof" | "__typeof__") {

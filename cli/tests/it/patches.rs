@@ -195,3 +195,34 @@ fn a_write_to_errno_that_another_file_may_read_is_kept() {
     let [printed, emitted, _] = emit_and_verify(source, "c", "--64");
     assert!(printed.contains("a call of 'sqrt'") && emitted.contains("sqrt(x)"), "{printed}");
 }
+
+#[test]
+fn emitted_programs_keep_the_selected_checks() {
+    let folder = Folder::new("checks");
+    let emitted = folder.0.join("emitted.c");
+    let is_proved = |name: &str, strategy: &str| {
+        let program =
+            format!("{}/tests/programs/loops/checks_{name}.c", env!("CARGO_MANIFEST_DIR"));
+        let checks = if name == "poison" { "uninitialized" } else { "memory,overflow" };
+        let output = loopabs(&[
+            &program,
+            "--checks",
+            checks,
+            "--strategies",
+            strategy,
+            "--emit-program",
+            text(&emitted),
+            "--check",
+        ]);
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success(), "{printed}");
+        assert!(printed.contains(&format!("checks only: {}", checks.replace(',', ", "))));
+        printed.contains("TRUE")
+    };
+    for name in ["off_by_one", "overflow", "free", "poison", "provenance"] {
+        for strategy in ["h", "n", "o", "c", "p"] {
+            assert!(!is_proved(name, strategy), "{name} with {strategy}");
+        }
+    }
+    assert!(is_proved("safe_read", "n") && is_proved("safe_write", "n"));
+}

@@ -97,7 +97,7 @@ impl Lower<'_> {
     }
 
     /// Whether the mathematical result of `+`, `-` or `*` is outside of the operands' type.
-    fn overflows(&mut self, op: BinOp, a: ExprId, b: ExprId) -> ExprId {
+    pub(super) fn overflows(&mut self, op: BinOp, a: ExprId, b: ExprId) -> ExprId {
         let ty = self.exprs.ty(a);
         let (min, max) = (ty.min(), ty.max());
         match (op, self.exprs.as_const(a), self.exprs.as_const(b)) {

@@ -98,7 +98,7 @@ impl Lower<'_> {
         guards
     }
 
-    fn is_model(&self, func: FuncId) -> bool {
+    pub(super) fn is_model(&self, func: FuncId) -> bool {
         self.funcs[func.index()].span.file as usize >= self.library
     }
 

@@ -24,6 +24,7 @@ impl Instrumenter<'_, '_> {
         self.prologue.push(Op::Assign { var, value: zero });
         for at in self.edges.clone() {
             let value = match (self.op(at), self.marker(at)) {
+                (Op::Alloc { var, .. }, _) if Some(var) == self.lower.checks.new_stream => continue,
                 (Op::Alloc { kind: AllocKind::Heap, .. }, _) => {
                     self.lower.exprs.binary(BinOp::Add, count, one)
                 }

@@ -55,7 +55,7 @@ impl Instrumenter<'_, '_> {
             );
         }
         for at in self.edges.clone() {
-            match self.op(at) {
+            match self.lifetime_op(at) {
                 Op::Free { addr } => {
                     let pointer = self.pointer(addr);
                     self.mortal.extend(
@@ -95,6 +95,14 @@ impl Instrumenter<'_, '_> {
         }
         let local = |at: &usize| Some((*at, locals[escaping.get(self.provenance.sites.get(at)?)?]));
         self.edges.iter().filter_map(local).collect()
+    }
+
+    /// The operation of an edge, where closing a stream counts as freeing it.
+    fn lifetime_op(&self, at: usize) -> Op {
+        match self.marker(at) {
+            Some((super::Marker::Close, addr)) => Op::Free { addr },
+            _ => self.op(at),
+        }
     }
 
     /// The locals whose address reaches a variable or object that may outlive them.
@@ -151,7 +159,7 @@ impl Instrumenter<'_, '_> {
         let mut of_function: FxHashMap<FuncId, Vec<usize>> = FxHashMap::default();
         for at in self.edges.clone() {
             of_function.entry(self.func(at)).or_default().push(at);
-            if let Op::Free { addr } = self.op(at)
+            if let Op::Free { addr } = self.lifetime_op(at)
                 && let Some(object) = self.pointer(addr).objects().next()
             {
                 let freed = self.tag_constant(Tag::Freed);

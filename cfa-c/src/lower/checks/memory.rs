@@ -23,6 +23,7 @@ impl Instrumenter<'_, '_> {
         for at in self.edges.clone() {
             let (address, bits, usage) = match (self.op(at), self.marker(at)) {
                 _ if self.startup.contains(&at) => continue,
+                (Op::Load { .. } | Op::Store { .. }, _) if self.is_known_valid(at) => continue,
                 (Op::Load { var, addr, .. }, _) => {
                     (addr, self.lower.vars[var.index()].ty.bits, Use::Read)
                 }
@@ -39,6 +40,34 @@ impl Instrumenter<'_, '_> {
         }
     }
 
+    /// Whether an access needs no guard because its whole range was checked before.
+    fn is_known_valid(&self, at: usize) -> bool {
+        let func = self.func(at);
+        self.lower.checks.valid_edges.contains(&at)
+            || self.lower.is_model(func)
+                && self.lower.covers_accesses(&self.lower.funcs[func.index()].name)
+    }
+
+    /// Guards against an overlap of two valid ranges, independently of where objects are placed.
+    fn guard_overlap(&mut self, at: usize, pointers: [ExprId; 2], bytes: [ExprId; 2]) {
+        let source = self.pointer(pointers[1]);
+        if !self.pointer(pointers[0]).objects().any(|object| source.targets.contains(object)) {
+            return;
+        }
+        let span = self.lower.graph.edges[at].span;
+        let accesses = [0, 1].map(|side| self.access(at, span, pointers[side], bytes[side]));
+        let offsets = pointers.map(|pointer| self.offset(pointer));
+        let mut cond = self.lower.exprs.cmp(CmpOp::Eq, accesses[0].base, accesses[1].base);
+        for (side, access) in accesses.iter().enumerate() {
+            let unknown = self.has_tag(access, Tag::Unknown);
+            let exprs = &mut self.lower.exprs;
+            let end = exprs.binary(BinOp::Add, offsets[side], bytes[side]);
+            let conjuncts = [exprs.not(unknown), exprs.cmp(CmpOp::Lt, offsets[1 - side], end)];
+            cond = conjuncts.into_iter().fold(cond, |all, one| exprs.and(all, one));
+        }
+        self.fail_if(&accesses[0], cond, Fault::OverlappingCopy);
+    }
+
     fn guard_other(&mut self, at: usize, op: &Op, marker: Option<(Marker, ExprId)>) {
         match (op, marker) {
             (&Op::Free { addr }, _) if self.lower.checks.has(Fault::InvalidFree) => {
@@ -46,6 +75,10 @@ impl Instrumenter<'_, '_> {
             }
             (_, Some((Marker::Access { bytes, write }, address))) => {
                 self.guard_access(at, address, bytes, if write { Use::Write } else { Use::Read })
+            }
+            (_, Some((Marker::Freeable, pointer))) => self.guard_free(at, pointer),
+            (_, Some((Marker::Copy { from, written, read }, to))) => {
+                self.guard_overlap(at, [to, from], [written, read])
             }
             (_, Some((Marker::ObjectSize(var), pointer))) => {
                 if self.pointer(pointer).may_be_unknown() {

@@ -9,10 +9,12 @@
 mod arithmetic;
 mod definedness;
 mod expansion;
+mod formats;
 mod instrumenter;
 mod leaks;
 mod lifetimes;
 mod memory;
+mod preconditions;
 mod provenance;
 mod shadow;
 mod subscripts;
@@ -36,6 +38,12 @@ enum Marker {
     Guard { fault: Fault, span: Span, operands: Operands },
     /// A pointer through which some bytes must be readable or writable.
     Access { bytes: ExprId, write: bool },
+    /// The destination of a copy, whose `written` bytes must not overlap the `read` ones.
+    Copy { from: ExprId, written: ExprId, read: ExprId },
+    /// A pointer that must be a valid argument of `free`.
+    Freeable,
+    /// A stream whose lifetime ends.
+    Close,
     /// A pointer whose object's size is stored in a variable.
     ObjectSize(VarId),
     /// The condition under which a construct is not supported.
@@ -68,6 +76,10 @@ pub(super) struct Checks {
     /// The nodes at which the bodies of functions end.
     pub(super) returns: FxHashSet<cfa::NodeId>,
     pub(super) heap_counter: Option<VarId>,
+    /// The edges whose accesses are valid by construction.
+    pub(super) valid_edges: FxHashSet<usize>,
+    /// The variable that receives new streams, which do not count as allocations of the program.
+    pub(super) new_stream: Option<VarId>,
 }
 
 impl Checks {
@@ -175,10 +187,13 @@ impl Lower<'_> {
         }
     }
 
-    /// Checks the value of an lvalue or call of the user's code.
+    /// Checks the value of an lvalue or call of the user's code, or a character in a string model.
     pub(super) fn check_read(&mut self, at: ExprRef, value: &Val) {
         use Expr::{Call, Ident, Index, Member};
-        if self.is_checked(Fault::UninitializedRead)
+        let inspects_string = self.file >= self.library
+            && (self.cx.name.starts_with("str") || &*self.cx.name == "__number")
+            && matches!(self.ast().expr(at), Index(..) | Expr::Unary(..));
+        if (self.is_checked(Fault::UninitializedRead) || inspects_string)
             && let Val::Int(value, _) = *value
             && let Ident(_) | Index(..) | Member { .. } | Call(..) | Expr::Unary(Unary::Deref, _) =
                 self.ast().expr(at)

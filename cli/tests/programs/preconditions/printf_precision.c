@@ -1,0 +1,6 @@
+// expect: FALSE
+#include <stdio.h>
+int main(void) {
+  char a[3] = "abc";
+  printf("%.*s", 4, a);
+}

@@ -1,0 +1,7 @@
+// expect: FALSE
+#include <stdio.h>
+int main(void) {
+  char a[3] = "abc";
+  int x;
+  sscanf(a, "%d", &x);
+}
