@@ -1,0 +1,3 @@
+// expect: TRUE
+// run: --checks default,leaks
+#include "../../../../examples/binary-search.c"

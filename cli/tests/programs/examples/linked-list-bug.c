@@ -1,0 +1,3 @@
+// expect: FALSE
+// output: use after free
+#include "../../../../examples/linked-list-bug.c"

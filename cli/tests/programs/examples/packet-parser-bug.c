@@ -1,0 +1,3 @@
+// expect: FALSE
+// output: out-of-bounds read
+#include "../../../../examples/packet-parser-bug.c"

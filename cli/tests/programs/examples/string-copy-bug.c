@@ -1,0 +1,3 @@
+// expect: FALSE
+// output: out-of-bounds write
+#include "../../../../examples/string-copy-bug.c"
