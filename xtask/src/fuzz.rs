@@ -145,7 +145,7 @@ impl Tools {
         let model = if is_64 { "--64" } else { "--32" };
         command
             .args(["--preset", preset, model, "--no-malloc-may-fail", "--exit-code-verdict"])
-            .args(["--timelimit", "30s", "--cores", "1"])
+            .args(["--checks", "assertions", "--timelimit", "30s", "--cores", "1"])
             .arg(file);
         run_with_timeout(command.stdout(Stdio::null()), LIMIT)?.0
     }

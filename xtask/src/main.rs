@@ -6,6 +6,7 @@ mod bench_report;
 mod docs;
 mod execute;
 mod fuzz;
+mod fuzz_checks;
 mod fuzz_loops;
 mod generate;
 mod graph;
@@ -33,6 +34,10 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
                                   check that loop abstraction proves none of N random
                                   unsafe programs, each with K strategies (default 1);
                                   CBMC gets the abstractions of 100
+       cargo xtask fuzz-checks N [--first SEED] [--bin-dir DIR] [--timelimit TIME] [--keep DIR]
+                                  compare the checks for undefined behaviour with ASan and
+                                  UBSan on N random programs, half of them with a defect;
+                                  --keep saves the failed, unknown and unconfirmed ones
        cargo xtask execute SET    compare the interpreter with gcc on the tasks of a set
        cargo xtask fuzz N [FIRST [PRESET..]]
                                   the same on N random programs; the verifier proves
@@ -65,6 +70,7 @@ fn main() -> ExitCode {
         ["fuzz-link", verifier, count] => fuzz_link(verifier, count, "0"),
         ["fuzz-link", verifier, count, first] => fuzz_link(verifier, count, first),
         ["fuzz-loops", count, ref options @ ..] => fuzz_loops::run(&root(), count, options),
+        ["fuzz-checks", count, ref options @ ..] => fuzz_checks::run(&root(), count, options),
         ["tidy"] => tidy(&root()),
         ["docs"] => docs::write(&root()),
         ["docs", "--check"] => docs::check(&root()),

@@ -2,7 +2,7 @@
 //! Files, directories and cargo invocations, with errors that name the path.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Output};
 use std::{env, fs};
 
 pub(crate) fn read(path: &Path) -> Result<String, String> {
@@ -36,9 +36,14 @@ pub(crate) fn cargo(root: &Path, arguments: &str) -> Command {
 
 /// The standard output of a command that must succeed and print something.
 pub(crate) fn output(mut command: Command) -> Result<String, String> {
-    let output = command.output().map_err(|e| format!("cannot run {command:?}: {e}"))?;
+    let output = capture(&mut command)?;
     if !output.status.success() || output.stdout.is_empty() {
         return Err(format!("{command:?} failed:\n{}", String::from_utf8_lossy(&output.stderr)));
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+/// The exit status and output of a command that may fail.
+pub(crate) fn capture(command: &mut Command) -> Result<Output, String> {
+    command.output().map_err(|e| format!("cannot run {command:?}: {e}"))
 }

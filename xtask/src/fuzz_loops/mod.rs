@@ -209,8 +209,10 @@ impl Fuzzer {
         // A release build typically decides these programs in a tenth of the time limit.
         let common =
             ["other.c", "--64", "--exit-code-verdict", "--cores", "1", "--timelimit", "300ms"];
-        let result =
-            self.execute(self.binaries.join("cpa-verify"), &[arguments, &common].concat())?;
+        let result = self.execute(
+            self.binaries.join("cpa-verify"),
+            &[arguments, &common, &["--checks", "assertions"]].concat(),
+        )?;
         self.record(row, result)
     }
 

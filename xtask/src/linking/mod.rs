@@ -62,8 +62,13 @@ fn check(verifier: &Path, units: &[String], folder: &Path) -> Result<Outcome, St
         command.current_dir(folder).env("LC_ALL", "C").args(options).args(&files).arg("observer.c");
         command.output().map_err(|error| format!("cannot run {}: {error}", program.display()))
     };
-    let verify =
-        |observer: &str| run(verifier, &["--64", "--cores", "1", "--timelimit", "60s"], observer);
+    let verify = |observer: &str| {
+        run(
+            verifier,
+            &["--checks=assertions", "--64", "--cores", "1", "--timelimit", "60s"],
+            observer,
+        )
+    };
 
     let gcc = run(
         Path::new("gcc"),
