@@ -30,6 +30,7 @@ fn records(tasks: usize, seed: usize) -> Vec<Record> {
             property: "unreach-call".into(),
             expected: Some(verdict.name().into()),
             verdict: (status == Status::Correct).then_some(verdict),
+            subproperty: None,
             status,
             reason: (status != Status::Correct).then(|| "the analysis gave up".into()),
             cpu_s: ((at * 31 + seed) % 977) as f64 / 50.0,

@@ -36,8 +36,8 @@ impl Verdict {
 /// Patterns for parsing a tool's output.
 #[derive(Clone, Debug, Default)]
 pub struct Patterns {
-    /// Verdict lines; if empty, those of `cpa-verify`.
-    pub verdicts: Vec<(Regex, Verdict)>,
+    /// Verdict lines, each with the property it shows to be violated; if empty, those of `cpa-verify`.
+    pub verdicts: Vec<(Regex, Verdict, Option<String>)>,
     /// Statistics by label; the first capture group is the value.
     pub statistics: Vec<(String, Regex)>,
     /// Labels of numbers that are printed as `LABEL: NUMBER`.
@@ -106,13 +106,19 @@ impl Answer {
 
     fn line(&mut self, line: &str, patterns: &Patterns) {
         let own = || VerdictLine::parse(line).filter(|_| patterns.verdicts.is_empty());
-        let matched = patterns.verdicts.iter().find_map(|(re, v)| Some((re.captures(line)?, v)));
-        if let Some((groups, verdict)) = matched {
+        let matched = patterns
+            .verdicts
+            .iter()
+            .find_map(|(re, verdict, violated)| Some((re.captures(line)?, verdict, violated)));
+        if let Some((groups, verdict, violated)) = matched {
             let group = groups.get(1).map(|group| group.as_str().to_string());
             if *verdict == Verdict::Unknown {
                 self.reason = group.clone().or(Some(shortened(line)));
             }
-            self.result(*verdict, group.filter(|_| *verdict == Verdict::False));
+            self.result(
+                *verdict,
+                violated.clone().or(group).filter(|_| *verdict == Verdict::False),
+            );
         } else if let Some(verdict) = own() {
             match verdict {
                 VerdictLine::True => self.result(Verdict::True, None),
@@ -237,12 +243,13 @@ mod tests {
 
     #[test]
     fn other_tools() {
-        let verdict = |pattern: &str, verdict| (Regex::new(pattern).unwrap(), verdict);
+        let verdict = |pattern: &str, verdict| (Regex::new(pattern).unwrap(), verdict, None);
         let patterns = Patterns {
             verdicts: vec![
                 verdict("^VERIFICATION SUCCESSFUL$", Verdict::True),
                 verdict("^VERIFICATION FAILED \\((.*)\\)", Verdict::False),
                 verdict("^ERROR: (.*)", Verdict::Unknown),
+                (Regex::new("^double free").unwrap(), Verdict::False, Some("valid-free".into())),
             ],
             statistics: vec![(
                 "steps".into(),
@@ -250,6 +257,8 @@ mod tests {
             )],
             labels: vec!["Runtime".into()],
         };
+        let named = Answer::read(&b"double free"[..], &patterns).unwrap();
+        assert_eq!(named.violated.as_deref(), Some("valid-free"));
         let read = |output: &str| Answer::read(output.as_bytes(), &patterns).unwrap();
         let answer =
             read("size of program expression: 54 steps\nRuntime: 0.25s\nVERIFICATION SUCCESSFUL\n");

@@ -40,7 +40,7 @@ pub struct Experiment {
     results: Option<String>,
     /// Substrings of CATEGORY/NAME that select tasks; empty selects all.
     select: Vec<String>,
-    /// The property to check; `unreach-call` by default.
+    /// The property to check; by default the one that most tasks have.
     property: Option<String>,
     /// Labels of the numbers to keep, which the tool prints as `LABEL: NUMBER`.
     pub statistics: Vec<String>,
@@ -245,8 +245,8 @@ impl Experiment {
                 }
             });
         }
-        let mut tasks =
-            task::load(&files, self.property.as_deref().unwrap_or("unreach-call"))?.tasks;
+        let property = self.property.clone().map_or_else(|| task::default_property(&files), Ok)?;
+        let mut tasks = task::load(&files, &property)?.tasks;
         tasks.retain(|task| is_selected(&task.name, &self.select) && overrides.selects_task(task));
         if overrides.quick {
             tasks.retain(|task| is_selected(&task.name, &self.quick.select));

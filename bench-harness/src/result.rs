@@ -82,6 +82,9 @@ pub struct Record {
     pub expected: Option<String>,
     /// The verdict that the tool printed.
     pub verdict: Option<Verdict>,
+    /// The violated subproperty that the tool named, such as `valid-deref`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subproperty: Option<String>,
     /// The classification.
     pub status: Status,
     /// Why there is no verdict, or what is wrong with it.
@@ -223,6 +226,11 @@ pub(crate) fn judge(
     }
     match answer.verdict {
         Some(Verdict::True | Verdict::False) if expected.is_none() => (Status::Unjudged, None),
+        Some(Verdict::False)
+            if answer.violated.is_none() && expected.is_some_and(|e| e.subproperty.is_some()) =>
+        {
+            (Status::Unknown, Some("the violated subproperty is not named".into()))
+        }
         Some(Verdict::True | Verdict::False) => (Status::Correct, None),
         Some(Verdict::Unknown) => {
             let reason = explanation();

@@ -133,6 +133,7 @@ fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Opt
         property: task.property.clone(),
         expected: task.expected.as_ref().map(|expected| expected.text()),
         verdict: answer.verdict,
+        subproperty: answer.violated.filter(|name| *name != task.property),
         status,
         reason,
         cpu_s: seconds(outcome.cpu),

@@ -2,6 +2,7 @@
 //! Verification tasks: `.set` files and task definitions in YAML (format 2.0 of BenchExec, without
 //! the parts that concern witnesses). Keys that are not known are ignored, as BenchExec does.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -84,6 +85,23 @@ pub(crate) fn definitions(files: &[PathBuf]) -> Result<Vec<PathBuf>> {
         }
     }
     Ok(definitions)
+}
+
+/// The supported properties, in order of preference.
+pub(crate) const PROPERTIES: [&str; 4] =
+    ["unreach-call", "valid-memsafety", "no-overflow", "valid-memcleanup"];
+
+/// The supported property that most of the tasks have.
+pub(crate) fn default_property(files: &[PathBuf]) -> Result<String> {
+    let mut names = Vec::new();
+    for file in definitions(files)? {
+        let path = file.canonicalize().map_err(cannot("read", &file))?;
+        let definition: Definition = files::parse(&path, |text| Ok(yaml_serde::from_str(text)?))?;
+        names.extend(definition.properties.iter().map(|entry| stem(&entry.property_file)));
+    }
+    let counts = names.into_iter().counts();
+    let best = PROPERTIES.into_iter().min_by_key(|&name| Reverse(counts.get(name)));
+    Ok(best.unwrap_or_default().to_owned())
 }
 
 /// Loads the tasks that have `property` from `.set` files and task definitions.

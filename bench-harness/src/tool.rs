@@ -66,6 +66,8 @@ pub(crate) struct VerdictPattern {
     /// property, for `unknown`, the reason.
     pub pattern: String,
     pub verdict: Verdict,
+    /// The violated property, if the line does not contain its name.
+    pub violated: Option<String>,
 }
 
 fn version_options() -> Vec<String> {
@@ -119,8 +121,8 @@ impl Tool {
             Regex::new(text).with_context(|| format!("'{text}' is not a regular expression"))
         };
         let mut patterns = Patterns { labels: labels.to_vec(), ..Patterns::default() };
-        for VerdictPattern { pattern, verdict } in &description.verdict {
-            patterns.verdicts.push((regex(pattern)?, *verdict));
+        for VerdictPattern { pattern, verdict, violated } in &description.verdict {
+            patterns.verdicts.push((regex(pattern)?, *verdict, violated.clone()));
         }
         for (label, pattern) in &description.statistics {
             patterns.statistics.push((label.clone(), regex(pattern)?));

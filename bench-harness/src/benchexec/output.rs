@@ -106,11 +106,9 @@ fn status(record: &Record) -> String {
             format!("ERROR ({})", record.reason.as_deref().unwrap_or(record.status.name()))
         }
         (_, Some(Verdict::True)) => "true".into(),
-        (_, Some(Verdict::False)) => match &record.expected {
-            // The subproperty, or the property itself.
-            Some(expected) if expected.starts_with("false(") => expected.clone(),
-            _ => format!("false({})", record.property),
-        },
+        (_, Some(Verdict::False)) => {
+            format!("false({})", record.subproperty.as_ref().unwrap_or(&record.property))
+        }
         (_, Some(Verdict::Unknown) | None) => "unknown".into(),
     }
 }

@@ -29,9 +29,10 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "FILE")]
     set: Vec<PathBuf>,
 
-    /// Which property of the tasks to check
-    #[arg(long, value_name = "NAME", default_value = "unreach-call")]
-    property: String,
+    /// Which property of the tasks to check. By default the one that most tasks have among
+    /// unreach-call, valid-memsafety, no-overflow and valid-memcleanup; the first in case of a tie
+    #[arg(long, value_name = "NAME")]
+    property: Option<String>,
     #[command(flatten)]
     pub(crate) common: RunOptions,
     /// A file that describes the tool of a benchmark definition: [tools.NAME] as in an experiment
@@ -148,13 +149,17 @@ impl RunArgs {
 
     /// The runs, if there is no experiment.
     fn work(&self) -> Result<Workload> {
-        let (overrides, property) = (&self.common.overrides, &self.property);
+        let overrides = &self.common.overrides;
         let files = [&self.set[..], &self.tasks].concat();
         ensure!(
             !files.is_empty(),
             "no tasks; name task definitions (.yml) or lists of them (.set)"
         );
-        let task::Tasks { mut tasks, without_property } = task::load(&files, property)?;
+        let property = self.property.clone().map_or_else(|| task::default_property(&files), Ok)?;
+        if self.property.is_none() && property != task::PROPERTIES[0] {
+            note(&format!("checking {property}; --property selects another property"));
+        }
+        let task::Tasks { mut tasks, without_property } = task::load(&files, &property)?;
         if without_property > 0 {
             note(&format!("skipping {without_property} tasks without the property {property}"));
         }

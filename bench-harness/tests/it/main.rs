@@ -6,6 +6,7 @@ mod experiments;
 mod files;
 mod input;
 mod limits;
+mod properties;
 mod reports;
 mod reproduce;
 mod verdicts;

@@ -39,7 +39,7 @@ const PRESET_PERIOD: u64 = 5;
 /// Runs `cargo xtask fuzz-checks`.
 pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, String> {
     let (count, mut first, mut verifier) = (number(count)?, 0, None);
-    let (mut time_limit, mut kept) = ("300ms", None);
+    let (mut time_limit, mut kept) = ("200ms", None);
     for option in options.chunks(2) {
         match *option {
             ["--first", seed] => first = number(seed)?,
