@@ -81,7 +81,8 @@ impl<'c> State<'c> {
             }
         }
         let [a, b] = &join.sides;
-        result.objects = &a.objects & &b.objects;
+        result.objects = a.objects.clone();
+        result.objects.retain(|object, _| b.objects.contains_key(object));
         result.operations = a.operations.clone();
         result.operations.retain(|operation, value| b.operations.get(operation) == Some(value));
         result.constraints.non_zero = &a.constraints.non_zero & &b.constraints.non_zero;
@@ -136,7 +137,7 @@ impl Join<'_> {
         };
         self.propose(&value);
         let value = common.shifted(residue).plus(stride, &value)?;
-        self.propose(&value.part(|symbol, _| !self.sides[0].objects.contains(&symbol)));
+        self.propose(&value.part(|symbol, _| !self.sides[0].objects.contains_key(&symbol)));
         Some(value)
     }
 

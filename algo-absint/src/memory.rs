@@ -101,7 +101,7 @@ impl State<'_> {
             program.machine.size_type().max() - cfa::MARGIN,
         );
         let base = self.unknown(heap);
-        self.objects.extend(base.symbols());
+        self.objects.extend(base.symbols().map(|symbol| (symbol, size.clone())));
         // The object does not wrap around; this must not exclude any size.
         if self.constraints.entails(size, Interval::at_most(heap.high - heap.low)) {
             self.constraints
@@ -113,8 +113,17 @@ impl State<'_> {
     /// The object of a valid access, if it is evident: a dynamic one, or `None` for any fixed one.
     fn owner(&self, address: &Linear) -> Option<Option<Symbol>> {
         let fixed = Interval::new(0, i128::from(self.context.program.heap_start()) - 1);
-        match *address.part(|symbol, _| self.objects.contains(&symbol)).terms() {
-            [(object, 1)] => Some(Some(object)),
+        match *address.part(|symbol, _| self.objects.contains_key(&symbol)).terms() {
+            [(object, 1)] => {
+                // Any address can be written as that of this object plus some offset.
+                let offset = address.minus(&Linear::symbol(object));
+                let entails = |form: &Linear, least| {
+                    self.constraints.entails(form, Interval::at_least(least))
+                };
+                let is_inside = offset.as_constant() == Some(0)
+                    || entails(&offset, 0) && entails(&self.objects[&object].minus(&offset), 1);
+                is_inside.then_some(Some(object))
+            }
             [] => self.constraints.entails(address, fixed).then_some(None),
             _ => None,
         }
@@ -237,11 +246,11 @@ impl State<'_> {
         let tested =
             Vec::from_iter(tested.symbols().chain(linked.flat_map(|(form, _)| form.symbols())));
         let is_tested = |cell: &&Cell| cell.value.symbols().any(|symbol| tested.contains(&symbol));
+        let bases = |cell: &Cell| cell.address.part(|symbol, _| self.objects.contains_key(&symbol));
         let mut distances = Vec::new();
         for contents in self.memory.values() {
             for cell in contents.cells.iter().filter(is_tested) {
-                let (owner, range) =
-                    (self.owner(&cell.address), self.constraints.interval(&cell.address));
+                let range = self.constraints.interval(&cell.address);
                 let next = contents
                     .constants
                     .range(range.high..)
@@ -261,7 +270,7 @@ impl State<'_> {
                     let (difference, most) =
                         (cell.value.minus(&other.value), (1 << cell.ty.bits) - 1);
                     if other.ty.bits == cell.ty.bits
-                        && self.owner(&other.address) == owner
+                        && bases(other) == bases(cell)
                         && self.constraints.entails(&difference, Interval::new(-most, most))
                         && self.constraints.excludes_zero(&difference)
                     {

@@ -56,8 +56,8 @@ pub(crate) struct State<'c> {
     pub(crate) vars: BTreeMap<VarId, Linear>,
     pub(crate) memory: BTreeMap<RegionId, Rc<Contents>>,
     pub(crate) constraints: Constraints,
-    /// The symbols that are the addresses of distinct dynamic objects.
-    pub(crate) objects: BTreeSet<Symbol>,
+    /// The symbols that are the addresses of distinct dynamic objects, with their sizes.
+    pub(crate) objects: BTreeMap<Symbol, Linear>,
     pub(crate) operations: IndexMap<Operation, Linear>,
     /// The size after the last garbage collection.
     collected: usize,
@@ -97,7 +97,7 @@ impl<'c> State<'c> {
         };
         let keys = self.vars.iter().filter(|(var, _)| is_key(**var));
         (
-            self.objects.clone(),
+            self.objects.keys().copied().collect(),
             keys.filter_map(|(&var, value)| Some((var, value.as_constant()?))).collect(),
         )
     }
@@ -124,8 +124,9 @@ impl<'c> State<'c> {
         while std::mem::replace(&mut known, live.len()) != live.len() {
             for cell in self.memory.values().flat_map(|contents| &contents.cells) {
                 // A zero may terminate a string, whether or not its index is still known.
-                let is_terminator =
-                    |symbol| cell.value.as_constant() == Some(0) && !self.objects.contains(&symbol);
+                let is_terminator = |symbol| {
+                    cell.value.as_constant() == Some(0) && !self.objects.contains_key(&symbol)
+                };
                 if cell
                     .address
                     .symbols()
@@ -145,7 +146,8 @@ impl<'c> State<'c> {
                 }
             }
         }
-        self.objects.retain(|object| live.contains(object));
+        self.objects.retain(|object, _| live.contains(object));
+        live.extend(self.objects.values().flat_map(Linear::symbols));
         // Neighbours may link two live symbols.
         let linked = self
             .constraints

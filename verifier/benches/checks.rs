@@ -36,7 +36,7 @@ fn easy_checks(criterion: &mut Criterion) {
 }
 
 fn main() {
- let mut criterion = Criterion::default().configure_from_args();
- easy_checks(&mut criterion);
- criterion.final_summary();
+    let mut criterion = Criterion::default().configure_from_args();
+    easy_checks(&mut criterion);
+    criterion.final_summary();
 }

@@ -70,6 +70,7 @@ fn alternatives(symbol: char) -> Option<&'static [&'static str]> {
             "if (C) q = calloc(1, sizeof r);",
             "if (C) h = p = malloc(32);",
             "if (C) goto end;",
+            "{ int *o = p; p = h; h = o; }",
         ],
         'P' => &["if (V R K) e();", "if (V R V) e();", "if (C) e(); if (M R K) e();"],
         _ => return None,

@@ -16,6 +16,15 @@ impl Lower<'_> {
     /// Copies an object: all parts are read before the first one is written.
     pub(super) fn copy(&mut self, to: &Place, from: &Place, ty: &Type, range: Range) {
         if let Some(parts) = leaves(ty, &self.records, self.machine, PARTS) {
+            let end = parts.iter().map(|part| part.offset + u64::from(part.ty.bits / 8)).max();
+            // Trailing padding is not copied, but must be accessible.
+            for (place, write) in [(from, false), (to, true)] {
+                if let (&Place::Memory(address), Some(size)) = (place, self.size_of(ty))
+                    && self.exprs.as_const(size) != end.map(i128::from)
+                {
+                    self.check_range(address, size, write, range);
+                }
+            }
             let mut values = Vec::new();
             for part in &parts {
                 let place = self.offset_place(from, part.offset);

@@ -76,13 +76,26 @@ impl Lower<'_> {
         };
     }
 
-    /// The length of the expression just evaluated, if it is an array. A member of length 0 or 1 is
+    /// The length of the expression just evaluated, if it is an array. A last member of length 0 or 1 is
     /// taken to be a flexible array member.
     pub(in crate::lower) fn array_length(&mut self, at: ExprRef) -> Option<ExprId> {
         let (range, length) = self.checks.decayed.take()?;
-        let is_flexible = matches!(self.ast().expr(at), Expr::Member { .. })
-            && matches!(self.exprs.as_const(length), Some(0 | 1));
+        let is_flexible =
+            matches!(self.exprs.as_const(length), Some(0 | 1)) && self.is_last_member(at);
         (range == self.expr_range(at) && !is_flexible).then_some(length)
+    }
+
+    /// Whether an expression is a member that no other member of its record follows.
+    fn is_last_member(&mut self, at: ExprRef) -> bool {
+        let Expr::Member { object, field, .. } = *self.ast().expr(at) else { return false };
+        let record = match self.type_of(object).decayed() {
+            Type::Pointer(record) => (*record).clone(),
+            record => record,
+        };
+        let Type::Record(index) = record else { return true };
+        let members = || self.records[index].members.iter().flatten();
+        let member = members().find(|member| member.name.as_deref() == Some(field));
+        member.is_none_or(|member| members().all(|other| other.bit <= member.bit))
     }
 
     /// Guards the subscript of an array of known `length`, or else of a pointer.
