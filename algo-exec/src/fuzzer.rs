@@ -205,7 +205,8 @@ impl Campaign {
             random: Pcg64Mcg::seed_from_u64(options.seed),
             lengths: RestartSchedule::new(options.max_length, InputGenerator::SEEDS),
             corpus: Vec::new(),
-kept: 0, blocked: 0,
+            kept: 0,
+            blocked: 0,
             running: None,
         })
     }

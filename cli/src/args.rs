@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The command line of `cpa-verify`.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use cfa::Category;
 use clap::{Parser, ValueEnum};
 
 /// The format of a dump.
@@ -69,7 +71,7 @@ pub(crate) enum WitnessFormat {
     GraphMl,
 }
 
-/// Proves or refutes that a C program can reach an error.
+/// Proves or refutes the assertions of a C program and the absence of undefined behaviour.
 ///
 /// Prints `Verification result: TRUE`, `FALSE` or `UNKNOWN` as its last line. Exit codes: 0 for
 /// every verdict, 1 for wrong arguments, configuration or input, 3 for an internal error, 130 or
@@ -103,6 +105,9 @@ pub(crate) struct Args {
     /// The number of portfolio stages that run in parallel; one per core by default.
     #[arg(long, value_name = "N")]
     pub(crate) cores: Option<u32>,
+    /// End the run at the first violated check, as with --spec.
+    #[arg(long)]
+    pub(crate) stop_on_fail: bool,
     /// Print which stages of the portfolio would run on the program, and why, then exit.
     #[arg(long)]
     pub(crate) explain_schedule: bool,
@@ -119,10 +124,12 @@ pub(crate) struct Args {
     /// The format of the dump.
     #[arg(long, value_name = "FORMAT", default_value = "text", requires = "dump")]
     pub(crate) format: DumpFormat,
-    /// Write a test harness: a C file that drives the program into the error (exit code 107).
+    /// Write a test harness: a C file that drives the program into the error. Those of further
+    /// violations are named FILE.2.c, FILE.3.c and so on.
     #[arg(long, value_name = "FILE.c")]
     pub(crate) harness: Option<PathBuf>,
-    /// Confirm a counterexample by compiling the program with its harness and running it.
+    /// Confirm each violation by compiling the program with its harness and running it; run-time
+    /// errors under ASan and UBSan.
     #[arg(long)]
     pub(crate) confirm: bool,
     /// Write a correctness or violation witness.
@@ -155,7 +162,7 @@ pub(crate) struct Args {
     /// Print nothing but the verdict and errors.
     #[arg(long, short)]
     pub(crate) quiet: bool,
-    /// Print the error trace, and progress even if standard error is not a terminal.
+    /// Print all checks and steps, and progress even if standard error is not a terminal.
     #[arg(long, short, conflicts_with = "quiet")]
     pub(crate) verbose: bool,
     /// Print all options with documentation and defaults.
@@ -182,6 +189,22 @@ pub(crate) fn expand_preset(argument: String) -> String {
         .unwrap_or(argument)
 }
 
+/// The supported `-f` options of GCC and Clang.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub(crate) enum CompilerFlag {
+    /// Signed addition, subtraction, multiplication and left shift wrap around.
+    Wrapv,
+}
+
+/// The categories that an item of `--checks` selects.
+fn categories(name: &str) -> Result<BTreeSet<Category>, String> {
+    Ok(match name {
+        "all" => Category::ALL.map(|(category, _)| category).into(),
+        "default" => Category::DEFAULT.into(),
+        _ => [name.parse().map_err(|expected| format!("{expected}, default, all"))?].into(),
+    })
+}
+
 // The arguments, shared by both commands, that determine how the program is read.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct InputArgs {
@@ -189,9 +212,13 @@ pub(crate) struct InputArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) spec: Option<PathBuf>,
     /// What to check, separated by commas: assertions, memory, overflow, division, shift (these five
-    /// by default), leaks, uninitialized, unsigned-overflow, conversion.
+    /// by default), leaks, uninitialized, unsigned-overflow, conversion; also `default` and `all`.
     #[arg(long, value_name = "LIST", value_delimiter = ',', conflicts_with = "spec")]
-    pub(crate) checks: Option<Vec<cfa::Category>>,
+    #[arg(value_parser = categories, default_value = "default")]
+    pub(crate) checks: Vec<BTreeSet<Category>>,
+    /// A compiler option that defines behaviour: with -fwrapv, signed overflow wraps around.
+    #[arg(short = 'f', value_name = "FLAG", conflicts_with = "spec")]
+    pub(crate) flags: Vec<CompilerFlag>,
     /// Use the ILP32 data model. The default is the host's data model.
     #[arg(long = "32", conflicts_with = "lp64")]
     pub(crate) ilp32: bool,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Confirms a counterexample by executing it: the program and its harness are compiled with the
-//! system's C compiler and run.
+//! system's C compiler and run. A run-time error counts only if a sanitizer reports its kind.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -10,9 +10,10 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use cfa::{MachineModel, Program, Property};
+use cfa::{Fault, MachineModel, Program, Property};
 use cpa_core::Counterexample;
-use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, REACHED};
+use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, REACHED, ZERO_LOCALS};
+use report::sanitizers;
 
 use crate::preprocess::COMPILERS;
 
@@ -21,7 +22,7 @@ const LIMIT: Duration = Duration::from_secs(20);
 /// A minimal runtime for 32-bit programs on hosts without a 32-bit C library.
 const FREESTANDING: &str = include_str!("freestanding.c");
 
-/// Compiles and runs the program with the harness. Returns the compiler used, or why the error was
+/// Compiles and runs the program with the harness. Returns what was observed, or why the error was
 /// not reached.
 pub(crate) fn confirm(
     program: &Program,
@@ -35,17 +36,28 @@ pub(crate) fn confirm(
     let how = compile(program, harness, &sources, &folder, &executable)?;
     let mut command = Command::new(&executable);
     command.args((0..harness.arguments).map(|_| "")).env("MALLOC_PERTURB_", "255");
-    let (status, _) = run(command, &folder)?;
+    command
+        .env("ASAN_OPTIONS", "symbolize=0")
+        .env_remove("UBSAN_OPTIONS")
+        .env_remove("LSAN_OPTIONS");
+    let (status, messages) = run(command, &folder)?;
     let caveat = || harness.caveats.first().map(|caveat| format!("; {caveat}")).unwrap_or_default();
-    match status.and_then(|status| status.code()) {
-        Some(REACHED) => Ok(how),
-        Some(EXHAUSTED) => Err(format!("the compiled program asks for other inputs{}", caveat())),
-        Some(code) => Err(format!("the compiled program ends with exit code {code}{}", caveat())),
-        None if status.is_none() => {
-            Err(format!("the compiled program runs longer than {} s{}", LIMIT.as_secs(), caveat()))
+    let ending = match status.map(|status| status.code()) {
+        Some(Some(REACHED)) if harness.fault.is_none() => {
+            return Ok(format!("the program reaches the error ({how})"));
         }
-        None => Err(format!("the compiled program ends by a signal{}", caveat())),
-    }
+        Some(Some(EXHAUSTED)) => "asks for other inputs".into(),
+        Some(Some(code)) => format!("ends with exit code {code}"),
+        Some(None) => "ends by a signal".into(),
+        None => format!("runs longer than {} s", LIMIT.as_secs()),
+    };
+    let why = match harness.fault.map(|fault| sanitizers::report(fault, &messages)) {
+        Some(Ok(report)) => return Ok(format!("the program triggers {report} ({how})")),
+        Some(Err(Some(other))) => format!("the report is of another kind: {other}"),
+        Some(Err(None)) => format!("no sanitizer reports it, and the compiled program {ending}"),
+        None => format!("the compiled program {ending}"),
+    };
+    Err(why + &caveat())
 }
 
 /// A temporary directory with an unpredictable name that only its owner can access.
@@ -87,6 +99,8 @@ fn sources(
             _ => source.text.clone(),
         };
         if own {
+            let text =
+                format!("#line 1 {:?}\n{}", source.name, text.trim_start_matches('\u{feff}'));
             files.push(folder.file(&format!("program{number}.c"), &text)?);
         }
     }
@@ -123,14 +137,22 @@ fn compile(
 ) -> Result<String, String> {
     let lp64 = program.machine == MachineModel::Lp64;
     let width = if lp64 { "-m64" } else { "-m32" };
-    let mut flags =
-        vec![width, "-std=gnu11", "-w", "-O0", "-fwrapv", "-fno-builtin", "-fno-math-errno"];
-    flags.push(&harness.linker_flag);
+    let mut flags = vec![width, "-std=gnu11", "-w", "-O0", "-fno-builtin", "-fno-math-errno"];
+    flags.extend(harness.flags.iter().map(String::as_str));
     if !lp64 {
         flags.extend(["-msse2", "-mfpmath=sse"]);
     }
     let compiler = COMPILERS.into_iter().find(|compiler| exists(compiler));
-    let compiler = compiler.ok_or("there is no C compiler (cc, gcc or clang)")?;
+    let mut compiler = compiler.ok_or("there is no C compiler (cc, gcc or clang)")?;
+    if let Some(flag) = harness.fault.and_then(sanitizers::clang_only) {
+        if !exists("clang") {
+            return Err(format!(
+                "no sanitizer of {compiler} covers this kind; it needs clang {flag}"
+            ));
+        }
+        compiler = "clang";
+    }
+    let zeros = (harness.fault != Some(Fault::UninitializedRead)).then_some(ZERO_LOCALS);
     // Not all compilers can zero-initialise automatic variables.
     let attempt = |extra: &[&str], files: &[PathBuf]| {
         let once = |zeros: Option<&str>| {
@@ -143,13 +165,13 @@ fn compile(
             let succeeded = status.is_some_and(|status| status.success());
             if succeeded { Ok(()) } else { Err(first_error(&messages)) }
         };
-        once(Some("-ftrivial-auto-var-init=zero")).or_else(|_| once(None))
+        once(zeros).or_else(|_| once(None))
     };
     let error = match attempt(&[], sources) {
         Ok(()) => return Ok(format!("{compiler} {width}")),
         Err(error) => format!("{compiler} {width}: {error}"),
     };
-    if lp64 {
+    if lp64 || harness.fault.is_some() {
         return Err(error);
     }
     let mut files = sources.to_vec();

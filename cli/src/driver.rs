@@ -14,7 +14,9 @@ use std::{panic, thread};
 
 use clap::error::ErrorKind;
 use clap::{CommandFactory, Parser};
+use report::checks::Status;
 use report::summary::Summary;
+use report::text::Style;
 use report::verdict::VerdictLine;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use verifier::config::PRESETS;
@@ -23,7 +25,7 @@ use verifier::{Config, Error};
 
 use crate::args::{Args, expand_preset};
 use crate::output::print;
-use crate::session::{Reply, Session, WRITING};
+use crate::session::{Reply, Session};
 use crate::{Failure, VERSION, input, limits};
 
 /// How long a cancelled analysis may take to return before the process exits without it.
@@ -111,8 +113,7 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
             Err(RecvTimeoutError::Disconnected) => break Err(Error::Panic.into()),
             Err(RecvTimeoutError::Timeout) => {}
         }
-        let status = session.monitor.lock().status.clone();
-        heartbeat.beat(&status, session.start);
+        heartbeat.beat(session);
         let reason = match signal() {
             SIGINT => Some("interrupted".into()),
             SIGTERM => Some("terminated by a signal".into()),
@@ -121,8 +122,10 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
         cancelled = cancelled.or(reason.map(|reason| (Instant::now(), reason)));
         if let Some((since, reason)) = &cancelled {
             session.cancel.cancel();
-            if since.elapsed() > if status == WRITING { WRITING_GRACE } else { GRACE } {
-                break Ok(Reply::Result(Summary::unknown(VERSION, "", reason).into()));
+            let is_writing =
+                session.monitor.lock().ledger.as_ref().is_some_and(|ledger| ledger.is_closed);
+            if since.elapsed() > if is_writing { WRITING_GRACE } else { GRACE } {
+                break Ok(Reply::Result(session.abandon(reason).into()));
             }
         }
     };
@@ -139,10 +142,16 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
         }
         Err(failure) => return Err(failure),
     };
-    if let (Some((_, reason)), VerdictLine::Unknown) = (cancelled, &summary.verdict) {
+    if let Some((_, reason)) = cancelled {
         // The verifier knows only that it was cancelled.
         let cancelled = cpa_core::Stop::Cancelled.to_string();
+        for check in &mut summary.checks {
+            if let Status::Unknown(own) = &mut check.status {
+                *own = own.replace(&cancelled, &reason);
+            }
+        }
         summary.reason = match summary.reason.take() {
+            _ if summary.verdict != VerdictLine::Unknown => None,
             Some(own) if signal() == 0 => Some(own.replace(&cancelled, &reason)),
             _ => Some(reason),
         };
@@ -157,10 +166,13 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
 }
 
 fn print_summary(args: &Args, summary: &Summary) -> Result<(), Failure> {
+    let variable = |name| std::env::var_os(name).unwrap_or_default();
+    let colour =
+        io::stdout().is_terminal() && variable("NO_COLOR").is_empty() && variable("TERM") != "dumb";
     print(&match (args.json, args.sarif) {
         (true, _) => format!("{:#}", summary.json()),
         (_, true) => format!("{:#}", summary.sarif()),
-        _ => summary.lines(args.quiet, args.verbose).join("\n"),
+        _ => summary.lines(Style { quiet: args.quiet, verbose: args.verbose, colour }).join("\n"),
     })
 }
 
@@ -184,11 +196,12 @@ impl Heartbeat {
         Self { terminal, active: !args.quiet, pause, last: Instant::now(), shown: false }
     }
 
-    fn beat(&mut self, text: &str, start: Instant) {
+    fn beat(&mut self, session: &Session) {
         if !self.active || self.last.elapsed() < self.pause {
             return;
         }
         self.last = Instant::now();
+        let (text, start) = (session.monitor.status_line(), session.start);
         let memory = memory_used().unwrap_or(0) / 1_000_000;
         let line = format!("[{:>5.0} s, {memory} MB] {text}", start.elapsed().as_secs_f64());
         if self.terminal {

@@ -1,15 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Reads the program and the property.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use cfa::{Allocation, MachineModel, Options, Program, Property, Source, UndefinedFunctions};
+use cfa::{
+    Allocation, Category, Fault, MachineModel, NodeId, Options, Program, Property, Source,
+    UndefinedFunctions,
+};
+use report::summary::Summary;
+use report::verdict::VerdictLine;
 use verifier::Config;
 
-use crate::args::{InputArgs, Preprocess, Undefined};
-use crate::{Failure, preprocess};
+use crate::args::{CompilerFlag, InputArgs, Preprocess, Undefined};
+use crate::{Failure, VERSION, preprocess};
 
 /// A verification task before parsing.
 pub(crate) struct Input {
@@ -17,8 +23,10 @@ pub(crate) struct Input {
     pub(crate) sources: Vec<Source>,
     pub(crate) options: Options,
     pub(crate) property: Property,
-    /// The name of the property in the verdict line.
-    pub(crate) name: String,
+    /// The name of the property file, if there is one.
+    spec: Option<String>,
+    /// What is checked otherwise.
+    categories: Vec<Category>,
 }
 
 impl Input {
@@ -57,17 +65,45 @@ impl Input {
             }
             sources.push(Source { name: path.display().to_string(), text });
         }
-        let (mut name, mut property) = (
-            "unreach-call".into(),
-            Property::of(args.checks.as_deref().unwrap_or(&cfa::Category::DEFAULT)),
-        );
+        let categories = Vec::from_iter(BTreeSet::from_iter(args.checks.iter().flatten().copied()));
+        let (mut spec, mut property) = (None, Property::of(&categories));
+        if args.flags.contains(&CompilerFlag::Wrapv) {
+            property.faults.retain(|fault| !Fault::WRAPPING.contains(fault));
+        }
         if let Some(path) = &args.spec {
-            name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+            spec = Some(path.file_stem().unwrap_or_default().to_string_lossy().into_owned());
             property =
                 Property::parse(&read(path)?).map_err(|e| format!("{}: {e}", path.display()))?;
         }
         options.faults = property.faults.clone();
-        Ok(Self { sources, options, property, name })
+        Ok(Self { sources, options, property, spec, categories })
+    }
+
+    /// A summary that says what is checked, and has no results yet.
+    pub(crate) fn summary(&self) -> Summary {
+        let checked = match &self.spec {
+            Some(name) => vec![name.clone()],
+            None => self.categories.iter().map(Category::to_string).collect(),
+        };
+        Summary {
+            version: VERSION.into(),
+            property: checked.join(","),
+            checked,
+            data_model: Some(self.options.machine),
+            wraps: !self.property.faults.contains(&Fault::SignedOverflow),
+            ..Summary::default()
+        }
+    }
+
+    /// The verdict for an execution that reaches `target`.
+    pub(crate) fn violated(&self, program: &Program, target: NodeId) -> VerdictLine {
+        let guard = program.guards.iter().find(|guard| guard.target == Some(target));
+        let name = match (guard, self.spec.as_deref()) {
+            (Some(guard), Some(spec)) => guard.fault.subproperty().unwrap_or(spec),
+            (Some(guard), None) => guard.fault.name(),
+            (None, spec) => spec.unwrap_or("unreach-call"),
+        };
+        VerdictLine::False { property: Some(name.into()) }
     }
 }
 

@@ -11,6 +11,7 @@
 //! | `input`, `preprocess` | reading the program and the property |
 //! | `session` | one invocation, from the input to the summary |
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
+//! | `ledger` | the outcomes of the checks so far |
 //! | `results`, `output`, `dump`, `explain` | printed results and output files |
 //! | `confirm`, `validate` | native execution of counterexamples; witness validation |
 //! | [`patching`] | `cpa-loopabs` |
@@ -22,6 +23,7 @@ pub mod driver;
 mod dump;
 mod explain;
 mod input;
+mod ledger;
 mod limits;
 mod monitor;
 mod output;

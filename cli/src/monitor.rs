@@ -6,11 +6,12 @@ use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use cfa::{NodeId, Program};
-use cpa_core::{Arg, ArgId, Engine, Progress};
+use cpa_core::{Arg, ArgId, Check, Engine, Outcome, Progress};
 use report::graph::Graph;
 use verifier::{Observer, QueryLog};
 
 use crate::args::{Args, Dump, DumpFormat};
+use crate::ledger::Ledger;
 use crate::progress::StageProgress;
 use crate::{output, queries};
 
@@ -27,6 +28,7 @@ pub(crate) struct Monitor {
 #[derive(Default)]
 pub(crate) struct Observed {
     pub(crate) status: String,
+    pub(crate) ledger: Option<Ledger>,
     pub(crate) progress: BTreeMap<String, StageProgress>,
     pub(crate) views: BTreeMap<String, Views>,
 }
@@ -42,12 +44,23 @@ pub(crate) struct Views {
 }
 
 impl Monitor {
+    pub(crate) fn status_line(&self) -> String {
+        let Observed { status, ledger, .. } = &*self.lock();
+        ledger.as_ref().map_or(status.clone(), |ledger| format!("{}; {status}", ledger.progress()))
+    }
+
     pub(crate) fn lock(&self) -> MutexGuard<'_, Observed> {
         self.observed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Observer for Monitor {
+    fn decided(&self, checks: &[&Check], outcome: &Outcome) {
+        if let Some(ledger) = self.lock().ledger.as_mut().filter(|ledger| !ledger.is_closed) {
+            ledger.outcomes.extend(checks.iter().map(|check| (check.id, outcome.clone())));
+        }
+    }
+
     fn progress(&self, stage: &str, program: &Program, progress: &Progress) {
         let observed = &mut *self.lock();
         let state = observed.progress.entry(stage.into()).or_default();

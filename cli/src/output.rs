@@ -8,6 +8,7 @@ use std::path::Path;
 use cfa::NodeId;
 use cpa_core::Arg;
 use report::summary::Summary;
+use report::text::Style;
 use serde_json::{Value, json};
 use verifier::Config;
 
@@ -120,7 +121,8 @@ impl Results<'_> {
         config: &Config,
     ) -> Result<(), Failure> {
         let brief = Summary { dump: Vec::new(), statistics: Vec::new(), ..summary.clone() };
-        let trace = summary.violation.as_ref().map(|_| brief.lines(false, true).join("\n") + "\n");
+        let style = Style { verbose: true, ..Style::default() };
+        let trace = summary.violation().map(|_| brief.lines(style).join("\n") + "\n");
         let statistics = summary.statistics.iter().map(|(key, value)| format!("{key}: {value}\n"));
         let options = config.values().into_iter().map(|(key, text)| format!("{key} = {text:?}\n"));
         let Views { dot, predicates, .. } = self.views();

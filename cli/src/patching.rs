@@ -312,7 +312,7 @@ impl<'a> Job<'a> {
         let result = verifier.verify(&program, &checks, &CancelToken::new())?;
         let line = match result.outcome.verdict() {
             Verdict::True => VerdictLine::True,
-            Verdict::False(_) => VerdictLine::False { property: Some(self.input.name.clone()) },
+            Verdict::False(run) => self.input.violated(&program, run.end(&program)),
             Verdict::Unknown(_) => VerdictLine::Unknown,
         };
         print(&format!("{name}: {line}"))

@@ -9,16 +9,19 @@ use std::time::SystemTime;
 use cfa::assertions::{self, AssertionFunction};
 use cfa::{Program, Property};
 use cpa_core::{Counterexample, Verdict};
+use report::checks::Status;
 use report::html::{self, Extras};
-use report::summary::{Summary, Violation};
+use report::summary::Summary;
 use report::verdict::VerdictLine;
 use report::witness::{self, Metadata, Version, file_hash};
-use report::{counterexample, graphml, harness, path};
+use report::{graphml, harness};
 use verifier::{Config, SearchReport};
 
 use crate::args::{Args, WitnessFormat};
 use crate::confirm::confirm;
 use crate::explain::explain;
+use crate::input::Input;
+use crate::ledger::Ledger;
 use crate::monitor::Observed;
 use crate::output::write;
 use crate::validate::{self, Validator, Validity};
@@ -28,8 +31,8 @@ use crate::{Failure, VERSION};
 pub(crate) struct Results<'a> {
     pub program: &'a Program,
     pub property: &'a Property,
-    /// The short name of the property.
-    pub(crate) name: &'a str,
+    pub input: &'a Input,
+    pub ledger: &'a Ledger,
     pub search: &'a SearchReport,
     pub observed: &'a Observed,
     pub args: &'a Args,
@@ -39,14 +42,14 @@ impl Results<'_> {
     /// Builds the summary and writes the requested witness and harness.
     pub(crate) fn summary(&self) -> Result<Summary, Failure> {
         let outcome = &self.search.outcome;
-        let mut summary = Summary::unknown(VERSION, self.name, "");
-        summary.reason = None;
-        summary.data_model = Some(self.program.machine);
+        let mut summary =
+            self.ledger.summary(self.input, !self.args.quiet || self.args.report.is_some());
         let notes: BTreeSet<&String> =
             self.search.stages.iter().flat_map(|stage| &stage.notes).collect();
-        summary.notes = notes.into_iter().cloned().collect();
-
-        summary.assumptions = outcome.assumptions().to_vec();
+        summary.notes.extend(notes.into_iter().cloned());
+        if self.ledger.checks.is_empty() {
+            summary.assumptions = outcome.assumptions().to_vec();
+        }
         match outcome.verdict() {
             Verdict::True => {
                 summary.verdict = VerdictLine::True;
@@ -55,8 +58,8 @@ impl Results<'_> {
                 self.proof(&mut summary)?;
             }
             Verdict::False(run) => {
-                summary.verdict = VerdictLine::False { property: Some(self.name.to_string()) };
-                self.violation(run, &mut summary)?;
+                self.violation_witness(run, &mut summary)?;
+                self.execute(&mut summary)?;
             }
             Verdict::Unknown(reason) => {
                 summary.reason = Some(reason.to_string());
@@ -75,14 +78,16 @@ impl Results<'_> {
         if program.is_vacuous(self.property) {
             let entry = &program.func(program.main).name;
             let missing = match self.args.input.spec {
-                Some(_) => "no call or label that the property names",
-                None => "no assertion (is NDEBUG defined?), error call or ERROR label",
+                Some(_) => "nothing that the property forbids",
+                None => "no assertion (is NDEBUG defined?) or other checked operation",
             };
             warnings.push(format!(
                 "nothing to check, so TRUE is vacuous: '{entry}' and its callees contain {missing}"
             ));
         }
-        if !self.property.calls.iter().any(|call| call == assertions::FAILURE) {
+        if self.property.faults.is_empty()
+            && !self.property.calls.iter().any(|call| call == assertions::FAILURE)
+        {
             let is_assertion = |name: &&str| {
                 AssertionFunction::named(name) == Some(AssertionFunction::Conditional)
                     && program.find_func(name).is_none_or(|func| program.func(func).body.is_none())
@@ -96,7 +101,11 @@ impl Results<'_> {
         warnings
     }
 
-    fn violation(&self, run: &Counterexample, summary: &mut Summary) -> Result<(), Failure> {
+    fn violation_witness(
+        &self,
+        run: &Counterexample,
+        summary: &mut Summary,
+    ) -> Result<(), Failure> {
         let program = self.program;
         if let Some(path) = &self.args.witness {
             let write_witness = match self.args.witness_format {
@@ -110,22 +119,29 @@ impl Results<'_> {
                     .push("no witness is written: it is not known where the run ends".to_string()),
             }
         }
-        let mut violation = Violation::default();
-        if !self.args.quiet || self.args.report.is_some() {
-            violation.inputs = counterexample::inputs(program, run);
-            violation.steps = path::steps(program, self.property, run);
-            violation.further = run.rest.as_ref().map_or(0, |rest| rest.steps);
+        Ok(())
+    }
+
+    /// Writes and runs the harness of each violation, as requested.
+    fn execute(&self, summary: &mut Summary) -> Result<(), Failure> {
+        let Self { program, property, args, .. } = self;
+        if args.harness.is_none() && !args.confirm {
+            return Ok(());
         }
-        if self.args.harness.is_some() || self.args.confirm {
-            let harness = harness::harness(program, self.property, run);
-            if let Some(path) = &self.args.harness {
-                write(path, &harness.text)?;
+        let violations = summary.checks.iter_mut().filter_map(|check| match &mut check.status {
+            Status::Violated(violation) => Some((violation, self.ledger.counterexample(check.id)?)),
+            _ => None,
+        });
+        for (number, (violation, run)) in (1..).zip(violations) {
+            let harness = harness::harness(program, property, run);
+            match &args.harness {
+                Some(path) if number == 1 => write(path, &harness.text)?,
+                Some(path) => write(&path.with_extension(format!("{number}.c")), &harness.text)?,
+                None => {}
             }
-            if self.args.confirm {
-                violation.confirmation = Some(confirm(program, self.property, run, &harness));
-            }
+            violation.confirmation =
+                args.confirm.then(|| confirm(program, property, run, &harness));
         }
-        summary.violation = Some(violation);
         Ok(())
     }
 
@@ -163,23 +179,21 @@ impl Results<'_> {
         summary: &mut Summary,
     ) -> Result<(), Failure> {
         let metadata = self.metadata()?;
-        let (text, expected) = match self.search.outcome.verdict() {
+        let verdict = self.search.outcome.verdict();
+        let text = match verdict {
             Verdict::True => {
-                let invariants = &self.search.invariants;
-                (Some(witness::correctness(self.program, invariants, &metadata)), Validity::Proof)
+                Some(witness::correctness(self.program, &self.search.invariants, &metadata))
             }
-            Verdict::False(run) => (
-                witness::violation(self.program, self.property, run, &metadata),
-                Validity::Violation,
-            ),
+            Verdict::False(run) => witness::violation(self.program, self.property, run, &metadata),
             Verdict::Unknown(_) => return Ok(()),
         };
         let checked = match text.map(|text| validate::read(&text, &self.args.programs)) {
             None => Err("there is none".to_string()),
             Some(Err(problems)) => Err(format!("it is malformed: {problems}")),
             Some(Ok(witness)) => match validator.check(&witness)? {
-                found if found == expected => Ok(()),
-                Validity::Proof | Validity::Violation => Err("it says the opposite".to_string()),
+                Validity::Proof if *verdict == Verdict::True => Ok(()),
+                Validity::Violation(_) if *verdict != Verdict::True => Ok(()),
+                Validity::Proof | Validity::Violation(_) => Err("it says the opposite".to_string()),
                 Validity::Rejected(why) | Validity::Unknown(why) => Err(why),
             },
         };

@@ -14,13 +14,11 @@ use verifier::{Config, SearchReport, Verifier};
 
 use crate::args::{Args, Dump, DumpFormat};
 use crate::input::{self, Input};
-use crate::monitor::Monitor;
+use crate::ledger::Ledger;
+use crate::monitor::{Monitor, Observed};
 use crate::results::Results;
 use crate::validate::{self, Validator, Validity};
-use crate::{Failure, VERSION, dump, limits, output};
-
-/// The status after the analysis has returned.
-pub(crate) const WRITING: &str = "writing the results";
+use crate::{Failure, dump, limits, output};
 
 /// How long cancelled stages get to report their statistics.
 const STATISTICS_GRACE: Duration = Duration::from_millis(500);
@@ -97,8 +95,29 @@ impl Session {
         Ok(verifier.verify(program, &checks, &self.cancel)?.into_decisive())
     }
 
+    /// What is decided so far, for a session that does not return.
+    pub(crate) fn abandon(&self, reason: &str) -> Summary {
+        let ledger = self.monitor.lock().ledger.clone();
+        let mut summary = match ledger {
+            Some(ledger) => ledger.summary(&self.input, !self.args.quiet),
+            None => self.input.summary(),
+        };
+        if self.args.self_check || summary.verdict == VerdictLine::Unknown {
+            (summary.verdict, summary.reason) = (VerdictLine::Unknown, Some(reason.into()));
+        }
+        summary.notes.push("the run did not end in time; requested files may be missing".into());
+        summary
+    }
+
+    /// Resets the monitor and returns what it has observed.
+    fn begin_phase(&self, status: &str, ledger: &Ledger) -> Observed {
+        let next =
+            Observed { status: status.into(), ledger: Some(ledger.clone()), ..Observed::default() };
+        std::mem::replace(&mut *self.monitor.lock(), next)
+    }
+
     fn verify(&self, program: &Arc<Program>) -> Result<Summary, Failure> {
-        let Self { args, config, input: Input { property, name, .. }, .. } = self;
+        let Self { args, config, input, .. } = self;
         let setup = self.start.elapsed();
         args.output_path.as_deref().map_or(Ok(()), output::create_directory)?;
         let mut verifier = self.verifier();
@@ -107,11 +126,21 @@ impl Session {
         if args.stats || args.report.is_some() {
             verifier.shutdown_grace = Some(STATISTICS_GRACE);
         }
-        let search = &self.search(&verifier, program, property)?;
-        let observed = &std::mem::take(&mut *self.monitor.lock());
-        self.monitor.lock().status = WRITING.into();
+        if args.input.spec.is_none() && !args.stop_on_fail {
+            verifier.until = Until::AllDecided;
+        }
+        let (property, checks) = (&input.property, Check::all(program, &input.property));
+        let mut ledger = Ledger::new(program, &checks);
+        self.begin_phase("analysing", &ledger);
+        let mut verification = verifier.verify(program, &checks, &self.cancel)?;
+        ledger.outcomes = std::mem::take(&mut verification.checks);
+        ledger.unreachable = std::mem::take(&mut verification.unreachable);
+        ledger.is_closed = true;
+        let observed = &self.begin_phase("writing the results", &ledger);
+        let log = verification.searches.iter().flat_map(|search| search.log.clone()).collect();
+        let search = &SearchReport { log, ..verification.into_decisive() };
 
-        let results = Results { program, property, name, search, observed, args };
+        let results = Results { program, property, input, ledger: &ledger, search, observed, args };
         let mut summary = results.summary()?;
         if args.self_check {
             results.self_check(&Validator { session: self, program }, &mut summary)?;
@@ -141,8 +170,8 @@ impl Session {
                 VerdictLine::True,
                 "accepted: the invariants hold, and the error is not reached".into(),
             ),
-            Validity::Violation => (
-                VerdictLine::False { property: Some(self.input.name.clone()) },
+            Validity::Violation(target) => (
+                self.input.violated(program, target),
                 "accepted: the execution that it describes reaches the error".into(),
             ),
             Validity::Rejected(why) => (VerdictLine::Unknown, format!("rejected: {why}")),
@@ -151,12 +180,12 @@ impl Session {
             }
         };
         let mut summary =
-            Summary::unknown(VERSION, &self.input.name, &format!("the witness is {text}"));
+            Summary { reason: Some(format!("the witness is {text}")), ..self.input.summary() };
         if verdict == VerdictLine::True {
             summary.assumptions.extend(program.allocation_assumptions());
         }
         summary.notes.extend(summary.reason.take_if(|_| verdict != VerdictLine::Unknown));
-        Ok(Summary { verdict, data_model: Some(program.machine), ..summary })
+        Ok(Summary { verdict, ..summary })
     }
 
     fn statistics(&self, program: &Program, search: &SearchReport, setup: Duration) -> Statistics {
@@ -174,5 +203,32 @@ impl Session {
         all.with("Total time for cpa-verify", self.start.elapsed())
             .with("Total CPU time for cpa-verify", limits::cpu_time())
             .with("Memory of the process", Metric::Bytes(memory_used().unwrap_or(0)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+    use cpa_core::{Assurance, Outcome, Verdict};
+    use verifier::Observer;
+
+    use super::*;
+
+    #[test]
+    fn an_abandoned_session_reports_what_is_decided() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, "int main(int n) { return 1 / n + 1; }").unwrap();
+        let args = Args::parse_from([Path::new("cpa-verify"), file.path()]);
+        let session = Session::new(&args, Config::preset("default").unwrap()).unwrap();
+        let program = input::load(&session.input.sources, &session.input.options).unwrap();
+        let checks = Check::all(&program, &session.input.property);
+        session.begin_phase("busy", &Ledger::new(&program, &checks));
+        let proof = Outcome::conclude(Verdict::True, Assurance::full(), Vec::new());
+        session.monitor.decided(&[&checks[1]], &proof);
+
+        assert_eq!(session.monitor.status_line(), "1/2 checks decided, 0 violated; busy");
+        let result = session.abandon("interrupted").json();
+        assert_eq!([&result["verdict"], &result["reason"]], ["unknown", "interrupted"]);
+        assert_eq!([0, 1].map(|at| &result["checks"][at]["status"]), ["unknown", "proved"]);
     }
 }

@@ -10,9 +10,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cfa::{IntTy, Op, Program, Property, Span};
+use cfa::{IntTy, NodeId, Op, Options, Program, Property, Span};
 use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage};
-use cpa_core::Verdict;
+use cpa_core::{Check, Verdict};
 use report::instrument::{VIOLATED, same_file, with_checks};
 use report::lint::{self, Waypoint, Witness};
 use report::witness::file_hash;
@@ -31,8 +31,8 @@ const FUEL: u64 = 200_000_000;
 pub(crate) enum Validity {
     /// The invariants hold, and with them the property.
     Proof,
-    /// The execution violates the property.
-    Violation,
+    /// The execution violates the property at this target.
+    Violation(NodeId),
     /// The witness is refuted.
     Rejected(String),
     /// Neither.
@@ -72,7 +72,7 @@ impl Validator<'_> {
             Ok(sources) => sources,
             Err(message) => return Ok(Validity::Unknown(message)),
         };
-        let program = match load(&sources, &self.session.input.options) {
+        let mut program = match load(&sources, &self.session.input.options) {
             Ok(program) => program,
             Err(error) => return Ok(Validity::Rejected(format!("an invariant is not C: {error}"))),
         };
@@ -80,6 +80,11 @@ impl Validator<'_> {
         let mut both = self.session.input.property.clone();
         both.calls.extend(invariants.calls.iter().cloned());
         match self.decide(&program, &both, 4)? {
+            // The arithmetic of invariants wraps around, so a fault in one refutes nothing.
+            Validity::Unknown(_) | Validity::Rejected(_) if program.checks_run_time_errors() => {
+                let options = Options { faults: Default::default(), ..program.options.clone() };
+                program = load(&sources, &options)?;
+            }
             Validity::Unknown(_) => {}
             decided => return Ok(decided),
         }
@@ -147,7 +152,7 @@ impl Validator<'_> {
         }
         let others = [f64::INFINITY, f64::NEG_INFINITY, f64::NAN].into_iter();
         let mut others = others.map(|missing| self.with_all_nans(target, values, missing));
-        others.find(|validity| *validity == Validity::Violation).unwrap_or(first)
+        others.find(|validity| matches!(validity, Validity::Violation(_))).unwrap_or(first)
     }
 
     /// Requires the violation for both signs of computed NaNs if their bits are observable.
@@ -156,7 +161,9 @@ impl Validator<'_> {
             return self.execute(target, values, missing, None);
         }
         match self.execute(target, values, missing, Some(NanSign::Positive)) {
-            Validity::Violation => self.execute(target, values, missing, Some(NanSign::Negative)),
+            Validity::Violation(_) => {
+                self.execute(target, values, missing, Some(NanSign::Negative))
+            }
             other => other,
         }
     }
@@ -168,7 +175,17 @@ impl Validator<'_> {
         missing: f64,
         nans: Option<NanSign>,
     ) -> Validity {
-        let targets = self.program.targets(&self.session.input.property);
+        let mut checks = Check::all(self.program, &self.session.input.property);
+        checks.retain(|check| check.kind.limitation().is_none());
+        let is_named = |check: &Check| {
+            let place = self.program.location(check.span);
+            place.line == target.at.line && same_file(&place.file, &target.at.file)
+        };
+        // The execution may violate other checks on its way.
+        if checks.iter().any(is_named) {
+            checks.retain(is_named);
+        }
+        let targets = checks.iter().flat_map(|check| &check.targets).copied().collect();
         let setup = Setup { nans, ..Setup::new(&targets, Storage::Inputs) };
         let Ok(code) = Code::new(self.program, &setup) else {
             return Validity::Unknown("the program is too large to be executed".to_string());
@@ -185,30 +202,12 @@ impl Validator<'_> {
         };
         match end {
             Some(End::Target(node)) if inputs.next == values.len() => {
-                let call = self
-                    .program
-                    .calls
-                    .iter()
-                    .find(|(_, at, _)| *at == node)
-                    .map(|(_, _, span)| *span);
-                let next_edge = || {
-                    self.program
-                        .node(node)
-                        .leaving
-                        .first()
-                        .map(|&edge| self.program.edge(edge).span)
-                };
-                let place = call.or_else(next_edge).map(|span| self.program.location(span));
-                match place {
-                    Some(place)
-                        if place.line != target.at.line
-                            || !same_file(&place.file, &target.at.file) =>
-                    {
-                        Validity::Rejected(format!(
-                            "the error is reached at {place}, not where the witness says"
-                        ))
-                    }
-                    _ => Validity::Violation,
+                match checks.iter().find(|check| check.targets.contains(&node)) {
+                    Some(check) if !is_named(check) => Validity::Rejected(format!(
+                        "the error is reached at {}, not where the witness says",
+                        self.program.location(check.span)
+                    )),
+                    _ => Validity::Violation(node),
                 }
             }
             Some(End::Target(_)) => Validity::Rejected(

@@ -8,13 +8,15 @@ use std::rc::Rc;
 
 use cfa::{Options, Program, Property, Source};
 use cfa_interp::{Code, Interpreter, NoInputs, Setup, Storage};
-use cpa_core::Counterexample;
+use cpa_core::{Check, Counterexample};
 use criterion::{BenchmarkId, Criterion};
+use report::checks::{CheckResult, Status};
 use report::graph::{Graph, draw};
 use report::html::{Extras, report};
-use report::path::steps;
-use report::summary::{Summary, Violation};
+use report::source::SourceMap;
+use report::summary::Summary;
 use report::verdict::VerdictLine;
+use report::violation::Violation;
 
 /// Functions with loops, followed by an error.
 fn program(functions: usize, iterations: usize) -> Program {
@@ -72,14 +74,14 @@ fn main() {
         let program = program(functions, iterations);
         let run = run(&program);
         let id = |name: &str| BenchmarkId::new(name, run.steps.len());
-        group.bench_function(id("steps"), |bench| {
-            bench.iter(|| black_box(steps(&program, &property, &run)))
-        });
-        let violation =
-            Violation { steps: steps(&program, &property, &run), ..Violation::default() };
+        let (sources, check) =
+            (SourceMap::new(&program), Check::all(&program, &property).remove(0));
+        let explain = || Violation::new(&sources, &check, &run);
+        group.bench_function(id("steps"), |bench| bench.iter(|| black_box(explain())));
+        let (source, status) = (sources.excerpt(check.span), Status::Violated(explain().into()));
+        let checks = vec![CheckResult { id: check.id, kind: check.kind, source, status }];
         let verdict = VerdictLine::False { property: None };
-        let unknown = Summary::unknown("0", "unreach-call", "");
-        let summary = Summary { verdict, reason: None, violation: Some(violation), ..unknown };
+        let summary = Summary { verdict, checks, ..Summary::default() };
         group.bench_function(id("page"), |bench| {
             bench.iter(|| black_box(report(&program, &summary, &Extras::default())));
         });

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The inputs of counterexamples as text.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::ir::{Scope, Var};
-use cfa::{Program, VarId, floats};
+use cfa::{Program, Step, Var, floats};
 use cpa_core::Counterexample;
 
 use crate::inputs::{self, Input, Origin};
+use crate::objects::short;
+use crate::source::{Excerpt, SourceMap, is_word};
 
 /// Formats a value; floats appear in decimal and hexadecimal notation.
 fn shown(var: &Var, value: i128) -> String {
@@ -17,38 +18,91 @@ fn shown(var: &Var, value: i128) -> String {
     }
 }
 
-/// One line per input in execution order, such as `file:line:column: __VERIFIER_nondet_int() = 5`,
+/// One line per input in execution order, such as `a.c:3:9: x = __VERIFIER_nondet_int() = 5`,
 /// followed by the non-zero uninitialised bytes read.
-pub fn inputs(program: &Program, counterexample: &Counterexample) -> Vec<String> {
+pub fn inputs(sources: &SourceMap<'_>, counterexample: &Counterexample) -> Vec<String> {
+    let program = sources.program;
     let bytes = counterexample.memory.iter().filter(|(_, byte)| **byte != 0);
-    // Headers declare many variables that a program does not use.
-    let read: BTreeSet<VarId> =
-        program.edges.iter().flat_map(|edge| program.read_by(&edge.op)).collect();
+    let dead = dead_definitions(program, counterexample);
     let is_unused = |input: &Input| {
-        input.origin == Origin::Uninitialised
-            && program.var(input.var).scope == Scope::Global
-            && !read.contains(&input.var)
+        input.origin == Origin::Uninitialised && input.step.is_some_and(|step| dead.contains(&step))
     };
     inputs::inputs(program, counterexample)
         .iter()
         .filter(|input| !is_unused(input))
-        .filter_map(|input| line(program, input))
+        .filter_map(|input| line(sources, input))
         .chain(bytes.map(|(addr, byte)| format!("memory at {addr:#x}: {byte} (uninitialised)")))
         .collect()
 }
 
+/// The steps that write a value which the execution does not read.
+fn dead_definitions(program: &Program, run: &Counterexample) -> BTreeSet<usize> {
+    let (mut dead, mut unread, mut depth) = (BTreeSet::new(), BTreeMap::new(), 0);
+    // Each activation of a function has its own variables.
+    let instance =
+        |var, depth| (var, (program.var(var).scope != cfa::Scope::Global).then_some(depth));
+    for (index, step) in run.steps.iter().enumerate() {
+        let op = &program.edge(step.edge()).op;
+        depth -= i32::from(matches!(step, Step::Leave(_)));
+        program.read_by(op).into_iter().for_each(|var| _ = unread.remove(&instance(var, depth)));
+        match step {
+            Step::Enter(_) => depth += 1,
+            _ => {
+                dead.extend(op.written().and_then(|var| unread.insert(instance(var, depth), index)))
+            }
+        }
+    }
+    if run.rest.is_some() {
+        let read =
+            BTreeSet::from_iter(program.edges.iter().flat_map(|edge| program.read_by(&edge.op)));
+        unread.retain(|(var, _), _| !read.contains(var));
+    }
+    dead.extend(unread.into_values());
+    dead
+}
+
 /// Formats one input; `None` for temporaries and default library choices.
-pub fn line(program: &Program, input: &Input) -> Option<String> {
+fn line(sources: &SourceMap<'_>, input: &Input) -> Option<String> {
+    let program = sources.program;
     let var = program.var(input.var);
-    let place = program.location(program.edge(input.edge).span);
+    let source = sources.excerpt(program.edge(input.edge).span);
+    let place = &source.location;
     let value = shown(var, input.value);
     match &input.origin {
-        Origin::Function(function) => Some(format!("{place}: {function}() = {value}")),
+        Origin::Function(function) if input.called(program).is_none() => {
+            let edge = program.edge(input.edge);
+            let reader = if program.is_users(edge.span) {
+                format!("{place}: {}", source.text())
+            } else {
+                format!("{}()", program.func(program.node(edge.src).func).name)
+            };
+            let name =
+                if var.temporary { String::new() } else { format!("{} = ", short(&var.name)) };
+            // Truth values only select a behaviour of the model.
+            (!function.ends_with("_bool")).then(|| format!("{reader} obtains {name}{value}"))
+        }
+        Origin::Function(function) => Some(match receiver(&source) {
+            Some(name) => format!("{place}: {name} = {function}() = {value}"),
+            None => format!("{place}: {function}() = {value}"),
+        }),
         Origin::Library(choice) => {
             (input.value != 0).then(|| format!("{place}: {}", choice.describe(input.value)))
         }
-        Origin::Uninitialised => {
-            (!var.temporary).then(|| format!("{place}: {} = {value} (uninitialised)", var.name))
-        }
+        Origin::Uninitialised => (!var.temporary)
+            .then(|| format!("{place}: {} = {value} (uninitialised)", short(&var.name))),
     }
+}
+
+/// The lvalue to which the result of a call is assigned.
+fn receiver(call: &Excerpt) -> Option<&str> {
+    let before = call.line[..call.range.start].trim_end().strip_suffix('=')?.trim_end();
+    let head = before.trim_end_matches(|c| is_word(c) || "[].->*".contains(c));
+    let name = &before[head.len()..];
+    // After a type, stars belong to the declarator.
+    let name = if head.trim_end().ends_with(is_word) { name.trim_start_matches('*') } else { name };
+    let is_lvalue = name.trim_start_matches('*').starts_with(is_word)
+        && !name.ends_with(['-', '>', '*'])
+        && name.matches('[').count() == name.matches(']').count();
+    let is_whole = call.line[call.range.end..].trim_start().starts_with([';', ',', ')']);
+    (is_lvalue && is_whole).then_some(name)
 }

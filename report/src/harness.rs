@@ -4,19 +4,20 @@
 //!
 //! Input functions return the recorded values in order, and error functions exit with [`REACHED`].
 //! Uninitialised variables cannot be controlled, so non-zero values are listed as caveats. The
-//! header comment gives the compiler command.
+//! header comment gives the compiler command, which enables sanitizers for a run-time error.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use cfa::assertions::{self, AssertionFunction};
 use cfa::cexpr::literal;
 
-use cfa::{MAX_ARGC, Program, Property, VarId, floats};
+use cfa::{Category, Fault, MAX_ARGC, Program, Property, VarId, floats};
 use cpa_core::Counterexample;
 
 use crate::inputs::{Input, Origin, called, has_body, inputs, nondet_functions, type_name};
-use crate::{fault_injection, stdio_stubs};
+use crate::violation::failed_guard;
+use crate::{fault_injection, sanitizers, stdio_stubs};
 
 /// The exit code of a run that reaches the error.
 pub const REACHED: i32 = 107;
@@ -24,6 +25,8 @@ pub const REACHED: i32 = 107;
 pub const EXHAUSTED: i32 = 108;
 /// The function that an instrumented error label calls.
 pub const LABEL_REACHED: &str = "__cpa_label_reached";
+/// The compiler option that makes uninitialised local variables zero.
+pub const ZERO_LOCALS: &str = "-ftrivial-auto-var-init=zero";
 
 /// An executable counterexample.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -32,8 +35,10 @@ pub struct Harness {
     pub text: String,
     /// How many command-line arguments the program needs.
     pub arguments: usize,
-    /// The option `-Wl,..` with which it must be linked.
-    pub linker_flag: String,
+    /// The options with which it must be compiled and linked.
+    pub flags: Vec<String>,
+    /// The fault that a sanitizer is to report; without one, the run exits with [`REACHED`].
+    pub fault: Option<Fault>,
     /// Why an execution may differ from the counterexample.
     pub caveats: Vec<String>,
 }
@@ -49,16 +54,43 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
     let (wrappers, wrapped) = fault_injection::wrappers(program, &inputs);
     let linker_flag =
         wrapped.iter().fold("-Wl,-z,muldefs".to_owned(), |flag, name| flag + ",--wrap=" + name);
-    let mut text = head(program, &caveats, arguments, &linker_flag) + &wrappers;
-    error_functions(program, property, &mut text);
+    let fault = failed_guard(program, counterexample).map(|guard| guard.fault);
+    if fault == Some(Fault::UnfreedMemory) {
+        caveats.push("LeakSanitizer does not report objects that are still reachable".into());
+    }
+    let mut flags = fault.map(sanitizers::flags).unwrap_or_default();
+    // The option would turn the sanitizer's arithmetic checks off.
+    if !matches!(
+        fault.map(Fault::category),
+        Some(Category::Overflow | Category::Division | Category::Shift)
+    ) {
+        flags.push("-fwrapv");
+    }
+    let flags = Vec::from_iter(flags.into_iter().map(String::from).chain([linker_flag]));
+    let mut text = head(program, &caveats, arguments, &flags.join(" "), fault);
+    text.extend(fault.map(sanitizers::options));
+    text += &wrappers;
+    error_functions(program, property, counterexample, &mut text);
     input_functions(program, &inputs, &mut text);
     stdio_stubs::functions(program, &mut text);
     other_functions(program, property, &mut text);
     entry(program, &inputs, &mut text);
-    Harness { text, arguments, linker_flag, caveats }
+    Harness { text, arguments, flags, fault, caveats }
 }
 
-fn head(program: &Program, caveats: &[String], arguments: usize, linker_flag: &str) -> String {
+fn head(
+    program: &Program,
+    caveats: &[String],
+    arguments: usize,
+    flags: &str,
+    fault: Option<Fault>,
+) -> String {
+    let expected = match fault {
+        Some(fault) => format!("a sanitizer reports the error: {}", fault.description()),
+        None => format!("exit code {REACHED} means that the error was reached"),
+    };
+    let compiler = fault.and_then(sanitizers::clang_only).map_or("cc", |_| "clang");
+    let zeros = if fault == Some(Fault::UninitializedRead) { "" } else { ZERO_LOCALS };
     let width = program.machine.long_bits();
     let files: Vec<&str> = program
         .sources
@@ -70,9 +102,9 @@ fn head(program: &Program, caveats: &[String], arguments: usize, linker_flag: &s
     let argument =
         if arguments == 0 { String::new() } else { format!(" with {arguments} arguments") };
     let mut text = format!(
-        "/* An executable counterexample, written by cpa-verify. Compile and run it{argument}; exit code {REACHED} means that\n   \
-         the error was reached.\n\n     \
-         cc -m{width} -w -O0 -fwrapv -ftrivial-auto-var-init=zero {linker_flag} -o counterexample HARNESS {files} -lm\n\n   \
+        "/* An executable counterexample, written by cpa-verify. Compile and run it{argument};\n   \
+         {expected}.\n\n     \
+         {compiler} -m{width} -w -O0 -fno-builtin {zeros} {flags} -o counterexample HARNESS {files} -lm\n\n   \
          -Wl,-z,muldefs lets the functions of this file replace those of the program that have the same names. */\n"
     );
     for caveat in caveats {
@@ -107,10 +139,23 @@ fn initial_environment(program: &Program, inputs: &[Input]) -> (usize, Vec<Strin
     (arguments, caveats)
 }
 
-fn error_functions(program: &Program, property: &Property, text: &mut String) {
+fn error_functions(
+    program: &Program,
+    property: &Property,
+    run: &Counterexample,
+    text: &mut String,
+) {
     let called = called(program);
     for name in property.calls.iter().filter(|name| called.contains(name.as_str())) {
-        let _ = writeln!(text, "void {name}() {{ _exit({REACHED}); }}");
+        // The execution may violate other checks on its way.
+        let sites = program.calls.iter().filter(|call| *call.0 == **name);
+        let sites = BTreeSet::from_iter(sites.map(|call| call.1));
+        let condition =
+            match run.steps.iter().filter(|step| sites.contains(&step.source(program))).count() {
+                0 => String::new(),
+                passed => format!("static unsigned calls; if (calls++ == {passed}) "),
+            };
+        let _ = writeln!(text, "void {name}() {{ {condition}_exit({REACHED}); }}");
     }
     if !property.labels.is_empty() {
         let _ = writeln!(text, "void {LABEL_REACHED}() {{ _exit({REACHED}); }}");

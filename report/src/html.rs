@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A self-contained HTML report: source with error trace and invariants, CFAs, ARG, statistics, log
-//! and options.
+//! A self-contained HTML report: source with checks, error trace and invariants, diagnostics, CFAs,
+//! ARG, statistics, log and options.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use cfa::{FuncId, NodeId, Program};
+use itertools::Itertools;
 use quick_xml::escape::escape;
 use serde_json::{Value, json};
 
 use crate::graph::{Graph, draw};
+use crate::source::SourceMap;
 use crate::summary::Summary;
+use crate::text::Style;
 
 /// The limit on locations drawn across all CFAs.
 const MAX_NODES: usize = 6000;
@@ -50,6 +53,7 @@ pub fn report(program: &Program, summary: &Summary, extras: &Extras) -> String {
         escape(&title)
     );
     section(&mut page, "Source", "<div id=\"steps\"></div><div id=\"source\"></div>");
+    section(&mut page, "Checks", &checks(summary));
     section(&mut page, "Control flow", &automata(program, summary));
     if let Some(graph) = &extras.explored {
         section(&mut page, "Explored states", &drawing(graph));
@@ -58,7 +62,7 @@ pub fn report(program: &Program, summary: &Summary, extras: &Extras) -> String {
     section(&mut page, "Statistics", &table(&summary.statistics));
     section(&mut page, "Log", &format!("<pre>{}</pre>", escape(extras.log.join("\n"))));
     section(&mut page, "Options", &table(&extras.options));
-    let data = data(program, summary).to_string().replace("</", "<\\/");
+    let data = data(program, summary).to_string().replace('<', "\\u003c");
     let _ = write!(
         page,
         "</main>\n<script type=\"application/json\" id=\"data\">{data}</script>\n<script>{}</script>\n</body></html>\n",
@@ -91,6 +95,13 @@ fn list(title: &str, lines: &[String]) -> String {
     format!("<h2>{title}</h2><ul>{items}</ul>")
 }
 
+/// The counts and diagnostics, and a table that `report.js` fills.
+fn checks(summary: &Summary) -> String {
+    let mut lines = [summary.scope(), vec![String::new()], summary.table()].concat();
+    lines.extend(summary.checks.iter().flat_map(|check| check.diagnostic(Style::default())));
+    format!("<pre>{}</pre><table id=\"checks\"></table>", escape(lines.join("\n")))
+}
+
 fn result(summary: &Summary) -> String {
     let mut out = format!("<p>{}</p>", escape(summary.verdict.to_string()));
     if let Some(reason) = &summary.reason {
@@ -103,16 +114,6 @@ fn result(summary: &Summary) -> String {
     out += &list("Warnings", &summary.warnings);
     out += &list("Assumptions", &summary.assumptions);
     out += &list("Notes", &summary.notes);
-    if let Some(violation) = &summary.violation {
-        out += &list("Inputs", &violation.inputs);
-        if let Some(confirmed) = &violation.confirmation {
-            let text = match confirmed {
-                Ok(how) => format!("Confirmed by execution ({how})"),
-                Err(why) => format!("Not confirmed by execution: {why}"),
-            };
-            let _ = write!(out, "<p>{}</p>", escape(&text));
-        }
-    }
     let invariants: Vec<String> =
         summary.invariants.iter().map(|(at, text)| format!("{at}: {text}")).collect();
     out + &list("Invariants", &invariants)
@@ -135,7 +136,7 @@ fn drawing(graph: &Graph) -> String {
 
 /// Draws the CFAs, starting with the functions on the error trace.
 fn automata(program: &Program, summary: &Summary) -> String {
-    let steps = summary.violation.iter().flat_map(|violation| &violation.steps);
+    let steps = summary.violation().into_iter().flat_map(|violation| &violation.steps);
     let passed: BTreeSet<&str> = steps.map(|step| step.function.as_str()).collect();
     let mut functions: Vec<FuncId> = (0..program.funcs.len())
         .map(FuncId::new)
@@ -195,12 +196,27 @@ fn automaton(program: &Program, nodes: &[NodeId]) -> Graph {
 
 /// The data for `report.js`.
 fn data(program: &Program, summary: &Summary) -> Value {
-    let own = || program.sources.iter().filter(|source| !source.name.starts_with('<'));
-    let files: Vec<Value> =
-        own().map(|source| json!({"name": source.name, "text": source.text})).collect();
+    let sources = SourceMap::new(program);
+    let given = program.sources[..program.user_sources].iter().map(|source| &source.name);
+    let names = given.chain(summary.checks.iter().map(|check| &check.source.location.file));
+    let files = Value::from_iter(
+        names.unique().map(|name| json!({"name": name, "text": sources.lines(name).join("\n")})),
+    );
+    let checks = Value::from_iter(summary.checks.iter().map(|check| {
+        let source = &check.source;
+        json!({
+            "file": source.location.file,
+            "line": source.location.line,
+            "start": source.range.start,
+            "end": source.range.end,
+            "kind": check.rule(),
+            "status": check.status.name(),
+            "message": check.message(),
+        })
+    }));
     let steps: Vec<Value> = summary
-        .violation
-        .iter()
+        .violation()
+        .into_iter()
         .flat_map(|violation| &violation.steps)
         .take(MAX_STEPS)
         .map(|step| {
@@ -220,5 +236,5 @@ fn data(program: &Program, summary: &Summary) -> Value {
         .iter()
         .map(|(at, text)| json!({"file": at.file, "line": at.line, "text": text}))
         .collect();
-    json!({"files": files, "steps": steps, "invariants": invariants})
+    json!({"files": files, "checks": checks, "steps": steps, "invariants": invariants})
 }

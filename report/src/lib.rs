@@ -6,28 +6,40 @@
 //!
 //! let summary = Summary::unknown("1.0", "unreach-call", "time limit");
 //! assert_eq!(summary.json()["verdict"], "unknown");
-//! let last_line = summary.lines(false, false).pop().unwrap();
+//! let last_line = summary.lines(Default::default()).pop().unwrap();
 //! assert_eq!(VerdictLine::parse(&last_line), Some(VerdictLine::Unknown));
 //! ```
 //!
-//! - [`summary`], [`verdict`]: a result as text, JSON and SARIF.
+//! - [`summary`], [`checks`], [`verdict`]: the result of a run and of each check.
+//! - [`text`], `json`, `sarif`: its renderings.
+//! - [`violation`], `objects`, `final_state`: the explanation of a counterexample.
+//! - [`source`]: from preprocessed text back to the user's lines.
 //! - [`inputs`], [`counterexample`], [`path`]: test vectors and sliced error traces.
-//! - [`harness`], `fault_injection`, `stdio_stubs`: executable counterexamples.
+//! - [`harness`], [`sanitizers`], `fault_injection`, `stdio_stubs`: executable counterexamples.
 //! - [`witness`], [`graphml`]: SV-COMP witnesses in YAML and GraphML.
 //! - [`lint`], [`instrument`]: witness parsing and instrumentation for validation.
 //! - [`html`], [`graph`]: the interactive report and its graph layout.
 
+pub mod checks;
 pub mod counterexample;
 mod fault_injection;
+mod final_state;
 pub mod graph;
 pub mod graphml;
 pub mod harness;
 pub mod html;
 pub mod inputs;
 pub mod instrument;
+mod json;
 pub mod lint;
+mod objects;
 pub mod path;
+pub mod sanitizers;
+mod sarif;
+pub mod source;
 mod stdio_stubs;
 pub mod summary;
+pub mod text;
 pub mod verdict;
+pub mod violation;
 pub mod witness;

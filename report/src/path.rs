@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Error traces with concrete values, reduced by dynamic slicing (Korel and Laski, 1988).
 //!
-//! The slicing criterion is the last branch condition. Data dependences are tracked over variables
-//! and bytes. Control dependence is approximated by the nearest preceding branch, so the slice is a
-//! reading aid and may be incomplete.
+//! The slicing criterion is the last branch condition and the operands of a faulty operation. Data
+//! dependences are tracked over variables and bytes. Control dependence is approximated by the
+//! nearest preceding branch, so the slice is a reading aid and may be incomplete. Guards, ghost
+//! state, temporaries and the bodies of library models are executed but not shown.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::ir::{HavocOrigin, Scope};
 use cfa::location::Location;
-use cfa::{EdgeId, ExprId, IntTy, Op, Program, Property, VarId};
+use cfa::{EdgeId, ExprId, Guard, NodeId, Op, Operands, Program, RegionId, Span, VarId};
 use cpa_core::{Counterexample, Step};
 use itertools::Itertools;
 
+use crate::final_state::input_at;
 use crate::inputs::{decimal, inputs};
-use crate::witness::target;
-
-/// Zeroing of larger objects is not tracked.
-const MAX_BYTES: i128 = 1 << 16;
+use crate::objects::{Objects, Origin, short};
+use crate::source::SourceMap;
 
 /// The kind of a trace step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -90,29 +90,14 @@ enum Slot {
     Byte(u64),
 }
 
-/// The recorded steps of a replayed counterexample, followed by the error.
-pub fn steps(program: &Program, property: &Property, run: &Counterexample) -> Vec<PathStep> {
-    let mut tracer = Tracer::new(program, run);
-    let mut found = Vec::new();
-    let mut flow = Vec::new();
-    for (index, &step) in run.steps.iter().enumerate() {
-        let (step, defined, used) = tracer.step(index, step);
-        found.push(step);
-        flow.push((defined, used, tracer.saved.len()));
-    }
-    dynamic_slice(&mut found, &flow);
-    if let Some((node, span)) = target(program, property, run) {
-        found.push(PathStep {
-            place: place(program, span),
-            function: program.func(program.node(node).func).name.to_string(),
-            kind: StepKind::Error,
-            text: "the error is reached".to_string(),
-            values: Vec::new(),
-            matters: true,
-            edge: None,
-        });
-    }
-    found
+/// An executed step.
+struct Event {
+    step: PathStep,
+    is_visible: bool,
+    defined: Vec<Slot>,
+    used: Vec<Slot>,
+    /// The number of active calls.
+    depth: usize,
 }
 
 /// Formats a trace. Unless `all` is set, shows only the slice and elides repeated steps.
@@ -140,280 +125,353 @@ pub fn lines(steps: &[PathStep], all: bool) -> Vec<String> {
     lines
 }
 
-fn place(program: &Program, span: cfa::Span) -> Option<Location> {
-    let place = program.location(span);
-    (!place.file.starts_with('<')).then_some(place)
-}
-
-/// Marks the backward slice of the last branch.
-fn dynamic_slice(steps: &mut [PathStep], flow: &[(Vec<Slot>, Vec<Slot>, usize)]) {
-    let Some(last) = steps.iter().rposition(|step| step.kind == StepKind::Branch) else {
-        steps
-            .iter_mut()
-            .for_each(|step| step.matters |= matches!(step.kind, StepKind::Input | StepKind::Call));
-        return;
-    };
-    let mut needed: BTreeSet<Slot> = flow[last].1.iter().copied().collect();
-    steps[last].matters = true;
+/// Marks the backward slice of the last branch and of the slots that are `needed` at the end.
+fn dynamic_slice(events: &mut [Event], mut needed: BTreeSet<Slot>) {
+    let is_branch = |event: &Event| event.step.kind == StepKind::Branch;
+    let last = events.iter().rposition(|event| is_branch(event) && event.is_visible);
+    let has_criterion = last.is_some() || !needed.is_empty();
     // The call depths at which a controlling branch is still needed.
-    let mut guards: BTreeSet<usize> = BTreeSet::new();
-    for at in (0..last).rev() {
-        let (defined, used, depth) = &flow[at];
-        let guard = steps[at].kind == StepKind::Branch && guards.remove(depth);
-        if guard || defined.iter().any(|slot| needed.contains(slot)) {
-            steps[at].matters = true;
-            defined.iter().for_each(|slot| {
-                needed.remove(slot);
-            });
-            needed.extend(used);
-            if !guard {
-                guards.insert(*depth);
-            }
+    let mut controlled: BTreeSet<usize> = BTreeSet::new();
+    for (at, event) in events.iter_mut().enumerate().rev() {
+        let controls = is_branch(event) && (controlled.remove(&event.depth) || last == Some(at));
+        if controls || event.defined.iter().any(|slot| needed.contains(slot)) {
+            event.step.matters = true;
+            event.defined.iter().for_each(|slot| _ = needed.remove(slot));
+            needed.extend(&event.used);
+            controlled.extend((!controls).then_some(event.depth));
         }
+        event.step.matters |=
+            !has_criterion && matches!(event.step.kind, StepKind::Input | StepKind::Call);
     }
 }
 
+/// An active call.
+struct Frame {
+    call: Span,
+    /// The variables of an outer activation of the callee.
+    saved: Vec<(VarId, i128)>,
+}
+
 /// Recomputes the concrete state along a counterexample.
-struct Tracer<'a> {
+pub(crate) struct Tracer<'a> {
     program: &'a Program,
+    sources: &'a SourceMap<'a>,
     run: &'a Counterexample,
     /// The values of inputs as the program sees them, by step.
     inputs: BTreeMap<usize, i128>,
+    /// The locations at which guards branch.
+    guards: BTreeSet<NodeId>,
+    pointers: BTreeSet<VarId>,
     vars: BTreeMap<VarId, i128>,
-    bytes: BTreeMap<u64, u8>,
-    /// The address of the next allocation.
-    next: u64,
-    /// Variables of outer activations of recursive functions.
-    saved: Vec<Vec<(VarId, i128)>>,
-
-    /// The source text of each temporary, ordered so that a name precedes its prefixes.
-    source_texts: BTreeMap<std::cmp::Reverse<String>, String>,
+    /// The contents of memory, by shadow region, if any, and address.
+    bytes: BTreeMap<(Option<RegionId>, u64), u8>,
+    pub(crate) objects: Objects<'a>,
+    stack: Vec<Frame>,
+    /// The source text of each temporary.
+    source_texts: BTreeMap<VarId, String>,
 }
 
 impl<'a> Tracer<'a> {
-    fn new(program: &'a Program, run: &'a Counterexample) -> Self {
-        let inputs = inputs(program, run)
-            .iter()
-            .filter_map(|input| Some((input.step?, input.value)))
-            .collect();
-        let bytes = run.memory.clone();
-        let next = program.heap_start();
+    pub(crate) fn new(sources: &'a SourceMap<'a>, run: &'a Counterexample) -> Self {
+        let program = sources.program;
+        let inputs = inputs(program, run);
+        let targets = program.guards.iter().filter_map(|guard| guard.target);
+        let failing =
+            targets.flat_map(|target| &program.node(target).entering).map(|&id| program.edge(id));
+        let pointers = program.declarations.iter().filter(|declaration| declaration.pointer);
         Self {
             program,
+            sources,
             run,
-            inputs,
+            inputs: inputs.iter().filter_map(|input| Some((input.step?, input.value))).collect(),
+            guards: failing.map(|edge| edge.src).collect(),
+            pointers: pointers.flat_map(|pointer| &pointer.parts).map(|part| part.0).collect(),
             vars: BTreeMap::new(),
-            bytes,
-            next,
-            saved: Vec::new(),
-
+            bytes: run.memory.iter().map(|(&addr, &byte)| ((None, addr), byte)).collect(),
+            objects: Objects::new(program),
+            stack: Vec::new(),
             source_texts: BTreeMap::new(),
         }
     }
 
-    fn eval(&self, expr: ExprId) -> i128 {
+    /// Executes the recorded steps and returns the visible ones, followed by the error.
+    pub(crate) fn trace(&mut self, error: Span, guard: Option<&Guard>) -> Vec<PathStep> {
+        let (program, run) = (self.program, self.run);
+        let mut events =
+            Vec::from_iter(run.steps.iter().enumerate().map(|(at, &step)| self.step(at, step)));
+        let operands = match guard.map_or(Operands::None, |guard| guard.operands) {
+            Operands::None => vec![],
+            Operands::Value(value) | Operands::Conversion { value, .. } => vec![value],
+            Operands::Binary(_, a, b)
+            | Operands::Index { index: a, length: b }
+            | Operands::Access { address: a, bytes: b, .. } => vec![a, b],
+        };
+        dynamic_slice(&mut events, self.read(&operands).map(Slot::Var).collect());
+        let node = guard.and_then(|guard| guard.node).unwrap_or(run.end(program));
+        let error = PathStep {
+            place: program.is_users(error).then(|| self.sources.excerpt(error).location),
+            function: program.func(program.node(node).func).name.to_string(),
+            kind: StepKind::Error,
+            text: guard.map_or("the error is reached", |guard| guard.fault.description()).into(),
+            values: Vec::new(),
+            matters: true,
+            edge: None,
+        };
+        events
+            .into_iter()
+            .filter(|event| event.is_visible)
+            .map(|event| event.step)
+            .chain([error])
+            .collect()
+    }
+
+    /// The active calls in the user's code, the innermost first.
+    pub(crate) fn callers(&self) -> impl Iterator<Item = Span> {
+        self.stack.iter().rev().map(|frame| frame.call).filter(|&call| self.program.is_users(call))
+    }
+
+    pub(crate) fn eval(&self, expr: ExprId) -> i128 {
         let mut value = |var| self.vars.get(&var).copied().unwrap_or(0);
         // Replay has ruled out undefined behaviour.
         cfa::eval(&self.program.exprs, expr, &mut value).unwrap_or(0)
     }
 
-    fn given(&self, index: usize) -> Option<i128> {
-        let at = self.run.inputs.binary_search_by_key(&index, |&(step, _)| step).ok()?;
-        Some(self.run.inputs[at].1)
+    /// The variables in expressions, except for ghosts.
+    fn read(&self, exprs: &[ExprId]) -> impl Iterator<Item = VarId> {
+        let vars = exprs.iter().flat_map(|&expr| self.program.exprs.vars(expr));
+        vars.filter(|&var| !self.program.var(var).ghost).sorted().dedup()
     }
 
-    fn shown(&self, var: VarId, value: i128) -> Option<(String, String)> {
-        let data = self.program.var(var);
-        let value = decimal(data, value);
-        (!data.temporary).then(|| (short(&data.name).to_string(), value))
+    /// The current value of a variable as text.
+    fn value(&self, var: VarId) -> String {
+        let (data, value) = (self.program.var(var), self.vars.get(&var).copied().unwrap_or(0));
+        // Temporaries have no C type.
+        let is_address = data.temporary
+            && data.ty == self.program.machine.size_type()
+            && self.objects.all.contains_key(&(value as u64));
+        if is_address || self.pointers.contains(&var) {
+            self.objects.pointer(self.program, value as u64)
+        } else {
+            decimal(data, value)
+        }
     }
 
-    fn read(&self, exprs: &[ExprId]) -> Vec<(String, String)> {
-        let vars: BTreeSet<VarId> =
-            exprs.iter().flat_map(|&expr| self.program.exprs.vars(expr)).collect();
-        vars.into_iter().filter_map(|var| self.shown(var, *self.vars.get(&var)?)).collect()
+    /// The names and values of those variables that have a name in the source.
+    fn values(&self, vars: impl IntoIterator<Item = VarId>) -> Vec<(String, String)> {
+        let named = vars.into_iter().filter(|&var| !self.program.var(var).temporary);
+        named.map(|var| (short(&self.program.var(var).name).into(), self.value(var))).collect()
     }
 
-    fn uses(&self, exprs: &[ExprId]) -> Vec<Slot> {
-        exprs.iter().flat_map(|&expr| self.program.exprs.vars(expr)).map(Slot::Var).collect()
-    }
-
-    /// Executes a step; returns its description, definitions and uses.
-    fn step(&mut self, index: usize, step: Step) -> (PathStep, Vec<Slot>, Vec<Slot>) {
+    fn step(&mut self, index: usize, step: Step) -> Event {
         let program = self.program;
         let edge = program.edge(step.edge());
-        let function = &program.func(program.node(edge.src).func).name;
-        let mut shown = PathStep {
-            place: place(program, edge.span),
-            function: function.to_string(),
-            kind: StepKind::Other,
-            text: program.display_op(&edge.op),
-            values: Vec::new(),
-            matters: false,
-            edge: Some(step.edge()),
+        let is_users = program.is_users(edge.span);
+        let span = if is_users { edge.span } else { self.callers().next().unwrap_or(edge.span) };
+        let source = self.sources.excerpt(span);
+        let mut event = Event {
+            step: PathStep {
+                text: source.text(),
+                place: program.is_users(span).then_some(source.location),
+                function: program.func(program.node(edge.src).func).name.to_string(),
+                kind: StepKind::Other,
+                values: Vec::new(),
+                matters: false,
+                edge: Some(step.edge()),
+            },
+            is_visible: false,
+            defined: Vec::new(),
+            used: self.read(&edge.op.operands()).map(Slot::Var).collect(),
+            depth: 0,
         };
-        let (mut defined, mut used) = (Vec::new(), Vec::new());
-        match (step, &edge.op) {
-            (Step::Edge(_), Op::Assume { cond, truth }) => {
-                shown.kind = StepKind::Branch;
-                shown.text = format!(
-                    "[{}]",
-                    self.in_source_names(&program.display_cond(*cond, *truth), function)
-                );
-                shown.values = self.read(&[*cond]);
-                used = self.uses(&[*cond]);
+        self.execute(index, step, span, &mut event);
+        event.depth = self.stack.len();
+        let is_ghost = |var| program.var(var).ghost;
+        let is_guard = matches!(edge.op, Op::Assume { .. })
+            && (self.guards.contains(&edge.src)
+                || program.read_by(&edge.op).into_iter().any(is_ghost));
+        if is_guard || program.is_shadow(&edge.op) || edge.op.written().is_some_and(is_ghost) {
+            event.defined.clear();
+        } else {
+            let is_telling = self.describe(index, step, &mut event.step);
+            event.is_visible = is_telling && (is_users || event.step.kind == StepKind::Input);
+        }
+        event
+    }
+
+    /// Updates the state, and records definitions and uses. `span` is in the user's code.
+    fn execute(&mut self, index: usize, step: Step, span: Span, event: &mut Event) {
+        let program = self.program;
+        let edge = program.edge(step.edge());
+        let space = edge.op.accessed().filter(|_| program.is_shadow(&edge.op));
+        let addresses =
+            |first: i128, bits: u32| (0..bits / 8).map(move |at| (first + i128::from(at)) as u64);
+        let result = match (step, &edge.op) {
+            (_, Op::Assign { value, .. }) => self.eval(*value),
+            (_, Op::Havoc { .. }) => input_at(self.run, index).unwrap_or(0),
+            (_, Op::Load { var, addr, .. }) => {
+                let ty = program.var(*var).ty;
+                let all = addresses(self.eval(*addr), ty.bits);
+                event.used.extend(all.clone().map(Slot::Byte));
+                let bytes = all.rev().map(|at| self.bytes.get(&(space, at)).copied().unwrap_or(0));
+                ty.wrap(bytes.fold(0, |high, byte| high << 8 | i128::from(byte)))
             }
-            (Step::Edge(_), Op::Assign { var, value }) => {
-                used = self.uses(&[*value]);
-                let (read, result) = (self.read(&[*value]), self.eval(*value));
-                self.write(*var, result, &mut shown, &mut defined);
-                shown.text = self.in_source_names(&shown.text, function);
-                if program.func(program.node(edge.src).func).ret == Some(*var) {
-                    shown.text = format!(
-                        "return {}",
-                        self.in_source_names(&program.display_expr(*value), function)
-                    );
-                    shown.values = read;
-                }
-                if shown
-                    .values
-                    .iter()
-                    .all(|(name, value)| shown.text == format!("{name} = {value}"))
-                {
-                    shown.values.clear();
-                }
+            (_, Op::Store { addr, value, .. }) => {
+                let all = addresses(self.eval(*addr), program.exprs.ty(*value).bits);
+                event.defined.extend(all.clone().map(Slot::Byte));
+                let bytes = self.eval(*value).to_le_bytes();
+                return self.bytes.extend(all.map(|at| (space, at)).zip(bytes));
             }
-            (Step::Edge(_), Op::Havoc { var, origin }) => {
-                let value = self.given(index).unwrap_or(0);
-                self.write(*var, value, &mut shown, &mut defined);
-                let seen = self.inputs.get(&index).copied().unwrap_or(value);
-                if let HavocOrigin::Nondet { function } = origin {
-                    shown.kind = StepKind::Input;
-                    let value = decimal(program.var(*var), seen);
-                    self.record_source(*var, format!("{function}()"));
-                    shown.text = match cfa::Choice::of(function) {
-                        Some(choice) => choice.describe(seen),
-                        None => format!("{function}() returns {value}"),
-                    };
-                    shown.values.clear();
-                } else {
-                    let name = short(&program.var(*var).name);
-                    shown.text = match origin.unmodelled() {
-                        Some(what) => format!("{name} is any {what}"),
-                        None => format!("{name} is not initialised"),
-                    };
-                }
+            (_, Op::Zero { addr, size, .. }) => {
+                let start = self.eval(*addr) as u64;
+                let end = start.saturating_add(self.eval(*size) as u64);
+                return self
+                    .bytes
+                    .range_mut((space, start)..(space, end))
+                    .for_each(|(_, byte)| *byte = 0);
             }
-            (Step::Edge(_), Op::Load { var, addr, .. }) => {
-                used = self.uses(&[*addr]);
-                let (at, ty) = (self.eval(*addr) as u64, program.var(*var).ty);
-                used.extend((0..u64::from(ty.bits / 8)).map(|byte| Slot::Byte(at + byte)));
-                let value = self.load(at, ty);
-                self.write(*var, value, &mut shown, &mut defined);
-                let text = one_line(program.text(edge.span));
-                shown.text = format!("reads {text} = {value}");
-                self.record_source(*var, text);
+            (_, Op::Alloc { size, kind, .. }) => {
+                let (given, size) =
+                    (input_at(self.run, index).map(|addr| addr as u64), self.eval(*size) as u64);
+                self.objects.allocate(given, size, Origin::Allocated(*kind, span)).into()
             }
-            (Step::Edge(_), Op::Store { addr, value, .. }) => {
-                used = self.uses(&[*addr, *value]);
-                let ty = program.exprs.ty(*value);
-                let (at, value) = (self.eval(*addr) as u64, self.eval(*value));
-                for byte in 0..u64::from(ty.bits / 8) {
-                    self.bytes.insert(at + byte, (value >> (8 * byte)) as u8);
-                    defined.push(Slot::Byte(at + byte));
-                }
-                shown.kind = StepKind::Write;
-                shown.text = one_line(program.text(edge.span));
-                shown.values = vec![("value".to_string(), value.to_string())];
-            }
-            (Step::Edge(_), Op::Zero { addr, size, .. }) => {
-                let (at, size) = (self.eval(*addr) as u64, self.eval(*size));
-                if size <= MAX_BYTES {
-                    self.bytes.extend((at..at + size as u64).map(|byte| (byte, 0)));
-                }
-            }
-            (Step::Edge(_), Op::Alloc { var, size, .. }) => {
-                let size = self.eval(*size).max(1) as u64;
-                let addr = self.given(index).unwrap_or(i128::from(self.next));
-                self.next = (addr as u64 + size + 16).next_multiple_of(16);
-                self.write(*var, addr, &mut shown, &mut defined);
-                shown.text = one_line(program.text(edge.span));
+            (_, Op::Free { addr }) => {
+                let addr = self.eval(*addr) as u64;
+                self.objects.all.entry(addr).and_modify(|object| object.freed = Some(span));
+                return;
             }
             (Step::Enter(_), Op::Call { callee, args, .. }) => {
-                used = self.uses(args);
-                let values: Vec<i128> = args.iter().map(|&arg| self.eval(arg)).collect();
-                let own = |var: &VarId| program.var(*var).scope == Scope::Local(*callee);
-                let locals = self.vars.iter().filter(|(var, _)| own(var));
-                self.saved.push(locals.map(|(&var, &value)| (var, value)).collect());
-
-                let callee = program.func(*callee);
-                shown.kind = StepKind::Call;
-                shown.text = format!("{}() is called", callee.name);
-                for (&param, value) in callee.params.iter().zip(values) {
-                    self.vars.insert(param, value);
-                    defined.push(Slot::Var(param));
-                    shown.values.extend(self.shown(param, value));
-                }
+                let values = Vec::from_iter(args.iter().map(|&arg| self.eval(arg)));
+                let own = self
+                    .vars
+                    .iter()
+                    .filter(|(var, _)| program.var(**var).scope == Scope::Local(*callee));
+                let saved = own.map(|(&var, &value)| (var, value)).collect();
+                self.stack.push(Frame { call: edge.span, saved });
+                let params = program.func(*callee).params.iter().copied();
+                event.defined.extend(params.clone().map(Slot::Var));
+                return self.vars.extend(params.zip(values));
             }
-            (Step::Leave(_), Op::Call { callee, result, .. }) => {
+            (_, Op::Call { callee, .. }) => {
                 let ret = program.func(*callee).ret;
                 let value = ret.and_then(|ret| self.vars.get(&ret).copied()).unwrap_or(0);
+                self.vars.extend(self.stack.pop().into_iter().flat_map(|frame| frame.saved));
+                event.used = Vec::from_iter(ret.map(Slot::Var));
+                value
+            }
+            (_, Op::Skip | Op::Assume { .. } | Op::Unsupported { .. }) => return,
+        };
+        self.vars.extend(edge.op.written().map(|var| (var, result)));
+        event.defined.extend(edge.op.written().map(Slot::Var));
+    }
 
-                self.vars.extend(self.saved.pop().unwrap_or_default());
-                shown.kind = StepKind::Return;
-                shown.text = format!("{}() returns", program.func(*callee).name);
-                if let (Some(result), Some(ret)) = (result, ret) {
-                    self.vars.insert(*result, value);
-                    defined.push(Slot::Var(*result));
-                    used.push(Slot::Var(ret));
-                    shown.text = format!("{} {value}", shown.text);
+    /// Describes an executed step, whose text is that of the source so far. Returns whether it
+    /// means something at source level.
+    fn describe(&mut self, index: usize, step: Step, shown: &mut PathStep) -> bool {
+        let program = self.program;
+        let edge = program.edge(step.edge());
+        let temporary = edge.op.written().filter(|&var| program.var(var).temporary);
+        self.source_texts.extend(temporary.map(|var| (var, shown.text.clone())));
+        shown.kind = StepKind::Write;
+        match (step, &edge.op) {
+            (_, Op::Assume { cond, truth }) => {
+                shown.kind = StepKind::Branch;
+                shown.values = self.values(self.read(&[*cond]));
+                let Some(text) = self.condition(*cond, *truth) else { return false };
+                shown.text = format!("[{text}]");
+            }
+            (_, Op::Assign { var, value })
+                if program.func(program.node(edge.src).func).ret == Some(*var) =>
+            {
+                shown.values = self.values(self.read(&[*value]));
+                return shown.text.starts_with("return");
+            }
+            (_, Op::Assign { var, .. } | Op::Alloc { var, .. }) => {
+                let Some((name, value)) = self.values([*var]).pop() else { return false };
+                // The star of a declarator is no dereference.
+                if shown.text.trim_start_matches('*').starts_with(&name) {
+                    shown.text = shown.text.trim_start_matches('*').into();
+                }
+                let plain = format!("{name} = {value}");
+                if shown.text.ends_with(&plain) || !shown.text.contains(['=', '+', '-', '(']) {
+                    shown.text = plain;
+                } else {
+                    shown.values = vec![(name, value)];
                 }
             }
-            _ => shown.text = one_line(program.text(edge.span)),
-        }
-        (shown, defined, used)
-    }
-
-    /// Records the source text of a temporary.
-    fn record_source(&mut self, var: VarId, text: String) {
-        let data = self.program.var(var);
-        if data.temporary {
-            self.source_texts.insert(std::cmp::Reverse(short(&data.name).to_string()), text);
-        }
-    }
-
-    /// Replaces qualified names and temporaries by their source text.
-    fn in_source_names(&self, text: &str, function: &str) -> String {
-        let mut text = text.replace(&format!("{function}::"), "");
-        if text.contains("__tmp") {
-            for (name, source) in &self.source_texts {
-                text = text.replace(&name.0, source);
+            (_, Op::Havoc { var, origin: HavocOrigin::Nondet { function } }) => {
+                shown.kind = StepKind::Input;
+                let seen = self.inputs.get(&index).copied().unwrap_or(0);
+                if let Some(choice) = cfa::Choice::of(function) {
+                    self.source_texts.remove(var);
+                    shown.text = choice.describe(seen);
+                    return seen != 0;
+                }
+                let value = decimal(program.var(*var), seen);
+                shown.values = self.values([*var]);
+                if program.is_users(edge.span) && program.text(edge.span).contains(&**function) {
+                    shown.text = format!("{function}() returns {value}");
+                } else {
+                    self.source_texts.remove(var);
+                    shown.text = format!("{} obtains {value}", shown.text);
+                    return !function.ends_with("_bool");
+                }
             }
+            (_, Op::Havoc { var, origin }) => {
+                let name = short(&program.var(*var).name);
+                shown.values = self.values([*var]);
+                shown.text = match origin.unmodelled() {
+                    Some(what) => format!("{name} is any {what}"),
+                    None => format!("{name} is not initialised"),
+                };
+                return temporary.is_none();
+            }
+            (_, Op::Load { var, .. }) => {
+                shown.text = format!("reads {} = {}", shown.text, self.value(*var));
+                shown.values = self.values([*var]);
+            }
+            (_, Op::Store { value, .. }) => {
+                let number = self.eval(*value);
+                let is_address = program.exprs.ty(*value) == program.machine.size_type()
+                    && self.objects.all.contains_key(&(number as u64));
+                let text = if is_address {
+                    self.objects.pointer(program, number as u64)
+                } else {
+                    number.to_string()
+                };
+                shown.values = vec![("value".into(), text)];
+                // String literals are initialised at the entry function.
+                return edge.span != program.func(program.main).span;
+            }
+            (Step::Enter(_), Op::Call { callee, .. }) => {
+                let callee = program.func(*callee);
+                shown.kind = StepKind::Call;
+                if program.is_users(callee.span) {
+                    shown.text = format!("{}() is called", callee.name);
+                    shown.values = self.values(callee.params.iter().copied());
+                }
+            }
+            (_, Op::Call { callee, result, .. }) => {
+                let value = result.map(|var| format!(" {}", self.value(var))).unwrap_or_default();
+                shown.kind = StepKind::Return;
+                shown.text = format!("{}() returns{value}", program.func(*callee).name);
+            }
+            (_, Op::Free { .. }) => shown.kind = StepKind::Other,
+            (_, Op::Skip | Op::Zero { .. } | Op::Unsupported { .. }) => return false,
         }
-        text
+        true
     }
 
-    fn write(&mut self, var: VarId, value: i128, shown: &mut PathStep, defined: &mut Vec<Slot>) {
-        self.vars.insert(var, value);
-        defined.push(Slot::Var(var));
-        shown.kind = StepKind::Write;
-        shown.values = self.shown(var, value).into_iter().collect();
+    /// A condition in the names of the source; `None` if the source does not contain it.
+    fn condition(&self, cond: ExprId, truth: bool) -> Option<String> {
+        let mut text = self.program.display_cond(cond, truth);
+        let name = |var: &VarId| &*self.program.var(*var).name;
+        // A name precedes its prefixes.
+        for var in self.read(&[cond]).sorted_by_key(name).rev() {
+            let is_temporary = self.program.var(var).temporary;
+            let source =
+                if is_temporary { self.source_texts.get(&var)? } else { short(name(&var)) };
+            text = text.replace(name(&var), source);
+        }
+        Some(text)
     }
-
-    fn load(&self, at: u64, ty: IntTy) -> i128 {
-        let byte = |offset: u64| i128::from(self.bytes.get(&(at + offset)).copied().unwrap_or(0));
-        let bits = (0..u64::from(ty.bits / 8)).map(|offset| byte(offset) << (8 * offset)).sum();
-        ty.wrap(bits)
-    }
-}
-
-/// A name without its function and number.
-fn short(name: &str) -> &str {
-    let own = name.rsplit("::").next().unwrap_or(name);
-    own.split('#').next().unwrap_or(own)
-}
-
-fn one_line(text: &str) -> String {
-    let line = text.split_whitespace().join(" ");
-    if line.chars().count() > 80 { line.chars().take(77).collect::<String>() + "..." } else { line }
 }

@@ -36,16 +36,67 @@
     section.querySelectorAll(".graph").forEach(start);
   }
 
+  // Syntax highlighting: comments, literals, keywords and directives, and all other tokens.
+  const KEYWORDS = "auto break case char const continue default do double else enum extern float for goto if inline " +
+    "int long register restrict return short signed sizeof static struct switch typedef union unsigned void volatile while _Bool";
+  const TOKEN = new RegExp([
+    /(\/\/.*|\/\*[^]*?\*\/)/.source,
+    /("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|\d[\w.]*)/.source,
+    "(#\\s*\\w+|(?:" + KEYWORDS.replaceAll(" ", "|") + ")\\b)",
+    /\w+|[^]/.source,
+  ].join("|"), "gu");
+  function tokenLines(text) {
+    const all = [[]];
+    for (const [token, comment, literal, keyword] of text.matchAll(TOKEN)) {
+      const style = comment ? "comment" : literal ? "literal" : keyword ? "keyword" : "";
+      token.split("\n").forEach((part, at) => {
+        if (at) all.push([]);
+        if (part) all.at(-1).push([part, style]);
+      });
+    }
+    return all;
+  }
+
+  // The checks of each line, the worst first. Their ranges are in bytes.
+  const MARKS = { violated: "✗", unknown: "?", proved: "✓", unreachable: "–" };
+  const rank = (check) => Object.keys(MARKS).indexOf(check.status);
+  const checksAt = new Map();
+  for (const check of data.checks.sort((a, b) => rank(a) - rank(b))) {
+    const key = check.file + ":" + check.line;
+    if (!checksAt.has(key)) checksAt.set(key, []);
+    checksAt.get(key).push(check);
+  }
+  const encoder = new TextEncoder();
+  function fill(line, tokens, checks) {
+    let offset = 0;
+    for (const [text, style] of tokens) {
+      const check = checks.find((check) => check.start <= offset && offset < check.end);
+      const node = check || style ? make("span", style + (check ? " checked " + check.status : ""), text) : text;
+      if (check) node.title = check.message;
+      line.append(node);
+      if (checks.length) offset += encoder.encode(text).length;
+    }
+    line.normalize();
+    for (const check of checks) {
+      const detail = check.status === "violated" ? " " + check.message : "";
+      const mark = make("span", "mark " + check.status, MARKS[check.status] + detail);
+      mark.title = check.message;
+      line.append(mark);
+    }
+  }
+
   // The source, with room for values after each line.
   const lines = new Map();
   const source = document.getElementById("source");
   for (const file of data.files) {
     source.append(make("h2", "", file.name));
     const block = document.createDocumentFragment();
-    file.text.split("\n").forEach((text, at) => {
+    tokenLines(file.text).forEach((tokens, at) => {
       const line = make("div", "line");
       const value = make("span", "value");
-      line.append(make("span", "no", at + 1), text, value);
+      line.append(make("span", "no", at + 1));
+      fill(line, tokens, checksAt.get(file.name + ":" + (at + 1)) || []);
+      line.append(value);
       lines.set(file.name + ":" + (at + 1), { line, value });
       block.append(line);
     });
@@ -55,6 +106,20 @@
   for (const invariant of data.invariants) {
     const at = lineOf(invariant);
     if (at) at.line.append(make("span", "invariant", "invariant: " + invariant.text));
+  }
+
+  // The table of checks; a click leads to the source.
+  for (const check of data.checks) {
+    const row = make("tr");
+    const cells = [check.file + ":" + check.line, check.kind, check.message];
+    row.append(make("td", "mark " + check.status, check.status), ...cells.map((text) => make("td", "", text)));
+    row.onclick = () => {
+      show(sections[0]);
+      document.querySelectorAll(".line.found").forEach((line) => line.classList.remove("found"));
+      lineOf(check)?.line.classList.add("found");
+      lineOf(check)?.line.scrollIntoView({ block: "center" });
+    };
+    document.getElementById("checks").append(row);
   }
 
   // The error trace.

@@ -175,6 +175,9 @@ pub fn target(
     counterexample: &Counterexample,
 ) -> Option<(NodeId, Span)> {
     let node = counterexample.end(program);
+    if let Some(guard) = crate::violation::failed_guard(program, counterexample) {
+        return Some((guard.node.unwrap_or(node), guard.span));
+    }
     let violates = |name: &str| property.calls.iter().any(|call| call == name);
     let call = program.calls.iter().find(|(name, at, _)| *at == node && violates(name));
     let after = || program.node(node).leaving.first().map(|&edge| program.edge(edge).span);

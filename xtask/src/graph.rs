@@ -95,7 +95,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "loopabs",
         ],
     ),
-    ("report", &["cfa", "cpa-core", "cfa-c"]),
+    ("report", &["cfa", "cpa-core", "cfa-c", "cfa-interp"]),
     ("cli", &["smt-z3", "cfa", "cpa-core", "cfa-c", "cfa-interp", "loopabs", "verifier", "report"]),
     ("bench-harness", &["report"]),
     ("xtask", &[]),

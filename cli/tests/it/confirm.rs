@@ -16,6 +16,9 @@ fn verify(name: &str, text: &str, arguments: &[&str]) -> String {
     let file: PathBuf = folder.join("program.c");
     std::fs::write(&file, text).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    if !arguments.contains(&"--spec") {
+        command.args(["--checks", "assertions"]);
+    }
     command.args(["--confirm", "--timelimit", "60s", "--cores", "1"]).args(arguments).arg(&file);
     let output = command.output().unwrap();
     std::fs::remove_dir_all(&folder).unwrap();
@@ -57,11 +60,12 @@ fn errors_of_the_program_and_labels_are_seen() {
     let property = std::env::temp_dir().join(format!("cpa-verify-{}.prp", std::process::id()));
     std::fs::write(&property, "CHECK( init(main()), LTL(G ! call(reach_error())) )").unwrap();
     let lines = verify("assert", assert, &["--spec", property.to_str().unwrap()]);
-    std::fs::remove_file(property).unwrap();
     assert!(lines.contains("\nConfirmed: "), "{lines}");
     let label = "int __VERIFIER_nondet_int(void);\nint main(void) {\n  if (__VERIFIER_nondet_int() == 5) goto ERROR;\n\
                    return 0;\nERROR: goto ERROR;\n}";
-    let lines = verify("label", label, &[]);
+    std::fs::write(&property, "CHECK( init(main()), LTL(G ! label(ERROR)) )").unwrap();
+    let lines = verify("label", label, &["--spec", property.to_str().unwrap()]);
+    std::fs::remove_file(property).unwrap();
     assert!(lines.contains("\nConfirmed: "), "{lines}");
 }
 

@@ -58,7 +58,7 @@ fn several_files_are_preprocessed_and_linked() {
     assert_eq!(output.status.code(), Some(10), "{output:?}");
     // Locations refer to the user's file, not to the preprocessed text.
     let lines = String::from_utf8(output.stdout).unwrap();
-    assert!(lines.contains("a.c:4:11: __VERIFIER_nondet_uchar() = 77"), "{lines}");
+    assert!(lines.contains("a.c:4:11: x = __VERIFIER_nondet_uchar() = 77"), "{lines}");
 }
 
 #[test]
@@ -108,7 +108,8 @@ fn long_lines_and_many_statements_are_read() {
     let sum = format!("int x; int main(void) {{ x = 1{}; return x; }}", " + x".repeat(300_000));
     let many = format!("int x; int main(void) {{ {} return x; }}", "x = x + 1; ".repeat(90_000));
     for (name, text) in [("sum.c", sum), ("many.c", many)] {
-        let output = verify(&["--dump", "cfa"], &[&folder.file(name, text)]);
+        let output =
+            verify(&["--checks", "assertions", "--dump", "cfa"], &[&folder.file(name, text)]);
         assert_eq!(
             output.status.code(),
             Some(0),
@@ -212,7 +213,8 @@ fn summarised_automata_are_printed_and_analysed() {
             String::from_utf8(output.stderr).unwrap()
         )
     };
-    let dump = text(verify(&["--option", "cfa.summarize=true", "--dump", "cfa"], &[&file]));
+    let dump =
+        text(verify(&["-fwrapv", "--option", "cfa.summarize=true", "--dump", "cfa"], &[&file]));
     assert_eq!(dump, "n0 -> n1: main::x = 9\nn1 -> n1: [main::x != 0]; main::x = main::x - 1\n");
     let drawn =
         verify(&["--option", "cfa.summarize=true", "--dump", "cfa", "--format", "dot"], &[&file]);

@@ -16,6 +16,7 @@ fn folder(name: &str, program: &str) -> PathBuf {
 
 fn verify(folder: &Path, arguments: &[&str]) -> String {
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    command.args(["--checks", "assertions"]);
     command
         .args(["--timelimit", "60s", "--cores", "1"])
         .args(arguments)
@@ -114,6 +115,7 @@ fn dumps_precede_the_result() {
 fn an_interrupt_shuts_down_cleanly() {
     let folder = folder("interrupt", SAFE);
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    command.args(["--checks", "assertions"]);
     assert!(Command::new("mkfifo").arg(folder.join("s.toml")).status().unwrap().success());
     command
         .args(["--option", "analysis.schedule=s.toml", "--stats", "--output-path", "out", "p.c"])

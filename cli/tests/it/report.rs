@@ -18,6 +18,7 @@ fn report(name: &str, text: &str) -> String {
     let folder = folder(name);
     std::fs::write(folder.join("p.c"), text).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    command.args(["--checks", "assertions"]);
     command
         .args(["--report", "r.html", "--timelimit", "20s", "--cores", "1", "p.c"])
         .current_dir(&folder);
@@ -63,6 +64,7 @@ const USE: &str = "(() => {
   const steps = [step('Start'), step('Next'), step('End')];
   return { tabs: tabs.map((t) => t.textContent), sizes, zoomed: after > before * 1.2, found, steps,
     values: [...document.querySelectorAll('.line .value')].map((v) => v.textContent).join(' '),
+    violated: [...document.querySelectorAll('.checked.violated')].map((v) => v.textContent).join(''),
     invariants: document.querySelectorAll('.line .invariant').length, ms: performance.now() };
 })()";
 
@@ -72,13 +74,14 @@ fn reports_are_used_in_a_browser() {
     let Some(seen) = browser::open(&folder("browser-1"), &page, USE) else { return };
     assert_eq!(seen.errors, "");
     let value: serde_json::Value = serde_json::from_str(&seen.value).unwrap();
-    let tabs = ["Source", "Control flow", "Result", "Statistics", "Log", "Options"];
+    let tabs = ["Source", "Checks", "Control flow", "Result", "Statistics", "Log", "Options"];
     assert!(
         tabs.iter().all(|tab| value["tabs"].as_array().unwrap().contains(&(*tab).into())),
         "{value}"
     );
     assert!(value["sizes"].as_array().unwrap().iter().all(|size| size == true), "{value}");
     assert_eq!((&value["zoomed"], &value["found"]), (&true.into(), &1.into()), "{value}");
+    assert_eq!(value["violated"], "reach_error()");
     assert_eq!(value["steps"], serde_json::json!([1, 1, 1]), "{value}");
     assert!(value["values"].as_str().unwrap().contains("x = 2"), "{value}");
     let page = report("browser-true", SAFE);

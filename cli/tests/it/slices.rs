@@ -13,6 +13,7 @@ fn run(name: &str, text: &str, options: &[&str]) -> (String, String, PathBuf) {
     std::fs::create_dir_all(&folder).unwrap();
     std::fs::write(folder.join("p.c"), format!("{HEAD}{text}")).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    command.args(["--checks", "assertions"]);
     command
         .args(["--option", "limits.time.cpu=60s", "--cores", "1", "--output-path", "out"])
         .args(options);

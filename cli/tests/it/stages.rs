@@ -16,6 +16,7 @@ fn run(name: &str, stages: &[(&str, &str, &str)], text: &str, limits: &[&str]) -
         .unwrap();
     std::fs::write(folder.join("p.c"), text).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    command.args(["--checks", "assertions"]);
     command.args([
         "--option",
         "analysis.schedule=schedule.toml",

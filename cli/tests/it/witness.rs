@@ -20,6 +20,7 @@ impl Folder {
 
     fn verify(&self, arguments: &[&str]) -> String {
         let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+        command.args(["--checks", "assertions"]);
         command
             .args(["--timelimit", "20s", "--cores", "1"])
             .args(arguments)
@@ -193,7 +194,7 @@ fn results_are_machine_readable() {
         serde_json::from_str(&folder.verify(&["--json", "--preset", "predicate"])).unwrap();
     assert_eq!(
         (json["verdict"].as_str(), json["property"].as_str()),
-        (Some("true"), Some("unreach-call"))
+        (Some("true"), Some("assertions"))
     );
     assert_eq!(json["invariants"][0]["location"]["line"], 5);
     std::fs::write(folder.0.join("p.c"), SAFE.replace("x != y", "x == y")).unwrap();
@@ -281,6 +282,7 @@ fn invariants_of_tasks_are_in_scope() {
         let witness =
             std::env::temp_dir().join(format!("cpa-verify-{}-task.yml", std::process::id()));
         let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+        command.args(["--checks", "assertions"]);
         command
             .args(["--timelimit", "4s", "--cores", "1", "--witness"])
             .arg(&witness)

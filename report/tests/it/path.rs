@@ -3,7 +3,9 @@
 
 use cfa::{Options, Property, Source};
 use cfa_interp::{Code, Interpreter, NoInputs, Setup, Storage};
-use cpa_core::Counterexample;
+use cpa_core::{Check, Counterexample};
+use report::source::SourceMap;
+use report::violation::Violation;
 
 fn run(text: &str) -> Vec<String> {
     let source = Source { name: "t.c".into(), text: text.into() };
@@ -17,7 +19,8 @@ fn run(text: &str) -> Vec<String> {
     machine.run(&mut NoInputs, 10_000).unwrap();
     let steps = machine.steps().iter().copied();
     let run = Counterexample { steps: steps.collect(), ..Counterexample::default() };
-    report::path::lines(&report::path::steps(&program, &property, &run), false)
+    let check = &Check::all(&program, &property)[0];
+    report::path::lines(&Violation::new(&SourceMap::new(&program), check, &run).steps, false)
 }
 
 #[test]
@@ -30,7 +33,7 @@ fn the_slice_is_shown_with_values() {
                      noise = half(noise);\n\
                      if (v[1] == 42) reach_error();\n}");
     let expected = [
-        "t.c:4:5: p = 536870916",
+        "t.c:4:5: p = &v[1]   (p = &v + 4 bytes)",
         "t.c:5:6: half() is called   (x = 86)",
         "t.c:1:43: return x / 2   (x = 86)",
         "t.c:5:6: half() returns 43",
@@ -52,5 +55,5 @@ fn repeated_iterations_are_elided() {
         lines.len() < 20 && lines.iter().any(|line| line.ends_with("repeated steps)")),
         "{lines:#?}"
     );
-    assert!(lines.contains(&"t.c:4:32: s = s + i   (s = 499500)".to_string()), "{lines:#?}");
+    assert!(lines.contains(&"t.c:4:32: s += i   (s = 499500)".to_string()), "{lines:#?}");
 }

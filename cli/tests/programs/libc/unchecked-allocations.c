@@ -1,5 +1,5 @@
 // expect: FALSE
-// run: --64 --confirm
+// run: --checks assertions --64 --confirm
 // output: Confirmed:
 #include <stdlib.h>
 void reach_error(void);

@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: -fwrapv
 int main(void) {
   int sum = 0;
   for (int i = 0; i < 70000; i++) sum += i;

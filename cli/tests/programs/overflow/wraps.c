@@ -1,13 +1,13 @@
 // expect: FALSE
-// run: --preset default
-// run: --preset bmc-incremental
-// run: --preset kinduction
-// run: --preset predicate
-// run: --preset impact
-// run: --preset value
-// run: --preset value-bam
-// run: --preset predicate-bam
-// run: --preset bmc-la
+// run: -fwrapv --preset default
+// run: -fwrapv --preset bmc-incremental
+// run: -fwrapv --preset kinduction
+// run: -fwrapv --preset predicate
+// run: -fwrapv --preset impact
+// run: -fwrapv --preset value
+// run: -fwrapv --preset value-bam
+// run: -fwrapv --preset predicate-bam
+// run: -fwrapv --preset bmc-la
 // output: signed overflow wraps around
 int __VERIFIER_nondet_int(void);
 

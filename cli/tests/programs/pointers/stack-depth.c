@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --bmc-incremental
+// run: --checks assertions --bmc-incremental
 // output: in another call
 void reach_error(void);
 unsigned long here(void) { int x; return (unsigned long)&x; }

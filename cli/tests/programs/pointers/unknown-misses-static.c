@@ -1,4 +1,5 @@
 // expect: TRUE
+// run: --checks assertions
 #include <assert.h>
 static int x;
 extern int *cursor;

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+//! One result for each check in JSON and SARIF, and the evidence for run-time errors.
+
+use std::process::Command;
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+const PROGRAM: &str = "int input(void); int a[4];
+int main(void) {
+  int n = input();
+  if (n > 0 && n < 4) a[n] = 1;
+  if (n == 4) a[n] = 2;
+  if (n > 5 && n < 3) a[n] = 3;
+  return 7 / n;
+}";
+
+fn verify(arguments: &[&str]) -> (String, TempDir) {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("a b.c"), PROGRAM).unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    command.args(["--cores", "1", "a b.c"]).args(arguments).current_dir(&folder);
+    (String::from_utf8(command.output().unwrap().stdout).unwrap(), folder)
+}
+
+fn column(rows: &Value, key: &str) -> Value {
+    rows.as_array().unwrap().iter().map(|row| row[key].clone()).collect()
+}
+
+#[test]
+fn json_has_each_check_and_its_confirmation() {
+    let (printed, folder) = verify(&["--json", "--confirm", "--harness", "h.c"]);
+    let checks = &printed.parse::<Value>().unwrap()["checks"];
+    assert_eq!(column(checks, "status"), json!(["proved", "violated", "unreachable", "violated"]));
+    assert_eq!(column(checks, "cwe"), json!([787, 787, 787, 369]));
+    assert_eq!(column(checks, "line"), json!([4, 5, 6, 7]));
+    assert_eq!(column(checks, "confirmed"), json!([null, true, null, true]));
+    let second = std::fs::read_to_string(folder.path().join("h.2.c")).unwrap();
+    assert!(second.contains("division by zero") && second.contains("-fsanitize="), "{second}");
+}
+
+#[test]
+fn sarif_has_each_check() {
+    let run = &verify(&["--sarif"]).0.parse::<Value>().unwrap()["runs"][0];
+    assert_eq!(column(&run["results"], "kind"), json!(["pass", "fail", "notApplicable", "fail"]));
+    assert_eq!(
+        column(&run["tool"]["driver"]["rules"], "id"),
+        json!(["out-of-bounds-write", "division-by-zero"])
+    );
+    let declared = &run["results"][1]["relatedLocations"][0]["physicalLocation"];
+    assert_eq!(declared["artifactLocation"]["uri"], "a%20b.c");
+    assert_eq!(declared["region"], json!({"startLine": 1, "startColumn": 22, "endColumn": 23}));
+}
+
+#[test]
+fn a_run_can_stop_at_the_first_violation() {
+    let (printed, _) = verify(&["--stop-on-fail"]);
+    assert_eq!(printed.matches("error[").count(), 1, "{printed}");
+    assert!(printed.contains("the run stopped at the violation of another check"), "{printed}");
+}

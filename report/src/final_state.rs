@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The state at the end of a counterexample, for what its listed steps do not determine: the
+//! values after a very long execution, and the object that has leaked.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use cfa::{EdgeId, IntTy, Program};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage};
+use cpa_core::Counterexample;
+
+/// The approximate memory limit in bytes.
+const MEMORY: usize = 1 << 30;
+/// The limit on backward jumps and calls.
+const FUEL: u64 = 20_000_000;
+
+/// An interpreter that has stopped at the target; `None` if that takes too long.
+pub(crate) fn final_state(program: &Program, run: &Counterexample) -> Option<Interpreter> {
+    let targets = BTreeSet::from([run.end(program)]);
+    let nans = Some(NanSign::Positive);
+    let setup = Setup { steps: true, nans, ..Setup::new(&targets, Storage::Inputs) };
+    let mut machine = Interpreter::new(Rc::new(Code::new(program, &setup).ok()?), MEMORY);
+    machine.limit_steps(0);
+    let rest = run.rest.as_ref().map(|rest| rest.inputs.iter()).unwrap_or_default();
+    matches!(machine.run(&mut Recorded { run, rest }, FUEL)?, End::Target(_)).then_some(machine)
+}
+
+/// The input of a listed step.
+pub(crate) fn input_at(run: &Counterexample, index: usize) -> Option<i128> {
+    let at = run.inputs.binary_search_by_key(&index, |&(step, _)| step).ok()?;
+    Some(run.inputs[at].1)
+}
+
+struct Recorded<'a> {
+    run: &'a Counterexample,
+    rest: std::slice::Iter<'a, (EdgeId, i128)>,
+}
+
+impl Inputs for Recorded<'_> {
+    fn value(&mut self, request: InputRequest, _ty: IntTy) -> Option<i128> {
+        if request.step < self.run.steps.len() as u64 {
+            input_at(self.run, request.step as usize)
+        } else {
+            self.rest.next().map(|input| input.1)
+        }
+    }
+
+    fn byte(&mut self, _request: InputRequest, addr: u64) -> Option<u8> {
+        Some(self.run.memory.get(&addr).copied().unwrap_or(0))
+    }
+
+    fn address(&mut self, request: InputRequest, _size: u64) -> Option<u64> {
+        input_at(self.run, request.step as usize).map(|addr| addr as u64)
+    }
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Which sanitizer of GCC and Clang detects a fault, and how it reports it.
+
+use cfa::{Category, Fault};
+
+/// The sanitizer that only Clang has, if the fault needs one.
+pub fn clang_only(fault: Fault) -> Option<&'static str> {
+    match fault {
+        Fault::UninitializedRead => Some("-fsanitize=memory"),
+        Fault::UnsignedOverflow => Some("-fsanitize=unsigned-integer-overflow"),
+        Fault::LossyConversion => Some("-fsanitize=implicit-conversion"),
+        _ => None,
+    }
+}
+
+/// The compiler options that make a fault observable.
+pub(crate) fn flags(fault: Fault) -> Vec<&'static str> {
+    match clang_only(fault) {
+        Some(flag) => vec!["-g", flag],
+        // Older runtimes collide with position-independent executables under wide randomisation.
+        None => vec!["-g", "-no-pie", "-fsanitize=address,undefined,float-cast-overflow"],
+    }
+}
+
+/// C functions that set the run-time options of the sanitizers.
+pub(crate) fn options(fault: Fault) -> String {
+    let leaks = u8::from(fault.category() == Category::Leaks);
+    format!(
+        r#"const char *__asan_default_options(void) {{
+  return "detect_stack_use_after_return=1:allocator_may_return_null=1:detect_leaks={leaks}:"
+         "malloc_fill_byte=0:max_malloc_fill_size=1048576";
+}}
+/* Stale pointers in dead frames would hide leaks. */
+const char *__lsan_default_options(void) {{ return "use_stacks=0:use_registers=0"; }}
+
+"#
+    )
+}
+
+/// The phrases of which a report of the fault contains one.
+fn phrases(fault: Fault) -> &'static [&'static str] {
+    match fault {
+        Fault::UnreachableReached => &["unreachable program point"],
+        Fault::NullDereference => &["null pointer", "address points to the zero page"],
+        Fault::InvalidPointer => &["SEGV"],
+        Fault::UnknownPointer => &[],
+        Fault::UseAfterFree => &["heap-use-after-free"],
+        Fault::UseAfterScope => &["stack-use-after-"],
+        Fault::OutOfBoundsRead | Fault::OutOfBoundsWrite | Fault::OutOfBoundsPointer => &[
+            "out of bounds",
+            "buffer-overflow",
+            "buffer-underflow",
+            "insufficient space",
+            "pointer index expression",
+            "negative-size-param",
+            "unknown-crash",
+            "SEGV",
+        ],
+        Fault::WriteToConstant => &["caused by a WRITE memory access"],
+        Fault::InvalidFree => &["not malloc()-ed"],
+        Fault::DoubleFree => &["double-free"],
+        Fault::ArrayLength => &["variable length array bound"],
+        Fault::OverlappingCopy => &["param-overlap"],
+        Fault::Precondition => &["null pointer passed", "passing zero to", "invalid alignment"],
+        Fault::SignedOverflow => &[": signed integer overflow", "negation of"],
+        Fault::FloatToInteger => &["outside the range of representable values"],
+        Fault::DivisionByZero => &["division by zero"],
+        Fault::DivisionOverflow => &["by -1 cannot be represented", "negation of"],
+        Fault::ShiftCount => &["shift exponent"],
+        Fault::ShiftNegative => &["left shift of negative value"],
+        Fault::ShiftOverflow => &["left shift of"],
+        Fault::MemoryLeak | Fault::UnfreedMemory => &["detected memory leaks"],
+        Fault::UninitializedRead => &["use-of-uninitialized-value"],
+        Fault::UnsignedOverflow => &["unsigned integer overflow", "negation of"],
+        Fault::LossyConversion => &["implicit conversion"],
+    }
+}
+
+/// Finds the report of a fault in the standard error of an execution.
+///
+/// # Errors
+/// If there is none; with the first report of another kind, if there is one.
+pub fn report(fault: Fault, messages: &str) -> Result<String, Option<String>> {
+    let mut reports = messages.lines().filter_map(|line| {
+        if let Some((place, text)) = line.split_once(": runtime error: ") {
+            return Some((format!("UndefinedBehaviorSanitizer: {text}"), format!(" at {place}")));
+        }
+        let text = line.strip_prefix("==")?.split_once("==")?.1;
+        let text = text.trim_start_matches("ERROR: ").trim_start_matches("WARNING: ");
+        // Addresses differ between executions.
+        let mut text = text.split("0x").next()?.trim_end_matches([' ', ':', '[', '(', '.']);
+        for filler in [" address", " unknown", " on", ": memory ranges"] {
+            text = text.trim_end_matches(filler);
+        }
+        let tool = if text.contains("Sanitizer") { "" } else { "AddressSanitizer: " };
+        (!text.starts_with('=')).then(|| (format!("{tool}{text}"), String::new()))
+    });
+    let join = |(text, place): (String, String)| text + &place;
+    let matching =
+        reports.clone().find(|(text, _)| phrases(fault).iter().any(|phrase| text.contains(phrase)));
+    matching.map(join).ok_or_else(|| reports.next().map(join))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_report_of_the_same_kind_counts() {
+        let messages = "double-free\n=======\n==7==ERROR: AddressSanitizer: heap-use-after-free on address 0x60";
+        let expected = "AddressSanitizer: heap-use-after-free".to_owned();
+        assert_eq!(report(Fault::UseAfterFree, messages), Ok(expected.clone()));
+        assert_eq!(report(Fault::DoubleFree, messages), Err(Some(expected)));
+    }
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The result of a run in the Static Analysis Results Interchange Format, version 2.1.0.
+
+use cfa::Location;
+use itertools::Itertools;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde_json::{Value, json};
+
+use crate::checks::{CheckResult, Status};
+use crate::json::{MAX_STEPS, add_confirmation};
+use crate::source::Excerpt;
+use crate::summary::Summary;
+
+/// All but the separator and the unreserved characters of RFC 3986.
+const ESCAPED: &AsciiSet =
+    &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+
+impl Summary {
+    /// A SARIF log with one result for each check.
+    pub fn sarif(&self) -> Value {
+        let rules = self.checks.iter().unique_by(|check| check.rule()).map(rule);
+        let notifications = self.warnings.iter().chain(&self.reason);
+        let notifications =
+            notifications.map(|text| json!({"level": "warning", "message": {"text": text}}));
+        json!({
+            "$schema": "https://json.schemastore.org/sarif-2.1.0.json",
+            "version": "2.1.0",
+            "runs": [{
+                "tool": {"driver": {
+                    "name": "cpa-verify",
+                    "version": self.version,
+                    "rules": Value::from_iter(rules),
+                }},
+                "invocations": [{
+                    "executionSuccessful": self.reason.is_none() || !self.checks.is_empty(),
+                    "toolExecutionNotifications": Value::from_iter(notifications),
+                }],
+                "results": Value::from_iter(self.checks.iter().map(result)),
+                "properties": {
+                    "verdict": self.verdict.to_string(),
+                    "checked": self.checked,
+                    "dataModel": self.data_model.map(|model| model.to_string()),
+                    "assumptions": self.assumptions,
+                    "notes": self.notes,
+                },
+            }],
+        })
+    }
+}
+
+fn rule(check: &CheckResult) -> Value {
+    let cwe = check.cwe().map(|number| format!("external/cwe/cwe-{number}"));
+    let mut rule = json!({
+        "id": check.rule(),
+        "shortDescription": {"text": check.description()},
+        "properties": {"tags": Vec::from_iter(cwe.into_iter().chain([check.category().into()]))},
+    });
+    if let Some(number) = check.cwe() {
+        rule["helpUri"] = format!("https://cwe.mitre.org/data/definitions/{number}.html").into();
+    }
+    rule
+}
+
+fn result(check: &CheckResult) -> Value {
+    let (kind, level) = match check.status {
+        Status::Proved => ("pass", "none"),
+        Status::Violated(_) => ("fail", "error"),
+        Status::Unreachable => ("notApplicable", "none"),
+        Status::Unknown(_) => ("open", "none"),
+    };
+    let mut result = json!({
+        "ruleId": check.rule(),
+        "kind": kind,
+        "level": level,
+        "message": {"text": check.message()},
+        "locations": [{"physicalLocation": range(&check.source)}],
+        "properties": {"id": check.id.to_string(), "cwe": check.cwe()},
+    });
+    if let Some(violation) = check.violation() {
+        let related = violation.related.iter().enumerate().map(|(id, (at, role))| {
+            json!({"id": id, "physicalLocation": range(at), "message": {"text": role}})
+        });
+        result["relatedLocations"] = related.collect();
+        let last = &violation.steps[violation.steps.len().saturating_sub(MAX_STEPS)..];
+        let steps = last.iter().map(|step| {
+            let mut location = json!({"message": {"text": step.with_values(" ")}});
+            if let Some(at) = &step.place {
+                location["physicalLocation"] = point(at);
+            }
+            let importance = if step.matters { "important" } else { "unimportant" };
+            json!({"location": location, "importance": importance})
+        });
+        result["codeFlows"] = json!([{"threadFlows": [{"locations": Value::from_iter(steps)}]}]);
+        add_confirmation(&mut result["properties"], violation);
+    }
+    result
+}
+
+fn point(at: &Location) -> Value {
+    let scheme = if at.file.starts_with('/') { "file://" } else { "" };
+    json!({
+        "artifactLocation": {"uri": format!("{scheme}{}", utf8_percent_encode(&at.file, ESCAPED))},
+        "region": {"startLine": at.line, "startColumn": at.column},
+    })
+}
+
+fn range(at: &Excerpt) -> Value {
+    let mut location = point(&at.location);
+    location["region"]["endColumn"] = (at.location.column as usize + at.range.len()).into();
+    location
+}

@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Maps spans of preprocessed text to the lines that the user wrote.
+//!
+//! Line markers give the line. Columns follow from a diff of the tokens before and after
+//! preprocessing; tokens without a counterpart belong to the nearest macro invocation.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::path::Path;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use cfa::location::LineTable;
+use cfa::{Location, Program, Span};
+use similar::{Algorithm, DiffTag};
+
+/// Lines with more tokens are shown as preprocessed, since a diff may take quadratic time.
+const MAX_TOKENS: usize = 2000;
+
+/// A part of one source line.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Excerpt {
+    /// Where it starts.
+    pub location: Location,
+    /// The whole line.
+    pub line: Arc<str>,
+    /// The following line, as context.
+    pub next_line: Arc<str>,
+    /// Its bytes in the line.
+    pub range: Range<usize>,
+}
+
+impl Excerpt {
+    /// Its text, shortened to 80 characters.
+    pub fn text(&self) -> String {
+        let text = self.line[self.range.clone()].trim_end_matches([';', ' ']);
+        match text.char_indices().nth(80) {
+            Some(_) => text.chars().take(77).chain("...".chars()).collect(),
+            None => text.to_owned(),
+        }
+    }
+}
+
+type Lines = Rc<[Arc<str>]>;
+
+/// The original sources of a program, which are read on demand.
+pub struct SourceMap<'a> {
+    pub(crate) program: &'a Program,
+    files: RefCell<BTreeMap<String, Lines>>,
+    /// By source and first byte.
+    alignments: RefCell<BTreeMap<(u32, usize), Rc<Alignment>>>,
+}
+
+/// A line, and the text that the preprocessor has made of it.
+struct Alignment {
+    /// The extent of the preprocessed text.
+    extent: Range<usize>,
+    line: Arc<str>,
+    /// Each preprocessed token with its origin in the line; empty if the line is unchanged.
+    origins: Vec<(Range<usize>, Range<usize>)>,
+}
+
+impl<'a> SourceMap<'a> {
+    /// The map of a program.
+    pub fn new(program: &'a Program) -> Self {
+        Self { program, files: RefCell::default(), alignments: RefCell::default() }
+    }
+
+    /// The lines of a file that a location names; none if it cannot be read.
+    pub(crate) fn lines(&self, name: &str) -> Lines {
+        let read = || {
+            let is_on_disk = self.program.options.line_markers && Path::new(name).is_file();
+            let text = if is_on_disk {
+                cfa::encoding::decode(&std::fs::read(name).ok()?)
+            } else {
+                let source = self.program.sources.iter().find(|source| source.name == name);
+                source.filter(|_| !self.program.options.line_markers)?.text.clone()
+            };
+            Some(text.lines().map(Arc::from).collect())
+        };
+        let mut files = self.files.borrow_mut();
+        files.entry(name.to_owned()).or_insert_with(|| read().unwrap_or_default()).clone()
+    }
+
+    /// The original of the first line of a span.
+    pub fn excerpt(&self, span: Span) -> Excerpt {
+        let (start, end) = (span.start as usize, span.end as usize);
+        let mut location = self.program.location(span);
+        let Alignment { extent, line, origins } = &*self.alignment(span);
+        let next_line =
+            self.lines(&location.file).get(location.line as usize).cloned().unwrap_or_default();
+        if origins.is_empty() {
+            let [start, end] = [start, end].map(|at| line.floor_char_boundary(at - extent.start));
+            return Excerpt { location, line: line.clone(), next_line, range: start..end };
+        }
+        let first = origins.partition_point(|(token, _)| token.end <= start).min(origins.len() - 1);
+        let last = origins.partition_point(|(token, _)| token.start < end).max(first + 1);
+        let covered = origins[first..last].iter().map(|(_, origin)| origin.clone());
+        let mut range =
+            covered.reduce(|a, b| a.start.min(b.start)..a.end.max(b.end)).unwrap_or(0..0);
+        // An argument of a macro appears literally in the invocation.
+        let text = self.program.text(span);
+        if let [(at, _)] = Vec::from_iter(line[range.clone()].match_indices(text))[..] {
+            range = range.start + at..range.start + at + text.len();
+        }
+        location.column = LineTable::new(line, false).place(range.start as u32).2;
+        Excerpt { location, line: line.clone(), next_line, range }
+    }
+
+    fn alignment(&self, span: Span) -> Rc<Alignment> {
+        let (mut known, at) = (self.alignments.borrow_mut(), span.start as usize);
+        let before = known.range((span.file, 0)..=(span.file, at)).next_back();
+        if let Some((_, found)) = before.filter(|(_, found)| at <= found.extent.end) {
+            return found.clone();
+        }
+        let text = &self.program.sources[span.file as usize].text;
+        let alignment = Rc::new(self.align(span).unwrap_or_else(|| {
+            let extent = line_at(text, at);
+            Alignment { line: text[extent.clone()].trim_end().into(), extent, origins: Vec::new() }
+        }));
+        known.insert((span.file, alignment.extent.start), alignment.clone());
+        alignment
+    }
+
+    fn align(&self, span: Span) -> Option<Alignment> {
+        let text = &self.program.sources[span.file as usize].text;
+        let table = &self.program.lines[span.file as usize];
+        let (file, number, _) = table.place(span.start);
+        let line = self.lines(file?).get(number.checked_sub(1)? as usize)?.clone();
+        // GCC splits a line around each macro of a system header.
+        let own = line_at(text, span.start as usize);
+        let is_code = |part: &Range<usize>| !text[part.clone()].starts_with('#');
+        let belongs = |part: &Range<usize>| {
+            let place = table.place(part.start as u32);
+            (place.0, place.1) == (file, number)
+        };
+        let previous = |part: &Range<usize>| Some(line_at(text, part.start.checked_sub(1)?));
+        let next =
+            |part: &Range<usize>| (part.end < text.len()).then(|| line_at(text, part.end + 1));
+        let first =
+            std::iter::successors(Some(own), previous).filter(is_code).take_while(belongs).last();
+        let parts =
+            Vec::from_iter(std::iter::successors(first, next).filter(is_code).take_while(belongs));
+        let extent = parts.first()?.start..parts.last()?.end;
+        let expanded = Vec::from_iter(parts.into_iter().flat_map(|part| tokens(text, part)));
+        let written = tokens(&line, 0..line.len());
+        if [&expanded, &written].iter().any(|all| !(1..=MAX_TOKENS).contains(&all.len())) {
+            return None;
+        }
+        let old = Vec::from_iter(written.iter().map(|token| &line[token.clone()]));
+        let new = Vec::from_iter(expanded.iter().map(|token| &text[token.clone()]));
+        let bytes = |origin: Range<usize>| written[origin.start].start..written[origin.end - 1].end;
+        let origins =
+            expanded.into_iter().zip(origins(&old, &new).into_iter().map(bytes)).collect();
+        Some(Alignment { extent, line, origins })
+    }
+}
+
+/// For each new token, the old tokens that it stems from.
+fn origins(old: &[&str], new: &[&str]) -> Vec<Range<usize>> {
+    // A name that has disappeared is a macro. Its invocation is one unit, which matches nothing.
+    let (mut units, mut at) = (Vec::new(), 0);
+    while at < old.len() {
+        let mut end = at + 1;
+        if old[at].starts_with(is_word) && old.get(end) == Some(&"(") && !new.contains(&old[at]) {
+            let mut depth = 0;
+            let closing = old[end..].iter().position(|&token| {
+                depth += i32::from(token == "(") - i32::from(token == ")");
+                depth == 0
+            });
+            end = closing.map_or(old.len(), |closing| end + closing + 1);
+        }
+        units.push(at..end);
+        at = end;
+    }
+    let heads = Vec::from_iter(units.iter().map(|unit| old[unit.start]));
+    let (mut origins, mut invocation) = (Vec::new(), 0..old.len());
+    for op in similar::capture_diff_slices(Algorithm::Myers, &heads, new) {
+        let (tag, removed, added) = op.as_tag_tuple();
+        if tag == DiffTag::Equal {
+            origins.extend_from_slice(&units[removed]);
+            continue;
+        }
+        if !removed.is_empty() {
+            invocation = units[removed.start].start..units[removed.end - 1].end;
+        }
+        origins.extend(added.map(|_| invocation.clone()));
+    }
+    origins
+}
+
+/// The line that contains a byte, without its terminator.
+fn line_at(text: &str, at: usize) -> Range<usize> {
+    let start = text[..at].rfind('\n').map_or(0, |end| end + 1);
+    start..text[at..].find('\n').map_or(text.len(), |length| at + length)
+}
+
+/// Whether a character can be part of an identifier or a number.
+pub(crate) fn is_word(c: char) -> bool {
+    c.is_alphanumeric() || c == '_'
+}
+
+/// The words, literals and single punctuation characters in a part of a text.
+fn tokens(text: &str, part: Range<usize>) -> Vec<Range<usize>> {
+    let (mut found, mut at) = (Vec::new(), part.start);
+    while let Some(first) = text[at..part.end].chars().next() {
+        let rest = &text[at..part.end];
+        let length = match first {
+            _ if rest.starts_with("//") => break,
+            _ if rest.starts_with("/*") => rest[2..].find("*/").map(|end| end + 4),
+            '"' | '\'' => {
+                let mut escaped = false;
+                let closes = |c| {
+                    let closes = c == first && !escaped;
+                    escaped = c == '\\' && !escaped;
+                    closes
+                };
+                rest[1..].find(closes).map(|end| end + 2)
+            }
+            _ if is_word(first) => rest.find(|c| !is_word(c)),
+            _ => Some(first.len_utf8()),
+        };
+        let end = at + length.unwrap_or(rest.len());
+        found.extend((!first.is_whitespace() && !rest.starts_with("/*")).then_some(at..end));
+        at = end;
+    }
+    found
+}

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The result of a run as text: diagnostics, a table of the checks, and the verdict.
+
+use std::collections::BTreeMap;
+
+use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
+use itertools::Itertools;
+
+use crate::checks::{CheckResult, Status};
+use crate::source::Excerpt;
+use crate::summary::Summary;
+use crate::violation::Violation;
+
+/// The limit on inputs, steps and unknown checks in a list, unless the output is verbose.
+const MAX_LINES: usize = 12;
+
+/// How a result is printed.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct Style {
+    /// Only the verdict, warnings and confirmations.
+    pub quiet: bool,
+    /// All checks, inputs and steps.
+    pub verbose: bool,
+    /// With ANSI colours.
+    pub colour: bool,
+}
+
+impl Style {
+    fn limit(self) -> usize {
+        if self.verbose { usize::MAX } else { MAX_LINES }
+    }
+}
+
+impl Summary {
+    /// The lines that are printed; the last one is the verdict.
+    pub fn lines(&self, style: Style) -> Vec<String> {
+        let mut lines = self.dump.clone();
+        lines.extend(self.statistics.iter().map(|(label, value)| format!("{label}: {value}")));
+        lines.extend(self.checks.iter().flat_map(|check| check.diagnostic(style)));
+        if !style.quiet {
+            lines.extend(self.listing(style));
+            lines.extend(self.table());
+            lines.extend(self.scope());
+            lines.extend(self.notes.iter().map(|note| format!("Note: {note}")));
+            lines.extend(self.assumptions.iter().map(|text| format!("Assumed: {text}")));
+            lines.extend(self.found_by.iter().map(|stage| format!("Found by: {stage}")));
+        }
+        lines.extend(self.warnings.iter().map(|warning| format!("Warning: {warning}")));
+        lines.extend(self.reason.iter().map(|reason| format!("Reason: {reason}")));
+        lines.extend(self.advice.iter().map(|advice| format!("  {advice}")));
+        lines.push(self.verdict.to_string());
+        lines
+    }
+
+    /// What was checked, and for which target.
+    pub(crate) fn scope(&self) -> Vec<String> {
+        let Some(model) = self.data_model else { return Vec::new() };
+        let wraps = if self.wraps { "; signed overflow wraps around" } else { "" };
+        vec![format!("Checked: {}", self.checked.join(", ")), format!("Data model: {model}{wraps}")]
+    }
+
+    /// The unknown checks, or all checks.
+    fn listing(&self, style: Style) -> Vec<String> {
+        let mut listed =
+            self.checks.iter().filter(|check| style.verbose || check.reason().is_some());
+        let line = |check: &CheckResult| {
+            let CheckResult { source, status, .. } = check;
+            let place = format!("{}: ", source.location);
+            let reason = check.reason().map(|why| format!(": {}", why.trim_start_matches(&place)));
+            format!(
+                "{place}{} [{}] `{}`{}",
+                status.name(),
+                check.rule(),
+                source.text(),
+                reason.unwrap_or_default()
+            )
+        };
+        let mut lines = Vec::from_iter(listed.by_ref().take(style.limit()).map(line));
+        if let more @ 1.. = listed.count() {
+            lines.push(format!("... and {more} more (all with --verbose)"));
+        }
+        lines.extend((!lines.is_empty()).then(String::new));
+        lines
+    }
+
+    /// The number of checks by category and status.
+    pub(crate) fn table(&self) -> Vec<String> {
+        let mut rows: BTreeMap<_, Vec<&CheckResult>> = BTreeMap::new();
+        for check in &self.checks {
+            rows.entry((check.kind.category(), check.category())).or_default().push(check);
+        }
+        let Some(width) = rows.keys().map(|(_, name)| name.len().max(6)).max() else {
+            return Vec::new();
+        };
+        let row = |name: &str, checks: &[&CheckResult]| {
+            let cells = Status::NAMES.map(|status| {
+                let number = checks.iter().filter(|check| check.status.name() == status).count();
+                format!("{number:0$}", status.len())
+            });
+            format!("{name:width$}  {}", cells.join("  "))
+        };
+        let mut lines = vec![format!("{:width$}  {}", "Checks", Status::NAMES.join("  "))];
+        lines.extend(rows.iter().map(|((_, name), checks)| row(name, checks)));
+        lines.extend((rows.len() > 1).then(|| row("total", &Vec::from_iter(&self.checks))));
+        lines.push(String::new());
+        lines
+    }
+}
+
+impl CheckResult {
+    /// The lines that explain its violation, if there is one.
+    pub(crate) fn diagnostic(&self, style: Style) -> Vec<String> {
+        let Some(violation) = self.violation() else { return Vec::new() };
+        let confirmation = violation.confirmation.iter().map(|result| match result {
+            Ok(how) => format!("Confirmed: executed with these inputs, {how}"),
+            Err(why) => format!("Not confirmed by execution: {why}"),
+        });
+        if style.quiet {
+            return confirmation.collect();
+        }
+        let mut lines = Vec::from_iter(self.snippet(violation, style).lines().map(String::from));
+        lines.extend(tail("Inputs, in the order of execution:", &violation.inputs, style));
+        let mut steps = crate::path::lines(&violation.steps, style.verbose);
+        if violation.further > 0 {
+            steps.insert(
+                steps.len().saturating_sub(1),
+                format!("... ({} further steps)", violation.further),
+            );
+        }
+        if steps.len() > 1 {
+            lines.extend(tail(
+                if style.verbose { "Steps:" } else { "Steps that matter:" },
+                &steps,
+                style,
+            ));
+        }
+        lines.extend(confirmation.chain([String::new()]));
+        lines
+    }
+
+    fn snippet(&self, violation: &Violation, style: Style) -> String {
+        let mut labels = vec![(AnnotationKind::Primary, &self.source, &violation.detail)];
+        labels
+            .extend(violation.related.iter().map(|(at, role)| (AnnotationKind::Context, at, role)));
+        let cwe = self.cwe().map(|number| format!(" (CWE-{number})")).unwrap_or_default();
+        let title = Level::ERROR.primary_title(format!("{}{cwe}", self.description()));
+        let mut group = Group::with_title(title.id(self.rule()));
+        for file in labels.iter().map(|label| &label.1.location.file).unique() {
+            let own = labels.iter().filter(|label| label.1.location.file == *file);
+            let (first, text, starts) = sparse_text(own.clone().map(|label| label.1));
+            let annotations = own.map(|&(kind, at, label)| {
+                let start = starts[&at.location.line];
+                let [from, to] =
+                    [at.range.start, at.range.end].map(|at| text.floor_char_boundary(start + at));
+                kind.span(from..to).label(label)
+            });
+            let snippet = Snippet::source(text.clone()).path(file).line_start(first as usize);
+            group = group.element(snippet.annotations(annotations));
+        }
+        if style.colour { Renderer::styled() } else { Renderer::plain() }.render(&[group])
+    }
+}
+
+/// A text in which excerpts of one file keep their distances: the number of its first line, the
+/// text, and the offset of each line. The renderer folds the lines that are left empty.
+fn sparse_text<'a>(
+    excerpts: impl Iterator<Item = &'a Excerpt>,
+) -> (u32, String, BTreeMap<u32, usize>) {
+    let mut lines = BTreeMap::new();
+    for excerpt in excerpts {
+        lines.insert(excerpt.location.line, &excerpt.line);
+        lines.entry(excerpt.location.line + 1).or_insert(&excerpt.next_line);
+    }
+    let first = lines.keys().next().copied().unwrap_or(1);
+    let (mut text, mut starts, mut current) = (String::new(), BTreeMap::new(), first);
+    for (number, line) in lines {
+        text.extend((current..number).map(|_| '\n'));
+        starts.insert(number, text.len());
+        text += line;
+        current = number;
+    }
+    (first, text, starts)
+}
+
+/// A title and the last items of a list; nothing for an empty list.
+fn tail(title: &str, items: &[String], style: Style) -> Vec<String> {
+    let omitted = items.len().saturating_sub(style.limit());
+    let title = (!items.is_empty()).then(|| title.to_owned());
+    let gap = (omitted > 0).then(|| format!("  ... ({omitted} earlier; all with --verbose)"));
+    title
+        .into_iter()
+        .chain(gap)
+        .chain(items[omitted..].iter().map(|item| format!("  {item}")))
+        .collect()
+}

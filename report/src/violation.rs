@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Explains a counterexample: the operands of the faulty operation and the history of its object.
+
+use cfa::names::Declaration;
+use cfa::{AllocKind, Category, ExprId, Fault, Guard, IntTy, Operands, Program, Span};
+use cfa_interp::Interpreter;
+use cpa_core::{Check, CheckKind, Counterexample};
+use itertools::Itertools;
+
+use crate::counterexample;
+use crate::final_state::final_state;
+use crate::objects::{Origin, count, identifier, resolve};
+use crate::path::{PathStep, Tracer};
+use crate::source::{Excerpt, SourceMap, is_word};
+
+/// The number of enclosing calls that are pointed out.
+const MAX_CALLERS: usize = 3;
+
+/// A counterexample prepared for output.
+#[derive(Clone, Debug, Default)]
+pub struct Violation {
+    /// What goes wrong, with the values of the operands.
+    pub detail: String,
+    /// Other places with their roles, such as where the object was freed.
+    pub related: Vec<(Excerpt, String)>,
+    /// The inputs as lines.
+    pub inputs: Vec<String>,
+    /// The steps.
+    pub steps: Vec<PathStep>,
+    /// The number of steps beyond the recorded prefix.
+    pub further: u64,
+    /// The result of native execution, if attempted: what was observed, or the reason for failure.
+    pub confirmation: Option<Result<String, String>>,
+}
+
+impl Violation {
+    /// Explains the counterexample of a check.
+    pub fn new(sources: &SourceMap<'_>, check: &Check, run: &Counterexample) -> Self {
+        let program = sources.program;
+        let guard = failed_guard(program, run);
+        let mut tracer = Tracer::new(sources, run);
+        let steps = tracer.trace(check.span, guard);
+        let is_needed =
+            |guard: &&Guard| run.rest.is_some() || guard.fault.category() == Category::Leaks;
+        let replayed = guard.filter(is_needed).map(|_| final_state(program, run));
+        let mut explainer = Explainer { program, tracer: &tracer, replayed, related: Vec::new() };
+        let detail = match &check.kind {
+            CheckKind::Call(name) if name.contains("assert") => {
+                Some("the assertion does not hold".into())
+            }
+            CheckKind::Call(name) => Some(format!("`{name}` is called")),
+            CheckKind::Label(name) => Some(format!("the label `{name}` is reached")),
+            _ => guard.and_then(|guard| explainer.detail(guard)),
+        };
+        let mut related = explainer.related;
+        let callers = tracer.callers().filter(|&call| call != check.span && run.rest.is_none());
+        for call in callers.unique().take(MAX_CALLERS) {
+            related.push((call, "in this call".into()));
+        }
+        related.retain(|(span, _)| program.is_users(*span));
+        Self {
+            detail: detail.unwrap_or_else(|| "it happens here".into()),
+            related: related
+                .into_iter()
+                .map(|(span, role)| (sources.excerpt(span), role))
+                .collect(),
+            inputs: counterexample::inputs(sources, run),
+            steps,
+            further: run.rest.as_ref().map_or(0, |rest| rest.steps),
+            confirmation: None,
+        }
+    }
+}
+
+/// The guard at whose target a counterexample ends, if it ends at one.
+pub(crate) fn failed_guard<'a>(program: &'a Program, run: &Counterexample) -> Option<&'a Guard> {
+    let end = Some(run.end(program));
+    program.guards.iter().find(|guard| guard.target == end)
+}
+
+struct Explainer<'a> {
+    program: &'a Program,
+    tracer: &'a Tracer<'a>,
+    /// The result of [`final_state`], if the tracer does not know the operands.
+    replayed: Option<Option<Interpreter>>,
+    related: Vec<(Span, String)>,
+}
+
+impl Explainer<'_> {
+    fn value(&self, expr: ExprId) -> Option<i128> {
+        let Some(replayed) = &self.replayed else { return Some(self.tracer.eval(expr)) };
+        let (machine, mut is_known) = (replayed.as_ref()?, true);
+        let value = cfa::eval(&self.program.exprs, expr, &mut |var| {
+            let value = machine.variable(self.program, var);
+            is_known &= value.is_some();
+            value.unwrap_or(0)
+        });
+        value.ok().filter(|_| is_known)
+    }
+
+    fn detail(&mut self, guard: &Guard) -> Option<String> {
+        let program = self.program;
+        let text = program.text(guard.span).trim_start_matches('(');
+        let (name, after) = text.split_at(text.find(|c| !is_word(c)).unwrap_or(text.len()));
+        let named = resolve(program, name, guard.span);
+        Some(match (guard.fault, guard.operands) {
+            (Fault::NullDereference, _) => "the pointer is null".into(),
+            (Fault::InvalidPointer, _) => {
+                "the pointer is uninitialized or points to no object".into()
+            }
+            (Fault::UninitializedRead, _) => {
+                self.declared(named.filter(|found| after.is_empty() || !found.pointer));
+                "this value has not been initialized".into()
+            }
+            (fault, Operands::Binary(operator, a, b)) => {
+                arithmetic(fault, self.value(a)?, operator, self.value(b)?, program.exprs.ty(a))
+            }
+            (_, Operands::Conversion { value, format, to }) => {
+                let value = self.value(value)?;
+                let value = format.map_or(value.to_string(), |ty| cfa::floats::decimal(ty, value));
+                format!("{value} is outside the range {} to {}", to.min(), to.max())
+            }
+            (_, Operands::Index { index, length }) => {
+                self.declared(named.filter(|found| !found.pointer));
+                let elements = count(self.value(length)?, "element");
+                format!("index {} is outside an array of {elements}", self.value(index)?)
+            }
+            (fault, Operands::Access { address, base, bytes }) => {
+                self.access(fault, self.value(address)?, self.value(base)?, self.value(bytes)?)?
+            }
+            (Fault::MemoryLeak, Operands::Value(base)) => {
+                format!(
+                    "{} is not freed and no longer reachable",
+                    self.object(self.value(base)?, guard.fault)?
+                )
+            }
+            (Fault::UnfreedMemory, Operands::Value(base)) => {
+                format!("{} is not freed", self.object(self.value(base)?, guard.fault)?)
+            }
+            (Fault::SignedOverflow | Fault::UnsignedOverflow, Operands::Value(value)) => {
+                format!(
+                    "-({}) does not fit in `{}`",
+                    self.value(value)?,
+                    program.exprs.ty(value).c_name()
+                )
+            }
+            (Fault::ArrayLength, Operands::Value(length)) => {
+                format!("the length is {}", self.value(length)?)
+            }
+            (_, Operands::Value(value)) => format!("the operand is {}", self.value(value)?),
+            (_, Operands::None) => return None,
+        })
+    }
+
+    fn access(&mut self, fault: Fault, address: i128, base: i128, bytes: i128) -> Option<String> {
+        let offset =
+            IntTy { signed: true, ..self.program.machine.size_type() }.wrap(address - base);
+        let object = self.object(base, fault);
+        Some(match (fault, object) {
+            (Fault::DoubleFree, object) => format!("{} is freed again", object?),
+            (Fault::InvalidFree, None) => "the pointer is not the start of a heap object".into(),
+            (Fault::InvalidFree, Some(object)) if offset == 0 => {
+                format!("{object} is not on the heap")
+            }
+            (Fault::InvalidFree, Some(object)) => {
+                format!("the pointer is at offset {offset} of {object}")
+            }
+            (_, object) => {
+                format!("access to {} at offset {offset} of {}", count(bytes, "byte"), object?)
+            }
+        })
+    }
+
+    /// Describes the object at an address, and records where its lifetime begins and ends.
+    fn object(&mut self, base: i128, fault: Fault) -> Option<String> {
+        let object = self.tracer.objects.all.get(&(base as u64))?;
+        let size = count(object.size.into(), "byte");
+        if let Some(declaration @ Declaration { name, visible, .. }) =
+            object.declaration(self.program)
+        {
+            self.declared(Some(declaration));
+            if fault == Fault::UseAfterScope {
+                let end = Span { start: visible.end - 1, ..*visible };
+                self.related.push((end, format!("the scope of `{name}` ends here")));
+            }
+            return Some(format!("`{name}` ({size})"));
+        }
+        let what = match object.origin {
+            Origin::Fixed(name) if name.contains('"') => "a string literal",
+            Origin::Fixed(_) => "an object",
+            Origin::Allocated(AllocKind::Arguments, _) => "the argument vector",
+            Origin::Allocated(kind, span) => {
+                self.related.push((span, "allocated here".into()));
+                if kind == AllocKind::Heap { "a heap object" } else { "a stack object" }
+            }
+        };
+        self.related.extend(object.freed.map(|span| (span, "freed here".into())));
+        Some(format!("{what} of {size}"))
+    }
+
+    fn declared(&mut self, declaration: Option<&Declaration>) {
+        self.related.extend(declaration.and_then(|found| {
+            Some((identifier(self.program, found)?, format!("`{}` is declared here", found.name)))
+        }));
+    }
+}
+
+fn arithmetic(fault: Fault, a: i128, operator: &str, b: i128, ty: IntTy) -> String {
+    let operation = format!("{a} {operator} {b}");
+    match fault {
+        Fault::DivisionByZero => format!("the divisor is zero in {operation}"),
+        Fault::DivisionOverflow => {
+            format!("the quotient of {operation} does not fit in `{}`", ty.c_name())
+        }
+        Fault::ShiftCount => {
+            format!("the count of {operation} is outside the range 0 to {}", ty.bits - 1)
+        }
+        Fault::ShiftNegative => format!("the left operand of {operation} is negative"),
+        _ => format!("{operation} does not fit in `{}`", ty.c_name()),
+    }
+}
