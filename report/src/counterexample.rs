@@ -81,10 +81,12 @@ fn line(sources: &SourceMap<'_>, input: &Input) -> Option<String> {
             // Truth values only select a behaviour of the model.
             (!function.ends_with("_bool")).then(|| format!("{reader} obtains {name}{value}"))
         }
-        Origin::Function(function) => Some(match receiver(&source) {
-            Some(name) => format!("{place}: {name} = {function}() = {value}"),
-            None => format!("{place}: {function}() = {value}"),
-        }),
+        Origin::Function(function) => {
+            Some(match (!var.temporary).then(|| short(&var.name)).or_else(|| receiver(&source)) {
+                Some(name) => format!("{place}: {name} = {function}() = {value}"),
+                None => format!("{place}: {function}() = {value}"),
+            })
+        }
         Origin::Library(choice) => {
             (input.value != 0).then(|| format!("{place}: {}", choice.describe(input.value)))
         }

@@ -127,11 +127,18 @@ fn emit_and_verify(source: &str, strategy: &str, model: &str) -> [String; 3] {
     let folder = tempfile::tempdir().unwrap();
     let (program, out) = (folder.path().join("p.c"), folder.path().join("out.c"));
     fs::write(&program, source).unwrap();
-    let emitted =
-        loopabs(&[model, text(&program), "--strategies", strategy, "--emit-program", text(&out)]);
+    let emitted = loopabs(&[
+        model,
+        "--checks=assertions",
+        text(&program),
+        "--strategies",
+        strategy,
+        "--emit-program",
+        text(&out),
+    ]);
     assert!(emitted.status.success(), "{emitted:?}");
     let verified = Command::new(env!("CARGO_BIN_EXE_cpa-verify"))
-        .args(["--64", "--bmc", text(&out)])
+        .args(["--checks=assertions", "--64", "--bmc", text(&out)])
         .output()
         .unwrap();
     [emitted.stdout, fs::read(out).unwrap(), [verified.stdout, verified.stderr].concat()]

@@ -6,7 +6,7 @@
 // output: error[assertion]
 // output: error[division-by-zero]
 int input(void);
-void reach_error(void);
+void reach_error(void) {}
 int invert(int n) { return 100 / n; }
 int main(void) {
   int n = input();
