@@ -129,10 +129,9 @@ impl<'a> Job<'a> {
             Err(format!("--loops {missing}: no loop statement begins there"))?;
         }
         print(&format!("Data model: {}", job.program.machine))?;
-        let checks = match (&args.input.spec, &args.input.checks) {
-            (Some(_), _) => job.input.property.name().to_string(),
-            (_, Some(list)) => Vec::from_iter(list.iter().map(ToString::to_string)).join(", "),
-            _ => Category::Assertions.to_string(),
+        let checks = match args.input.spec {
+            Some(_) => job.input.property.name().to_string(),
+            None => Vec::from_iter(job.input.categories.iter().map(ToString::to_string)).join(", "),
         };
         print(&format!("Abstractions are valid for these checks only: {checks}"))?;
         // Summaries do not rely on the front end's model of undefined functions, unless asked to.
@@ -164,8 +163,8 @@ impl<'a> Job<'a> {
         config.set("limits.time.cpu", &args.timelimit)?;
         args.strategies.iter().try_for_each(|list| config.set("loopabs.strategies", list))?;
         let mut selection = args.input.clone();
-        if selection.spec.is_none() {
-            selection.checks.get_or_insert_with(|| vec![Category::Assertions]);
+        if selection.checks.is_empty() {
+            selection.checks.push([Category::Assertions].into());
         }
         let input = Input::read(&args.programs, &selection, &config)?;
         let originals = args.programs.iter().map(|p| input::read(p)).collect::<Result<_, _>>()?;
@@ -323,7 +322,7 @@ impl<'a> Job<'a> {
         let result = verifier.verify(&program, &checks, &CancelToken::new())?;
         let line = match result.outcome.verdict() {
             Verdict::True => VerdictLine::True,
-            Verdict::False(_) => VerdictLine::False { property: Some(self.input.name.clone()) },
+            Verdict::False(run) => self.input.violated(&program, run.end(&program)),
             Verdict::Unknown(_) => VerdictLine::Unknown,
         };
         print(&format!("{name}: {line}"))
