@@ -11,6 +11,7 @@
 
 mod keywords;
 mod labels;
+mod quantifiers;
 mod switches;
 
 use rustc_hash::FxHashSet;
@@ -63,6 +64,7 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
         previous: Token::Start,
     };
     scanner.run()?;
+    quantifiers::rewrite(source, &mut scanner.base, &mut scanner.edits);
     switches::put_braces(&scanner.base, &scanner.with_body, &mut scanner.edits);
     let Scanner {
         base,

@@ -191,7 +191,9 @@ pub(crate) fn named_type(name: &str, machine: MachineModel) -> Option<Type> {
     let long = machine.long_bits();
     Some(match name {
         "bool" => Type::Bool,
-        "size_t" | "uintptr_t" => int(long, false),
+        "__CPROVER_bool" => Type::Bool,
+        "__CPROVER_ssize_t" => int(long, true),
+        "size_t" | "uintptr_t" | "__CPROVER_size_t" => int(long, false),
         "ssize_t" | "ptrdiff_t" | "intptr_t" => int(long, true),
         "int8_t" => int(8, true),
         "int16_t" => int(16, true),

@@ -86,6 +86,11 @@ impl Inputs for Playback<'_> {
         Some(value)
     }
 
+    fn address(&mut self, asked: InputRequest, _size: u64) -> Option<u64> {
+        self.values.as_slice().first().filter(|next| next.0 == asked.edge)?;
+        self.value(asked, IntTy::INT).and_then(|address| u64::try_from(address).ok())
+    }
+
     fn byte(&mut self, _asked: InputRequest, addr: u64) -> Option<u8> {
         Some(self.memory.get(&addr).copied().unwrap_or(0))
     }

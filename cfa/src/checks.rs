@@ -56,7 +56,7 @@ impl Category {
     /// The faults that the category selects.
     pub fn faults(self) -> impl Iterator<Item = Fault> {
         Fault::ALL.iter().copied().filter(move |&fault| match fault {
-            Fault::UnfreedMemory => false,
+            Fault::UnfreedMemory | Fault::UnwindingBound => false,
             Fault::DivisionOverflow if self == Self::Overflow => true,
             _ => fault.category() == self,
         })
@@ -116,9 +116,11 @@ macro_rules! faults {
 
 faults! {
     UnreachableReached: Assertions, "unreachable-reached", 617, "execution of code marked unreachable";
+    UnwindingBound: Assertions, "unwinding-bound", 834, "loop that exceeds its unwinding bound";
     NullDereference: Memory, "null-dereference", 476, "null pointer dereference";
     InvalidPointer: Memory, "invalid-pointer", 824, "access through an invalid pointer";
     UnknownPointer: Memory, "unknown-pointer", 822, "use of a pointer whose object is unknown";
+    UncheckedCall: Memory, "unchecked-call", 628, "library call whose arguments cannot be checked";
     UseAfterFree: Memory, "use-after-free", 416, "use after free";
     UseAfterScope: Memory, "use-after-scope", 825, "access to an object that is out of scope";
     OutOfBoundsRead: Memory, "out-of-bounds-read", 125, "out-of-bounds read";
@@ -151,13 +153,14 @@ impl Fault {
 
     /// Whether the execution ends at the fault.
     pub fn is_fatal(self) -> bool {
-        Category::DEFAULT.contains(&self.category()) && self.is_conclusive()
+        Category::DEFAULT.contains(&self.category())
+            && !matches!(self, Self::UnknownPointer | Self::UncheckedCall)
     }
 
     /// Whether reaching the target is an error. Otherwise it only shows that an operation cannot be
     /// checked.
     pub fn is_conclusive(self) -> bool {
-        self != Self::UnknownPointer
+        !matches!(self, Self::UnknownPointer | Self::UncheckedCall | Self::UnwindingBound)
     }
 }
 

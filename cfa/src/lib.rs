@@ -60,7 +60,7 @@ pub use location::Location;
 pub use loops::{Loop, Loops};
 pub use machine_model::{MARGIN, MachineModel};
 pub use numeric::floats;
-pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions};
+pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};
 pub use property::{Property, PropertyError};
 pub use rewrite::Rewriter;
 pub use scc::{components, on_cycles};

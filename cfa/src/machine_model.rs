@@ -54,6 +54,15 @@ pub const MARGIN: i128 = 4096;
 const GRANULE: u64 = 16;
 
 impl MachineModel {
+    /// The greatest size in bytes for which an allocator that can fail may succeed: `PTRDIFF_MAX`, or
+    /// the 52 bits that 64-bit systems map at most.
+    pub fn largest_object(self) -> u64 {
+        match self {
+            MachineModel::Ilp32 => (1 << 31) - 1,
+            MachineModel::Lp64 => (1 << 52) - 1,
+        }
+    }
+
     /// The lowest address of an object.
     pub fn first_address(self) -> u64 {
         match self {

@@ -42,10 +42,20 @@ pub enum Allocation {
     /// Never, whatever the size: the rule of SV-COMP.
     #[default]
     NeverFails,
-    /// Exactly if more than `PTRDIFF_MAX` bytes are requested.
+    /// Exactly if the size exceeds [`MachineModel::largest_object`].
     FailsIfTooLarge,
-    /// Always if more than `PTRDIFF_MAX` bytes are requested, and otherwise nondeterministically.
+    /// Always if the size exceeds [`MachineModel::largest_object`], and otherwise nondeterministically.
     MayFail,
+}
+
+/// How often the heads of loop statements may be visited, if [`crate::Fault::UnwindingBound`] is
+/// checked.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Unwinding {
+    /// The bound of the loops that have none of their own.
+    pub default: Option<u32>,
+    /// Function, number of the loop in it, and bound.
+    pub loops: Vec<(String, u32, u32)>,
 }
 
 /// Options of the front end.
@@ -66,6 +76,8 @@ pub struct Options {
     pub loop_sites: bool,
     /// The faults that get guards; usually [`crate::Property::faults`].
     pub faults: Faults,
+    /// The bounds of loops.
+    pub unwinding: Unwinding,
 }
 
 impl Default for Options {
@@ -78,6 +90,7 @@ impl Default for Options {
             line_markers: false,
             loop_sites: false,
             faults: Faults::new(),
+            unwinding: Unwinding::default(),
         }
     }
 }
@@ -173,7 +186,7 @@ impl Program {
         };
         let text = match self.options.allocation {
             Allocation::NeverFails => "allocation never fails",
-            Allocation::FailsIfTooLarge => "allocation of at most PTRDIFF_MAX bytes never fails",
+            Allocation::FailsIfTooLarge => "allocation fails only if it exceeds the address space",
             Allocation::MayFail => return None,
         };
         self.calls.iter().any(|(name, ..)| is_allocator(name)).then_some(text)

@@ -196,6 +196,15 @@ pub(crate) enum CompilerFlag {
     Wrapv,
 }
 
+/// An item of `--unwindset`.
+fn loop_bound(text: &str) -> Result<(String, u32, u32), &'static str> {
+    let parts = text.split_once('.').and_then(|(function, rest)| {
+        let (number, bound) = rest.split_once(':')?;
+        Some((function.to_owned(), number.parse().ok()?, bound.parse().ok()?))
+    });
+    parts.ok_or("expected FUNCTION.LOOP:N, such as main.0:10")
+}
+
 /// The categories that an item of `--checks` selects.
 fn categories(name: &str) -> Result<BTreeSet<Category>, String> {
     Ok(match name {
@@ -222,6 +231,13 @@ pub(crate) struct InputArgs {
     /// Use the ILP32 data model. The default is the host's data model.
     #[arg(long = "32", conflicts_with = "lp64")]
     pub(crate) ilp32: bool,
+    /// Consider only the executions that visit each loop head at most N times in a row. If there are
+    /// others, the result is UNKNOWN and says that it is bounded.
+    #[arg(long, value_name = "N")]
+    pub(crate) unwind: Option<u32>,
+    /// The same for single loops, numbered as by CBMC and separated by commas.
+    #[arg(long, value_name = "FUNCTION.LOOP:N", value_delimiter = ',', value_parser = loop_bound)]
+    pub(crate) unwindset: Vec<(String, u32, u32)>,
     /// Use the LP64 data model.
     #[arg(long = "64")]
     pub(crate) lp64: bool,
@@ -235,7 +251,7 @@ pub(crate) struct InputArgs {
     /// only with `skip`.
     #[arg(long, value_name = "MEANING", default_value = "havoc")]
     pub(crate) undefined_functions: Undefined,
-    /// Assume that malloc and its relatives succeed unless more than PTRDIFF_MAX bytes are
+    /// Assume that malloc and its relatives succeed unless 2^52 (ILP32: 2^31) bytes are
     /// requested. By default any allocation may fail; with --spec none does, as in SV-COMP.
     #[arg(long)]
     pub(crate) no_malloc_may_fail: bool,

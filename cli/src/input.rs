@@ -76,6 +76,10 @@ impl Input {
             property =
                 Property::parse(&read(path)?).map_err(|e| format!("{}: {e}", path.display()))?;
         }
+        options.unwinding = cfa::Unwinding { default: args.unwind, loops: args.unwindset.clone() };
+        property
+            .faults
+            .extend((options.unwinding != Default::default()).then_some(Fault::UnwindingBound));
         options.faults = property.faults.clone();
         Ok(Self { sources, options, property, spec, categories })
     }

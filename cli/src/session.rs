@@ -20,6 +20,9 @@ use crate::results::Results;
 use crate::validate::{self, Validator, Validity};
 use crate::{Failure, dump, limits, output};
 
+/// The most CPU time for deciding whether a proof is vacuous.
+const VACUITY_TIME: Duration = Duration::from_secs(2);
+
 /// How long cancelled stages get to report their statistics.
 const STATISTICS_GRACE: Duration = Duration::from_millis(500);
 
@@ -142,6 +145,18 @@ impl Session {
 
         let results = Results { program, property, input, ledger: &ledger, search, observed, args };
         let mut summary = results.summary()?;
+        if summary.verdict == VerdictLine::True && args.input.spec.is_none() {
+            let mut verifier = self.verifier();
+            verifier.config.time_cpu = Some(
+                verifier.config.time_cpu.map_or(VACUITY_TIME, |left| VACUITY_TIME.min(left / 2)),
+            );
+            if verifier.is_vacuous(program, &self.cancel)? {
+                let entry = &program.func(program.main).name;
+                summary.warnings.push(format!(
+                    "TRUE is vacuous: the assumptions exclude every execution of '{entry}'"
+                ));
+            }
+        }
         if args.self_check {
             results.self_check(&Validator { session: self, program }, &mut summary)?;
         }

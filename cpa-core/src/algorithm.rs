@@ -118,7 +118,12 @@ pub trait Algorithm {
                     if let Some(construct) = first.kind.limitation() {
                         let (construct, place) =
                             (construct.into(), program.location(first.span).to_string());
-                        outcome = Outcome::unknown(Reason::Unsupported { construct, place });
+                        outcome = Outcome::unknown(match first.kind {
+                            crate::CheckKind::Fault(cfa::Fault::UnwindingBound) => {
+                                Reason::Bounded(place)
+                            }
+                            _ => Reason::Unsupported { construct, place },
+                        });
                     } else if until == Until::FirstViolation {
                         open.clear();
                     }

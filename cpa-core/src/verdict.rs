@@ -26,6 +26,8 @@ pub enum Reason {
     NotSound(String),
     /// A counterexample was found for an over-approximation.
     NotPrecise(String),
+    /// The loop at this place exceeds the bound that the user has set.
+    Bounded(String),
     /// The run stopped at the violation of another check.
     Skipped,
 }
@@ -37,6 +39,10 @@ impl fmt::Display for Reason {
             Reason::Unsupported { construct, place } => {
                 write!(f, "{place}: not supported: {construct}")
             }
+            Reason::Bounded(place) => write!(
+                f,
+                "the result is bounded: the loop at {place} exceeds its unwinding bound, and proofs cover only the executions within the bounds"
+            ),
             Reason::Skipped => f.write_str("the run stopped at the violation of another check"),
             Reason::Imprecise(detail) => write!(f, "the abstraction is too imprecise: {detail}"),
             Reason::Unconfirmed(detail) => {
@@ -146,9 +152,10 @@ impl Outcome {
             Verdict::False(_) => 0,
             Verdict::Unknown(Reason::Unsupported { .. }) => 1,
             Verdict::Unknown(Reason::Stopped(_)) => 3,
-            Verdict::Unknown(Reason::Skipped) => 4,
+            Verdict::Unknown(Reason::Bounded(_)) => 4,
+            Verdict::Unknown(Reason::Skipped) => 5,
             Verdict::Unknown(_) => 2,
-            Verdict::True => 5,
+            Verdict::True => 6,
         };
         let open =
             outcomes.clone().min_by_key(rank).filter(|outcome| outcome.verdict != Verdict::True);

@@ -43,7 +43,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         Fault::UnreachableReached => &["unreachable program point"],
         Fault::NullDereference => &["null pointer", "address points to the zero page"],
         Fault::InvalidPointer => &["SEGV"],
-        Fault::UnknownPointer => &[],
+        Fault::UnknownPointer | Fault::UncheckedCall | Fault::UnwindingBound => &[],
         Fault::UseAfterFree => &["heap-use-after-free"],
         Fault::UseAfterScope => &["stack-use-after-"],
         Fault::OutOfBoundsRead | Fault::OutOfBoundsWrite | Fault::OutOfBoundsPointer => &[

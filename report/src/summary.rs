@@ -75,8 +75,11 @@ impl Summary {
                  or unreachable only because of a violation".into(),
             );
         }
-        let mut limitations =
-            checks.iter().filter(|check| has_proofs && check.kind.limitation().is_some());
+        let mut limitations = checks.iter().filter(|check| {
+            has_proofs
+                && check.kind.limitation().is_some()
+                && check.kind.category() != Some(cfa::Category::Assertions)
+        });
         if let Some(first) = limitations.next() {
             let place = &first.source.location;
             let subject = match limitations.count() {

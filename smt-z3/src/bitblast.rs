@@ -50,7 +50,7 @@ pub(crate) fn decide(
     })?;
     let Some((goal, mut clauses)) = prepared else { return Ok(Decision::Inapplicable) };
     let rest = limits.timeout.map(|timeout| timeout.saturating_sub(spent));
-    if clauses.sat.solve(&Limits { timeout: rest, ..limits.clone() })? {
+    if crate::sat::solve(&mut clauses.sat, &Limits { timeout: rest, ..limits.clone() })? {
         clauses.model(&goal).map(Decision::Sat)
     } else {
         Ok(Decision::Unsat)
@@ -71,7 +71,7 @@ struct Clauses<'c> {
 impl<'c> Clauses<'c> {
     /// Encodes a goal; `None` if it is not propositional.
     fn of(context: &'c Context, goal: &Owned<Z3_goal>) -> Result<Option<Self>, Error> {
-        let mut sat = Sat::new();
+        let mut sat = Sat::default();
         let truth = sat.variable();
         sat.clause([truth]);
         let mut clauses =

@@ -20,7 +20,7 @@ macro_rules! presets {
 }
 
 presets! {
-    "absint"
+    "absint" "bmc-sat"
     "bmc" "bmc-incremental" "bmc-la" "branch-and-bound" "contracts" "default" "execution"
     "explicit-state" "explicit-state-cegar" "impact" "impact-abelf" "impact-sbe" "interval"
     "kinduction" "kinduction-dfInvariants" "kinduction-la" "kinduction-octagon" "kinduction-plain"

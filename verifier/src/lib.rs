@@ -52,6 +52,7 @@ mod results;
 mod run;
 pub mod schedule;
 mod task;
+mod vacuity;
 
 pub use config::Config;
 pub use error::Error;

@@ -34,7 +34,7 @@ void *memmove(void *dst, const void *src, size_t count) {
   if (to < from) {
     for (size_t i = 0; i < count; i++) to[i] = from[i];
   } else {
-    for (size_t i = count; i > 0; i--) to[i - 1] = from[i - 1];
+    for (size_t i = 0; i < count; i++) to[count - 1 - i] = from[count - 1 - i];
   }
   return dst;
 }

@@ -20,3 +20,44 @@ int swprintf(unsigned short *text, const unsigned short *format, ...) {
   text[i] = 0;
   return i;
 }
+
+size_t wcslen(const int *text) {
+  size_t length = 0;
+  while (text[length]) length++;
+  return length;
+}
+
+int *wmemset(int *dst, int value, size_t count) {
+  for (size_t i = 0; i < count; i++) dst[i] = value;
+  return dst;
+}
+
+int *wmemcpy(int *dst, const int *src, size_t count) {
+  for (size_t i = 0; i < count; i++) dst[i] = src[i];
+  return dst;
+}
+
+int *wcscpy(int *dst, const int *src) {
+  for (size_t i = 0; (dst[i] = src[i]); i++) {}
+  return dst;
+}
+
+int *wcsncpy(int *dst, const int *src, size_t count) {
+  size_t i = 0;
+  for (; i < count && src[i]; i++) dst[i] = src[i];
+  for (; i < count; i++) dst[i] = 0;
+  return dst;
+}
+
+int *wcscat(int *dst, const int *src) {
+  wcscpy(dst + wcslen(dst), src);
+  return dst;
+}
+
+int *wcsncat(int *dst, const int *src, size_t count) {
+  int *end = dst + wcslen(dst);
+  size_t i = 0;
+  for (; i < count && src[i]; i++) end[i] = src[i];
+  end[i] = 0;
+  return dst;
+}

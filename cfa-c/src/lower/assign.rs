@@ -147,6 +147,17 @@ impl Lower<'_> {
                     self.unsupported(format!("assignment to a {}", ty.describe()), range);
                     return opaque(ty);
                 }
+                if let (Val::Int(value, from), Type::Int(to), Some(bits)) =
+                    (&value, &ty, &target.bits)
+                    && let Some(format) = from.format()
+                {
+                    self.check_truncation(
+                        *value,
+                        format,
+                        cfa::IntTy { bits: bits.width, ..*to },
+                        range,
+                    );
+                }
                 let value = self.convert_implicitly(value, &ty, range);
                 self.write(&target, value, range)
             }

@@ -353,6 +353,9 @@ impl<'a> Lower<'a> {
         {
             return self.assumption(func, args[0], range);
         }
+        if let Some(value) = self.cprover(call) {
+            return value;
+        }
         if let Some(value) = self.compile_time(name, args, range) {
             return value;
         }
@@ -410,6 +413,7 @@ impl<'a> Lower<'a> {
             }
             self.run_exit_handlers(name, range);
             self.check_exit(Roots::StaticAndStack, range);
+            self.checks.exiting.extend(self.checks.has_memory().then_some(self.cx.func));
             self.cur = self.fresh();
             return match func.map(|func| self.signatures[func.index()].ret.clone()) {
                 Some(ty) if ty.storage(self.machine).is_some() => self.constant(0, ty),

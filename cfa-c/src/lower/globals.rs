@@ -132,6 +132,7 @@ impl Lower<'_> {
                 Initial::Value(value) => Some(self.constant(value, Type::INT)),
                 Initial::Stream => self
                     .object(format!("(*{name})").into(), (STREAM_SIZE, 8), VarScope::Global, false)
+                    .inspect(|&addr| self.checks.standard_streams.extend(self.exprs.as_const(addr)))
                     .map(|addr| Val::Int(addr, Type::Pointer(Type::Void.into()))),
                 Initial::Unmodelled => None,
             };

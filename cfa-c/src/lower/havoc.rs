@@ -2,7 +2,7 @@
 //! Replaces unmodelled values in the finished graph by havocked variables. Proofs cover all their
 //! values; counterexamples may not depend on them.
 
-use cfa::ids::{ExprId, FuncId, NodeId, VarId};
+use cfa::ids::{ExprId, FuncId, NodeId};
 use cfa::ir::{HavocOrigin, IntTy, Op, Scope as VarScope};
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -10,11 +10,11 @@ use super::Lower;
 
 /// The rewriting state for the outgoing edges of one node.
 pub(super) struct Arbitrary {
-    func: FuncId,
+    pub(super) func: FuncId,
     /// Memoised rewrites, by expression and mode.
     pub(super) rewritten: FxHashMap<(ExprId, bool), ExprId>,
-    /// The variables to havoc, with their origins.
-    pub(super) made: Vec<(VarId, HavocOrigin)>,
+    /// The operations to insert.
+    pub(super) made: Vec<Op>,
 }
 
 impl Lower<'_> {
@@ -41,9 +41,9 @@ impl Lower<'_> {
                 self.graph.edges[edge as usize].op = op;
             }
             let mut end = src;
-            for (var, origin) in arbitrary.made {
+            for op in arbitrary.made {
                 let next = self.graph.node(func, false);
-                self.graph.edge(end, next, Op::Havoc { var, origin }, span);
+                self.graph.edge(end, next, op, span);
                 end = next;
             }
             for &edge in leaving.of(src.index()) {
@@ -63,7 +63,7 @@ impl Lower<'_> {
     ) -> ExprId {
         let name = format!("{}::{name}", self.funcs[arbitrary.func.index()].name);
         let var = self.new_var(&name, ty, VarScope::Local(arbitrary.func), true);
-        arbitrary.made.push((var, origin));
+        arbitrary.made.push(Op::Havoc { var, origin });
         self.exprs.var(var, ty)
     }
 }

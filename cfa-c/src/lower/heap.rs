@@ -101,10 +101,11 @@ impl<'a> Lower<'a> {
         self.null_if(fails, range, |lower| lower.set_errno(code, range), allocate)
     }
 
-    /// Whether the mathematical product of `count` and `size` exceeds `PTRDIFF_MAX`.
+    /// Whether the mathematical product of `count` and `size` exceeds the size of the largest object.
     fn is_too_large(&mut self, count: Option<ExprId>, size: ExprId) -> ExprId {
         let ty = self.machine.size_type();
-        let [one, most] = [1, ty.max() >> 1].map(|value| self.exprs.constant(ty, value));
+        let [one, most] =
+            [1, self.machine.largest_object().into()].map(|value| self.exprs.constant(ty, value));
         let count = count.unwrap_or(one);
         // A division by a constant is folded.
         let (factor, divisor) =
@@ -175,7 +176,7 @@ impl<'a> Lower<'a> {
         let (copy, after) = (self.fresh(), self.fresh());
         self.assume(old, copy, after, range);
         self.cur = copy;
-        let before = self.object_size(old, range);
+        let before = self.query(super::checks::Query::Size, old, range);
         let fewer = self.exprs.cmp(CmpOp::Lt, before, size);
         let kept = self.exprs.ite(fewer, before, size);
         let kept = self.saved(kept, range);

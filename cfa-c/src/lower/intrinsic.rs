@@ -58,6 +58,7 @@ impl<'a> Lower<'a> {
                 let var = self.typed_temporary(&pointer);
                 let size = self.exprs.constant(self.machine.size_type(), STREAM_SIZE.into());
                 self.alloc(var, size, AllocKind::Heap, range);
+                self.checks.new_stream = Some(var);
                 if self.checks.has_leaks() {
                     self.register_stream(var, range);
                 }
@@ -70,7 +71,6 @@ impl<'a> Lower<'a> {
 
     /// Links a new stream into a global list, as glibc does, so that it never leaks.
     fn register_stream(&mut self, stream: VarId, range: Range) {
-        self.checks.new_stream = Some(stream);
         let ty = self.machine.size_type();
         let var = self.new_var("(streams)", ty, Scope::Global, false);
         let ops = vec![Op::Assign { var, value: self.exprs.constant(ty, 0) }];

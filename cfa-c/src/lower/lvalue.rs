@@ -121,6 +121,9 @@ impl<'a> Lower<'a> {
             }
             Expr::Member { object, field, arrow } => {
                 let record = if *arrow {
+                    if matches!(self.ast().expr(*object), Expr::Unary(Unary::AddrOf, _)) {
+                        self.mark_use(at, super::checks::Use::Read);
+                    }
                     match self.value(*object) {
                         Val::Int(expr, Type::Pointer(inner)) => {
                             Lvalue::new(Place::Memory(expr), (*inner).clone())
@@ -279,6 +282,7 @@ impl<'a> Lower<'a> {
                 self.start_lifetime(&lifetime, true, range);
                 match binding {
                     Binding::Place(to @ Place::Memory(addr), _) => {
+                        self.note_temporary(addr, range);
                         self.copy(&to, &place, &ty, range);
                         Val::Int(addr, ty.decayed())
                     }

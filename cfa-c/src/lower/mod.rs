@@ -17,6 +17,7 @@ mod checks;
 mod context;
 mod control;
 mod copy;
+mod cprover;
 mod decl;
 mod enums;
 mod expr;
@@ -52,6 +53,7 @@ mod startup;
 mod stmt;
 mod tail_recursion;
 mod unsequenced;
+mod unwinding;
 mod variables;
 mod variadic;
 
@@ -251,6 +253,9 @@ struct Lower<'a> {
     /// The first file that defines library functions.
     library: usize,
     checks: checks::Checks,
+    /// The state of each uninterpreted function, by name and signature.
+    applications: FxHashMap<(String, Vec<cfa::IntTy>), cprover::Applications>,
+    unwinding: cfa::Unwinding,
     libc: libc::Libc,
     undefined_functions: UndefinedFunctions,
     line_markers: bool,
@@ -355,6 +360,8 @@ fn lowering<'a>(
         scans: Vec::new(),
         library,
         checks: checks::Checks::new(&options.faults),
+        applications: FxHashMap::default(),
+        unwinding: options.unwinding.clone(),
         libc: libc::Libc::new(asts, options),
         undefined_functions: options.undefined_functions,
         line_markers: options.line_markers,

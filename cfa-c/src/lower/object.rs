@@ -213,10 +213,7 @@ impl<'a> Lower<'a> {
     ) -> (Binding, LifetimeStart) {
         let first = self.vars.len();
         let (binding, lifetime) = self.allocate_local(name, ty, filled, taken, at);
-        self.checks.declared_at.extend((first..self.vars.len()).map(|var| (VarId::new(var), at)));
-        if let Binding::Place(Place::Memory(address), _) = binding {
-            self.note_local(address, at);
-        }
+        self.note_local(&binding, first..self.vars.len(), at);
         (binding, lifetime)
     }
 

@@ -27,6 +27,7 @@ impl<'a> Lower<'a> {
         }
         let begin = self.begin();
         let mut value = self.value(next);
+        let length = self.array_length(next).filter(|_| matches!(spine[..], [(Binary::Add, ..)]));
         for (op, right, range) in spine.into_iter().rev() {
             value = if matches!(op, Binary::And | Binary::Or) {
                 self.logical(op == Binary::And, value, right, range)
@@ -34,6 +35,9 @@ impl<'a> Lower<'a> {
                 let mut pending = [value];
                 let right = self.sequence(begin, &mut pending, right, range);
                 let [left] = pending;
+                if let Some(length) = length {
+                    self.check_array_sum(&left, length, &right, range);
+                }
                 self.checked_arithmetic(op, left, right, range)
             };
         }
@@ -261,7 +265,7 @@ impl<'a> Lower<'a> {
     }
 
     /// `left && right` or `left || right` as a value.
-    fn logical(&mut self, is_and: bool, left: Val, right: ExprRef, range: Range) -> Val {
+    pub(super) fn logical(&mut self, is_and: bool, left: Val, right: ExprRef, range: Range) -> Val {
         let left = self.condition(left, range);
         let before = self.cur;
         let start = self.fresh();
@@ -392,6 +396,9 @@ impl<'a> Lower<'a> {
     }
 
     fn elvis(&mut self, cond: ExprRef, no: ExprRef, range: Range) -> Val {
+        if self.is_implication(cond, no) {
+            return self.implication(cond, no, range);
+        }
         let value = self.value(cond);
         let (cond, cond_ty) = self.integer(value, range);
         let kept = Val::Int(self.saved_as(cond, &cond_ty, range), cond_ty);

@@ -56,6 +56,9 @@ impl Lower<'_> {
         let mut expr = if new == operands { id } else { self.exprs.with_operands(id, &new) };
         if let Some(dependence) = dependences.exprs.get(&id) {
             match operands.iter().position(|operand| *operand == dependence.address) {
+                _ if dependence.relative => {
+                    expr = self.relation(arbitrary, dependence, expr, [new[0], new[1]])
+                }
                 Some(at) if dependence.part != id => {
                     new[at] = self.over_approximation(arbitrary, dependence, new[at], new[at]);
                     expr = self.exprs.with_operands(id, &new);
@@ -72,6 +75,34 @@ impl Lower<'_> {
         }
         arbitrary.rewritten.insert((id, true), expr);
         expr
+    }
+
+    /// The order or distance of two pointers: exact within one object, and otherwise arbitrary.
+    fn relation(
+        &mut self,
+        arbitrary: &mut Arbitrary,
+        dependence: &Dependence,
+        exact: ExprId,
+        pointers: [ExprId; 2],
+    ) -> ExprId {
+        let (ty, func) = (self.exprs.ty(exact), arbitrary.func);
+        let var = self.new_var(
+            &format!("{}::__layout", self.funcs[func.index()].name),
+            ty,
+            VarScope::Local(func),
+            true,
+        );
+        let read = self.exprs.var(var, ty);
+        let read = if self.exprs.is_truth(exact) { self.exprs.truth(read) } else { read };
+        let (what, value, result) = match dependence.observation {
+            Observation::Unmodelled(what) => (Some(what), exact, read),
+            _ => (None, self.exprs.constant(ty, 0), self.exprs.binary(BinOp::BitXor, exact, read)),
+        };
+        arbitrary.made.extend([
+            Op::Assign { var, value },
+            self.unless_same_object(pointers, var, what, func),
+        ]);
+        result
     }
 
     /// An expression that takes every value that `exact` has in some placement of `address`.

@@ -248,6 +248,14 @@ impl<'a> Lower<'a> {
         self.call_site(name, range);
         self.check_preconditions(call, &values);
         let begin = self.graph.edges.len();
+        let is_invalid = |at: usize| match values.get(at) {
+            Some(value @ Val::Int(..)) => value.pointee().is_none(),
+            other => other.is_none(),
+        };
+        if (scan.first..scan.first + format.conversions.len()).any(is_invalid) {
+            let always = self.exprs.truth_const(true);
+            self.guard(cfa::Fault::Precondition, always, cfa::Operands::None, range);
+        }
         if args.len() < scan.first + format.conversions.len() {
             return Some(
                 self.unsupported_value(format!("call of '{name}' with too few arguments"), range),

@@ -24,6 +24,7 @@ impl<'a> Lower<'a> {
 
     pub(super) fn stmt(&mut self, at: StmtRef) -> Result<(), ParseError> {
         let range = self.ast().stmt_range(at);
+        self.checks.statement = range;
         // Selection and iteration statements are blocks (C17 6.8.4p3, 6.8.5p5).
         let depth = self.scopes.len();
         if matches!(
@@ -48,26 +49,26 @@ impl<'a> Lower<'a> {
             Stmt::If(arms, otherwise) => self.if_chain(arms, *otherwise, range)?,
             Stmt::While(cond, body) => {
                 let (head, start, after) = (self.fresh(), self.fresh(), self.fresh());
-                self.flow_to(head, range);
+                let latch = self.enter_loop(head, range);
                 self.loop_statement(LoopKind::PreTest, *body, range);
                 let (kind, body) = (SiteKind::While, *body);
                 self.begin_site(Header { kind, range, init: None, body, test: head, start, after });
                 self.branch(*cond, start, after);
                 self.cur = start;
-                self.body(body, after, head)?;
-                self.edge(self.cur, head, Op::Skip, range);
+                self.body(body, after, latch)?;
+                self.edge(self.cur, latch, Op::Skip, range);
                 self.end_site();
                 self.cur = after;
             }
             Stmt::DoWhile(body, cond) => {
                 let (head, test, after) = (self.fresh(), self.fresh(), self.fresh());
-                self.flow_to(head, range);
+                let latch = self.enter_loop(head, range);
                 self.loop_statement(LoopKind::PostTest, *body, range);
                 let (kind, body) = (SiteKind::DoWhile, *body);
                 self.begin_site(Header { kind, range, init: None, body, test, start: head, after });
                 self.body(body, after, test)?;
                 self.flow_to(test, range);
-                self.branch(*cond, head, after);
+                self.branch(*cond, latch, after);
                 self.end_site();
                 self.cur = after;
             }
@@ -83,6 +84,7 @@ impl<'a> Lower<'a> {
             }
             Stmt::Labeled(name, inner) => {
                 self.place_label(*name, range)?;
+                self.checks.last_label = range.0;
                 if self.checks.has_memory() {
                     // A jump to the label leaves the labelled block.
                     self.emit(Op::Skip, range);
@@ -141,9 +143,20 @@ impl<'a> Lower<'a> {
     ) -> Result<(), ParseError> {
         self.cx.breaks.push(on_break);
         self.cx.continues.push(on_continue);
-        let done = self.stmt(body);
+        let done = self.substatement(body);
         self.cx.breaks.pop();
         self.cx.continues.pop();
+        done
+    }
+
+    /// The body of a loop is a block even without braces (C17 6.8.5p5).
+    fn substatement(&mut self, at: StmtRef) -> Result<(), ParseError> {
+        if !matches!(self.ast().stmt(at), Stmt::Expr(_)) {
+            return self.stmt(at);
+        }
+        self.scopes.push(Scope::of(self.ast().stmt_range(at)));
+        let done = self.stmt(at);
+        self.scopes.pop();
         done
     }
 
@@ -183,7 +196,7 @@ impl<'a> Lower<'a> {
             self.stmt(init)?;
         }
         let (head, start, next, after) = (self.fresh(), self.fresh(), self.fresh(), self.fresh());
-        self.flow_to(head, range);
+        let latch = self.enter_loop(head, range);
         self.loop_statement(LoopKind::PreTest, body, range);
         self.begin_site(Header {
             kind: SiteKind::For,
@@ -204,7 +217,7 @@ impl<'a> Lower<'a> {
         if let Some(step) = step {
             self.discard(step);
         }
-        self.edge(self.cur, head, Op::Skip, range);
+        self.edge(self.cur, latch, Op::Skip, range);
         self.end_site();
         self.cur = after;
         self.scopes.pop();

@@ -272,6 +272,7 @@ impl Lower<'_> {
             self.add_effects(direct.entry(func).or_default(), at, fresh.contains(&at));
         }
         let mut known = ProgramEffects { regions, live, direct, whole: FxHashMap::default() };
+        self.assume_exits_come_first(&noted, &mut known);
         let mut groups: Vec<(usize, Vec<Unsequenced>)> = Vec::new();
         let mut positions: FxHashMap<usize, usize> = FxHashMap::default();
         for found in noted {
@@ -315,6 +316,16 @@ impl Lower<'_> {
                 unsupported_value.insert(begin);
                 let op = Op::Unsupported { construct: ORDER_MATTERS.into() };
                 self.graph.edge(begin, next, op, span);
+            }
+        }
+    }
+
+    /// Reports the operands that may end the execution before a later operand is checked.
+    fn assume_exits_come_first(&mut self, pairs: &[Unsequenced], known: &mut ProgramEffects<'_>) {
+        for pair in pairs.iter().filter(|pair| !pair.right.edges.is_empty()) {
+            let (_, called) = self.effects_of(&Vec::from_iter(pair.left.edges.clone()), known);
+            if !called.callees.is_disjoint(&self.checks.exiting) {
+                self.rely_on_at(super::assumptions::Assumption::ExitsFirst, pair.node, pair.span);
             }
         }
     }

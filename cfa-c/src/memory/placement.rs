@@ -47,6 +47,8 @@ pub(crate) struct Dependence {
     pub(crate) observation: Observation,
     /// Whether `address` may also be a plain number, for which the expression stays exact.
     pub(crate) mixed: bool,
+    /// Whether the expression is exact if its two operands point into the same object.
+    pub(crate) relative: bool,
 }
 
 /// What verdicts assume about the placement.
@@ -240,7 +242,7 @@ impl DependenceFinder<'_, '_, '_> {
             self.assume(Assumption::Representation);
             return None;
         }
-        Some(Dependence { address, part, observation, mixed: value.number })
+        Some(Dependence { address, part, observation, mixed: value.number, relative: false })
     }
 
     /// The dependence of the expression `id` on one of its two operands.
@@ -255,6 +257,28 @@ impl DependenceFinder<'_, '_, '_> {
             (Some(first), Some(_)) => Some(Dependence { mixed: false, ..first }),
             (first, second) => first.or(second),
         }
+    }
+
+    /// The dependence of an order or distance, which provenance decides at run time if the operands
+    /// may or may not share an object.
+    fn observe_relation(
+        &mut self,
+        id: ExprId,
+        left: ExprId,
+        right: ExprId,
+        how: Observation,
+    ) -> Option<Dependence> {
+        let class =
+            self.found.pointed(left).filter(|&class| self.found.pointed(right) == Some(class));
+        let exposed = self.found.value(left).exposed && self.found.value(right).exposed;
+        let relative =
+            class.and_then(|class| self.members.get(&class)).is_some_and(|class| class.several)
+                && self.input.exprs.ty(left).bits == self.input.pointer_bits
+                && self.input.exprs.is_total(id);
+        if relative && exposed && class.is_some_and(|class| self.members[&class].moves) {
+            self.assume(Assumption::NoReuse);
+        }
+        Some(Dependence { relative, ..self.observe_either(id, left, right, how)? })
     }
 
     /// The dependence of an operand, all of whose bits above the alignment are observed.
@@ -290,7 +314,7 @@ impl DependenceFinder<'_, '_, '_> {
                         (Some(_), Some(_)) => ORDER,
                         _ => BITS,
                     };
-                    self.observe_either(id, left, right, how)
+                    self.observe_relation(id, left, right, how)
                 } else {
                     None
                 }
@@ -442,7 +466,7 @@ impl DependenceFinder<'_, '_, '_> {
                 self.assume(Assumption::Representation);
                 None
             } else {
-                self.observe_either(id, left, right, DISTANCE)
+                self.observe_relation(id, left, right, DISTANCE)
             };
         }
         let (address, other) = match (self.is_address(left), self.is_address(right)) {

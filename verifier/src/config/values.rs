@@ -137,6 +137,8 @@ choice! {
         Intervals = "INTERVALS",
         /// Explicit-state model checking.
         ExplicitState = "EXPLICIT_STATE",
+        /// Bounded model checking by symbolic execution with state merging.
+        Symex = "SYMEX",
         /// Relational abstract interpretation.
         AbstractInterpretation = "ABSINT",
         /// Symbolic execution with loop summaries.

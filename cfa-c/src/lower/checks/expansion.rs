@@ -33,7 +33,9 @@ impl Lower<'_> {
             let Op::Assign { var, value: cond } = op else { continue };
             let Some(&marker) = self.checks.markers.get(&var) else { continue };
             self.graph.edges[at].op = Op::Skip;
-            let (Marker::Guard { .. } | Marker::Unsupported(_), true) = (marker, is_live) else {
+            let (Marker::Guard { .. } | Marker::Unsupported(_) | Marker::Havoc(..), true) =
+                (marker, is_live)
+            else {
                 continue;
             };
             (self.file, self.cx.func) = (span.file as usize, self.graph.func(src));
@@ -43,6 +45,12 @@ impl Lower<'_> {
             self.assume(cond, failed, dst, range);
             self.cur = failed;
             match marker {
+                Marker::Havoc(var, what) => {
+                    let origin = what.map_or(cfa::HavocOrigin::Placement, |what| {
+                        cfa::HavocOrigin::Unmodelled { what: what.into() }
+                    });
+                    self.edge(failed, dst, Op::Havoc { var, origin }, range);
+                }
                 Marker::Unsupported(construct) => {
                     self.unsupported(construct, range);
                     self.flow_to(dst, range);

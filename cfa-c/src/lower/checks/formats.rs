@@ -13,8 +13,15 @@ use crate::types::Type;
 /// How a format uses an argument.
 #[derive(Clone, Copy)]
 enum Argument {
-    Value,
-    String { wide: bool, precision: Precision },
+    /// An integer or pointer of so many bits after promotion.
+    Integer(u32),
+    Float {
+        long: bool,
+    },
+    String {
+        wide: bool,
+        precision: Precision,
+    },
 }
 
 #[derive(Clone, Copy)]
@@ -26,12 +33,12 @@ enum Precision {
 }
 
 /// The arguments of a format; `None` if it has `%n`, positions or an unknown conversion.
-fn arguments(mut format: &str) -> Option<Vec<Argument>> {
+fn arguments(mut format: &str, word: u32) -> Option<Vec<Argument>> {
     let mut found = Vec::new();
     while let Some((_, rest)) = format.split_once('%') {
         let end = rest.find(|c: char| !c.is_ascii_digit() && !"-+ #'*.hlqjztL".contains(c))?;
         let (modifiers, mut rest) = (&rest[..end], rest[end..].chars());
-        found.extend(modifiers.matches('*').map(|_| Argument::Value));
+        found.extend(modifiers.matches('*').map(|_| Argument::Integer(32)));
         match rest.next()? {
             '%' | 'm' => {}
             conversion @ ('s' | 'S') => {
@@ -44,7 +51,16 @@ fn arguments(mut format: &str) -> Option<Vec<Argument>> {
                 let wide = conversion == 'S' || modifiers.ends_with('l');
                 found.push(Argument::String { wide, precision });
             }
-            conversion if "diouxXcCpaAeEfFgG".contains(conversion) => found.push(Argument::Value),
+            'c' | 'C' => found.push(Argument::Integer(32)),
+            'p' => found.push(Argument::Integer(word)),
+            'd' | 'i' | 'o' | 'u' | 'x' | 'X' => found.push(Argument::Integer(match modifiers {
+                _ if modifiers.ends_with("ll") || modifiers.ends_with(['q', 'j', 'L']) => 64,
+                _ if modifiers.ends_with(['l', 'z', 't']) => word,
+                _ => 32,
+            })),
+            conversion if "aAeEfFgG".contains(conversion) => {
+                found.push(Argument::Float { long: modifiers.ends_with('L') })
+            }
             _ => return None,
         }
         format = rest.as_str();
@@ -76,7 +92,7 @@ impl<'a> Lower<'a> {
             self.when(is_read, range, |lower| {
                 lower.scan_string(text, bits, None, range, |lower, character| {
                     let converts = lower.equals(character, b'%'.into());
-                    lower.guard(Fault::UnknownPointer, converts, Operands::None, range);
+                    lower.guard(Fault::UncheckedCall, converts, Operands::None, range);
                 });
             });
             return Some(());
@@ -87,7 +103,7 @@ impl<'a> Lower<'a> {
         let text: String = (units.take_while(|&unit| unit != 0))
             .map(|unit| u8::try_from(unit).map_or('?', char::from))
             .collect();
-        for (at, argument) in (at + 1..).zip(arguments(&text)?) {
+        for (at, argument) in (at + 1..).zip(arguments(&text, self.machine.long_bits())?) {
             match (argument, values.get(at)) {
                 _ if name.starts_with('v') => return None,
                 (_, None) | (Argument::String { .. }, Some(Val::Int(_, Type::Float(..)))) => {
@@ -95,7 +111,11 @@ impl<'a> Lower<'a> {
                     self.guard(Fault::Precondition, always, Operands::None, range);
                     return self.checks.has(Fault::Precondition).then_some(());
                 }
-                (Argument::Value, _) | (Argument::String { wide: false, .. }, Some(Val::Void)) => {}
+                (Argument::Integer(_) | Argument::Float { .. }, Some(value)) => {
+                    let mismatch = self.exprs.truth_const(!self.has_class(value, argument));
+                    self.guard_if_possible(Fault::Precondition, mismatch, Operands::None, range);
+                }
+                (Argument::String { wide: false, .. }, Some(Val::Void)) => {}
                 (Argument::String { .. }, Some(Val::Void)) => {
                     let Expr::Str(literal) = self.ast().expr(call.args[at]) else { return None };
                     literals::string(literal).filter(|(_, ty)| ty.bits > 8)?;
@@ -113,11 +133,46 @@ impl<'a> Lower<'a> {
                         }
                     };
                     let text = self.word_argument(values, at)?;
-                    self.check_string(text, self.character_bits(value, wide), limit, range);
+                    let length =
+                        self.check_string(text, self.character_bits(value, wide), limit, range);
+                    if matches!(name, "sprintf" | "snprintf") {
+                        // At least the first byte of the destination is written.
+                        let (to, one) =
+                            (self.word_argument(values, 0)?, self.exprs.constant(word, 1));
+                        let size =
+                            if name == "snprintf" { self.word_argument(values, 1)? } else { one };
+                        let read = if limit.is_some() {
+                            length
+                        } else {
+                            self.exprs.binary(cfa::BinOp::Add, length, one)
+                        };
+                        self.when(size, range, |lower| {
+                            lower.check_disjoint([to, text], [one, read], range)
+                        });
+                    }
                 }
             }
         }
         Some(())
+    }
+
+    /// Whether a promoted argument has the class and width that its conversion reads.
+    fn has_class(&self, value: &Val, argument: Argument) -> bool {
+        match (value, argument) {
+            (
+                Val::Int(_, Type::Float(size, _))
+                | Val::Opaque(Type::Float(size, _), _)
+                | Val::Aggregate(_, Type::Float(size, _)),
+                _,
+            ) => {
+                matches!(argument, Argument::Float { long } if long == (*size > 8))
+            }
+            (Val::Int(value, _), Argument::Integer(bits)) => {
+                self.exprs.ty(*value).bits.max(32) == bits
+            }
+            (Val::Void, Argument::Integer(bits)) => bits == self.machine.long_bits(),
+            _ => matches!(value, Val::Opaque(..)),
+        }
     }
 
     /// The width of the characters of a string. `wchar_t` has 16 bits in code for Windows.

@@ -2,6 +2,8 @@
 //! Leak checks. A leaked object stays leaked, so it suffices to look where executions end and in
 //! loops that have no exit. A counter of live objects lets any analysis prove that there are none.
 
+use std::collections::BTreeSet;
+
 use cfa::{
     AllocKind, BinOp, Fault, FuncId, HavocOrigin, NodeId, Op, Operands, Roots, Scope, Span, VarId,
 };
@@ -9,6 +11,7 @@ use rustc_hash::FxHashSet;
 
 use super::Marker;
 use super::instrumenter::Instrumenter;
+use crate::lower::Lower;
 
 impl Instrumenter<'_, '_> {
     pub(super) fn guard_leaks(&mut self) {
@@ -22,6 +25,7 @@ impl Instrumenter<'_, '_> {
         self.lower.checks.heap_counter = Some(var);
         let (count, zero, one) = (self.read(var), self.word(0), self.word(1));
         self.prologue.push(Op::Assign { var, value: zero });
+        let mut exiting = BTreeSet::new();
         for at in self.edges.clone() {
             let value = match (self.op(at), self.marker(at)) {
                 (Op::Alloc { var, .. }, _) if Some(var) == self.lower.checks.new_stream => continue,
@@ -33,6 +37,10 @@ impl Instrumenter<'_, '_> {
                     self.lower.exprs.binary(BinOp::Sub, count, freed)
                 }
                 (_, Some((Marker::Exit(roots), _))) => {
+                    let ops =
+                        self.forget_out_of_scope(self.func(at), self.lower.graph.edges[at].span);
+                    ops.into_iter().for_each(|op| self.before(at, op));
+                    exiting.insert(self.func(at));
                     for (fault, roots) in
                         [(Fault::MemoryLeak, roots), (Fault::UnfreedMemory, Roots::None)]
                     {
@@ -52,15 +60,35 @@ impl Instrumenter<'_, '_> {
             self.before(at, Op::Assign { var, value });
         }
         for (node, span) in self.endless_loops() {
-            let ops = self.leak_guard(
-                var,
-                Fault::MemoryLeak,
-                Roots::StaticAndStack,
-                self.lower.graph.func(node),
-                span,
-            );
+            let func = self.lower.graph.func(node);
+            let mut ops = self.forget_out_of_scope(func, span);
+            ops.extend(self.leak_guard(var, Fault::MemoryLeak, Roots::StaticAndStack, func, span));
             self.at_nodes.entry(node).or_default().extend(ops);
+            exiting.insert(func);
         }
+        let callers = self.lower.callers(&self.edges);
+        for at in BTreeSet::from_iter(
+            exiting
+                .into_iter()
+                .flat_map(|func| self.lower.transitive_calls(&callers, func, |_| true)),
+        ) {
+            let ops = self.forget_out_of_scope(self.func(at), self.lower.graph.edges[at].span);
+            ops.into_iter().for_each(|op| self.before(at, op));
+        }
+    }
+
+    /// Clears the pointer variables of the blocks that are apart from a place: they are no roots.
+    fn forget_out_of_scope(&mut self, func: FuncId, place: Span) -> Vec<Op> {
+        let Lower { checks, vars, exprs, .. } = &mut *self.lower;
+        let dead = checks.block_variables.iter().filter(|(var, block)| {
+            let data = &vars[var.index()];
+            (block.end <= place.start || place.end <= block.start)
+                && data.scope == Scope::Local(func)
+                && !data.temporary
+                && self.provenance.vars[var.index()].objects().next().is_some()
+        });
+        dead.map(|&(var, _)| Op::Assign { var, value: exprs.constant(vars[var.index()].ty, 0) })
+            .collect()
     }
 
     fn leak_guard(

@@ -4,13 +4,17 @@
 //! A local whose address cannot outlive its block keeps its fixed address and needs no guard. Any
 //! other is allocated anew for each lifetime, which takes another pass of the lowering.
 
+use std::ops::Range;
+
 use cfa::{ExprId, Fault, FuncId, Op, Scope, Span, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::instrumenter::Instrumenter;
 use super::provenance::{FIRST_OBJECT, Tag};
 use super::shadow::Field;
-use crate::lower::Lower;
+use crate::lower::lvalue::Place;
+use crate::lower::{Binding, Lower};
+use crate::types::Type;
 
 /// An object with automatic storage duration.
 #[derive(Clone, Copy, Debug)]
@@ -32,15 +36,47 @@ impl Local {
 }
 
 impl Lower<'_> {
-    /// Records a local of the current block at an address.
-    pub(in crate::lower) fn note_local(&mut self, address: ExprId, declared_at: u32) {
+    /// Records a local of the current block, and the variables that were created for it.
+    pub(in crate::lower) fn note_local(
+        &mut self,
+        binding: &Binding,
+        vars: Range<usize>,
+        declared_at: u32,
+    ) {
         // The outer scopes are those of the file, the parameters and the function body.
         let scope = self.scopes.last().filter(|_| self.scopes.len() > 3);
-        let (block, in_expression) =
-            (scope.map(|scope| self.span(scope.range)), scope.is_some_and(|scope| scope.has_value));
+        let mut block = scope.map(|scope| self.span(scope.range));
+        let in_expression = scope.is_some_and(|scope| scope.has_value);
+        for var in vars.map(VarId::new) {
+            self.checks.declared_at.insert(var, declared_at);
+            self.checks
+                .block_variables
+                .extend(block.filter(|_| !in_expression).map(|block| (var, block)));
+        }
+        let Binding::Place(Place::Memory(address), ref ty) = *binding else { return };
+        if matches!(ty, Type::Vla(..)) {
+            // A jump to before the declaration ends the lifetime (C17 6.2.4p7).
+            let end = self.scopes.last().map_or(u32::MAX, |scope| scope.range.1);
+            let start = self.checks.statement.0.min(declared_at);
+            if self.checks.last_label > self.scopes.last().map_or(0, |scope| scope.range.0) {
+                block = Some(self.span((start, end)));
+            }
+        }
         self.checks
             .locals
             .insert(address, Local { func: self.cx.func, declared_at, block, in_expression });
+    }
+
+    /// Limits the lifetime of an object to the current statement (C17 6.2.4p8).
+    pub(in crate::lower) fn note_temporary(&mut self, address: ExprId, range: crate::ast::Range) {
+        let statement = self.checks.statement;
+        let block = self.span(statement);
+        if let Some(local) = self.checks.locals.get_mut(&address)
+            && statement.0 <= range.0
+            && range.1 <= statement.1
+        {
+            *local = Local { block: Some(block), in_expression: true, ..*local };
+        }
     }
 }
 
@@ -58,11 +94,9 @@ impl Instrumenter<'_, '_> {
             match self.lifetime_op(at) {
                 Op::Free { addr } => {
                     let pointer = self.pointer(addr);
-                    self.mortal.extend(
-                        pointer
-                            .objects()
-                            .filter(|&object| self.provenance.objects[object].tag == Tag::Heap),
-                    );
+                    self.mortal.extend(pointer.objects().filter(|&object| {
+                        matches!(self.provenance.objects[object].tag, Tag::Heap | Tag::Stream)
+                    }));
                 }
                 Op::Alloc { var, kind, .. }
                     if kind != cfa::AllocKind::Heap && !self.startup.contains(&at) =>

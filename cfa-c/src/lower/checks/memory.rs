@@ -76,20 +76,16 @@ impl Instrumenter<'_, '_> {
             (_, Some((Marker::Access { bytes, write }, address))) => {
                 self.guard_access(at, address, bytes, if write { Use::Write } else { Use::Read })
             }
+            (_, Some((Marker::Stream, pointer))) => self.guard_stream(at, pointer),
             (_, Some((Marker::Freeable, pointer))) => self.guard_free(at, pointer),
             (_, Some((Marker::Copy { from, written, read }, to))) => {
                 self.guard_overlap(at, [to, from], [written, read])
             }
-            (_, Some((Marker::ObjectSize(var), pointer))) => {
-                if self.pointer(pointer).may_be_unknown() {
-                    let tag = self.metadata(pointer, Field::Tag);
-                    let is_unknown = self.lower.equals(tag, Tag::Unknown as i128);
-                    let marker = Marker::Unsupported("size of an unknown object");
-                    let op = self.lower.marker(marker, is_unknown, self.func(at));
-                    self.before(at, op);
-                }
-                let value = self.metadata(pointer, Field::Size);
-                self.before(at, Op::Assign { var, value });
+            (_, Some((Marker::Query(var, query), pointer))) => self.answer(at, var, query, pointer),
+            (_, Some((Marker::Unrelated { other, var, what }, pointer))) => {
+                let cond = self.are_unrelated([pointer, other]);
+                let op = self.lower.marker(Marker::Havoc(var, what), cond, self.func(at));
+                self.before(at, op);
             }
             _ => {}
         }
@@ -152,6 +148,7 @@ impl Instrumenter<'_, '_> {
         self.fail_if(access, invalid, Fault::InvalidPointer);
         self.fail_if(access, unknown, Fault::UnknownPointer);
         self.fail_if_dead(access, [Tag::Heap, Tag::Freed], Fault::UseAfterFree);
+        self.fail_if_dead(access, [Tag::Stream, Tag::Freed], Fault::UseAfterFree);
         self.fail_if_dead(access, [Tag::Stack, Tag::OutOfScope], Fault::UseAfterScope);
 
         let (offset, size) = (self.offset(address), self.metadata(address, Field::Size));
@@ -176,6 +173,18 @@ impl Instrumenter<'_, '_> {
         }
         if usage == Use::Write {
             self.fail_if(access, constant, Fault::WriteToConstant);
+        }
+    }
+
+    fn guard_stream(&mut self, at: usize, pointer: ExprId) {
+        let zero = self.word(0);
+        let access = Access {
+            operands: Operands::None,
+            ..self.access(at, self.lower.graph.edges[at].span, pointer, zero)
+        };
+        for tag in [Tag::Constant, Tag::Fixed, Tag::Stack, Tag::Heap] {
+            let cond = self.has_tag(&access, tag);
+            self.fail_if(&access, cond, Fault::Precondition);
         }
     }
 

@@ -16,17 +16,17 @@ mod lifetimes;
 mod memory;
 mod preconditions;
 mod provenance;
+mod queries;
 mod shadow;
 mod subscripts;
 
 use std::collections::BTreeMap;
 
-use cfa::{
-    ExprId, Fault, Faults, FuncId, HavocOrigin, IntTy, Op, Operands, Roots, Scope, Span, VarId,
-};
+use cfa::{ExprId, Fault, Faults, FuncId, IntTy, Op, Operands, Roots, Scope, Span, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::lifetimes::Local;
+pub(super) use self::queries::Query;
 pub(super) use self::subscripts::Use;
 use super::{Lower, Val};
 use crate::ast::{Expr, ExprRef, Range, Unary};
@@ -42,10 +42,17 @@ enum Marker {
     Copy { from: ExprId, written: ExprId, read: ExprId },
     /// A pointer that must be a valid argument of `free`.
     Freeable,
+    /// A pointer that must be a stream.
+    Stream,
     /// A stream whose lifetime ends.
     Close,
-    /// A pointer whose object's size is stored in a variable.
-    ObjectSize(VarId),
+    /// A pointer of which a property is stored in a variable.
+    Query(VarId, Query),
+    /// A pointer; if `other` has another object, [`Marker::Havoc`] applies.
+    Unrelated { other: ExprId, var: VarId, what: Option<&'static str> },
+    /// The condition under which a variable takes the described unmodelled value, or else one that
+    /// depends on the placement.
+    Havoc(VarId, Option<&'static str>),
     /// The condition under which a construct is not supported.
     Unsupported(&'static str),
     /// A value that must be initialised.
@@ -65,6 +72,18 @@ pub(super) struct Checks {
     uses: FxHashMap<Span, Use>,
     /// The array that was last converted to a pointer, and its length.
     decayed: Option<(Range, ExprId)>,
+    /// The addresses and sizes of the array members that the current library call is given.
+    member_arrays: Vec<(ExprId, ExprId)>,
+    /// The variables of inner blocks, with their blocks.
+    block_variables: Vec<(VarId, Span)>,
+    /// The addresses of `*stdin`, `*stdout` and `*stderr`.
+    pub(super) standard_streams: Vec<i128>,
+    /// The statement that was last begun.
+    pub(super) statement: Range,
+    /// The source offset of the last label.
+    pub(super) last_label: u32,
+    /// The functions that end the process.
+    pub(super) exiting: std::collections::BTreeSet<FuncId>,
     /// The sums and differences whose left operand is the pointer.
     pub(super) displacements: FxHashSet<ExprId>,
     /// The expressions whose values are discarded or only copied.
@@ -117,7 +136,7 @@ impl Lower<'_> {
         self.checks.has(fault) && self.file < self.library && self.is_evaluated()
     }
 
-    fn ghost(&mut self, name: &str, ty: IntTy, scope: Scope) -> VarId {
+    pub(super) fn ghost(&mut self, name: &str, ty: IntTy, scope: Scope) -> VarId {
         let var = self.new_var(name, ty, scope, true);
         self.vars[var.index()].ghost = true;
         var
@@ -164,17 +183,19 @@ impl Lower<'_> {
             let bytes =
                 if self.exprs.as_const(bytes).is_some() { bytes } else { self.saved(bytes, range) };
             self.emit_marker(Marker::Access { bytes, write }, address, range);
+            if let Some(&(_, length)) =
+                self.checks.member_arrays.iter().find(|array| array.0 == address)
+            {
+                let cond = self.exprs.cmp(cfa::CmpOp::Lt, length, bytes);
+                let fault = if write { Use::Write } else { Use::Read }.fault();
+                self.guard_if_possible(
+                    fault,
+                    cond,
+                    Operands::Index { index: length, length },
+                    range,
+                );
+            }
         }
-    }
-
-    /// The size in bytes of the object that a valid pointer is derived from.
-    pub(super) fn object_size(&mut self, pointer: ExprId, range: Range) -> ExprId {
-        let ty = self.machine.size_type();
-        let var = self.local_ghost("size", ty, self.cx.func);
-        // Stands for the result in the points-to analysis.
-        self.emit(Op::Havoc { var, origin: HavocOrigin::Uninitialised }, range);
-        self.emit_marker(Marker::ObjectSize(var), pointer, range);
-        self.exprs.var(var, ty)
     }
 
     /// Marks the end of the process, where leaks are checked.

@@ -6,7 +6,7 @@
 use cfa::{BinOp, CmpOp, ExprId, Fault, IntTy, Op, Operands, plain_name};
 
 use super::Marker;
-use crate::ast::Range;
+use crate::ast::{Expr, Range};
 use crate::library::{called_name, names};
 use crate::lower::assumptions::Assumption;
 use crate::lower::call::Call;
@@ -124,6 +124,7 @@ impl<'a> Lower<'a> {
         if !self.is_evaluated() || self.file >= self.library && !self.covers_accesses(name) {
             return;
         }
+        self.checks.member_arrays = self.member_arrays(call, values);
         for &requirement in requirements(name).unwrap_or_default() {
             if (self.checks.has_memory() || matches!(requirement, Requirement::Negatable))
                 && self.require(requirement, values, call.range).is_none()
@@ -131,9 +132,24 @@ impl<'a> Lower<'a> {
                 self.unchecked(call.range);
             }
         }
+        self.checks.member_arrays.clear();
         if self.checks.has_memory() && self.check_format(call, values).is_none() {
             self.unchecked(call.range);
         }
+    }
+
+    /// The arguments that are array members, with their sizes in bytes.
+    fn member_arrays(&mut self, call: &Call<'_, 'a>, values: &[Val]) -> Vec<(ExprId, ExprId)> {
+        let mut member = |(at, &arg)| {
+            if !self.is_checked(Fault::OutOfBoundsPointer)
+                || !matches!(self.ast().expr(arg), Expr::Member { .. })
+            {
+                return None;
+            }
+            let ty @ Type::Array(_, Some(2..)) = self.type_of(arg) else { return None };
+            self.word_argument(values, at).zip(self.size_of(&ty))
+        };
+        call.args.iter().enumerate().filter_map(&mut member).collect()
     }
 
     /// Checks a call that has neither a body nor a model.
@@ -144,10 +160,13 @@ impl<'a> Lower<'a> {
             names::is_side_effect_free(call.name)
                 || requirements(name).is_some() && !crate::modelled_functions().contains(name)
         };
-        let has_pointer = values.iter().any(|value| {
-            value.pointee().is_some()
-                || matches!(value, Val::Aggregate(..) | Val::Int(_, Type::VaList))
-        });
+        let mut params =
+            call.func.into_iter().flat_map(|func| self.signatures[func.index()].params.iter());
+        let has_pointer = in_library && params.any(|ty| matches!(ty, Type::Pointer(_)))
+            || values.iter().any(|value| {
+                value.pointee().is_some()
+                    || matches!(value, Val::Aggregate(..) | Val::Int(_, Type::VaList))
+            });
         if in_library {
             self.check_preconditions(call, values);
         }
@@ -163,7 +182,7 @@ impl<'a> Lower<'a> {
     /// Emits a check that is unknown if it is reachable.
     fn unchecked(&mut self, range: Range) {
         let always = self.exprs.truth_const(true);
-        self.guard(Fault::UnknownPointer, always, Operands::None, range);
+        self.guard(Fault::UncheckedCall, always, Operands::None, range);
     }
 
     /// A pointer or integer argument, converted to `size_t`.
@@ -229,7 +248,10 @@ impl<'a> Lower<'a> {
                     lower.check_disjoint([to, from], [written, read], range)
                 });
             }
-            Stream(at) => self.check_range(arg(at)?, one, false, range),
+            Stream(at) => {
+                self.check_range(arg(at)?, one, false, range);
+                self.emit_marker(Marker::Stream, arg(at)?, range);
+            }
             Closes => self.emit_marker(Marker::Close, arg(0)?, range),
             Optional(at, inner) => {
                 let mut result = None;
@@ -263,7 +285,12 @@ impl<'a> Lower<'a> {
         self.when(bytes, range, |lower| lower.check_range(address, bytes, write, range));
     }
 
-    fn check_disjoint(&mut self, [to, from]: [ExprId; 2], bytes: [ExprId; 2], range: Range) {
+    pub(super) fn check_disjoint(
+        &mut self,
+        [to, from]: [ExprId; 2],
+        bytes: [ExprId; 2],
+        range: Range,
+    ) {
         if self.checks.has(Fault::OverlappingCopy) {
             let [from, written, read] = [from, bytes[0], bytes[1]].map(|id| self.saved(id, range));
             self.emit_marker(Marker::Copy { from, written, read }, to, range);

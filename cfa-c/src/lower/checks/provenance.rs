@@ -26,6 +26,8 @@ pub(super) enum Tag {
     Fixed,
     Stack,
     Heap,
+    /// A `FILE`.
+    Stream,
     OutOfScope,
     Freed,
 }
@@ -148,7 +150,11 @@ impl Provenance {
         this.external.insert(Tag::Unknown as usize);
         for object in &lower.memory.objects {
             this.external.set(this.objects.len(), object.scope == Scope::Global);
-            let tag = if object.constant { Tag::Constant } else { Tag::Fixed };
+            let tag = match object.constant {
+                true => Tag::Constant,
+                _ if lower.checks.standard_streams.contains(&object.addr.into()) => Tag::Stream,
+                _ => Tag::Fixed,
+            };
             this.objects.push(AbstractObject {
                 tag,
                 address: Some(object.addr),
@@ -157,10 +163,14 @@ impl Provenance {
         }
         for &at in edges {
             match lower.graph.edges[at].op {
-                Op::Alloc { size, kind, .. } => {
+                Op::Alloc { var, size, kind, .. } => {
                     this.external.extend(startup.contains(&at).then_some(this.objects.len()));
                     this.sites.insert(at, this.objects.len());
-                    let tag = if kind == AllocKind::Heap { Tag::Heap } else { Tag::Stack };
+                    let tag = match kind {
+                        _ if Some(var) == lower.checks.new_stream => Tag::Stream,
+                        AllocKind::Heap => Tag::Heap,
+                        _ => Tag::Stack,
+                    };
                     this.objects.push(AbstractObject {
                         tag,
                         address: None,

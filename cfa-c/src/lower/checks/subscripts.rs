@@ -31,9 +31,15 @@ impl Lower<'_> {
     /// Records the use of an lvalue that is about to be lowered, and of the subscripts it is part of.
     pub(in crate::lower) fn mark_use(&mut self, mut at: ExprRef, usage: Use) {
         while self.checks.has_memory() {
-            self.checks.uses.insert(self.span(self.expr_range(at)), usage);
+            self.checks.uses.entry(self.span(self.expr_range(at))).or_insert(usage);
             at = match *self.ast().expr(at) {
                 Expr::Member { object, arrow: false, .. } => object,
+                Expr::Member { object, arrow: true, .. } | Expr::Unary(Unary::Deref, object)
+                    if matches!(self.ast().expr(object), Expr::Unary(Unary::AddrOf, _)) =>
+                {
+                    let Expr::Unary(_, inner) = *self.ast().expr(object) else { return };
+                    inner
+                }
                 Expr::Index(array, _)
                     if !matches!(self.ast().expr(array), Expr::Ident(_))
                         && matches!(self.type_of(array), Type::Array(..) | Type::Vla(..)) =>
@@ -87,7 +93,13 @@ impl Lower<'_> {
 
     /// Whether an expression is a member that no other member of its record follows.
     fn is_last_member(&mut self, at: ExprRef) -> bool {
-        let Expr::Member { object, field, .. } = *self.ast().expr(at) else { return false };
+        let Expr::Member { object, field, arrow } = *self.ast().expr(at) else { return false };
+        if !arrow
+            && matches!(self.ast().expr(object), Expr::Member { .. })
+            && !self.is_last_member(object)
+        {
+            return false;
+        }
         let record = match self.type_of(object).decayed() {
             Type::Pointer(record) => (*record).clone(),
             record => record,
@@ -131,14 +143,33 @@ impl Lower<'_> {
         self.guard(usage.fault(), cond, Operands::Index { index, length }, range);
     }
 
+    /// Guards `array + index` like a subscript, if the sum is dereferenced.
+    pub(in crate::lower) fn check_array_sum(
+        &mut self,
+        array: &Val,
+        length: ExprId,
+        index: &Val,
+        range: Range,
+    ) {
+        if let Some(of) = array.pointee()
+            && self.checks.uses.contains_key(&self.span(range))
+        {
+            self.check_subscript(index, Some(length), of, range);
+        }
+    }
+
     /// Guards against a byte offset that wraps around, and so may seem to be in bounds.
     pub(super) fn check_scaling(&mut self, index: &Val, of: &Type, range: Range) {
         let fault = self.checks.uses.get(&self.span(range)).unwrap_or(&Use::Address).fault();
         let (&Val::Int(index, Type::Int(ty)), true) = (index, self.is_checked(fault)) else {
             return;
         };
-        let Some(size @ 1..) = self.size_of(of).and_then(|size| self.exprs.as_const(size)) else {
-            return;
+        let Some(size) = self.size_of(of) else { return };
+        let Some(size @ 1..) = self.exprs.as_const(size) else {
+            let offset = IntTy { signed: true, ..self.machine.size_type() };
+            let [a, b] = [index, size].map(|factor| self.exprs.cast(factor, offset));
+            let cond = self.overflows(cfa::BinOp::Mul, a, b);
+            return self.guard_if_possible(fault, cond, Operands::Value(index), range);
         };
         let all = self.machine.size_type().max();
         // Only an allocator that never fails makes objects of more than `PTRDIFF_MAX` bytes.
@@ -155,6 +186,14 @@ impl Lower<'_> {
         if self.is_checked(Fault::ArrayLength) {
             let size = self.size_of(of).and_then(|size| self.exprs.as_const(size)).unwrap_or(1);
             let cond = self.outside(length, 1, self.machine.size_type().max() / 2 / size.max(1));
+            let cond = match self.size_of(of).filter(|&size| self.exprs.as_const(size).is_none()) {
+                Some(size) => {
+                    let length = self.exprs.cast(length, self.machine.size_type());
+                    let overflows = self.overflows(cfa::BinOp::Mul, length, size);
+                    self.exprs.or(cond, overflows)
+                }
+                None => cond,
+            };
             self.guard(Fault::ArrayLength, cond, Operands::Value(length), range);
         }
     }

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Loop idiom recognition: `for (; i < n; i++) to[i] = from[i];` and its relatives, as in `memcpy`,
+//! `memmove` and `memset`, become one write of any length.
+
+use cfa::liveness::DeadVars;
+use cfa::{BinOp, CmpOp, EdgeId, ExprId, ExprKind, Loop, Op, Program, RegionId, VarId};
+use smt_sat::Op::{Add, Sub, Ult};
+use smt_sat::Word;
+
+use crate::executor::Executor;
+use crate::memory::{Data, Source};
+use crate::state::State;
+
+/// A loop with at most this constant number of iterations is unrolled, which keeps its cells apart.
+const MAX_UNROLLED: u64 = 64;
+
+/// A store of one byte in each iteration.
+struct Transfer {
+    region: RegionId,
+    to: ExprId,
+    /// A loop-invariant value, or the address of a load.
+    value: ExprId,
+    /// The region of that load.
+    from: Option<RegionId>,
+}
+
+/// A loop that only transfers bytes while it counts up to a bound.
+pub(crate) struct BlockLoop {
+    counter: VarId,
+    bound: ExprId,
+    /// Whether addresses decrease.
+    descends: bool,
+    transfers: Vec<Transfer>,
+}
+
+/// By how much an expression changes when `counter` grows by one, if nothing else in it `varies`.
+fn stride(program: &Program, id: ExprId, counter: VarId, varies: &[VarId]) -> Option<i32> {
+    let of = |id| stride(program, id, counter, varies);
+    match program.exprs.get(id).kind {
+        ExprKind::Var(var) if var == counter => Some(1),
+        ExprKind::Binary(BinOp::Add, a, b) => Some(of(a)? + of(b)?),
+        ExprKind::Binary(BinOp::Sub, a, b) => Some(of(a)? - of(b)?),
+        _ => program.exprs.vars(id).iter().all(|var| !varies.contains(var)).then_some(0),
+    }
+}
+
+/// The operations of a loop without branches, after its condition.
+fn straight_body<'p>(program: &'p Program, it: &Loop, first: EdgeId) -> Option<Vec<&'p Op>> {
+    let (mut ops, mut node) = (Vec::new(), program.edge(first).dst);
+    for _ in 0..it.body.len() {
+        if node == it.head {
+            return Some(ops);
+        }
+        let edge = match program.node(node).leaving[..] {
+            [only] => program.edge(only),
+            [yes, no] => {
+                program.edge(if program.exprs.as_const(program.edge(yes).op.operands()[0])? != 0 {
+                    yes
+                } else {
+                    no
+                })
+            }
+            _ => return None,
+        };
+        ops.extend((!matches!(edge.op, Op::Skip | Op::Assume { .. })).then_some(&edge.op));
+        node = edge.dst;
+    }
+    None
+}
+
+impl BlockLoop {
+    pub(crate) fn recognise(program: &Program, dead: &DeadVars, it: &Loop) -> Option<Self> {
+        let (exprs, &[first, _]) = (&program.exprs, &program.node(it.head).leaving[..]) else {
+            return None;
+        };
+        let ExprKind::Cmp(CmpOp::Lt, index, bound) =
+            exprs.get(program.edge(first).op.operands()[0]).kind
+        else {
+            return None;
+        };
+        let ops = straight_body(program, it, first)?;
+        let (&&Op::Assign { var: counter, value }, accesses) = ops.split_last()? else {
+            return None;
+        };
+        let increments = matches!(exprs.get(value).kind, ExprKind::Binary(BinOp::Add, a, b) if a == index && exprs.as_const(b) == Some(1));
+        let varies = Vec::from_iter(ops.iter().filter_map(|op| op.written()));
+        let stride = |id| stride(program, id, counter, &varies);
+        (increments
+            && exprs.get(index).kind == ExprKind::Var(counter)
+            && exprs.ty(index) == program.machine.size_type()
+            && stride(bound)? == 0)
+            .then_some(())?;
+        let (mut loads, mut transfers, mut strides) =
+            (Vec::new(), Vec::<Transfer>::new(), Vec::new());
+        for op in accesses {
+            let is_written = |region| transfers.iter().any(|transfer| transfer.region == region);
+            match **op {
+                Op::Load { var, addr, region }
+                    if program.var(var).temporary
+                        && program.var(var).ty.bits == 8
+                        && !is_written(region) =>
+                {
+                    loads.push((var, addr, region))
+                }
+                Op::Store { addr: to, value, region }
+                    if exprs.ty(value).bits == 8 && !is_written(region) =>
+                {
+                    transfers.push(
+                        match loads.iter().rfind(|load| Some(load.0) == exprs.converted_var(value))
+                        {
+                            Some(&(_, value, from)) => {
+                                Transfer { region, to, value, from: Some(from) }
+                            }
+                            None => (stride(value)? == 0).then_some(Transfer {
+                                region,
+                                to,
+                                value,
+                                from: None,
+                            })?,
+                        },
+                    )
+                }
+                _ => return None,
+            }
+            strides.push(stride(op.operands()[0])?);
+        }
+        // The loaded values must not be needed after the loop.
+        let edges = || {
+            it.body
+                .iter()
+                .filter(|&&node| node != it.head)
+                .flat_map(|&node| &program.node(node).leaving)
+        };
+        let are_dead =
+            loads.iter().all(|load| edges().any(|&edge| dead.after(edge).contains(&load.0)));
+        let are_independent = transfers.iter().all(|one| {
+            transfers
+                .iter()
+                .all(|other| one.from != Some(other.region) || one.region == other.region)
+        });
+        let descends = strides.first() == Some(&-1);
+        (are_dead
+            && are_independent
+            && strides.iter().all(|&stride| stride == if descends { -1 } else { 1 }))
+        .then_some(Self { counter, bound, descends, transfers })
+    }
+}
+
+impl Executor<'_> {
+    /// Executes all iterations at once, unless there are few or one may read what an earlier one wrote.
+    pub(crate) fn transfer_block(&mut self, it: &BlockLoop, state: &mut State) {
+        let (start, end) = (self.get(state, it.counter), self.evaluate(state, it.bound));
+        if self.circuit.value(start) != Some(0)
+            || self.circuit.value(end).is_some_and(|end| end <= MAX_UNROLLED)
+        {
+            return;
+        }
+        let (mut lowest, mut writes) = (state.clone(), Vec::new());
+        if it.descends {
+            let last = self.circuit.apply_constant(Sub, end, 1);
+            self.set(&mut lowest, it.counter, last);
+        }
+        for transfer in &it.transfers {
+            let (to, value) =
+                (self.evaluate(&lowest, transfer.to), self.evaluate(&lowest, transfer.value));
+            let Some(from) = transfer.from else {
+                writes.push((transfer.region, to, Data::Value(value)));
+                continue;
+            };
+            let (sources, destinations) = (
+                self.dereference(state, from, value, false),
+                self.dereference(state, transfer.region, to, true),
+            );
+            for (source, destination) in itertools::iproduct!(&sources, &destinations)
+                .filter(|(a, b)| a.location == b.location)
+            {
+                let (behind, ahead) =
+                    if it.descends { (destination, source) } else { (source, destination) };
+                let reach = self.circuit.apply(Add, behind.offset, end);
+                let parts = [
+                    source.cond,
+                    destination.cond,
+                    self.circuit.apply(Ult, behind.offset, ahead.offset),
+                    self.circuit.apply(Ult, ahead.offset, reach),
+                ];
+                let overlaps =
+                    parts.into_iter().fold(Word::TRUE, |all, part| self.circuit.and(all, part));
+                if self.is_feasible_with(state, overlaps) {
+                    return;
+                }
+            }
+            let source = |case: &crate::pointers::Case| {
+                let block = state.memory.get(&case.location).cloned().unwrap_or_default();
+                Source { cond: case.cond, location: case.location, block, start: case.offset }
+            };
+            writes.push((
+                transfer.region,
+                to,
+                Data::Copy(sources.iter().map(source).collect(), from),
+            ));
+        }
+        writes.iter().for_each(|(region, to, data)| self.fill(state, *region, *to, end, data));
+        self.prefer_small(state, end);
+        self.set(state, it.counter, end);
+    }
+}

@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The search: unroll, ask for a target, and raise the bounds that were reached.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use cfa::liveness::DeadVars;
+use cfa::{NodeId, Op, Program};
+use cpa_core::{Assurance, Cx, Engine, Outcome, Reason, Statistics, Stop, Verdict};
+use rustc_hash::FxHashMap;
+use smt_sat::{Answer, Circuit, Model, Solver, Word};
+
+use crate::executor::{End, Executor, Unrolling};
+use crate::memory::Arrays;
+use crate::state::State;
+
+/// The conflicts for a query whose answer only saves work.
+const FEW_CONFLICTS: i32 = 2_000;
+/// The number of recent models that are tried before the solver.
+const MODELS: usize = 4;
+/// The most counterexamples that may fail their replay.
+const MAX_SPURIOUS: u64 = 4;
+/// The limits of a replay.
+const REPLAY_BYTES: usize = 1 << 30;
+const REPLAY_STEPS: u64 = 1 << 27;
+
+/// The bound of each loop and recursive function, as a total weight of repetitions.
+#[derive(Default)]
+pub(crate) struct Bounds(BTreeMap<NodeId, u64>);
+
+impl Bounds {
+    /// The weight of an iteration that may leave its loop; others weigh the words that they create.
+    pub(crate) const ITERATION: u64 = 1 << 10;
+    /// The weight of a recursive call.
+    pub(crate) const CALL: u64 = 6 * Self::ITERATION;
+
+    pub(crate) fn get(&self, node: NodeId) -> u64 {
+        self.0.get(&node).copied().unwrap_or(24 * Self::ITERATION)
+    }
+}
+
+/// The solver, with caches for the feasibility of paths.
+#[derive(Default)]
+pub(crate) struct Oracle {
+    solver: Solver,
+    models: VecDeque<Model>,
+    answers: FxHashMap<Word, bool>,
+    queries: u64,
+}
+
+impl Oracle {
+    fn check(&mut self, circuit: &Circuit, bits: &[Word], conflicts: Option<i32>) -> Answer {
+        if bits.contains(&Word::FALSE) {
+            return Answer::Unsat;
+        }
+        self.queries += 1;
+        self.solver.check(circuit, bits, conflicts)
+    }
+
+    /// False only if the bit is never set.
+    pub(crate) fn may_hold(&mut self, circuit: &Circuit, bit: Word) -> bool {
+        if let Some(known) =
+            circuit.value(bit).map(|value| value == 1).or(self.answers.get(&bit).copied())
+        {
+            return known;
+        }
+        let holds = self.models.iter_mut().any(|model| model.value(circuit, bit) == 1)
+            || match self.check(circuit, &[bit], Some(FEW_CONFLICTS)) {
+                Answer::Sat(model) => {
+                    self.models.truncate(MODELS - 1);
+                    self.models.push_front(model);
+                    true
+                }
+                Answer::Unsat => false,
+                Answer::Unknown => return true,
+            };
+        self.answers.insert(bit, holds);
+        holds
+    }
+}
+
+/// Bounded model checking with bounds that grow until they cover all executions.
+pub struct Symex {
+    program: Arc<Program>,
+    targets: BTreeSet<NodeId>,
+    circuit: Circuit,
+    oracle: Oracle,
+    bounds: Bounds,
+    unrollings: u64,
+    unrolling_time: Duration,
+    spurious: u64,
+}
+
+impl Symex {
+    /// Prepares a search for an execution that reaches one of `targets`.
+    pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
+        let (circuit, oracle, bounds, unrollings, unrolling_time, spurious) = Default::default();
+        Self { program, targets, circuit, oracle, bounds, unrollings, unrolling_time, spurious }
+    }
+
+    fn search(&mut self, cx: &Cx) -> Result<Verdict, Stop> {
+        let (polled, program) = (cx.share(Duration::MAX / 2), Arc::clone(&self.program));
+        self.oracle.solver.sat().stop_when(move || polled.check().is_err());
+        let (dead, mut obstacle) = (DeadVars::new(&program), None);
+        loop {
+            let start = cx.elapsed();
+            let mut executor = Executor::new(
+                cx,
+                &program,
+                (&self.targets, &dead, &self.bounds),
+                &mut self.circuit,
+                &mut self.oracle,
+            );
+            let finished = executor.function(program.entry, State::default());
+            let Executor { mut unrolling, arrays, .. } = executor;
+            self.unrollings += 1;
+            self.unrolling_time += cx.elapsed().saturating_sub(start);
+            finished?;
+            let cuts =
+                Vec::from_iter(unrolling.ends.extract_if(.., |end| matches!(end.0, End::Bound(_))));
+            // An incomplete unrolling is searched for shallow errors only.
+            let conflicts =
+                (!cuts.is_empty()).then(|| FEW_CONFLICTS << (2 * self.unrollings).min(18));
+            while let Some((end, mut model)) = self.reach(cx, &unrolling, conflicts)? {
+                match self.conclude(cx, end, (&unrolling, &arrays), &mut model)? {
+                    Verdict::Unknown(reason) if self.spurious < MAX_SPURIOUS => {
+                        _ = obstacle.get_or_insert(reason)
+                    }
+                    verdict => return Ok(verdict),
+                }
+                unrolling.ends.retain(|other| other.0 != end && matches!(other.0, End::Target(_)));
+            }
+            if cuts.is_empty() {
+                return Ok(obstacle.map_or(Verdict::True, Verdict::Unknown));
+            }
+            for end in BTreeSet::from_iter(cuts.into_iter().map(|cut| cut.0)) {
+                if let End::Bound(node) = end {
+                    self.bounds.0.insert(node, self.bounds.get(node).saturating_mul(3));
+                }
+            }
+        }
+    }
+
+    /// An end that some execution reaches; `None` if there is none or the conflicts are exhausted.
+    fn reach(
+        &mut self,
+        cx: &Cx,
+        unrolling: &Unrolling,
+        conflicts: Option<i32>,
+    ) -> Result<Option<(End, Model)>, Stop> {
+        let any = unrolling.ends.iter().fold(Word::FALSE, |any, end| self.circuit.or(any, end.1));
+        let mut model = match self.oracle.check(&self.circuit, &[any], conflicts) {
+            Answer::Sat(model) => model,
+            Answer::Unknown if conflicts.is_none() => {
+                return Err(cx.check().err().unwrap_or(Stop::Timeout));
+            }
+            Answer::Unsat | Answer::Unknown => return Ok(None),
+        };
+        let preferred =
+            unrolling.preferences.iter().fold(any, |all, &one| self.circuit.and(all, one));
+        if model.value(&self.circuit, preferred) == 0
+            && let Answer::Sat(better) =
+                self.oracle.check(&self.circuit, &[preferred], Some(8 * FEW_CONFLICTS))
+        {
+            model = better;
+        }
+        let reached = unrolling.ends.iter().find(|end| model.value(&self.circuit, end.1) == 1);
+        Ok(Some((reached.ok_or(Stop::Internal("the model reaches no end".into()))?.0, model)))
+    }
+
+    /// FALSE if the model reaches a target also in the interpreter; else why there is no proof.
+    fn conclude(
+        &mut self,
+        cx: &Cx,
+        end: End,
+        (unrolling, arrays): (&Unrolling, &Arrays),
+        model: &mut Model,
+    ) -> Result<Verdict, Stop> {
+        let (program, mut value) = (&*self.program, |word| model.value(&self.circuit, word));
+        let target = match end {
+            End::Target(node) | End::Bound(node) => node,
+            End::Unsupported(edge) | End::TooLarge(edge) => {
+                let place = program.location(program.edge(edge).span).to_string();
+                return Ok(Verdict::Unknown(match &program.edge(edge).op {
+                    Op::Unsupported { construct } => {
+                        Reason::Unsupported { construct: construct.to_string(), place }
+                    }
+                    _ => Reason::NotSound(format!("{place}: the size of the object is unbounded")),
+                }));
+            }
+        };
+        let (mut inputs, mut memory) = (Vec::new(), BTreeMap::new());
+        for &(path, edge, word) in &unrolling.choices {
+            let ty =
+                program.var(program.edge(edge).op.written().expect("a choice has a result")).ty;
+            inputs.extend((value(path) == 1).then(|| (edge, ty.wrap(value(word).into()))));
+        }
+        for (location, reads) in &arrays.initial {
+            for &(offset, input) in reads {
+                let (offset, bytes) = (value(offset), value(input).to_le_bytes());
+                for (at, byte) in (0..self.circuit.width(input) / 8)
+                    .map(|at| offset.wrapping_add(at.into()))
+                    .zip(bytes)
+                {
+                    if at < arrays.extents[&location.base]
+                        && program.region(location.region).offsets.contains(at)
+                    {
+                        memory.entry(location.base + at).or_insert(byte);
+                    }
+                }
+            }
+        }
+        self.spurious += 1;
+        let run = cfa_interp::counterexample(
+            cx,
+            program,
+            target,
+            &inputs,
+            memory,
+            REPLAY_BYTES,
+            REPLAY_STEPS,
+        )?;
+        Ok(match run.filter(|run| cfa_interp::replay(program, run, target).is_ok()) {
+            Some(run) => Verdict::False(run),
+            None => Verdict::Unknown(Reason::Imprecise(format!(
+                "the path to {} cannot be executed",
+                program.place(target)
+            ))),
+        })
+    }
+}
+
+impl Engine for Symex {
+    fn run(&mut self, cx: &mut Cx) -> Outcome {
+        let verdict =
+            self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        Outcome::conclude(verdict, Assurance::full(), self.program.assumptions.clone())
+    }
+
+    fn statistics(&self) -> Statistics {
+        Statistics::default()
+            .with("Number of unrollings", self.unrollings)
+            .with("Number of words", self.circuit.size())
+            .with("Number of SAT variables", self.oracle.solver.variables())
+            .with("Number of SAT queries", self.oracle.queries)
+            .with("Time for unrolling", self.unrolling_time)
+    }
+
+    fn restarts(&self) -> bool {
+        true
+    }
+}

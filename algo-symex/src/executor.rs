@@ -1,0 +1,388 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Unrolls a program in reverse post-order, merging all paths at each join point.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use cfa::liveness::DeadVars;
+use cfa::{AllocKind, EdgeId, ExprId, Fault, HavocOrigin, Loop, NodeId, Op, Program, Scope};
+use cpa_core::{Cx, Stop};
+use rustc_hash::{FxHashMap, FxHashSet};
+use smt_sat::{Circuit, Word};
+
+use crate::block_loops::BlockLoop;
+use crate::engine::{Bounds, Oracle};
+use crate::memory::{Arrays, Data};
+use crate::pointers::{Object, Targets};
+use crate::state::State;
+
+/// Counterexamples preferably have objects and copies of fewer bytes.
+const SMALL: u64 = 1 << 8;
+/// The most words of a circuit.
+const MAX_WORDS: usize = 1 << 22;
+/// The most active calls.
+const MAX_CALLS: usize = 400;
+
+/// States by location, in reverse post-order.
+type Frontier = BTreeMap<(u32, NodeId), Vec<State>>;
+
+/// Why a path is not followed further.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum End {
+    Target(NodeId),
+    Unsupported(EdgeId),
+    /// The object does not fit into the addresses that are reserved for it.
+    TooLarge(EdgeId),
+    /// The bound of a loop head or of the entry of a recursive function.
+    Bound(NodeId),
+}
+
+/// The unrolled program.
+#[derive(Default)]
+pub(crate) struct Unrolling {
+    /// The ends of paths, with their conditions.
+    pub(crate) ends: Vec<(End, Word)>,
+    /// The inputs and allocations in the order of execution: path condition, edge and value.
+    pub(crate) choices: Vec<(Word, EdgeId, Word)>,
+    /// Bits that are set in counterexamples that are easy to replay.
+    pub(crate) preferences: Vec<Word>,
+}
+
+pub(crate) struct Executor<'e> {
+    pub(crate) program: &'e Program,
+    pub(crate) circuit: &'e mut Circuit,
+    oracle: &'e mut Oracle,
+    cx: &'e Cx,
+    dead: &'e DeadVars,
+    goals: &'e BTreeSet<NodeId>,
+    bounds: &'e Bounds,
+    /// Whether guards end all executions that would make an invalid access.
+    pub(crate) accesses_are_checked: bool,
+    pub(crate) unrolling: Unrolling,
+    /// By base address.
+    pub(crate) objects: BTreeMap<u64, Object>,
+    pub(crate) arrays: Arrays,
+    pub(crate) targets: FxHashMap<Word, Rc<Targets>>,
+    /// The inputs that stand for uninitialised storage.
+    pub(crate) indeterminate: FxHashSet<Word>,
+    pub(crate) memo: FxHashMap<ExprId, Word>,
+    block_loops: FxHashMap<NodeId, Option<Rc<BlockLoop>>>,
+    inputs: u32,
+    /// The heads of the active loops of the current call, and the entries of the active calls.
+    heads: Vec<NodeId>,
+    calls: Vec<NodeId>,
+}
+
+impl<'e> Executor<'e> {
+    pub(crate) fn new(
+        cx: &'e Cx,
+        program: &'e Program,
+        (goals, dead, bounds): (&'e BTreeSet<NodeId>, &'e DeadVars, &'e Bounds),
+        circuit: &'e mut Circuit,
+        oracle: &'e mut Oracle,
+    ) -> Self {
+        let (unrolling, arrays, targets, indeterminate, memo, block_loops, inputs, heads, calls) =
+            Default::default();
+        let object = |object: &cfa::Object| {
+            let size = circuit.constant(object.size, program.machine.long_bits());
+            (
+                object.addr,
+                Object {
+                    size,
+                    extent: object.size + 1,
+                    is_external: object.scope == Scope::Global,
+                },
+            )
+        };
+        let objects = program.objects.iter().map(object).collect();
+        // An access through a pointer from the environment passes its guards.
+        let is_closed = program.regions.first().is_none_or(|region| region.objects.is_empty());
+        let accesses_are_checked =
+            is_closed && program.options.faults.contains(&Fault::OutOfBoundsRead);
+        Self {
+            program,
+            circuit,
+            oracle,
+            cx,
+            dead,
+            goals,
+            bounds,
+            accesses_are_checked,
+            unrolling,
+            objects,
+            arrays,
+            targets,
+            indeterminate,
+            memo,
+            block_loops,
+            inputs,
+            heads,
+            calls,
+        }
+    }
+
+    /// A new input. Unrollings number theirs alike, and so share their common prefix.
+    pub(crate) fn fresh(&mut self, width: u32) -> Word {
+        self.inputs += 1;
+        self.circuit.input(self.inputs, width)
+    }
+
+    /// Whether a condition may hold on the path of a state.
+    pub(crate) fn is_feasible_with(&mut self, state: &State, cond: Word) -> bool {
+        let both = self.circuit.and(state.path.word(), cond);
+        self.oracle.may_hold(self.circuit, both)
+    }
+
+    pub(crate) fn prefer_small(&mut self, state: &State, length: Word) {
+        if self.circuit.facts(length).low < SMALL {
+            let is_small = self.circuit.apply_constant(smt_sat::Op::Ult, length, SMALL);
+            self.unrolling.preferences.push(self.circuit.ite(
+                state.path.word(),
+                is_small,
+                Word::TRUE,
+            ));
+        }
+    }
+
+    fn key(&self, node: NodeId) -> (u32, NodeId) {
+        (self.program.node(node).rpo, node)
+    }
+
+    /// The state at the exit of the function that is entered at `start`.
+    pub(crate) fn function(&mut self, start: NodeId, state: State) -> Result<Option<State>, Stop> {
+        let depth = self.calls.iter().filter(|&&entry| entry == start).count();
+        if self.calls.len() > MAX_CALLS {
+            return Err(Stop::GaveUp("the recursion is too deep".into()));
+        }
+        if depth > 0 && !self.may_repeat(start, depth as u64 * Bounds::CALL, &state) {
+            return Ok(None);
+        }
+        let heads = std::mem::take(&mut self.heads);
+        self.calls.push(start);
+        let exits = self.propagate(Frontier::from([(self.key(start), vec![state])]), None)?;
+        self.calls.pop();
+        self.heads = heads;
+        Ok(self.merge_all(exits.into_values().flatten().collect()))
+    }
+
+    /// Whether to unroll once more, after repetitions of some total weight.
+    fn may_repeat(&mut self, node: NodeId, weight: u64, state: &State) -> bool {
+        let is_feasible = self.is_feasible_with(state, Word::TRUE);
+        let is_cut = is_feasible && weight > self.bounds.get(node);
+        self.unrolling.ends.extend(is_cut.then_some((End::Bound(node), state.path.word())));
+        is_feasible && !is_cut
+    }
+
+    /// Propagates states until they leave a loop, or reach an active loop head or the function's exit.
+    fn propagate(
+        &mut self,
+        mut frontier: Frontier,
+        within: Option<&Loop>,
+    ) -> Result<Frontier, Stop> {
+        let (program, mut exits) = (self.program, Frontier::new());
+        while let Some((key @ (_, node), mut states)) = frontier.pop_first() {
+            let data = program.node(node);
+            let is_exit = program.func(data.func).body.is_some_and(|body| body.exit == node);
+            if self.goals.contains(&node) {
+                self.unrolling
+                    .ends
+                    .extend(states.iter().map(|state| (End::Target(node), state.path.word())));
+            } else if data.leaving.is_empty() && !is_exit {
+                continue;
+            } else if is_exit
+                || self.heads.contains(&node)
+                || within.is_some_and(|it| it.body.binary_search(&node).is_err())
+            {
+                exits.entry(key).or_default().append(&mut states);
+            } else if let Some(state) = self.merge_all(states) {
+                match program.loops.of_head(node) {
+                    Some(id) => self.unroll(program.loops.get(id), state, &mut frontier)?,
+                    None => self.run(node, state, &mut frontier)?,
+                }
+            }
+        }
+        Ok(exits)
+    }
+
+    fn unroll(&mut self, it: &Loop, mut state: State, outer: &mut Frontier) -> Result<(), Stop> {
+        let recognise = || {
+            let has_goal = it.body.iter().any(|node| self.goals.contains(node));
+            BlockLoop::recognise(self.program, self.dead, it).filter(|_| !has_goal).map(Rc::new)
+        };
+        if let Some(block) = self.block_loops.entry(it.head).or_insert_with(recognise).clone() {
+            self.transfer_block(&block, &mut state);
+        }
+        self.heads.push(it.head);
+        let (mut next, mut weight) = (Some(state), 0);
+        while let Some(state) = next {
+            let (mut frontier, size) = (Frontier::new(), self.circuit.size());
+            self.run(it.head, state, &mut frontier)?;
+            let mut exits = self.propagate(frontier, Some(it))?;
+            let arrivals = exits.remove(&self.key(it.head)).unwrap_or_default();
+            // An iteration that no path can leave needs no query.
+            let may_end = !exits.is_empty();
+            weight += if may_end {
+                Bounds::ITERATION
+            } else {
+                ((self.circuit.size() - size) as u64).clamp(1, Bounds::ITERATION)
+            };
+            let is_due = may_end || weight > self.bounds.get(it.head);
+            next = self
+                .merge_all(arrivals)
+                .filter(|state| !is_due || self.may_repeat(it.head, weight, state));
+            exits
+                .into_iter()
+                .for_each(|(key, states)| outer.entry(key).or_default().extend(states));
+        }
+        self.heads.pop();
+        Ok(())
+    }
+
+    /// Executes up to the next join point or undecided branch.
+    fn run(
+        &mut self,
+        mut node: NodeId,
+        mut state: State,
+        frontier: &mut Frontier,
+    ) -> Result<(), Stop> {
+        let program = self.program;
+        self.cx.check()?;
+        if self.circuit.size() > MAX_WORDS {
+            return Err(Stop::GaveUp("the unrolled program is too large".into()));
+        }
+        loop {
+            let leaving = &program.node(node).leaving;
+            let edge = if let Op::Assume { cond, .. } = program.edge(leaving[0]).op {
+                let value = self.evaluate(&state, cond);
+                match self.truth(&state, value) {
+                    Word::TRUE => leaving[0],
+                    Word::FALSE => leaving[1],
+                    cond => {
+                        for (edge, cond, mut state) in [
+                            (leaving[0], cond, state.clone()),
+                            (leaving[1], self.circuit.not(cond), state),
+                        ] {
+                            state.path.assume(self.circuit, cond);
+                            let next = self.take(edge, &mut state);
+                            frontier.entry(self.key(next)).or_default().push(state);
+                        }
+                        return Ok(());
+                    }
+                }
+            } else {
+                let Some(next) = self.execute(leaving[0], state)? else { return Ok(()) };
+                state = next;
+                leaving[0]
+            };
+            node = self.take(edge, &mut state);
+            let data = program.node(node);
+            if data.entering.len() > 1
+                || data.leaving.is_empty()
+                || self.goals.contains(&node)
+                || program.loops.is_head(node)
+            {
+                frontier.entry(self.key(node)).or_default().push(state);
+                return Ok(());
+            }
+        }
+    }
+
+    /// Drops the variables that die on an edge, and returns its destination.
+    fn take(&self, edge: EdgeId, state: &mut State) -> NodeId {
+        self.dead.after(edge).iter().for_each(|var| _ = state.locals.remove(var));
+        self.program.edge(edge).dst
+    }
+
+    fn execute(&mut self, edge: EdgeId, mut state: State) -> Result<Option<State>, Stop> {
+        let (program, op) = (self.program, &self.program.edge(edge).op);
+        let operands =
+            Vec::from_iter(op.operands().into_iter().map(|id| self.evaluate(&state, id)));
+        let width = op.written().map_or(0, |var| program.var(var).ty.bits);
+        let mut result = operands.first().copied();
+        match *op {
+            Op::Skip | Op::Assume { .. } | Op::Assign { .. } | Op::Free { .. } => {}
+            Op::Havoc { var, ref origin } => {
+                let input = self.fresh(if program.var(var).truth { 1 } else { width });
+                let is_local = matches!(program.var(var).scope, Scope::Local(func) if !program.func(func).params.contains(&var));
+                self.indeterminate
+                    .extend((*origin == HavocOrigin::Uninitialised && is_local).then_some(input));
+                match origin.unmodelled() {
+                    None => self.unrolling.choices.push((state.path.word(), edge, input)),
+                    Some(_) if *origin == HavocOrigin::Placement => self
+                        .unrolling
+                        .preferences
+                        .push(self.circuit.apply_constant(smt_sat::Op::Eq, input, 0)),
+                    Some(_) => {}
+                }
+                result = Some(self.circuit.resize(input, width, false));
+            }
+            Op::Load { region, .. } => result = Some(self.load(&state, region, operands[0], width)),
+            Op::Store { region, .. } => self.store(&mut state, region, operands[0], operands[1]),
+            Op::Zero { region, .. } => {
+                let zero = Data::Value(self.circuit.constant(0, self.cell_width(region)));
+                self.fill(&mut state, region, operands[0], operands[1], &zero);
+            }
+            Op::Alloc { kind, .. } => {
+                result = Some(self.allocate(edge, kind, &mut state, operands[0])?)
+            }
+            Op::Call { callee, .. } => {
+                let function = program.func(callee);
+                let locals = std::mem::replace(
+                    &mut state.locals,
+                    function.params.iter().copied().zip(operands).collect(),
+                );
+                let Some(exit) =
+                    self.function(function.body.expect("it is called").entry, state)?
+                else {
+                    return Ok(None);
+                };
+                result = function.ret.filter(|_| width > 0).map(|ret| self.get(&exit, ret));
+                state = State { locals, ..exit };
+            }
+            Op::Unsupported { .. } => {
+                self.unrolling.ends.push((End::Unsupported(edge), state.path.word()));
+                return Ok(None);
+            }
+        }
+        op.written()
+            .zip(result)
+            .into_iter()
+            .for_each(|(var, value)| self.set(&mut state, var, value));
+        Ok(Some(state))
+    }
+
+    /// Places a new object at a multiple of its extent, so that offsets cause no carries.
+    fn allocate(
+        &mut self,
+        edge: EdgeId,
+        kind: AllocKind,
+        state: &mut State,
+        size: Word,
+    ) -> Result<Word, Stop> {
+        let machine = self.program.machine;
+        let (sizes, all) = (self.circuit.facts(size), machine.size_type().max() as u64);
+        let extent = (sizes.high.min((all >> 8).min(machine.largest_object())) + 1)
+            .next_power_of_two()
+            .max(16);
+        let end = self.objects.last_key_value().map_or(0, |(base, object)| base + object.extent);
+        let base = end.max(self.program.heap_start()).next_multiple_of(extent);
+        if base + extent > all - (all >> 2) {
+            return Err(Stop::GaveUp("the objects do not fit into the address space".into()));
+        }
+        self.objects
+            .insert(base, Object { size, extent, is_external: kind == AllocKind::Arguments });
+        Rc::make_mut(&mut state.allocated).insert(base);
+        let fits = self.circuit.apply_constant(smt_sat::Op::Ult, size, extent);
+        if state.path.decide(self.circuit, fits) != Some(true) {
+            self.unrolling.ends.push((
+                End::TooLarge(edge),
+                self.circuit.ite(fits, Word::FALSE, state.path.word()),
+            ));
+            state.path.assume(self.circuit, fits);
+        }
+        self.prefer_small(state, size);
+        let address = self.as_address(base).expect("the object exists");
+        self.unrolling.choices.push((state.path.word(), edge, address));
+        Ok(address)
+    }
+}

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Expressions as words.
+
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, UnOp};
+use smt_sat::{Op, Word};
+
+use crate::executor::Executor;
+use crate::state::State;
+
+/// Deeper expressions are memoised, since they may share operands.
+const SHALLOW: u32 = 4;
+
+impl Executor<'_> {
+    /// A constant of the width of pointers.
+    pub(crate) fn word(&mut self, value: u64) -> Word {
+        self.circuit.constant(value, self.program.machine.long_bits())
+    }
+
+    pub(crate) fn evaluate(&mut self, state: &State, id: ExprId) -> Word {
+        self.memo.clear();
+        self.value(state, id)
+    }
+
+    /// Whether a word is not zero.
+    pub(crate) fn truth(&mut self, state: &State, word: Word) -> Word {
+        let is_zero = self.circuit.apply_constant(Op::Eq, word, 0);
+        match state.path.decide(self.circuit, is_zero) {
+            Some(is_zero) => {
+                if is_zero {
+                    Word::FALSE
+                } else {
+                    Word::TRUE
+                }
+            }
+            None => self.circuit.not(is_zero),
+        }
+    }
+
+    fn condition(&mut self, state: &State, id: ExprId) -> Word {
+        let value = self.value(state, id);
+        self.truth(state, value)
+    }
+
+    fn value(&mut self, state: &State, id: ExprId) -> Word {
+        let (exprs, ty) = (&self.program.exprs, self.program.exprs.ty(id));
+        if let Some(&known) = self.memo.get(&id) {
+            return known;
+        }
+        let word = match exprs.get(id).kind {
+            ExprKind::Const(value) => {
+                let may_be_address = ty.bits == self.program.machine.long_bits()
+                    && (0..self.program.heap_start().into()).contains(&value);
+                may_be_address
+                    .then(|| self.as_address(value as u64))
+                    .flatten()
+                    .unwrap_or_else(|| self.circuit.constant(value as u64, ty.bits))
+            }
+            ExprKind::Var(var) => self.get(state, var),
+            ExprKind::Unary(op, a) => {
+                let a = self.value(state, a);
+                if op == UnOp::Neg { self.negated_if(Word::TRUE, a) } else { self.circuit.not(a) }
+            }
+            ExprKind::Binary(op, a, b) => {
+                let (a, b) = (self.value(state, a), self.value(state, b));
+                self.binary(op, ty, a, b)
+            }
+            ExprKind::Cmp(op, left, right) => {
+                let (a, b) = (self.value(state, left), self.value(state, right));
+                self.compare(op, exprs.ty(left), a, b)
+            }
+            ExprKind::Not(a) => {
+                let a = self.condition(state, a);
+                self.circuit.not(a)
+            }
+            ExprKind::And(a, b) => {
+                let (a, b) = (self.condition(state, a), self.condition(state, b));
+                self.circuit.and(a, b)
+            }
+            ExprKind::Or(a, b) => {
+                let (a, b) = (self.condition(state, a), self.condition(state, b));
+                self.circuit.or(a, b)
+            }
+            ExprKind::Ite(cond, yes, no) => match self.condition(state, cond) {
+                Word::TRUE => self.value(state, yes),
+                Word::FALSE => self.value(state, no),
+                cond => {
+                    let (yes, no) = (self.value(state, yes), self.value(state, no));
+                    self.circuit.ite(cond, yes, no)
+                }
+            },
+            ExprKind::Cast(from) => {
+                let a = self.value(state, from);
+                self.circuit.resize(a, ty.bits, exprs.ty(from).signed)
+            }
+            _ => self.float(state, id),
+        };
+        let word = self.circuit.resize(word, ty.bits, false);
+        self.memo.extend((exprs.depth(id) > SHALLOW).then_some((id, word)));
+        word
+    }
+
+    /// Floating-point operations are folded, and comparisons are exact. Other results are arbitrary.
+    fn float(&mut self, state: &State, id: ExprId) -> Word {
+        let (exprs, mut is_constant) = (&self.program.exprs, true);
+        if let ExprKind::FloatCmp(op, format, a, b) = exprs.get(id).kind {
+            let [(a, x), (b, y)] = [a, b].map(|operand| {
+                let bits = self.value(state, operand);
+                let magnitude =
+                    self.circuit.apply_constant(Op::And, bits, format.sign_bit() as u64 - 1);
+                let sign = self.circuit.extract(bits, format.bits().bits - 1, 1);
+                (
+                    self.negated_if(sign, magnitude),
+                    self.circuit.apply_constant(
+                        Op::Ult,
+                        magnitude,
+                        format.encode(f64::INFINITY) as u64 + 1,
+                    ),
+                )
+            });
+            let (ordered, holds) = (
+                self.circuit.and(x, y),
+                self.compare(op, IntTy { signed: true, ..format.bits() }, a, b),
+            );
+            return self.circuit.and(ordered, holds);
+        }
+        let value = cfa::eval(exprs, id, &mut |var| {
+            let word = self.get(state, var);
+            is_constant &= self.circuit.value(word).is_some();
+            self.program.var(var).ty.wrap(self.circuit.facts(word).low.into())
+        });
+        match value.ok().filter(|_| is_constant) {
+            Some(value) => self.circuit.constant(value as u64, exprs.ty(id).bits),
+            None => self.fresh(exprs.ty(id).bits),
+        }
+    }
+
+    fn compare(&mut self, op: CmpOp, ty: IntTy, a: Word, b: Word) -> Word {
+        let (mut a, mut b) = if op == CmpOp::Le { (b, a) } else { (a, b) };
+        let is_order = matches!(op, CmpOp::Lt | CmpOp::Le);
+        if is_order
+            && ty.signed
+            && (self.circuit.may_be_negative(a) || self.circuit.may_be_negative(b))
+        {
+            [a, b] =
+                [a, b].map(|word| self.circuit.apply_constant(Op::Xor, word, 1 << (ty.bits - 1)));
+        }
+        let strict = self.circuit.apply(if is_order { Op::Ult } else { Op::Eq }, a, b);
+        if matches!(op, CmpOp::Le | CmpOp::Ne) { self.circuit.not(strict) } else { strict }
+    }
+
+    fn negated_if(&mut self, cond: Word, word: Word) -> Word {
+        let zero = self.circuit.constant(0, self.circuit.width(word));
+        let negated = self.circuit.apply(Op::Sub, zero, word);
+        self.circuit.ite(cond, negated, word)
+    }
+
+    fn binary(&mut self, op: BinOp, ty: IntTy, a: Word, b: Word) -> Word {
+        let op = match op {
+            BinOp::Add => Op::Add,
+            BinOp::Sub => Op::Sub,
+            BinOp::Mul => Op::Mul,
+            BinOp::MulOverflows => Op::Umulo,
+            BinOp::Div => Op::Udiv,
+            BinOp::Rem => Op::Urem,
+            BinOp::Shl => Op::Shl,
+            BinOp::Shr if ty.signed => Op::Ashr,
+            BinOp::Shr => Op::Lshr,
+            BinOp::BitAnd => Op::And,
+            BinOp::BitOr => Op::Or,
+            BinOp::BitXor => Op::Xor,
+        };
+        if !(ty.signed && matches!(op, Op::Umulo | Op::Udiv | Op::Urem)) {
+            return self.circuit.apply(op, a, b);
+        }
+        // The signed operators work on magnitudes.
+        let [x, y] = [a, b].map(|word| self.circuit.extract(word, ty.bits - 1, 1));
+        let (a, b, differ) =
+            (self.negated_if(x, a), self.negated_if(y, b), self.circuit.apply(Op::Xor, x, y));
+        let result = self.circuit.apply(op, a, b);
+        if op != Op::Umulo {
+            return self.negated_if(if op == Op::Urem { x } else { differ }, result);
+        }
+        let product = self.circuit.apply(Op::Mul, a, b);
+        let [positive, negative] = [1, 2]
+            .map(|more| self.circuit.apply_constant(Op::Ult, product, ty.max() as u64 + more));
+        let fits = self.circuit.ite(differ, negative, positive);
+        self.circuit.ite(fits, result, Word::TRUE)
+    }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+//! User-given loop bounds, counted and numbered as in CBMC. A counter ends the executions that exceed
+//! a bound, so every analysis respects it.
+
+use cfa::{BinOp, Fault, IntTy, NodeId, Op, Operands, Scope};
+
+use super::Lower;
+use crate::ast::{Range, Stmt};
+
+impl Lower<'_> {
+    /// Starts a loop statement at `head`, and returns where its back edges must lead.
+    pub(super) fn enter_loop(&mut self, head: NodeId, range: Range) -> NodeId {
+        let Some(bound) = self.loop_bound(range) else {
+            self.flow_to(head, range);
+            return head;
+        };
+        let ty = IntTy { bits: 32, signed: false };
+        let var =
+            self.ghost(&format!("{}::__visits", self.cx.name), ty, Scope::Local(self.cx.func));
+        let (visits, one, latch) =
+            (self.exprs.var(var, ty), self.exprs.constant(ty, 1), self.fresh());
+        self.edge(self.cur, head, Op::Assign { var, value: one }, range);
+        self.cur = latch;
+        let exceeded = self.outside(visits, 0, i128::from(bound.max(1)) - 1);
+        self.guard(Fault::UnwindingBound, exceeded, Operands::None, range);
+        let value = self.exprs.binary(BinOp::Add, visits, one);
+        self.edge(self.cur, head, Op::Assign { var, value }, range);
+        self.cur = head;
+        latch
+    }
+
+    /// Loops and backward jumps are numbered by their ends.
+    fn loop_bound(&self, range: Range) -> Option<u32> {
+        let named = self.unwinding.loops.iter().filter(|bound| {
+            bound.0 == *self.cx.name
+                || bound.0.starts_with("__CPROVER_file_local_")
+                    && bound.0.ends_with(&format!("_{}", self.cx.name))
+        });
+        let number = || {
+            let before = || {
+                self.ast()
+                    .stmts
+                    .iter()
+                    .filter(|(_, at)| self.cx.start <= at.0 && (at.1, range.0) < (range.1, at.0))
+            };
+            let is_placed = |name, end| {
+                self.ast().stmts.iter().any(|(stmt, at)| {
+                    (self.cx.start..end).contains(&at.0)
+                        && matches!(stmt, Stmt::Labeled(own, _) if own == name)
+                })
+            };
+            before()
+                .filter(|(stmt, at)| match stmt {
+                    Stmt::Goto(name) => is_placed(name, at.0),
+                    _ => matches!(stmt, Stmt::While(..) | Stmt::DoWhile(..) | Stmt::For { .. }),
+                })
+                .count()
+        };
+        let own = named.rev().find(|bound| bound.1 as usize == number()).map(|bound| bound.2);
+        own.or(self.unwinding.default).filter(|_| self.is_checked(Fault::UnwindingBound))
+    }
+}

@@ -1,0 +1,15 @@
+// expect: TRUE
+// output: evaluated before those
+#include <stdlib.h>
+int input(void);
+int f(int d) {
+  if (!d)
+    exit(1);
+  return 0;
+}
+void g(int a, int b) {}
+int main(void) {
+  int d = input() != 1;
+  g(f(d), 10 / d);
+  return 0;
+}

@@ -1,0 +1,8 @@
+// expect: FALSE
+// output: use after free
+#include <stdio.h>
+int main(void) {
+  fclose(stdout);
+  fclose(stdout);
+  return 0;
+}

@@ -1,0 +1,8 @@
+// expect: FALSE
+// output: invalid argument
+#include <stdio.h>
+int main(void) {
+  int x = 0;
+  scanf("%d", x);
+  return 0;
+}

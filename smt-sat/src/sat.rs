@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The SAT solver CaDiCaL (Biere et al., 2020).
+
+/// A literal in DIMACS convention.
+pub type Literal = i32;
+
+struct Terminator(Box<dyn Fn() -> bool>);
+
+impl cadical::Callbacks for Terminator {
+    fn terminate(&mut self) -> bool {
+        self.0()
+    }
+}
+
+/// An incremental SAT solver with a variable allocator.
+#[derive(Default)]
+pub struct Sat {
+    solver: cadical::Solver<Terminator>,
+    variables: Literal,
+}
+
+impl Sat {
+    /// A fresh variable.
+    pub fn variable(&mut self) -> Literal {
+        self.variables += 1;
+        self.variables
+    }
+
+    /// The number of variables.
+    pub fn variables(&self) -> usize {
+        self.variables as usize
+    }
+
+    /// Adds the disjunction of literals.
+    pub fn clause(&mut self, literals: impl IntoIterator<Item = Literal>) {
+        self.solver.add_clause(literals);
+    }
+
+    /// Sets the condition that is polled while solving. It may block, and so suspend a query.
+    pub fn stop_when(&mut self, condition: impl Fn() -> bool + 'static) {
+        self.solver.set_callbacks(Some(Terminator(Box::new(condition))));
+    }
+
+    /// Whether the clauses are satisfiable under assumptions; `None` if the solver is stopped or
+    /// exceeds a number of conflicts.
+    pub fn solve(&mut self, assumptions: &[Literal], conflicts: Option<i32>) -> Option<bool> {
+        self.solver.set_limit("conflicts", conflicts.unwrap_or(-1)).expect("the limit exists");
+        self.solver.solve_with(assumptions.iter().copied())
+    }
+
+    /// The value of a variable in the model; `false` if it is unassigned.
+    pub fn value(&self, variable: Literal) -> bool {
+        variable <= self.solver.max_variable() && self.solver.value(variable).unwrap_or(false)
+    }
+}
