@@ -31,6 +31,9 @@ pub enum LoadError {
     /// The entry function is not defined.
     #[error("there is no function '{0}' with a body; pass all source files of the program")]
     NoEntry(String),
+    /// A function cannot be removed, replaced or exported; the text says what to do.
+    #[error("{0}")]
+    Substitution(String),
     /// A source file is too long.
     #[error("{0}: the file has 2 GiB or more")]
     TooLong(String),

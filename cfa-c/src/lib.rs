@@ -23,6 +23,7 @@
 //! | `types`, `qualifiers`, `layout`, `literals` | C types, System V layout, constants |
 //! | `static_assertions` | static assertions about the data model |
 //! | `symbols` | linkage and ELF symbol resolution |
+//! | [`substitution`], [`tokens`] | removal and replacement of functions, source to source |
 //! | `library` | libc models written in C |
 //! | `lower` | translation to CFA edges, builtins, evaluation order, tail recursion |
 //! | `memory` | points-to analysis, memory regions, dependence on object placement |
@@ -44,9 +45,11 @@ mod prepass;
 mod qualifiers;
 mod repair;
 mod static_assertions;
+pub mod substitution;
 mod symbols;
 mod syntax;
 mod text;
+pub mod tokens;
 mod tree;
 mod types;
 

@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use cfa::Category;
+use cfa_c::substitution::Selector;
 use clap::{Parser, ValueEnum};
+
+use crate::input::flags::PreprocessorArgs;
 
 /// The format of a dump.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
@@ -38,7 +41,7 @@ pub(crate) enum Dump {
 /// When files are preprocessed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(crate) enum Preprocess {
-    /// If they have directives.
+    /// If they have directives, or if options such as -D are given.
     Auto,
     /// Always.
     Always,
@@ -80,9 +83,11 @@ pub(crate) enum WitnessFormat {
 #[derive(Clone, Parser, Debug)]
 #[command(name = "cpa-verify", version, max_term_width = 100)]
 pub(crate) struct Args {
-    /// The C files of the program to verify.
+    /// The C files of the program to verify, or a task definition (.yml).
     #[arg(value_name = "PROGRAM.c")]
-    #[arg(required_unless_present_any = ["print_options", "print_presets", "completions", "man"])]
+    #[arg(required_unless_present_any = [
+        "compile_commands", "print_options", "print_presets", "print_header", "completions", "man"
+    ])]
     pub(crate) programs: Vec<PathBuf>,
 
     #[command(flatten)]
@@ -168,6 +173,9 @@ pub(crate) struct Args {
     /// Print all options with documentation and defaults.
     #[arg(long)]
     pub(crate) print_options: bool,
+    /// Print `<cpa.h>`, the header for harnesses, which is always on the include path.
+    #[arg(long)]
+    pub(crate) print_header: bool,
     /// Print a shell completion script.
     #[arg(long, value_name = "SHELL")]
     pub(crate) completions: Option<clap_complete::Shell>,
@@ -194,6 +202,18 @@ pub(crate) fn expand_preset(argument: String) -> String {
 pub(crate) enum CompilerFlag {
     /// Signed addition, subtraction, multiplication and left shift wrap around.
     Wrapv,
+    /// Signed overflow is undefined; the default.
+    NoWrapv,
+    /// Plain char is unsigned.
+    #[value(alias = "no-signed-char")]
+    UnsignedChar,
+    /// Plain char is signed; the default.
+    #[value(alias = "no-unsigned-char")]
+    SignedChar,
+}
+
+fn replacement(text: &str) -> Result<(Selector, Selector), &'static str> {
+    text.split_once('=').map(|(old, new)| (old.into(), new.into())).ok_or("expected OLD=NEW")
 }
 
 /// The categories that an item of `--checks` selects.
@@ -216,8 +236,30 @@ pub(crate) struct InputArgs {
     #[arg(long, value_name = "LIST", value_delimiter = ',', conflicts_with = "spec")]
     #[arg(value_parser = categories)]
     pub(crate) checks: Vec<BTreeSet<Category>>,
-    /// A compiler option that defines behaviour: with -fwrapv, signed overflow wraps around.
-    #[arg(short = 'f', value_name = "FLAG", conflicts_with = "spec")]
+    #[command(flatten)]
+    pub(crate) preprocessor: PreprocessorArgs,
+    /// The language standard, gnu11 by default; also written -std=STANDARD.
+    #[arg(long, value_name = "STANDARD", overrides_with = "std")]
+    pub(crate) std: Option<String>,
+    /// The C compiler that preprocesses, and compiles counterexamples and emitted programs.
+    #[arg(long, value_name = "COMPILER")]
+    pub(crate) cc: Option<String>,
+    /// Take compilers and flags from compile_commands.json, or from that file in a build directory.
+    /// The named files and directories select its entries; by default, all C files.
+    #[arg(long, short = 'p', value_name = "PATH")]
+    pub(crate) compile_commands: Option<PathBuf>,
+    /// Assume that a flag in the compilation database has no effect.
+    #[arg(long, value_name = "FLAG", allow_hyphen_values = true, requires = "compile_commands")]
+    pub(crate) ignore_flag: Vec<String>,
+    /// Reduce a definition to a declaration before linking, so that another file may define the
+    /// function. PATH, a file or directory, selects among several definitions.
+    #[arg(long, value_name = "[PATH:]NAME")]
+    pub(crate) remove_function_body: Vec<Selector>,
+    /// Use the function NEW wherever the program uses OLD, except in the bodies of these two.
+    #[arg(long, value_name = "OLD=NEW", value_parser = replacement)]
+    pub(crate) replace_function: Vec<(Selector, Selector)>,
+    /// A compiler option that defines behaviour, such as -fwrapv or -funsigned-char.
+    #[arg(short = 'f', value_name = "FLAG")]
     pub(crate) flags: Vec<CompilerFlag>,
     /// Use the ILP32 data model. The default is the host's data model.
     #[arg(long = "32", conflicts_with = "lp64")]
@@ -226,7 +268,7 @@ pub(crate) struct InputArgs {
     #[arg(long = "64")]
     pub(crate) lp64: bool,
     /// The entry function; main by default.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long = "function", alias = "entry-function", value_name = "NAME")]
     pub(crate) entry_function: Option<String>,
     /// When to run the system's C preprocessor (`cc -E`).
     #[arg(long, value_name = "WHEN", default_value = "auto")]

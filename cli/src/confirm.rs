@@ -3,19 +3,20 @@
 //! system's C compiler and run. A run-time error counts only if a sanitizer reports its kind.
 
 use std::fs;
-use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use cfa::ir::Linkage;
 use cfa::{Fault, MachineModel, Program, Property};
 use cpa_core::Counterexample;
 use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, REACHED, ZERO_LOCALS};
 use report::sanitizers;
 
-use crate::preprocess::COMPILERS;
+use crate::compiler::{first_error, is_installed};
+use crate::input::{Input, Unit};
 
 /// The wall-time limit of the compiler and of the compiled program.
 const LIMIT: Duration = Duration::from_secs(20);
@@ -26,15 +27,16 @@ const FREESTANDING: &str = include_str!("freestanding.c");
 /// not reached.
 pub(crate) fn confirm(
     program: &Program,
-    property: &Property,
+    input: &Input,
     counterexample: &Counterexample,
     harness: &Harness,
 ) -> Result<String, String> {
     let folder = WorkDir::new()?;
-    let sources = sources(program, property, counterexample, harness, &folder)?;
+    let sources = sources(program, &input.property, counterexample, harness, &folder)?;
     let executable = folder.0.path().join("run");
-    let how = compile(program, harness, &sources, &folder, &executable)?;
+    let how = compile(&input.units, harness, &sources, &folder, &executable)?;
     let mut command = Command::new(&executable);
+    command.current_dir(&folder.0);
     command.args((0..harness.arguments).map(|_| "")).env("MALLOC_PERTURB_", "255");
     command
         .env("ASAN_OPTIONS", "symbolize=0")
@@ -58,6 +60,25 @@ pub(crate) fn confirm(
         None => format!("the compiled program {ending}"),
     };
     Err(why + &caveat())
+}
+
+/// Comments for a harness on what else it takes to compile the program by hand.
+pub(crate) fn build_notes(program: &Program, input: &Input) -> String {
+    let mut notes = String::new();
+    for ((Unit { compiler, .. }, read), loaded) in
+        input.units.iter().zip(&input.sources).zip(&program.sources)
+    {
+        let mut flags = compiler.preprocessor.clone();
+        flags.extend(compiler.standard.is_some().then(|| compiler.standard_flag()));
+        flags.extend(compiler.semantics.unsigned_char.then(|| "-funsigned-char".into()));
+        if !flags.is_empty() {
+            notes += &format!("// Compile {:?} with {:?}.\n", read.name, flags.join(" "));
+        }
+        if read.text != loaded.text {
+            notes += &format!("// Functions of {:?} were substituted; use --confirm.\n", read.name);
+        }
+    }
+    notes
 }
 
 /// A temporary directory with an unpredictable name that only its owner can access.
@@ -99,8 +120,12 @@ fn sources(
             _ => source.text.clone(),
         };
         if own {
-            let text =
+            let mut text =
                 format!("#line 1 {:?}\n{}", source.name, text.trim_start_matches('\u{feff}'));
+            let entry = program.func(program.main);
+            if entry.linkage == Linkage::Internal && entry.span.file as usize == number {
+                text += &format!("\n__asm__(\".globl {}\");\n", entry.name);
+            }
             files.push(folder.file(&format!("program{number}.c"), &text)?);
         }
     }
@@ -129,23 +154,27 @@ fn with_visible_label(text: &str, label: &str) -> String {
 
 /// Compiles the files and returns a description of the compiler.
 fn compile(
-    program: &Program,
+    units: &[Unit],
     harness: &Harness,
     sources: &[PathBuf],
     folder: &WorkDir,
     executable: &Path,
 ) -> Result<String, String> {
-    let lp64 = program.machine == MachineModel::Lp64;
-    let width = if lp64 { "-m64" } else { "-m32" };
+    let semantics = units[0].compiler.semantics;
+    let lp64 = semantics.machine == MachineModel::Lp64;
+    let [width, signedness, _] = semantics.flags();
     let mut flags = vec![width, "-std=gnu11", "-w", "-O0", "-fno-builtin", "-fno-math-errno"];
+    // Functions that the entry does not reach may refer to files that were not given.
+    flags.extend([signedness, "-ffunction-sections", "-fdata-sections", "-Wl,--gc-sections"]);
     flags.extend(harness.flags.iter().map(String::as_str));
     if !lp64 {
         flags.extend(["-msse2", "-mfpmath=sse"]);
     }
-    let compiler = COMPILERS.into_iter().find(|compiler| exists(compiler));
-    let mut compiler = compiler.ok_or("there is no C compiler (cc, gcc or clang)")?;
-    if let Some(flag) = harness.fault.and_then(sanitizers::clang_only) {
-        if !exists("clang") {
+    let mut compiler = units[0].compiler.executable()?;
+    if let Some(flag) = harness.fault.and_then(sanitizers::clang_only)
+        && !compiler.contains("clang")
+    {
+        if !is_installed("clang") {
             return Err(format!(
                 "no sanitizer of {compiler} covers this kind; it needs clang {flag}"
             ));
@@ -156,14 +185,26 @@ fn compile(
     // Not all compilers can zero-initialise automatic variables.
     let attempt = |extra: &[&str], files: &[PathBuf]| {
         let once = |zeros: Option<&str>| {
-            let mut command = Command::new(compiler);
-            command.args(&flags).args(extra).args(zeros).arg("-o").arg(executable).args(files);
-            if extra.is_empty() {
-                command.arg("-lm");
+            let invoke = |inputs: &[PathBuf], output: &Path, more: &[&str]| {
+                let mut command = Command::new(compiler);
+                command
+                    .args(&flags)
+                    .args(extra)
+                    .args(zeros)
+                    .arg("-o")
+                    .arg(output)
+                    .args(inputs)
+                    .args(more);
+                let (status, messages) = run(command, folder)?;
+                let succeeded = status.is_some_and(|status| status.success());
+                if succeeded { Ok(()) } else { Err(first_error(&messages)) }
+            };
+            let mut files = files.to_vec();
+            for (file, unit) in files[1..].iter_mut().zip(units) {
+                let source = std::mem::replace(file, file.with_extension("o"));
+                invoke(&[source], file, &["-c", &unit.compiler.standard_flag()])?;
             }
-            let (status, messages) = run(command, folder)?;
-            let succeeded = status.is_some_and(|status| status.success());
-            if succeeded { Ok(()) } else { Err(first_error(&messages)) }
+            invoke(&files, executable, if extra.is_empty() { &["-lm"] } else { &[] })
         };
         once(zeros).or_else(|_| once(None))
     };
@@ -182,24 +223,12 @@ fn compile(
         .map_err(|second| format!("{error}; without a C library: {second}"))
 }
 
-fn exists(compiler: &str) -> bool {
-    let mut command = Command::new(compiler);
-    command.arg("--version").stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    !matches!(command.status(), Err(error) if error.kind() == ErrorKind::NotFound)
-}
-
-fn first_error(messages: &str) -> String {
-    let telling = |line: &&str| line.contains("error:") || line.contains("undefined reference");
-    let line = messages.lines().find(telling).or_else(|| messages.lines().next());
-    line.unwrap_or("no message").trim().to_string()
-}
-
 /// Runs a command. Returns its exit status (`None` on timeout) and its standard error.
 fn run(mut command: Command, folder: &WorkDir) -> Result<(Option<ExitStatus>, String), String> {
     let messages = folder.0.path().join("messages");
     let file = fs::File::create(&messages)
         .map_err(|error| format!("cannot write {}: {error}", messages.display()))?;
-    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(file).current_dir(&folder.0);
+    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(file);
     let name = command.get_program().to_string_lossy().into_owned();
     let mut child = command.spawn().map_err(|error| format!("cannot run {name}: {error}"))?;
     let start = Instant::now();

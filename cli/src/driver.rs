@@ -38,7 +38,7 @@ const WRITING_GRACE: Duration = Duration::from_secs(15);
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     limits::bound_reservations();
     crate::crash::report_fatal_signals();
-    let args = match Args::try_parse_from(arguments.map(expand_preset)) {
+    let args = match Args::try_parse_from(arguments.map(expand_preset).map(input::flags::respell)) {
         Ok(args) => args,
         Err(error) if error.kind() == ErrorKind::DisplayVersion => {
             let printed = print(&format!("cpa-verify {VERSION} ({})", smt_z3::version()));
@@ -63,6 +63,8 @@ fn run(args: &Args) -> Result<i32, Failure> {
     let mut text = Vec::new();
     if args.print_options {
         text = Config::documentation().join("\n").into();
+    } else if args.print_header {
+        text = crate::compiler::HEADER.into();
     } else if args.print_presets {
         text.extend(
             PRESETS.iter().flat_map(|(name, toml)| format!("{name}\n{toml}\n").into_bytes()),

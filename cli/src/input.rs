@@ -1,25 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Reads the program and the property.
 
+mod database;
+pub(crate) mod flags;
+pub(crate) mod task;
+mod units;
+
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use cfa::location::LineTable;
 use cfa::{
-    Allocation, Category, Fault, MachineModel, NodeId, Options, Program, Property, Source,
-    UndefinedFunctions,
+    Allocation, Category, Fault, NodeId, Options, Program, Property, Source, UndefinedFunctions,
 };
+use cfa_c::LoadError;
+use cfa_c::substitution::Substitutions;
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::Config;
 
-use crate::args::{CompilerFlag, InputArgs, Preprocess, Undefined};
-use crate::{Failure, VERSION, preprocess};
+pub(crate) use self::units::Unit;
+use crate::args::{InputArgs, Undefined};
+use crate::{Failure, VERSION};
+
+/// What the user is told about how the input was read.
+#[derive(Default)]
+pub(crate) struct Remarks {
+    pub(crate) assumptions: BTreeSet<String>,
+    pub(crate) notes: BTreeSet<String>,
+}
 
 /// A verification task before parsing.
 pub(crate) struct Input {
-    /// The preprocessed translation units.
+    pub(crate) units: Vec<Unit>,
+    pub(crate) substitutions: Substitutions,
+    pub(crate) remarks: Remarks,
+    /// The preprocessed text of each unit, before substitutions.
     pub(crate) sources: Vec<Source>,
     pub(crate) options: Options,
     pub(crate) property: Property,
@@ -30,17 +48,22 @@ pub(crate) struct Input {
 }
 
 impl Input {
+    /// Locations follow the line markers of files that are already preprocessed, except for an
+    /// SV-COMP property or with `physical_lines`: witnesses refer to the files as they are given.
     pub(crate) fn read(
         paths: &[PathBuf],
         args: &InputArgs,
         config: &Config,
+        physical_lines: bool,
     ) -> Result<Self, String> {
+        let mut remarks = Remarks::default();
+        let units = units::select(paths, args, &mut remarks)?;
+        let semantics = units[0].compiler.semantics;
+        if semantics.wrapv && args.spec.is_some() {
+            return Err("-fwrapv cannot be used with --spec; use --checks, or -fno-wrapv".into());
+        }
         let mut options = Options {
-            machine: match (args.ilp32, args.lp64) {
-                (true, _) => MachineModel::Ilp32,
-                (_, true) => MachineModel::Lp64,
-                _ => MachineModel::host(),
-            },
+            machine: semantics.machine,
             entry: args.entry_function.as_ref().unwrap_or(&config.entry_function).clone(),
             undefined_functions: match args.undefined_functions {
                 Undefined::Havoc => UndefinedFunctions::Havoc,
@@ -56,19 +79,26 @@ impl Input {
             ..Options::default()
         };
         let mut sources = Vec::new();
-        for path in paths {
-            let mut text = read(path)?;
-            let needed = args.preprocess == Preprocess::Auto && cfa_c::needs_preprocessor(&text);
-            if needed || args.preprocess == Preprocess::Always {
-                text = preprocess::run(path, options.machine == MachineModel::Lp64)?;
-                options.line_markers = true;
-            }
-            sources.push(Source { name: path.display().to_string(), text });
+        let follows_markers = !physical_lines && args.spec.is_none();
+        for (unit, read) in units.iter().zip(units::read_all(&units, args.preprocess)?) {
+            options.line_markers |=
+                read.ran_preprocessor || (follows_markers && origin(&read.text).is_some());
+            sources.push(Source { name: unit.path.display().to_string(), text: read.text });
+        }
+        let substitutions = Substitutions {
+            removed: args.remove_function_body.clone(),
+            replaced: args.replace_function.clone(),
+        };
+        for function in &substitutions.removed {
+            remarks.assumptions.insert(format!("the body of '{}' is removed", function.name));
+        }
+        for (old, new) in &substitutions.replaced {
+            remarks.assumptions.insert(format!("'{}' behaves like '{}'", old.name, new.name));
         }
         let categories = Vec::from_iter(BTreeSet::from_iter(args.checks.iter().flatten().copied()));
         let categories = if categories.is_empty() { Category::DEFAULT.into() } else { categories };
         let (mut spec, mut property) = (None, Property::of(&categories));
-        if args.flags.contains(&CompilerFlag::Wrapv) {
+        if semantics.wrapv {
             property.faults.retain(|fault| !Fault::WRAPPING.contains(fault));
         }
         if let Some(path) = &args.spec {
@@ -77,7 +107,16 @@ impl Input {
                 Property::parse(&read(path)?).map_err(|e| format!("{}: {e}", path.display()))?;
         }
         options.faults = property.faults.clone();
-        Ok(Self { sources, options, property, spec, categories })
+        Ok(Self { units, substitutions, remarks, sources, options, property, spec, categories })
+    }
+
+    /// Applies the substitutions, then parses, links and lowers the program.
+    pub(crate) fn load(&self, options: &Options) -> Result<Arc<Program>, Failure> {
+        let mut sources = self.sources.clone();
+        let entry = self.substitutions.apply(&mut sources, options)?;
+        let mut program = cfa_c::load(&sources, &Options { entry, ..options.clone() })?;
+        program.assumptions.extend(self.remarks.assumptions.iter().cloned());
+        Ok(Arc::new(program))
     }
 
     /// A summary that says what is checked, and has no results yet.
@@ -90,6 +129,7 @@ impl Input {
             version: VERSION.into(),
             property: checked.join(","),
             checked,
+            notes: self.remarks.notes.iter().cloned().collect(),
             data_model: Some(self.options.machine),
             wraps: !self.property.faults.contains(&Fault::SignedOverflow),
             ..Summary::default()
@@ -109,8 +149,26 @@ impl Input {
 }
 
 pub(crate) fn load(sources: &[Source], options: &Options) -> Result<Arc<Program>, Failure> {
-    let program = cfa_c::load(sources, options).map(Arc::new);
-    program.map_err(|error| Failure::Input(format!("Parsing failed: {error}")))
+    Ok(Arc::new(cfa_c::load(sources, options)?))
+}
+
+impl From<LoadError> for Failure {
+    fn from(error: LoadError) -> Self {
+        Failure::Input(match error {
+            LoadError::Substitution(message) => message,
+            LoadError::NoEntry(_) => {
+                format!("Parsing failed: {error}, or name the entry with --function")
+            }
+            _ => format!("Parsing failed: {error}"),
+        })
+    }
+}
+
+/// The file that the first line marker of a text names.
+pub(crate) fn origin(text: &str) -> Option<PathBuf> {
+    let mut directives = text.split_inclusive('\n').filter(|line| line.starts_with('#'));
+    directives
+        .find_map(|line| LineTable::new(line, true).place(line.len() as u32).0.map(Into::into))
 }
 
 pub(crate) fn read(path: &Path) -> Result<String, String> {

@@ -8,7 +8,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | [`driver`], `args`, `limits`, `crash` | the process of `cpa-verify` and its watchdog |
-//! | `input`, `preprocess` | reading the program and the property |
+//! | `input`, `compiler` | sources, build flags, task definitions and the property |
 //! | `session` | one invocation, from the input to the summary |
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
 //! | `ledger` | the outcomes of the checks so far |
@@ -17,6 +17,7 @@
 //! | [`patching`] | `cpa-loopabs` |
 
 mod args;
+mod compiler;
 mod confirm;
 mod crash;
 pub mod driver;
@@ -28,7 +29,6 @@ mod limits;
 mod monitor;
 mod output;
 pub mod patching;
-mod preprocess;
 mod progress;
 mod queries;
 mod results;

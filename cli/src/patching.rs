@@ -11,10 +11,10 @@ use std::sync::Arc;
 use std::thread;
 
 use cfa::encoding::encode;
-use cfa::{Category, MachineModel, Program};
+use cfa::{Category, Program};
 use clap::Parser;
 use cpa_core::{CancelToken, Check, Engine, Until, Verdict};
-use loopabs::{Augmented, Emitter, Loops, Purpose, Report, Strategy, unified_diff};
+use loopabs::{Augmented, Emitter, Loops, Purpose, Report, Strategy, same_tokens, unified_diff};
 use report::verdict::VerdictLine;
 use verifier::engines::{LoopAbstraction, loop_invariants};
 use verifier::resources::{context, stack_size};
@@ -36,14 +36,14 @@ use crate::{Failure, limits};
 #[derive(Clone, Parser, Debug)]
 #[command(name = "cpa-loopabs", version, max_term_width = 100)]
 struct LoopArgs {
-    /// The C files of the program.
-    #[arg(value_name = "PROGRAM.c", required = true)]
+    /// The C files of the program, or a task definition (.yml).
+    #[arg(value_name = "PROGRAM.c", required_unless_present = "compile_commands")]
     programs: Vec<PathBuf>,
 
     #[command(flatten)]
     input: InputArgs,
     /// Write a patch for each loop and strategy into this directory; apply it with `patch -p1` in
-    /// the directory of the program.
+    /// the directory that is printed, the innermost one that contains the program.
     #[arg(long, value_name = "DIR")]
     emit_patches: Option<PathBuf>,
     /// Write a program with all loops replaced: by the strategies of --strategies, or else by those
@@ -75,7 +75,7 @@ struct LoopArgs {
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     limits::bound_reservations();
     crate::crash::report_fatal_signals();
-    let args = match LoopArgs::try_parse_from(arguments) {
+    let mut args = match LoopArgs::try_parse_from(arguments.map(input::flags::respell)) {
         Ok(args) => args,
         Err(error) => {
             let code = u8::from(error.use_stderr());
@@ -84,10 +84,11 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
             return ExitCode::from(code);
         }
     };
-    let worker = thread::Builder::new()
-        .name("loops".into())
-        .stack_size(stack_size(1))
-        .spawn(move || Job::run(&args));
+    let worker =
+        thread::Builder::new().name("loops".into()).stack_size(stack_size(1)).spawn(move || {
+            input::task::expand(&mut args.programs, &mut args.input)?;
+            Job::run(&args)
+        });
     match worker.map(thread::JoinHandle::join) {
         Ok(Ok(Ok(true))) => ExitCode::SUCCESS,
         Ok(Ok(Ok(false))) => ExitCode::from(2),
@@ -144,6 +145,7 @@ impl<'a> Job<'a> {
         {
             print(&format!("Assumed: {assumption}"))?;
         }
+        job.input.remarks.notes.iter().try_for_each(|note| print(&format!("Note: {note}")))?;
         if !args.quiet {
             for report in &reports {
                 print(&report.to_string())?;
@@ -166,10 +168,12 @@ impl<'a> Job<'a> {
         if selection.checks.is_empty() {
             selection.checks.push([Category::Assertions].into());
         }
-        let input = Input::read(&args.programs, &selection, &config)?;
-        let originals = args.programs.iter().map(|p| input::read(p)).collect::<Result<_, _>>()?;
+        let mut input = Input::read(&args.programs, &selection, &config, false)?;
+        follow_line_markers(&mut input);
+        let originals =
+            input.units.iter().map(|unit| input::read(&unit.path)).collect::<Result<_, _>>()?;
         let options = cfa::Options { loop_sites: true, ..input.options.clone() };
-        let program = input::load(&input.sources, &options)?;
+        let program = input.load(&options)?;
         let task = Task::new(program.clone(), program.targets(&input.property), config.clone());
         let mut loops = Loops::new(&program, &task.targets, Purpose::Emission);
         if args.strategies.is_some() && config.loop_strategies.contains(&Strategy::Invariant) {
@@ -200,7 +204,8 @@ impl<'a> Job<'a> {
         let unit = Unit {
             source: &self.program.sources[file],
             original: &self.originals[file],
-            lp64: self.program.machine == MachineModel::Lp64,
+            input: &self.input,
+            index: file,
         };
         unit.emit(&emitter, to)
     }
@@ -208,10 +213,11 @@ impl<'a> Job<'a> {
     fn patches(&self, folder: &Path, reports: &[Report]) -> Result<(), Failure> {
         create_directory(folder)?;
         let wanted = &self.config.loop_strategies;
+        let (root, paths) = relative_paths(&self.input)?;
         let mut names = BTreeSet::new();
         for Report { site, location, applicable, .. } in reports {
             let file = self.program.loop_sites.sites[*site].span.file as usize;
-            let base = base_name(&self.args.programs[file]);
+            let base = paths[file].replace('/', "-");
             for (strategy, _) in applicable.iter().filter(|(strategy, _)| wanted.contains(strategy))
             {
                 let emitted = match self.emit(
@@ -238,17 +244,18 @@ impl<'a> Job<'a> {
                 }
                 write(
                     &folder.join(&name),
-                    &encode(&unified_diff(&base, &self.originals[file], &emitted.text)),
+                    &encode(&unified_diff(&paths[file], &self.originals[file], &emitted.text)),
                 )?;
                 emitted.notes.iter().try_for_each(|note| print(&format!("{name}: {note}")))?;
             }
         }
-        print(&format!("{} patches in {}", names.len(), folder.display()))
+        print(&format!("{} patches in {}", names.len(), folder.display()))?;
+        print(&format!("Apply one with `patch -p1` in {}", root.display()))
     }
 
     /// Writes the abstracted program; returns false if it should be a proved one and there is none.
     fn program(&self, path: &Path, reports: &[Report]) -> Result<bool, Failure> {
-        if self.args.programs.len() != 1 {
+        if self.input.units.len() != 1 {
             Err("--emit-program: the program must be one file; use --emit-patches for several"
                 .to_string())?;
         }
@@ -315,7 +322,8 @@ impl<'a> Job<'a> {
     }
 
     fn verify(&self, name: &str, text: String) -> Result<(), Failure> {
-        let program = input::load(&[cfa::Source { name: name.into(), text }], &self.input.options)?;
+        let options = cfa::Options { loop_sites: false, ..self.program.options.clone() };
+        let program = input::load(&[cfa::Source { name: name.into(), text }], &options)?;
         let verifier =
             Verifier { until: Until::FirstViolation, ..Verifier::new(self.config.clone()) };
         let checks = Check::all(&program, &self.input.property);
@@ -336,7 +344,40 @@ fn is_named(report: &Report, name: &str) -> bool {
     same_file && line.parse() == Ok(report.location.line)
 }
 
-fn base_name(path: &Path) -> String {
-    path.file_name()
-        .map_or_else(|| path.display().to_string(), |name| name.to_string_lossy().into_owned())
+/// Lets the file from which a preprocessed input stems take its place, if it still preprocesses to
+/// the same tokens.
+fn follow_line_markers(input: &mut Input) {
+    for (unit, source) in input.units.iter_mut().zip(&mut input.sources) {
+        let origin = input::origin(&source.text).filter(|_| input.options.line_markers);
+        let Some(path) = origin.filter(|path| *path != unit.path && path.is_file()) else {
+            continue;
+        };
+        let name = path.display().to_string();
+        match unit.compiler.preprocess(&path) {
+            Ok(text) if same_tokens(&text, &source.text) => {
+                (unit.path, *source) = (path, cfa::Source { name, text });
+            }
+            _ => {
+                input.remarks.notes.insert(format!(
+                    "{} is edited, because {name} preprocesses differently; pass that file with \
+                     its -I and -D options to edit it",
+                    source.name
+                ));
+            }
+        }
+    }
+}
+
+/// The innermost directory that contains all units, and their paths from there.
+fn relative_paths(input: &Input) -> Result<(PathBuf, Vec<String>), String> {
+    let locate = |path: &Path| {
+        path.canonicalize().map_err(|error| format!("cannot find {}: {error}", path.display()))
+    };
+    let paths: Vec<_> =
+        input.units.iter().map(|unit| locate(&unit.path)).collect::<Result<_, _>>()?;
+    let found = paths[0].ancestors().skip(1).find_map(|root| {
+        let relative = |path: &PathBuf| Some(path.strip_prefix(root).ok()?.display().to_string());
+        Some((root.to_owned(), paths.iter().map(relative).collect::<Option<_>>()?))
+    });
+    Ok(found.expect("absolute paths share the root directory"))
 }

@@ -18,7 +18,7 @@ use report::{graphml, harness};
 use verifier::{Config, SearchReport};
 
 use crate::args::{Args, WitnessFormat};
-use crate::confirm::confirm;
+use crate::confirm::{build_notes, confirm};
 use crate::explain::explain;
 use crate::input::Input;
 use crate::ledger::Ledger;
@@ -133,14 +133,15 @@ impl Results<'_> {
             _ => None,
         });
         for (number, (violation, run)) in (1..).zip(violations) {
-            let harness = harness::harness(program, property, run);
+            let mut harness = harness::harness(program, property, run);
+            harness.text += &build_notes(program, self.input);
             match &args.harness {
                 Some(path) if number == 1 => write(path, &harness.text)?,
                 Some(path) => write(&path.with_extension(format!("{number}.c")), &harness.text)?,
                 None => {}
             }
             violation.confirmation =
-                args.confirm.then(|| confirm(program, property, run, &harness));
+                args.confirm.then(|| confirm(program, self.input, run, &harness));
         }
         Ok(())
     }

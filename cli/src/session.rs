@@ -46,8 +46,13 @@ impl Session {
             let missing = "--dump queries requires --output-path".to_owned();
             query_directory = Some(args.output_path.clone().ok_or(missing)?);
         }
-        let input = Input::read(&args.programs, &args.input, &config).map_err(Failure::Input)?;
-        let (args, observed) = (output::with_default_paths(args), Default::default());
+        let (mut args, observed) = (output::with_default_paths(args), Default::default());
+        input::task::expand(&mut args.programs, &mut args.input).map_err(Failure::Input)?;
+        let has_witness =
+            args.witness.is_some() || args.validate_witness.is_some() || args.self_check;
+        let input = Input::read(&args.programs, &args.input, &config, has_witness)
+            .map_err(Failure::Input)?;
+        args.programs = input.units.iter().map(|unit| unit.path.clone()).collect();
         let monitor = Arc::new(Monitor { args: args.clone(), query_directory, observed });
         Ok(Self { args, input, config, start: Instant::now(), cancel: CancelToken::new(), monitor })
     }
@@ -55,7 +60,7 @@ impl Session {
     pub(crate) fn run(&self) -> Result<Reply, Failure> {
         let Self { args, input, config, .. } = self;
         self.monitor.lock().status = "reading the program".into();
-        let program = &input::load(&input.sources, &input.options)?;
+        let program = &input.load(&input.options)?;
         Ok(Reply::Text(match (args.dump, &args.validate_witness) {
             (Some(Dump::Cfa), _) if !config.summarize => dump::write(program, args.format),
             (Some(Dump::Cfa), _) if args.format == DumpFormat::Text => {
@@ -220,7 +225,7 @@ mod tests {
         std::fs::write(&file, "int main(int n) { return 1 / n + 1; }").unwrap();
         let args = Args::parse_from([Path::new("cpa-verify"), file.path()]);
         let session = Session::new(&args, Config::preset("default").unwrap()).unwrap();
-        let program = input::load(&session.input.sources, &session.input.options).unwrap();
+        let program = session.input.load(&session.input.options).unwrap();
         let checks = Check::all(&program, &session.input.property);
         session.begin_phase("busy", &Ledger::new(&program, &checks));
         let proof = Outcome::conclude(Verdict::True, Assurance::full(), Vec::new());

@@ -72,7 +72,7 @@ impl Validator<'_> {
             Ok(sources) => sources,
             Err(message) => return Ok(Validity::Unknown(message)),
         };
-        let mut program = match load(&sources, &self.session.input.options) {
+        let mut program = match load(&sources, &self.program.options) {
             Ok(program) => program,
             Err(error) => return Ok(Validity::Rejected(format!("an invariant is not C: {error}"))),
         };

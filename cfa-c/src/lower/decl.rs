@@ -586,7 +586,7 @@ impl<'a> Lower<'a> {
 }
 
 /// The parameters of a function declarator, looking through the return type's declarators.
-pub(super) fn params_of<'d, 'a>(declarator: &'d Declarator<'a>) -> Option<&'d [Param<'a>]> {
+pub(crate) fn params_of<'d, 'a>(declarator: &'d Declarator<'a>) -> Option<&'d [Param<'a>]> {
     match declarator {
         Declarator::Function(inner, params, _) => match inner.as_ref() {
             Declarator::Name(..) => Some(params),

@@ -17,7 +17,7 @@ mod checks;
 mod context;
 mod control;
 mod copy;
-mod decl;
+pub(crate) mod decl;
 mod enums;
 mod expr;
 mod float;

@@ -9,7 +9,8 @@ use std::path::Path;
 
 use loopabs::{Emitter, same_tokens};
 
-use crate::preprocess::{self, Mode};
+use crate::compiler::Mode;
+use crate::input::Input;
 
 /// Where an emitted text will be compiled.
 #[derive(Clone, Copy)]
@@ -34,7 +35,9 @@ pub(super) struct Unit<'a> {
     pub(super) source: &'a cfa::Source,
     /// The file as the user wrote it.
     pub(super) original: &'a str,
-    pub(super) lp64: bool,
+    pub(super) input: &'a Input,
+    /// Its position in the input.
+    pub(super) index: usize,
 }
 
 impl Unit<'_> {
@@ -49,7 +52,13 @@ impl Unit<'_> {
             Destination::InPlace => Path::new(&self.source.name),
             Destination::File(path) => path,
         };
-        let compiler = |mode, text: &str| preprocess::run_on_text(mode, text, path, self.lp64);
+        let compiler = |mode, text: &str| {
+            let result = self.input.units[self.index].compiler.run(mode, path, Some(text));
+            // The location would refer to a text that the user does not see.
+            result.map_err(|line| {
+                line.split_once("error: ").map_or(&*line, |(_, rest)| rest).to_owned()
+            })
+        };
         let mut notes = Vec::new();
         if let Err(error) = compiler(Mode::CheckSyntax, &preprocessed) {
             match compiler(Mode::CheckSyntax, &self.source.text) {
@@ -63,7 +72,11 @@ impl Unit<'_> {
             return Ok(Emitted { text: preprocessed.clone(), preprocessed, notes });
         }
         let is_valid = |text: &String| {
-            compiler(Mode::Preprocess, text).is_ok_and(|read| same_tokens(&read, &preprocessed))
+            let Ok(read) = compiler(Mode::Preprocess, text) else { return false };
+            let mut sources = self.input.sources.clone();
+            sources[self.index] = cfa::Source { name: self.source.name.clone(), text: read };
+            self.input.substitutions.apply(&mut sources, &self.input.options).is_ok()
+                && same_tokens(&sources[self.index].text, &preprocessed)
         };
         let obstacle = "macros or directives prevent an equivalent edit of the source file";
         let text = match emitter.candidates(self.original).into_iter().find(is_valid) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A tokenizer for C before or after preprocessing, and the token-level structure of loops.
+//! The token-level structure of loops.
 //!
 //! The front end sees only preprocessed text with attributes and pragmas blanked. Editing a file as
 //! the user wrote it needs all of its tokens.
@@ -7,47 +7,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-const PUNCTUATORS: [&str; 22] = [
-    "<<=", ">>=", "...", "->", "++", "--", "<<", ">>", "<=", ">=", "==", "!=", "&&", "||", "+=",
-    "-=", "*=", "/=", "%=", "&=", "|=", "^=",
-];
-
-/// A token, or a whole preprocessing directive.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Token<'t> {
-    pub(super) text: &'t str,
-    /// Its offset in bytes.
-    pub(super) start: usize,
-}
-
-impl<'t> Token<'t> {
-    /// The words of a directive after the `#`.
-    pub(super) fn directive(self) -> Option<Vec<&'t str>> {
-        Some(
-            self.text
-                .strip_prefix('#')?
-                .split(|c| !is_word(c))
-                .filter(|word| !word.is_empty())
-                .collect(),
-        )
-    }
-
-    /// Whether it is a pragma that must precede a loop and affects only its optimisation.
-    pub(super) fn is_loop_hint(self) -> bool {
-        matches!(
-            self.directive().as_deref(),
-            Some(
-                ["pragma", "GCC", "unroll" | "ivdep" | "novector", ..]
-                    | ["pragma", "clang", "loop", ..]
-                    | ["pragma", "unroll" | "nounroll", ..]
-            )
-        )
-    }
-
-    fn is_line_marker(self) -> bool {
-        matches!(self.directive().as_deref(), Some([name, ..]) if *name == "line" || name.parse::<u64>().is_ok())
-    }
-}
+use cfa_c::tokens::{Token, tokenize};
 
 /// The byte ranges of the parts of a loop statement. A missing clause is an empty range.
 #[derive(Clone, Debug)]
@@ -163,50 +123,4 @@ impl<'t> File<'t> {
 /// Whether two texts differ at most in white space, comments and line markers.
 pub fn same_tokens(one: &str, other: &str) -> bool {
     tokenize(one).iter().map(|token| token.text).eq(tokenize(other).iter().map(|token| token.text))
-}
-
-fn is_word(c: char) -> bool {
-    c.is_ascii_alphanumeric() || c == '_' || c == '$' || !c.is_ascii()
-}
-
-fn tokenize(text: &str) -> Vec<Token<'_>> {
-    let mut tokens = Vec::new();
-    let mut start = 0;
-    while let Some(first) = text[start..].chars().next() {
-        let rest = &text[start..];
-        let (length, significant) = match first {
-            '/' if rest.starts_with("//") => (unescaped(rest, b'\n'), false),
-            '/' if rest.starts_with("/*") => {
-                (rest[2..].find("*/").map_or(rest.len(), |end| end + 4), false)
-            }
-            '#' => (unescaped(rest, b'\n'), true),
-            '"' | '\'' => (rest.len().min(unescaped(rest, first as u8) + 1), true),
-            _ if is_word(first) => (rest.find(|c| !is_word(c)).unwrap_or(rest.len()), true),
-            _ if first.is_whitespace() || first == '\\' => (1, false),
-            _ => (
-                PUNCTUATORS.iter().find(|one| rest.starts_with(**one)).map_or(1, |one| one.len()),
-                true,
-            ),
-        };
-        let token = Token { text: &rest[..length], start };
-        if significant && !token.is_line_marker() {
-            tokens.push(token);
-        }
-        start += length;
-    }
-    tokens
-}
-
-/// The offset of the first unescaped `delimiter` or line end after the first byte.
-fn unescaped(text: &str, delimiter: u8) -> usize {
-    let mut at = 1;
-    loop {
-        at += match text.as_bytes()[at..] {
-            [b'\\', b'\r', b'\n', ..] => 3,
-            [b'\\', b'\n', ..] => 2,
-            [b'\\', _, ..] if delimiter != b'\n' => 2,
-            [byte, ..] if byte != delimiter && byte != b'\n' => 1,
-            _ => return at,
-        };
-    }
 }

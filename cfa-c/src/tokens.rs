@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A tokenizer for tools that edit C, before or after preprocessing.
+
+const PUNCTUATORS: [&str; 22] = [
+    "<<=", ">>=", "...", "->", "++", "--", "<<", ">>", "<=", ">=", "==", "!=", "&&", "||", "+=",
+    "-=", "*=", "/=", "%=", "&=", "|=", "^=",
+];
+
+/// A token, or a whole preprocessing directive.
+#[derive(Clone, Copy, Debug)]
+pub struct Token<'t> {
+    /// Its spelling.
+    pub text: &'t str,
+    /// Its offset in bytes.
+    pub start: usize,
+}
+
+impl<'t> Token<'t> {
+    /// The words of a directive after the `#`.
+    pub fn directive(self) -> Option<Vec<&'t str>> {
+        Some(
+            self.text
+                .strip_prefix('#')?
+                .split(|c| !is_word(c))
+                .filter(|word| !word.is_empty())
+                .collect(),
+        )
+    }
+
+    /// Whether it is a pragma that must precede a loop and affects only its optimisation.
+    pub fn is_loop_hint(self) -> bool {
+        matches!(
+            self.directive().as_deref(),
+            Some(
+                ["pragma", "GCC", "unroll" | "ivdep" | "novector", ..]
+                    | ["pragma", "clang", "loop", ..]
+                    | ["pragma", "unroll" | "nounroll", ..]
+            )
+        )
+    }
+
+    fn is_line_marker(self) -> bool {
+        matches!(self.directive().as_deref(), Some([name, ..]) if *name == "line" || name.parse::<u64>().is_ok())
+    }
+}
+
+fn is_word(c: char) -> bool {
+    c.is_ascii_alphanumeric() || c == '_' || c == '$' || !c.is_ascii()
+}
+
+/// The tokens of a text, without comments and line markers.
+pub fn tokenize(text: &str) -> Vec<Token<'_>> {
+    let mut tokens = Vec::new();
+    let mut start = 0;
+    while let Some(first) = text[start..].chars().next() {
+        let rest = &text[start..];
+        let (length, significant) = match first {
+            '/' if rest.starts_with("//") => (unescaped(rest, b'\n'), false),
+            '/' if rest.starts_with("/*") => {
+                (rest[2..].find("*/").map_or(rest.len(), |end| end + 4), false)
+            }
+            '#' => (unescaped(rest, b'\n'), true),
+            '"' | '\'' => (rest.len().min(unescaped(rest, first as u8) + 1), true),
+            _ if is_word(first) => (rest.find(|c| !is_word(c)).unwrap_or(rest.len()), true),
+            _ if first.is_whitespace() || first == '\\' => (1, false),
+            _ => (
+                PUNCTUATORS.iter().find(|one| rest.starts_with(**one)).map_or(1, |one| one.len()),
+                true,
+            ),
+        };
+        let token = Token { text: &rest[..length], start };
+        if significant && !token.is_line_marker() {
+            tokens.push(token);
+        }
+        start += length;
+    }
+    tokens
+}
+
+/// The offset of the first unescaped `delimiter` or line end after the first byte.
+fn unescaped(text: &str, delimiter: u8) -> usize {
+    let mut at = 1;
+    loop {
+        at += match text.as_bytes()[at..] {
+            [b'\\', b'\r', b'\n', ..] => 3,
+            [b'\\', b'\n', ..] => 2,
+            [b'\\', _, ..] if delimiter != b'\n' => 2,
+            [byte, ..] if byte != delimiter && byte != b'\n' => 1,
+            _ => return at,
+        };
+    }
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* <cpa.h>: the vocabulary of proof harnesses. `cpa-verify --print-header` prints it. */
+#ifndef CPA_H
+#define CPA_H
+
+#include <stdlib.h>
+
+void __VERIFIER_assume(int);
+void __assert_fail(const char *, const char *, unsigned, const char *) __attribute__((__noreturn__));
+
+/* Discards the executions in which the condition is false. */
+#define cpa_assume(condition) __VERIFIER_assume(!!(condition))
+
+/* A check that NDEBUG does not disable. */
+#define cpa_assert(condition) \
+  ((condition) ? (void)0 : __assert_fail(#condition, __FILE__, __LINE__, __func__))
+
+/* CPA_STATIC(list_c, grow) names the static function grow of list.c. Declare it before use. */
+#define CPA_STATIC(file, name) __CPROVER_file_local_##file##_##name
+
+/* Each call returns any value of its type. */
+_Bool __VERIFIER_nondet_bool(void);
+#define cpa_nondet_bool() __VERIFIER_nondet_bool()
+char __VERIFIER_nondet_char(void);
+#define cpa_nondet_char() __VERIFIER_nondet_char()
+unsigned char __VERIFIER_nondet_uchar(void);
+#define cpa_nondet_uchar() __VERIFIER_nondet_uchar()
+short __VERIFIER_nondet_short(void);
+#define cpa_nondet_short() __VERIFIER_nondet_short()
+unsigned short __VERIFIER_nondet_ushort(void);
+#define cpa_nondet_ushort() __VERIFIER_nondet_ushort()
+int __VERIFIER_nondet_int(void);
+#define cpa_nondet_int() __VERIFIER_nondet_int()
+unsigned int __VERIFIER_nondet_uint(void);
+#define cpa_nondet_uint() __VERIFIER_nondet_uint()
+long __VERIFIER_nondet_long(void);
+#define cpa_nondet_long() __VERIFIER_nondet_long()
+unsigned long __VERIFIER_nondet_ulong(void);
+#define cpa_nondet_ulong() __VERIFIER_nondet_ulong()
+long long __VERIFIER_nondet_longlong(void);
+#define cpa_nondet_longlong() __VERIFIER_nondet_longlong()
+unsigned long long __VERIFIER_nondet_ulonglong(void);
+#define cpa_nondet_ulonglong() __VERIFIER_nondet_ulonglong()
+size_t __VERIFIER_nondet_size_t(void);
+#define cpa_nondet_size_t() __VERIFIER_nondet_size_t()
+float __VERIFIER_nondet_float(void);
+#define cpa_nondet_float() __VERIFIER_nondet_float()
+double __VERIFIER_nondet_double(void);
+#define cpa_nondet_double() __VERIFIER_nondet_double()
+
+/* Gives the bytes of an object any values. */
+static __inline__ void cpa_make_symbolic(void *object, size_t size) {
+  size_t i;
+  for (i = 0; i < size; i++) ((unsigned char *)object)[i] = cpa_nondet_uchar();
+}
+
+/* A heap object of exactly `size` bytes with any values; never null. */
+static __inline__ void *cpa_nondet_buffer(size_t size) {
+  void *buffer = malloc(size);
+  cpa_assume(buffer);
+  cpa_make_symbolic(buffer, size);
+  return buffer;
+}
+
+/* Any string of at most `max_length` characters, in a heap object that ends with its terminator. */
+static __inline__ char *cpa_nondet_string(size_t max_length) {
+  size_t i, length = cpa_nondet_size_t();
+  char *string;
+  cpa_assume(length <= max_length && length < (size_t)__PTRDIFF_MAX__);
+  string = (char *)malloc(length + 1);
+  cpa_assume(string);
+  for (i = 0; i < length; i++) {
+    char character = cpa_nondet_char();
+    cpa_assume(character);
+    string[i] = character;
+  }
+  string[length] = 0;
+  return string;
+}
+
+#endif

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Compiler options in gcc's spellings, on our command line and in a build's.
+
+use std::path::Path;
+
+use cfa::MachineModel;
+use clap::{Arg, ArgAction, ArgMatches, Command};
+
+use super::database::resolve;
+use crate::compiler::Compiler;
+
+/// Respells gcc's long options, which have a single dash, for clap.
+pub(crate) fn respell(argument: String) -> String {
+    for name in ["-include", "-isystem", "-std"] {
+        match argument.strip_prefix(name) {
+            Some("") => return format!("-{name}"),
+            Some(value) => return format!("-{name}={}", value.trim_start_matches('=')),
+            None => {}
+        }
+    }
+    if matches!(&*argument, "-m32" | "-m64") { argument.replace('m', "-") } else { argument }
+}
+
+/// The preprocessor's options on our command line, in their order, which matters to `-D` and `-U`.
+#[derive(Clone, Debug)]
+pub(crate) struct PreprocessorArgs(pub(crate) Vec<String>);
+
+const OPTIONS: [(&str, &str, &str); 5] = [
+    ("I", "DIR", "Search a directory for headers"),
+    ("D", "NAME[=VALUE]", "Define a macro"),
+    ("U", "NAME", "Undefine a macro"),
+    ("include", "FILE", "Include a file before each source file; also written -include"),
+    ("isystem", "DIR", "Search a directory for system headers; also written -isystem"),
+];
+
+impl clap::Args for PreprocessorArgs {
+    fn augment_args(command: Command) -> Command {
+        command.args(OPTIONS.map(|(name, value, help)| {
+            let arg = Arg::new(name).value_name(value).help(help).action(ArgAction::Append);
+            match name.parse::<char>() {
+                Ok(letter) => arg.short(letter),
+                Err(_) => arg.long(name),
+            }
+        }))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl clap::FromArgMatches for PreprocessorArgs {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let mut found = Vec::new();
+        for (name, ..) in OPTIONS {
+            let values = matches.get_many::<String>(name).into_iter().flatten();
+            let options = values.map(|value| [format!("-{name}"), value.clone()]);
+            found.extend(matches.indices_of(name).into_iter().flatten().zip(options));
+        }
+        found.sort();
+        Ok(Self(found.into_iter().flat_map(|(_, option)| option).collect()))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|more| self.0.extend(more.0))
+    }
+}
+
+/// Preprocessor options with a value, which is attached or follows.
+const WITH_VALUE: &str =
+    "-D -U -I -include -imacros -isystem -iquote -idirafter -isysroot --sysroot";
+/// Options without effect on the program whose value follows.
+const SKIPPED_WITH_VALUE: &str = "-o -MF -MT -MQ -MJ -L -l -Xlinker -Xassembler --param";
+/// Options that affect the program only through predefined macros and the search for headers.
+/// Here and below, `*` matches any suffix, and `-fx` and `-mx` stand for their negations too.
+const PREDEFINING: &str = "-pthread -nostdinc -undef -trigraphs -fpic -fPIC -fpie -fPIE \
+    -ffreestanding -fhosted -fexceptions -fstack-protector* -fcf-protection* -ffile-prefix-map=* \
+    -fmacro-prefix-map=* -mtune=* -msse* -mssse3 -mavx -mavx2 -mpclmul -maes -mpopcnt -mbmi* \
+    -march=x86-64 -march=x86-64-v2";
+/// Options that do not change the behaviour of a program without undefined behaviour.
+const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe -pg -pie -no-pie \
+    -shared -static -rdynamic -nostdlib --coverage --param=* -Qunused-arguments -xc -fdiagnostics-* \
+    -fcolor-diagnostics -fmessage-length=* -fmax-errors=* -fvisibility=* -flto* -ffat-lto-objects \
+    -ffunction-sections -fdata-sections -fomit-frame-pointer -momit-leaf-frame-pointer -mred-zone \
+    -fstrict-aliasing -fdelete-null-pointer-checks -fbuiltin* -finline* -funroll-* -ftree-* -fplt \
+    -falign-* -funwind-tables -fasynchronous-unwind-tables -fstack-clash-protection -fstack-usage \
+    -fsemantic-interposition -fdebug-* -fprofile-* -ftest-coverage -fanalyzer -fident \
+    -foptimize-sibling-calls -fno-common -fno-short-enums -fno-fast-math -ffp-contract=off \
+    -mfpmath=sse";
+
+fn is_among(patterns: &str, flag: &str) -> bool {
+    let positive = flag.replacen("-fno-", "-f", 1).replacen("-mno-", "-m", 1);
+    patterns.split(' ').any(|pattern| {
+        [flag, &positive].iter().any(|flag| match pattern.strip_suffix('*') {
+            Some(prefix) => flag.starts_with(prefix),
+            None => *flag == pattern,
+        })
+    })
+}
+
+/// Interprets the arguments of a compiler that runs in a directory. Fails with the first option
+/// that may change the meaning of the program in a way that is not modelled.
+pub(super) fn interpret(arguments: &[String], directory: &Path) -> Result<Compiler, String> {
+    let mut compiler = Compiler::default();
+    let mut words = arguments.iter().flat_map(|word| match word.strip_prefix("-Wp,") {
+        Some(list) => list.split(',').collect(),
+        None => vec![word.as_str()],
+    });
+    while let Some(flag) = words.next() {
+        let split = |name| Some((name, flag.strip_prefix(name)?));
+        if let Some((name, attached)) = WITH_VALUE.split(' ').find_map(split) {
+            let value = match attached {
+                "" => words.next().ok_or(flag)?,
+                _ if name == "--sysroot" => attached.trim_start_matches('='),
+                _ if attached.starts_with(['-', '=']) => return Err(flag.into()),
+                _ => attached,
+            };
+            let value = match name {
+                "-D" | "-U" => value.into(),
+                "-include" | "-imacros" if !directory.join(value).exists() => value.into(),
+                _ => resolve(&directory.join(value)).display().to_string(),
+            };
+            compiler.preprocessor.extend([name.into(), value]);
+            continue;
+        }
+        let semantics = &mut compiler.semantics;
+        match flag {
+            "-m32" => semantics.machine = MachineModel::Ilp32,
+            "-m64" => semantics.machine = MachineModel::Lp64,
+            "-funsigned-char" | "-fno-signed-char" => semantics.unsigned_char = true,
+            "-fsigned-char" | "-fno-unsigned-char" => semantics.unsigned_char = false,
+            "-fwrapv" | "-fno-strict-overflow" => semantics.wrapv = true,
+            "-fno-wrapv" | "-fstrict-overflow" => semantics.wrapv = false,
+            "-ansi" => compiler.standard = Some("c90".into()),
+            "-x" if words.next() == Some("c") => {}
+            _ if flag.starts_with("-std=") => {
+                compiler.standard = flag.strip_prefix("-std=").map(Into::into)
+            }
+            _ if is_among(SKIPPED_WITH_VALUE, flag) => _ = words.next(),
+            _ if is_among(PREDEFINING, flag) => compiler.preprocessor.push(flag.into()),
+            _ if is_among(NEUTRAL, flag) || !flag.starts_with(['-', '@']) => {}
+            _ => return Err(flag.into()),
+        }
+    }
+    Ok(compiler)
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Task definitions of SV-COMP and BenchExec. Their expected verdicts are not read.
+
+use std::path::{Path, PathBuf};
+
+use cfa::Property;
+use serde::Deserialize;
+
+use super::read;
+use crate::args::InputArgs;
+
+#[derive(Deserialize)]
+struct Definition {
+    input_files: Patterns,
+    #[serde(default)]
+    properties: Vec<PropertyEntry>,
+    #[serde(default)]
+    options: Options,
+}
+
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Patterns {
+    One(String),
+    Several(Vec<String>),
+}
+
+#[derive(Deserialize)]
+struct PropertyEntry {
+    property_file: PathBuf,
+}
+
+#[derive(Default, Deserialize)]
+struct Options {
+    language: Option<String>,
+    data_model: Option<String>,
+}
+
+/// Replaces a task definition by its files. Its data model and its first supported property apply
+/// unless the arguments choose others.
+pub(crate) fn expand(paths: &mut Vec<PathBuf>, args: &mut InputArgs) -> Result<(), String> {
+    let is_task = |path: &&PathBuf| path.extension().is_some_and(|it| it == "yml" || it == "yaml");
+    let Some(path) = paths.iter().find(is_task) else { return Ok(()) };
+    let files = match paths.len() {
+        1 => apply(&read(path)?, &path.with_file_name(""), args),
+        _ => Err("a task definition must be the only input; cpa-bench runs several".into()),
+    };
+    *paths = files.map_err(|error| format!("{}: {error}", path.display()))?;
+    Ok(())
+}
+
+fn apply(text: &str, directory: &Path, args: &mut InputArgs) -> Result<Vec<PathBuf>, String> {
+    let Definition { input_files, properties, options } =
+        yaml_serde::from_str(text).map_err(|error| format!("not a task definition: {error}"))?;
+    if let Some(language) = options.language.filter(|language| language != "C") {
+        return Err(format!("the language is {language}; only C is supported"));
+    }
+    match options.data_model.as_deref().filter(|_| !args.ilp32 && !args.lp64) {
+        Some("ILP32") => args.ilp32 = true,
+        Some("LP64") => args.lp64 = true,
+        Some(other) => return Err(format!("unknown data model {other}; use ILP32 or LP64")),
+        None => {}
+    }
+    if args.spec.is_none() && args.checks.is_empty() && !properties.is_empty() {
+        let mut files = properties.iter().map(|entry| directory.join(&entry.property_file));
+        let found = files.find(|file| read(file).is_ok_and(|text| Property::parse(&text).is_ok()));
+        args.spec =
+            Some(found.ok_or("no property is readable and supported; pass --spec or --checks")?);
+    }
+    let patterns = match input_files {
+        Patterns::One(pattern) => vec![pattern],
+        Patterns::Several(patterns) => patterns,
+    };
+    let directory = PathBuf::from(glob::Pattern::escape(&directory.to_string_lossy()));
+    let mut files = Vec::new();
+    for pattern in patterns {
+        let known = files.len();
+        files.extend(
+            glob::glob(&directory.join(&pattern).to_string_lossy()).into_iter().flatten().flatten(),
+        );
+        if files.len() == known {
+            return Err(format!("no file matches '{pattern}'; correct input_files"));
+        }
+    }
+    Ok(files)
+}
