@@ -136,7 +136,7 @@ fn hex_float(text: &str, format: FloatTy) -> Option<i128> {
 }
 
 /// The value and type of a character constant: `int`, unless it has an encoding prefix.
-pub(crate) fn character(text: &str) -> Option<(i128, Type)> {
+pub(crate) fn character(text: &str, plain_char: IntTy) -> Option<(i128, Type)> {
     let text = spliced(text);
     let open = text.find('\'')?;
     let body = text.get(open + 1..text.len().checked_sub(1)?)?;
@@ -159,7 +159,7 @@ pub(crate) fn character(text: &str) -> Option<(i128, Type)> {
             _ => return None,
         },
         // A plain character constant has the value of a `char` converted to `int`.
-        ([unit], false) => IntTy { bits: 8, signed: true }.wrap(*unit),
+        ([unit], false) => plain_char.wrap(*unit),
         // gcc concatenates the bytes of a multi-character constant such as 'ab'.
         (units, false) if units.len() <= 4 && !units.is_empty() => {
             IntTy::INT.wrap(units.iter().fold(0, |value, unit| value * 256 + (unit & 255)))
@@ -237,6 +237,13 @@ pub(crate) fn string(text: &str) -> Option<(Vec<i128>, IntTy)> {
     Some((units.into_iter().map(|unit| ty.wrap(unit)).collect(), ty))
 }
 
+/// Like [`string`], for a given representation of plain `char`.
+pub(crate) fn string_of(text: &str, plain_char: IntTy) -> Option<(Vec<i128>, IntTy)> {
+    let (units, ty) = string(text)?;
+    let ty = if ty.bits == 8 { plain_char } else { ty };
+    Some((units.into_iter().map(|unit| ty.wrap(unit)).collect(), ty))
+}
+
 /// The text without line splices (C11 5.1.1.2).
 fn spliced(text: &str) -> std::borrow::Cow<'_, str> {
     if text.contains("\\\n") || text.contains("\\\r\n") {
@@ -304,6 +311,8 @@ fn characters(text: &str, bits: u32) -> Option<Vec<i128>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    const SIGNED_CHAR: IntTy = IntTy { bits: 8, signed: true };
 
     fn shown(text: &str, machine: MachineModel) -> String {
         match number(text, machine) {
@@ -409,14 +418,14 @@ mod tests {
             ("L'a'", 97),
         ];
         for (text, value) in table {
-            assert_eq!(character(text).map(|found| found.0), Some(value), "{text}");
+            assert_eq!(character(text, SIGNED_CHAR).map(|found| found.0), Some(value), "{text}");
         }
-        assert_eq!(character("''"), None);
+        assert_eq!(character("''", SIGNED_CHAR), None);
     }
 
     #[test]
     fn universal_character_names() {
-        let value = |text: &str| character(text).map(|found| found.0);
+        let value = |text: &str| character(text, SIGNED_CHAR).map(|found| found.0);
         assert_eq!(value("u'\\u00e4'"), Some(228));
         assert_eq!(value("U'\\U0001F600'"), Some(0x1f600));
         assert_eq!(value("L'\\xffffffff'"), Some(-1));

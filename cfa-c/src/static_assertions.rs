@@ -33,12 +33,22 @@ pub(crate) fn check(
         name: String::new(),
         text: format!("int main(void) {{ if ({cond}) {{ holds: ; }} }}"),
     };
-    let probe = crate::load(&[probe], &Options { machine: options.machine, ..Options::default() });
+    let probe = crate::load(
+        &[probe],
+        &Options {
+            machine: options.machine,
+            unsigned_char: options.unsigned_char,
+            ..Options::default()
+        },
+    );
     // Only reachable labels are kept.
     if !probe.is_ok_and(|probe| probe.labels.is_empty()) {
         return Ok(());
     }
     let construct = format!("the static assertion '{cond}' fails for {}", options.machine);
-    let advice = "choose the program's data model with --32 or --64";
+    let advice = match cond.contains("(char)") {
+        true => "choose the program's data model with --32 or --64, and -f[un]signed-char",
+        false => "choose the program's data model with --32 or --64",
+    };
     Err(ParseError::new(start, construct, advice).locate(source, options.line_markers))
 }

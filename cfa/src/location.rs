@@ -29,7 +29,7 @@ pub struct LineTable {
     /// The offsets of escape characters, which take four bytes in the text and one in the file.
     escapes: Vec<usize>,
     /// For each line marker: the next line's 0-based index, its presumed number and its file.
-    markers: Vec<(usize, u32, String)>,
+    markers: Vec<(usize, u32, Option<String>)>,
 }
 
 impl LineTable {
@@ -41,9 +41,11 @@ impl LineTable {
                 ends.map(|(at, _)| u32::try_from(at + 1).expect("sources are shorter than 4 GiB")),
             )
             .collect();
+        let mut current = None;
         let marked = |(line, text): (usize, &str)| {
             let (number, file) = line_marker(text)?;
-            Some((line + 1, number, file))
+            current = file.or(current.take());
+            Some((line + 1, number, current.clone()))
         };
         let markers = if line_markers {
             text.lines().enumerate().filter_map(marked).collect()
@@ -65,7 +67,9 @@ impl LineTable {
         let number = |line: usize| u32::try_from(line).expect("fewer lines than bytes");
         let marker = self.markers.partition_point(|(first, ..)| *first <= line);
         match marker.checked_sub(1).map(|marker| &self.markers[marker]) {
-            Some((first, there, file)) => (Some(file), there + number(line - first), column),
+            Some((first, there, file)) => {
+                (file.as_deref(), there.saturating_add(number(line - first)), column)
+            }
             None => (None, number(line + 1), column),
         }
     }
@@ -77,14 +81,16 @@ impl LineTable {
     }
 }
 
-/// Number and file of a line marker: `# 12 "a.c" 2`, `#line 12 "a.c"`.
-fn line_marker(line: &str) -> Option<(u32, String)> {
+/// Number and file of a line marker: `# 12 "a.c" 2`, `#line 12 "a.c"`, `#line 12`.
+fn line_marker(line: &str) -> Option<(u32, Option<String>)> {
     let rest = line.trim_start().strip_prefix('#')?.trim_start();
     let rest = rest.strip_prefix("line").unwrap_or(rest).trim_start();
-    let (number, rest) = rest.split_once(char::is_whitespace)?;
+    let Some((number, rest)) = rest.trim_end().split_once(char::is_whitespace) else {
+        return Some((rest.trim_end().parse().ok()?, None));
+    };
     let name = rest.trim_start().strip_prefix('"')?;
     let name = &name[..name.rfind('"')?];
-    Some((number.parse().ok()?, name.replace("\\\\", "\\").replace("\\\"", "\"")))
+    Some((number.parse().ok()?, Some(name.replace("\\\\", "\\").replace("\\\"", "\""))))
 }
 
 #[cfg(test)]

@@ -53,6 +53,8 @@ pub enum Allocation {
 pub struct Options {
     /// The sizes of the basic types.
     pub machine: MachineModel,
+    /// Whether plain `char` is unsigned.
+    pub unsigned_char: bool,
     /// The function where the program starts.
     pub entry: String,
     /// What a call of a function without body means.
@@ -72,6 +74,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             machine: MachineModel::Ilp32,
+            unsigned_char: false,
             entry: "main".to_owned(),
             undefined_functions: UndefinedFunctions::default(),
             allocation: Allocation::default(),

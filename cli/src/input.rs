@@ -62,8 +62,12 @@ impl Input {
         if semantics.wrapv && args.spec.is_some() {
             return Err("-fwrapv cannot be used with --spec; use --checks, or -fno-wrapv".into());
         }
+        remarks
+            .assumptions
+            .extend(semantics.unsigned_char.then(|| "plain char is unsigned".into()));
         let mut options = Options {
             machine: semantics.machine,
+            unsigned_char: semantics.unsigned_char,
             entry: args.entry_function.as_ref().unwrap_or(&config.entry_function).clone(),
             undefined_functions: match args.undefined_functions {
                 Undefined::Havoc => UndefinedFunctions::Havoc,
@@ -90,7 +94,9 @@ impl Input {
             replaced: args.replace_function.clone(),
         };
         for function in &substitutions.removed {
-            remarks.assumptions.insert(format!("the body of '{}' is removed", function.name));
+            remarks
+                .assumptions
+                .insert(format!("the program's own body of '{}' is removed", function.name));
         }
         for (old, new) in &substitutions.replaced {
             remarks.assumptions.insert(format!("'{}' behaves like '{}'", old.name, new.name));

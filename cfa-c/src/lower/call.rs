@@ -554,6 +554,7 @@ impl<'a> Lower<'a> {
         let declared = func.map(|func| self.signatures[func.index()].ret.clone());
         let ty = match declared {
             Some(ty) => ty,
+            None if suffix == "char" => Type::Int(self.plain_char),
             None => nondet_type(suffix, self.machine).unwrap_or(Type::INT),
         };
         let is_truth = ty == Type::Bool || matches!(suffix, "bool" | "_Bool");

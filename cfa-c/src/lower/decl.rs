@@ -280,6 +280,7 @@ impl<'a> Lower<'a> {
     /// Resolves a type specifier, declaring any records and enumerations in it.
     pub(super) fn spec_type(&mut self, spec: &'a TypeSpec<'a>) -> Type {
         match spec {
+            TypeSpec::Words(words) if words == &["char"] => Type::Int(self.plain_char),
             TypeSpec::Words(words) => keyword_type(words, self.machine)
                 .unwrap_or(Type::Unknown("value of an unknown type")),
             TypeSpec::Name(name) => match self.lookup(name) {

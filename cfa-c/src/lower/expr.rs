@@ -34,7 +34,7 @@ impl<'a> Lower<'a> {
                 Some(Number::Float(None, ty)) => opaque(ty),
                 None => self.unsupported_value(format!("the number '{text}'"), range),
             },
-            Expr::Char(text) => match literals::character(text) {
+            Expr::Char(text) => match literals::character(text, self.plain_char) {
                 Some((value, ty)) => self.constant(value, ty),
                 None => self.unsupported_value(format!("the character constant {text}"), range),
             },
@@ -393,7 +393,7 @@ impl<'a> Lower<'a> {
             return Type::Unknown("bit-field after a comma operator");
         }
         if let Expr::Str(text) = self.ast().expr(at) {
-            return match literals::string(text) {
+            return match literals::string_of(text, self.plain_char) {
                 Some((units, ty)) => {
                     Type::Array(Type::Int(ty).into(), Some(units.len() as u64 + 1))
                 }

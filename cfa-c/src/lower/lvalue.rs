@@ -192,7 +192,7 @@ impl<'a> Lower<'a> {
             }
             None if matches!(name, "__func__" | "__FUNCTION__" | "__PRETTY_FUNCTION__") => {
                 let text = self.cx.name.bytes().map(i128::from).collect();
-                self.string_object(text, IntTy { bits: 8, signed: true })
+                self.string_object(text, self.plain_char)
             }
             Some(Binding::Typedef(_) | Binding::Const(..)) | None => {
                 self.unsupported(format!("'{name}' in place of a variable"), range);
@@ -569,7 +569,7 @@ impl<'a> Lower<'a> {
     }
 
     fn string(&mut self, text: &str) -> Lvalue {
-        match crate::literals::string(text) {
+        match crate::literals::string_of(text, self.plain_char) {
             Some((units, ty)) => self.string_object(units, ty),
             None => Lvalue::unmodelled(
                 "string literal with unknown characters",

@@ -254,6 +254,8 @@ struct Lower<'a> {
     libc: libc::Libc,
     undefined_functions: UndefinedFunctions,
     line_markers: bool,
+    /// The representation of plain `char`.
+    plain_char: cfa::ir::IntTy,
     sites: loop_sites::Sites,
     /// The bodyless functions whose behaviour is assumed.
     undefined: BTreeSet<String>,
@@ -358,6 +360,7 @@ fn lowering<'a>(
         libc: libc::Libc::new(asts, options),
         undefined_functions: options.undefined_functions,
         line_markers: options.line_markers,
+        plain_char: cfa::ir::IntTy { bits: 8, signed: !options.unsigned_char },
         sites: loop_sites::Sites::new(options.loop_sites),
         undefined: BTreeSet::new(),
         declarations: Vec::new(),

@@ -135,7 +135,7 @@ impl Lower<'_> {
         let [argc, argv] =
             [params[0], params[1]].map(|var| self.exprs.var(var, self.vars[var.index()].ty));
         let [one, mask] = [1, MAX_ARGUMENT_SIZE - 1].map(|value| self.exprs.constant(word, value));
-        let terminator = self.exprs.constant(IntTy { bits: 8, signed: true }, 0);
+        let terminator = self.exprs.constant(self.plain_char, 0);
         let done = self.fresh();
         for index in 0..KNOWN_ARGUMENTS {
             let (exists, next) = (self.outside(argc, i128::MIN, index), self.fresh());

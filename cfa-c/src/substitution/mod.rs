@@ -273,7 +273,11 @@ impl<'a> Editor<'a> {
             found.declarations.iter().for_each(|one| self.units[*unit].remove_body(one));
         }
         if definitions.first().is_some_and(|one| one.found.is_static()) {
-            self.export(&definitions)?;
+            // An earlier request may have exported other copies.
+            let name = self.export(&definitions)?;
+            for Match { unit, found, .. } in &definitions {
+                self.units[*unit].rename(found.all(), &name)?;
+            }
         }
         Ok(())
     }
@@ -285,6 +289,10 @@ impl<'a> Editor<'a> {
         let at = found.definition().expect("callers pass definitions").name.start;
         let mangled = self.units[*unit].mangle(name, at);
         if let Some(name) = self.exported.get(&mangled) {
+            if self.definitions(self.statics(&mangled)).is_err() {
+                let at = self.units[*unit].location(at);
+                return refuse(format!("{at}: '{mangled}' denotes several functions; rename one"));
+            }
             return Ok(name.clone());
         }
         let mentions = |(index, unit): (usize, &Unit<'_>)| {

@@ -9,4 +9,5 @@ mod patches;
 mod report;
 mod slices;
 mod stages;
+mod transcripts;
 mod witness;

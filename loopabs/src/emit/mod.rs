@@ -129,9 +129,11 @@ impl<'a> Emitter<'a> {
             MachineModel::Ilp32 => 4,
             MachineModel::Lp64 => 8,
         };
+        let (order, sign) =
+            if self.program.options.unsigned_char { (">", "unsigned") } else { ("<", "signed") };
         let mut prelude = format!(
-            "_Static_assert(sizeof(int) == 4 && sizeof(long) == {long} && sizeof(void *) == {long} && (char)-1 < 0,\n               \
-             \"the loops were abstracted for {model} with signed char\");\n"
+            "_Static_assert(sizeof(int) == 4 && sizeof(long) == {long} && sizeof(void *) == {long} && (char)-1 {order} 0,\n               \
+             \"the loops were abstracted for {model} with {sign} char\");\n"
         );
         let prototypes: BTreeSet<&String> =
             self.plan.iter().flat_map(|(_, template)| &template.prototypes).collect();

@@ -153,6 +153,12 @@ impl Printer<'_> {
             ScalarType::Bool => {
                 return Ok(format!("{} != 0", self.nondet(ScalarType::Int(IntTy::INT))?));
             }
+            ScalarType::Int(IntTy { bits: 8, signed: true })
+                if self.site.program.options.unsigned_char =>
+            {
+                let byte = self.nondet(ScalarType::Int(IntTy { bits: 8, signed: false }))?;
+                return Ok(format!("(signed char){byte}"));
+            }
             ScalarType::Int(IntTy { bits: 8, signed: true }) => "char",
             ScalarType::Int(ty) => ty.c_name(),
             ScalarType::Float => "float",

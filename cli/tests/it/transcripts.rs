@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Runs the `console` blocks of Markdown files in a copy of `examples/cmake`. Each command must
+//! succeed, and its output must contain the lines that follow it.
+
+use std::path::Path;
+use std::process::Command;
+
+fn check(markdown: &str) {
+    let directory = tempfile::tempdir().unwrap();
+    let project = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/cmake/.");
+    assert!(
+        Command::new("cp").args(["-R", project]).arg(directory.path()).status().unwrap().success()
+    );
+    let tools = Path::new(env!("CARGO_BIN_EXE_cpa-verify")).parent().unwrap();
+    let path = format!("{}:{}", tools.display(), std::env::var("PATH").unwrap());
+    let markdown = markdown.replace("\\\n", "");
+    let blocks = markdown.split("```").filter_map(|block| block.strip_prefix("console"));
+    let steps = Vec::from_iter(blocks.flat_map(|block| block.split("\n$ ").skip(1)));
+    assert!(!steps.is_empty());
+    for step in steps {
+        let (command, expected) = step.split_once('\n').unwrap_or((step, ""));
+        let mut shell = Command::new("sh");
+        shell.args(["-c", command]).env("PATH", &path).current_dir(&directory);
+        let run = shell.output().unwrap();
+        let output = String::from_utf8([run.stdout, run.stderr].concat()).unwrap();
+        let matches = expected.lines().all(|line| output.contains(line));
+        assert!(run.status.success() && matches, "$ {step}\n\n{}:\n{output}", run.status);
+    }
+}
+
+#[test]
+fn the_guide_for_cmake() {
+    let guide = include_str!("../../../docs/guide-cmake.md");
+    let harness = include_str!("../../../examples/cmake/proofs/parse.c");
+    assert!(guide.contains(harness.split_once('\n').unwrap().1));
+    check(guide);
+}
+
+#[test]
+fn the_guide_for_cbmc() {
+    check(include_str!("../../../docs/coming-from-cbmc.md"));
+}
+
+#[test]
+fn builds_tasks_and_line_markers() {
+    check(include_str!("projects.md"));
+}

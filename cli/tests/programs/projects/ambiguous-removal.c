@@ -1,0 +1,5 @@
+// expect: ERROR
+// run: --remove-function-body f
+// output: select one as FILE:f
+void f(void) {}
+int main(void) {}
