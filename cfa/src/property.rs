@@ -24,6 +24,7 @@ const FORMULAS: [(&str, &[Fault]); 5] = {
                 NullDereference,
                 InvalidPointer,
                 UnknownPointer,
+                UncheckedCall,
                 UseAfterFree,
                 UseAfterScope,
                 OutOfBoundsRead,

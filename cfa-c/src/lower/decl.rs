@@ -280,6 +280,7 @@ impl<'a> Lower<'a> {
     /// Resolves a type specifier, declaring any records and enumerations in it.
     pub(super) fn spec_type(&mut self, spec: &'a TypeSpec<'a>) -> Type {
         match spec {
+            TypeSpec::Words(words) if words == &["char"] => Type::Int(self.plain_char),
             TypeSpec::Words(words) => keyword_type(words, self.machine)
                 .unwrap_or(Type::Unknown("value of an unknown type")),
             TypeSpec::Name(name) => match self.lookup(name) {
@@ -586,7 +587,7 @@ impl<'a> Lower<'a> {
 }
 
 /// The parameters of a function declarator, looking through the return type's declarators.
-pub(super) fn params_of<'d, 'a>(declarator: &'d Declarator<'a>) -> Option<&'d [Param<'a>]> {
+pub(crate) fn params_of<'d, 'a>(declarator: &'d Declarator<'a>) -> Option<&'d [Param<'a>]> {
     match declarator {
         Declarator::Function(inner, params, _) => match inner.as_ref() {
             Declarator::Name(..) => Some(params),

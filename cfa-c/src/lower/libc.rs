@@ -71,6 +71,8 @@ impl<'a> Lower<'a> {
         let call = &Call { name: &name, ..*call };
         let params = self.signatures[func.index()].params.clone();
         if call.args.len() < params.len()
+            // The models are for glibc's `wchar_t`; that of Windows has 16 bits.
+            || (name.starts_with("wcs") || name.starts_with("wmem")) && self.type_of(call.args[0]).decayed() == Type::Pointer(crate::types::int(16, false).into())
             || (call.usage == Usage::Discarded && names::is_side_effect_free(&name))
         {
             return self.call_external(call);

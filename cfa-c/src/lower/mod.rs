@@ -18,7 +18,7 @@ mod context;
 mod control;
 mod copy;
 mod cprover;
-mod decl;
+pub(crate) mod decl;
 mod enums;
 mod expr;
 mod float;
@@ -259,6 +259,8 @@ struct Lower<'a> {
     libc: libc::Libc,
     undefined_functions: UndefinedFunctions,
     line_markers: bool,
+    /// The representation of plain `char`.
+    plain_char: cfa::ir::IntTy,
     sites: loop_sites::Sites,
     /// The bodyless functions whose behaviour is assumed.
     undefined: BTreeSet<String>,
@@ -365,6 +367,7 @@ fn lowering<'a>(
         libc: libc::Libc::new(asts, options),
         undefined_functions: options.undefined_functions,
         line_markers: options.line_markers,
+        plain_char: cfa::ir::IntTy { bits: 8, signed: !options.unsigned_char },
         sites: loop_sites::Sites::new(options.loop_sites),
         undefined: BTreeSet::new(),
         declarations: Vec::new(),

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// output: pointer whose object is unknown
+// output: arguments cannot be checked
 #include <stdio.h>
 int main(void) {
   char format[] = "%s";

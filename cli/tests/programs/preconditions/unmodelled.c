@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// output: pointer whose object is unknown
+// output: arguments cannot be checked
 #include <stdlib.h>
 int main(void) {
   mkstemp("aXXXXXX");
