@@ -6,7 +6,7 @@
 use rustc_hash::FxHashMap;
 
 use crate::annotations::Annotation;
-use crate::attributes::LayoutAttribute;
+use crate::attributes::{Bytes, LayoutAttribute};
 use crate::qualifiers::Qualifiers;
 
 /// Index of an expression in [`Ast::exprs`].
@@ -50,6 +50,12 @@ pub(crate) enum Binary {
     Ne,
     And,
     Or,
+}
+
+impl Binary {
+    pub(crate) fn is_comparison(self) -> bool {
+        matches!(self, Self::Lt | Self::Le | Self::Gt | Self::Ge | Self::Eq | Self::Ne)
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -130,7 +136,7 @@ pub(crate) enum TypeSpec<'a> {
         /// The maximum member alignment in bytes, if any.
         pack: Option<u64>,
         /// The minimum alignment of the record in bytes, as set by an attribute.
-        align: Option<u64>,
+        align: Option<Bytes>,
     },
     /// A type with `volatile` or `_Atomic`.
     Qualified(Box<TypeSpec<'a>>, Qualifiers),

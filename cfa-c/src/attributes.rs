@@ -1,32 +1,89 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Parsing of the GNU layout attributes `packed`, `aligned(n)` and `mode(m)`.
+//! Parsing of the GNU layout attributes `packed`, `aligned(n)`, `mode(m)` and `vector_size(n)`.
+
+use cfa::MachineModel;
+
+use crate::layout::{alignment, size_align};
+use crate::types::{Type, keyword_type};
+
+/// A power of two, in bytes, for each machine model.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Bytes {
+    ilp32: u64,
+    lp64: u64,
+}
+
+impl Bytes {
+    const fn everywhere(bytes: u64) -> Self {
+        Bytes { ilp32: bytes, lp64: bytes }
+    }
+
+    fn read(text: &str) -> Option<Self> {
+        let on = |machine| constant(&with_sizes(text, machine)?).filter(|n| n.is_power_of_two());
+        Some(Bytes { ilp32: on(MachineModel::Ilp32)?, lp64: on(MachineModel::Lp64)? })
+    }
+
+    pub(crate) fn on(self, machine: MachineModel) -> u64 {
+        match machine {
+            MachineModel::Ilp32 => self.ilp32,
+            MachineModel::Lp64 => self.lp64,
+        }
+    }
+}
+
+/// Replaces `sizeof` and `_Alignof` of basic types and of pointers by their values.
+fn with_sizes(mut text: &str, machine: MachineModel) -> Option<String> {
+    let mut done = String::new();
+    while let Some(at) = text.find(['s', '_']) {
+        let (operator, rest) = text[at..].split_once('(')?;
+        let (name, rest) = rest.split_once(')')?;
+        let ty = match name.trim_end() {
+            name if name.contains(['(', '[']) => return None,
+            name if name.ends_with('*') => Type::Pointer(Type::Void.into()),
+            name if name.contains(['*', '_']) => return None,
+            name => keyword_type(&Vec::from_iter(name.split_whitespace()), machine)?,
+        };
+        let value = match operator.trim_end() {
+            "sizeof" => size_align(&ty, &[], machine)?.0,
+            "_Alignof" => alignment(&ty, false, &[], machine)?.required,
+            "__alignof__" | "__alignof" => alignment(&ty, false, &[], machine)?.preferred,
+            _ => return None,
+        };
+        done = format!("{done}{}({value})", &text[..at]);
+        text = rest;
+    }
+    Some(done + text)
+}
 
 /// The layout attributes of a type, member or object.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub(crate) struct LayoutAttribute {
     pub(crate) packed: bool,
     /// The minimum alignment in bytes.
-    pub(crate) aligned: Option<u64>,
+    pub(crate) aligned: Option<Bytes>,
     /// The machine mode of an integer.
     pub(crate) mode: Option<Mode>,
     /// Whether an unsupported layout attribute is present.
     pub(crate) other: bool,
 }
 
-/// The width of an integer.
+/// The width of an integer, or the derivation of a complex or vector type.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Mode {
     Bits(u32),
     /// As wide as a pointer.
     Word,
+    Complex,
+    /// A vector of this many bytes.
+    Vector(Bytes),
 }
 
 /// Unsupported attributes that change a type.
-const OTHERS: [&str; 5] =
-    ["copy", "vector_size", "transparent_union", "scalar_storage_order", "warn_if_not_aligned"];
+const OTHERS: [&str; 4] =
+    ["copy", "transparent_union", "scalar_storage_order", "warn_if_not_aligned"];
 
 /// The alignment of a bare `aligned` on i386 and x86-64, in bytes.
-const GREATEST: u64 = 16;
+const GREATEST: Bytes = Bytes::everywhere(16);
 
 impl LayoutAttribute {
     /// Parses the parenthesised operand of `__attribute__`; `None` if it does not affect layout.
@@ -46,20 +103,25 @@ impl LayoutAttribute {
             };
             match (name.trim_matches('_'), args) {
                 ("packed", _) => found.packed = true,
-                ("aligned", args) => {
-                    match args.map_or(Some(GREATEST), constant).filter(|n| n.is_power_of_two()) {
-                        Some(align) => {
-                            found.other |= found.aligned.is_some_and(|known| known != align);
-                            found.aligned = Some(align);
-                        }
-                        None => found.other = true,
+                ("aligned", args) => match args.map_or(Some(GREATEST), Bytes::read) {
+                    Some(align) => {
+                        found.other |= found.aligned.is_some_and(|known| known != align);
+                        found.aligned = Some(align);
                     }
-                }
+                    None => found.other = true,
+                },
+                ("vector_size", args) => match args.and_then(Bytes::read) {
+                    Some(bytes) if !inside.contains("mode") => {
+                        found.mode = Some(Mode::Vector(bytes))
+                    }
+                    _ => found.other = true,
+                },
                 ("mode", args) => match args.map(|args| args.trim().trim_matches('_')) {
                     Some("QI" | "byte") => found.mode = Some(Mode::Bits(8)),
                     Some("HI") => found.mode = Some(Mode::Bits(16)),
                     Some("SI") => found.mode = Some(Mode::Bits(32)),
                     Some("DI") => found.mode = Some(Mode::Bits(64)),
+                    Some("TI") => found.mode = Some(Mode::Bits(128)),
                     Some("word" | "pointer") => found.mode = Some(Mode::Word),
                     _ => found.other = true,
                 },
@@ -76,7 +138,7 @@ impl LayoutAttribute {
             || (self.aligned.is_some() && other.aligned.is_some() && self.aligned != other.aligned);
         LayoutAttribute {
             packed: self.packed || other.packed,
-            aligned: self.aligned.max(other.aligned),
+            aligned: self.aligned.or(other.aligned),
             mode: self.mode.or(other.mode),
             other: self.other || other.other || contradict,
         }
@@ -186,19 +248,22 @@ mod tests {
         assert_eq!(read("((packed))"), Some(LayoutAttribute { packed: true, ..none }));
         assert_eq!(
             read("(( __packed__ , __aligned__( 4 ), unused))"),
-            Some(LayoutAttribute { packed: true, aligned: Some(4), ..none })
+            Some(LayoutAttribute { packed: true, aligned: Some(Bytes::everywhere(4)), ..none })
         );
-        assert_eq!(read("((aligned))"), Some(LayoutAttribute { aligned: Some(16), ..none }));
+        assert_eq!(
+            read("((aligned))"),
+            Some(LayoutAttribute { aligned: Some(Bytes::everywhere(16)), ..none })
+        );
         assert_eq!(
             read("((__aligned__((1 << (6)))))"),
-            Some(LayoutAttribute { aligned: Some(64), ..none })
+            Some(LayoutAttribute { aligned: Some(Bytes::everywhere(64)), ..none })
         );
         assert_eq!(
             read("((aligned(2 * 8 + 16)))"),
-            Some(LayoutAttribute { aligned: Some(32), ..none })
+            Some(LayoutAttribute { aligned: Some(Bytes::everywhere(32)), ..none })
         );
         for text in
-            ["((aligned(3)))", "((aligned(sizeof(long))))", "((mode(TI)))", "((vector_size(16)))"]
+            ["((aligned(3)))", "((aligned(sizeof(T))))", "((mode(TF)))", "((vector_size(3)))"]
         {
             assert_eq!(read(text), Some(LayoutAttribute { other: true, ..none }), "{text}");
         }

@@ -67,6 +67,7 @@ pub(crate) fn alignment(
         // gcc aligns an array like one of non-atomic elements, but exempts it from the i386 limit.
         _ if atomic && element == ty && matches!(size, 2 | 4 | 8 | 16) => size,
         Type::Record(index) => records[*index].layout?.preferred,
+        Type::Complex(part) => alignment(part, false, records, machine)?.preferred,
         _ if size == 8 => size,
         _ => required,
     };
@@ -192,6 +193,14 @@ pub(crate) fn size_align(
             (size, if machine == MachineModel::Ilp32 { size.min(4) } else { size })
         }
         Type::Float(size, align) => (*size, *align),
+        Type::Int128 { .. } => (16, 16),
+        Type::Complex(part) => {
+            size_align(part, records, machine).map(|(size, align)| (2 * size, align))?
+        }
+        Type::Vector(element, count) => {
+            let size = size_align(element, records, machine)?.0 * count;
+            (size, size)
+        }
         Type::Pointer(_) => {
             (u64::from(machine.long_bits() / 8), u64::from(machine.long_bits() / 8))
         }
@@ -217,7 +226,7 @@ fn is_blob(record: &Record) -> bool {
 /// Whether a type contains an array.
 fn has_array(ty: &Type, records: &[Record]) -> bool {
     match ty {
-        Type::Array(..) | Type::Vla(..) => true,
+        Type::Array(..) | Type::Vla(..) | Type::Vector(..) => true,
         Type::Record(index) => records[*index]
             .members
             .as_deref()
@@ -244,7 +253,10 @@ pub(crate) fn leaves(
 /// The leaves of a record that is eligible for scalar replacement: it has no arrays and only small
 /// unions.
 pub(crate) fn split(ty: &Type, records: &[Record], machine: MachineModel) -> Option<Vec<Leaf>> {
-    if !matches!(ty, Type::Record(_)) || has_array(ty, records) || !small_blobs(ty, records) {
+    if !(matches!(ty, Type::Record(_)) || ty.is_multiword())
+        || has_array(ty, records)
+        || !small_blobs(ty, records)
+    {
         return None;
     }
     leaves(ty, records, machine, 64)
@@ -273,6 +285,24 @@ fn add_leaves(
         return (found.len() <= limit).then_some(());
     }
     match ty {
+        Type::Int128 { .. } | Type::Float(..) => {
+            for (at, bits) in [(0, 64), (8, if ty.is_float() { 16 } else { 64 })] {
+                let word = Type::Int(IntTy { bits, signed: false });
+                add_leaves(
+                    &word,
+                    offset + at,
+                    &format!("{path}@{at}"),
+                    records,
+                    machine,
+                    limit,
+                    found,
+                )?;
+            }
+        }
+        Type::Complex(element) | Type::Vector(element, _) => {
+            let array = Type::Array(element.clone(), Some(ty.elements()?.1));
+            add_leaves(&array, offset, path, records, machine, limit, found)?;
+        }
         Type::Array(element, Some(length)) => {
             let size = size_align(element, records, machine)?.0;
             if *length > limit as u64 {

@@ -28,11 +28,13 @@ pub(crate) const FILE: &str = "<library>";
 /// The prefix of a model that other models need although the program defines its name.
 const HIDDEN: &str = "__hidden_";
 
-const TEXTS: [&str; 13] = [
+const TEXTS: [&str; 15] = [
     include_str!("library/builtins.c"),
+    include_str!("library/complex.c"),
     include_str!("library/ctype.c"),
     include_str!("library/errno.c"),
     include_str!("library/error.c"),
+    include_str!("library/fenv.c"),
     include_str!("library/inet.c"),
     include_str!("library/math.c"),
     include_str!("library/stdio.c"),

@@ -3,18 +3,26 @@
 
 use cfa::MachineModel;
 use cfa::ir::{FloatTy, IntTy};
+use rustc_apfloat::Float;
+use rustc_apfloat::ieee::{Double, Single, X87DoubleExtended};
 
 use crate::types::{Type, int};
 
-/// A numeric literal: an integer, or the bits of a floating-point value (absent for `long double`).
+/// A numeric literal: an integer, or the bits of a floating-point value.
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) enum Number {
     Int(i128, IntTy),
-    Float(Option<i128>, Type),
+    Float(i128, Type),
+    Imaginary(Box<Number>),
 }
 
 pub(crate) fn number(text: &str, machine: MachineModel) -> Option<Number> {
     let lower = text.to_ascii_lowercase();
+    if let Some((before, after)) = lower.split_once(['i', 'j']) {
+        let is_suffix = after.chars().all(|c| matches!(c, 'f' | 'l' | 'u'));
+        let real = is_suffix.then(|| number(&format!("{before}{after}"), machine))??;
+        return Some(Number::Imaginary(real.into()));
+    }
     let (digits, radix) = if let Some(hex) = lower.strip_prefix("0x") {
         (hex, 16)
     } else if let Some(binary) = lower.strip_prefix("0b") {
@@ -24,7 +32,7 @@ pub(crate) fn number(text: &str, machine: MachineModel) -> Option<Number> {
     };
     let is_float = digits.contains('.') || digits.contains(if radix == 16 { 'p' } else { 'e' });
     if is_float {
-        return float(digits, radix == 16, machine);
+        return float(&lower, machine);
     }
     let end = digits.find(|c: char| !c.is_digit(radix)).unwrap_or(digits.len());
     let (digits, suffix) = digits.split_at(end);
@@ -57,82 +65,27 @@ pub(crate) fn number(text: &str, machine: MachineModel) -> Option<Number> {
         }
     }
     // gcc takes a decimal constant that is too large for `long long` as unsigned if it fits into 64
-    // bits (with a warning); on 64-bit machines it has __int128, which is not modelled.
+    // bits (with a warning); on 64-bit machines it has __int128, unlike clang.
     None
 }
 
-fn float(digits: &str, hex: bool, machine: MachineModel) -> Option<Number> {
-    let body = digits.trim_end_matches(['f', 'l']);
-    let ty = match &digits[body.len()..] {
-        "f" => Type::of_format(FloatTy::F32, machine),
-        "" => Type::of_format(FloatTy::F64, machine),
-        "l" if machine == MachineModel::Ilp32 => Type::Float(12, 4),
-        "l" => Type::Float(16, 16),
-        _ => return None,
-    };
-    let format = ty.format();
-    let rounded = format.unwrap_or(FloatTy::F64);
-    let bits = match (hex, rounded) {
-        (true, format) => hex_float(body, format)?,
-        (false, FloatTy::F32) => i128::from(decimal(body)?.parse::<f32>().ok()?.to_bits()),
-        (false, FloatTy::F64) => i128::from(decimal(body)?.parse::<f64>().ok()?.to_bits()),
-    };
-    Some(Number::Float(format.map(|_| bits), ty))
-}
-
-/// Validates a decimal literal; Rust's parser accepts more than C, such as `inf`.
-fn decimal(text: &str) -> Option<&str> {
-    let plain = text.bytes().all(|c| c.is_ascii_digit() || matches!(c, b'.' | b'e' | b'+' | b'-'));
-    (plain && text.starts_with(|c: char| c.is_ascii_digit() || c == '.')).then_some(text)
-}
-
-/// The bits of a hexadecimal literal without prefix and suffix, rounded to nearest, ties to even.
-fn hex_float(text: &str, format: FloatTy) -> Option<i128> {
-    let (digits, exponent) = text.split_once('p')?;
-    let mut exponent = exponent.parse::<i64>().ok()?.clamp(-100_000, 100_000);
-    let (mut mantissa, mut lost, mut fraction, mut any) = (0u128, false, false, false);
-    for c in digits.chars() {
-        if c == '.' && !fraction {
-            fraction = true;
-            continue;
-        }
-        let digit = c.to_digit(16)?;
-        any = true;
-        if mantissa >> 120 == 0 {
-            mantissa = mantissa << 4 | u128::from(digit);
-            exponent -= 4 * i64::from(fraction);
-        } else {
-            lost |= digit != 0;
-            exponent += 4 * i64::from(!fraction);
-        }
+/// A floating constant, rounded to nearest, ties to even.
+fn float(text: &str, machine: MachineModel) -> Option<Number> {
+    fn parse<F: Float>(text: &str) -> Option<u128> {
+        text.parse().ok().map(F::to_bits)
     }
-    if !any {
+    let body = text.trim_end_matches(['f', 'l']);
+    // The parser accepts an exponent without digits.
+    if !body.ends_with(|c: char| c.is_ascii_digit() || c == '.') {
         return None;
     }
-    // The precision, and the exponent of the smallest subnormal.
-    let (precision, least, infinity) = match format {
-        FloatTy::F32 => (24, -149, 0x7f80_0000),
-        FloatTy::F64 => (53, -1074, 0x7ff0_0000_0000_0000),
+    let (bits, ty) = match &text[body.len()..] {
+        "f" => (parse::<Single>(body), Type::of_format(FloatTy::F32, machine)),
+        "" => (parse::<Double>(body), Type::of_format(FloatTy::F64, machine)),
+        "l" => (parse::<X87DoubleExtended>(body), Type::long_double(machine)),
+        _ => return None,
     };
-    if mantissa == 0 {
-        return Some(0);
-    }
-    mantissa = mantissa << 1 | u128::from(lost);
-    exponent -= 1;
-    let last = (exponent + i64::from(128 - mantissa.leading_zeros()) - precision).max(least);
-    let rounded = match u32::try_from(last - exponent) {
-        Err(_) => mantissa << (exponent - last),
-        Ok(shift) if shift > 127 => 0,
-        Ok(0) => mantissa,
-        Ok(shift) => {
-            let (kept, rest, half) =
-                (mantissa >> shift, mantissa & ((1 << shift) - 1), 1u128 << (shift - 1));
-            kept + u128::from(rest > half || (rest == half && kept & 1 == 1))
-        }
-    };
-    // The leading bit of the significand increments the exponent field, as does a carry.
-    let field = i128::from(last - least) << (precision - 1);
-    Some((field + i128::try_from(rounded).ok()?).min(infinity))
+    Some(Number::Float(bits?.cast_signed(), ty))
 }
 
 /// The value and type of a character constant: `int`, unless it has an encoding prefix.
@@ -357,7 +310,7 @@ mod tests {
     #[test]
     fn floating_point_constants_are_rounded_once() {
         let bits = |text: &str| match number(text, MachineModel::Lp64) {
-            Some(Number::Float(bits, _)) => bits.expect("not a long double"),
+            Some(Number::Float(bits, _)) => bits,
             other => panic!("{text}: {other:?}"),
         };
         let table = [

@@ -346,6 +346,12 @@ impl Scanner<'_> {
         {
             self.at += 1;
         }
+        // The grammar lacks the suffix of imaginary constants.
+        for byte in &mut self.base[start..self.at] {
+            if b"iIjJ".contains(byte) {
+                *byte = b'L';
+            }
+        }
         self.push(Token::Other(b'0', start));
     }
 

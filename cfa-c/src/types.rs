@@ -18,6 +18,13 @@ pub(crate) enum Type {
     Int(IntTy),
     /// A floating-point type with its size and alignment.
     Float(u64, u64),
+    Int128 {
+        signed: bool,
+    },
+    /// A complex type, with the real type of its parts.
+    Complex(Rc<Type>),
+    /// A vector of GNU C, with the number of its elements.
+    Vector(Rc<Type>, u64),
     Pointer(Rc<Type>),
     /// An array, with its length if complete.
     Array(Rc<Type>, Option<u64>),
@@ -29,7 +36,7 @@ pub(crate) enum Type {
     Function(Rc<FunctionType>),
     /// `va_list`: the address of the next variable argument in the array of its call.
     VaList,
-    /// A type that is not modelled, such as `__int128`.
+    /// A type that is not modelled, such as `_Float128`.
     Unknown(&'static str),
 }
 
@@ -43,7 +50,7 @@ pub(crate) struct FunctionType {
 }
 
 pub(crate) const fn int(bits: u32, signed: bool) -> Type {
-    Type::Int(IntTy { bits, signed })
+    if bits == 128 { Type::Int128 { signed } } else { Type::Int(IntTy { bits, signed }) }
 }
 
 impl Type {
@@ -82,7 +89,50 @@ impl Type {
         matches!(self, Type::Float(..))
     }
 
-    /// The format of `float` and `double`; the 80 bits of `long double` are not modelled.
+    /// The width, of up to 128 bits, and the signedness of an integer type.
+    pub(crate) fn integer(&self) -> Option<IntTy> {
+        match *self {
+            Type::Bool => Some(IntTy { bits: 8, signed: false }),
+            Type::Int(ty) => Some(ty),
+            Type::Int128 { signed } => Some(IntTy { bits: 128, signed }),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn is_signed(&self) -> bool {
+        self.integer().is_some_and(|ty| ty.signed)
+    }
+
+    /// Whether this is an integer type or a real floating type.
+    pub(crate) fn is_real(&self) -> bool {
+        self.is_float() || self.integer().is_some()
+    }
+
+    /// Whether this is an arithmetic or vector type that is stored like a structure of words.
+    pub(crate) fn is_multiword(&self) -> bool {
+        matches!(
+            self,
+            Type::Int128 { .. } | Type::Float(10.., _) | Type::Complex(_) | Type::Vector(..)
+        )
+    }
+
+    /// The type and number of the elements of a complex or vector type.
+    pub(crate) fn elements(&self) -> Option<(&Type, u64)> {
+        match self {
+            Type::Complex(element) => Some((element, 2)),
+            Type::Vector(element, count) => Some((element, *count)),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn long_double(machine: MachineModel) -> Type {
+        match machine {
+            MachineModel::Ilp32 => Type::Float(12, 4),
+            MachineModel::Lp64 => Type::Float(16, 16),
+        }
+    }
+
+    /// The format of `float` and `double`; the CFA has none for `long double`.
     pub(crate) fn format(&self) -> Option<FloatTy> {
         match self {
             Type::Float(4, _) => Some(FloatTy::F32),
@@ -120,6 +170,9 @@ impl Type {
             Type::Bool | Type::Int(_) => "integer value",
             Type::Float(4 | 8, _) => "floating-point value",
             Type::Float(..) => "long double value",
+            Type::Int128 { .. } => "128-bit integer",
+            Type::Complex(_) => "complex number",
+            Type::Vector(..) => "vector",
             Type::Pointer(_) => "pointer",
             Type::Array(..) | Type::Vla(..) => "array",
             Type::Record(_) => "structure or union",
@@ -148,6 +201,31 @@ pub(crate) fn common(left: IntTy, right: IntTy) -> IntTy {
     }
 }
 
+/// The usual arithmetic conversions for all arithmetic and vector types. Returns `None` for other
+/// types, and where GNU C does not document the result.
+pub(crate) fn common_arithmetic(left: &Type, right: &Type) -> Option<Type> {
+    Some(match (left, right) {
+        _ if left == right && left.is_multiword() => left.clone(),
+        (vector @ Type::Vector(..), other) | (other, vector @ Type::Vector(..)) => {
+            other.is_real().then(|| vector.clone())?
+        }
+        (Type::Complex(a), Type::Complex(b)) => {
+            Type::Complex(common_arithmetic(a, b).filter(|ty| ty == &**a || ty == &**b)?.into())
+        }
+        (Type::Complex(part), real) | (real, Type::Complex(part)) => {
+            Type::Complex(common_arithmetic(part, real)?.into())
+        }
+        (Type::Float(a, _), Type::Float(b, _)) => if a < b { right } else { left }.clone(),
+        (float @ Type::Float(..), other) | (other, float @ Type::Float(..)) => {
+            other.is_real().then(|| float.clone())?
+        }
+        _ => {
+            let ty = common(left.integer()?, right.integer()?);
+            int(ty.bits, ty.signed)
+        }
+    })
+}
+
 /// The type of an integer made of keywords such as `unsigned long`; `words` may come in any order.
 pub(crate) fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type> {
     let count = |word: &str| words.iter().filter(|w| **w == word).count();
@@ -163,11 +241,14 @@ pub(crate) fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type
         return Some(Type::of_format(FloatTy::F32, machine));
     }
     if has("double") {
-        return Some(match (has("long"), machine) {
-            (false, _) => Type::of_format(FloatTy::F64, machine),
-            (true, MachineModel::Ilp32) => Type::Float(12, 4),
-            (true, MachineModel::Lp64) => Type::Float(16, 16),
+        return Some(if has("long") {
+            Type::long_double(machine)
+        } else {
+            Type::of_format(FloatTy::F64, machine)
         });
+    }
+    if has("__int128") {
+        return Some(int(128, signed));
     }
     if words
         .iter()
@@ -201,7 +282,9 @@ pub(crate) fn named_type(name: &str, machine: MachineModel) -> Option<Type> {
         "uint16_t" | "char16_t" => int(16, false),
         "uint32_t" | "char32_t" => int(32, false),
         "uint64_t" => int(64, false),
-        "__int128" | "__int128_t" | "__uint128_t" => Type::Unknown("128-bit integer"),
+        "__int128" | "__int128_t" => int(128, true),
+        "__uint128_t" => int(128, false),
+        "_Float64x" | "__float80" => Type::long_double(machine),
         "_Float32" => Type::of_format(FloatTy::F32, machine),
         "_Float64" | "_Float32x" => Type::of_format(FloatTy::F64, machine),
         "__builtin_va_list" => Type::VaList,

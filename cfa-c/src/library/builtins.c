@@ -11,6 +11,10 @@ uint64_t __builtin_bswap64(uint64_t x) {
   return (uint64_t)__builtin_bswap32(x) << 32 | __builtin_bswap32(x >> 32);
 }
 
+__uint128_t __builtin_bswap128(__uint128_t x) {
+  return (__uint128_t)__builtin_bswap64(x) << 64 | __builtin_bswap64(x >> 64);
+}
+
 int __builtin_popcountll(unsigned long long x) {
   x = x - (x >> 1 & 0x5555555555555555);
   x = (x & 0x3333333333333333) + (x >> 2 & 0x3333333333333333);

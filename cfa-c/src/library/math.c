@@ -62,3 +62,7 @@ float lgammaf_r(float x, int *sign) {
 }
 
 float gammaf(float x) { return lgammaf(x); }
+
+long double fabsl(long double x) { return __builtin_signbit(x) ? -x : x; }
+
+long double copysignl(long double x, long double y) { return !__builtin_signbit(x) == !__builtin_signbit(y) ? x : -x; }

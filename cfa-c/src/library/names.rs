@@ -41,7 +41,7 @@ pub(crate) fn has_global_effects(name: &str) -> bool {
              fork vfork _Fork daemon execl execle execlp execv execve execvp execvpe fexecve syscall
              setjmp _setjmp sigsetjmp longjmp _longjmp siglongjmp pthread_cancel dlopen
              raise gsignal kill killpg tgkill pthread_kill sigqueue pause sigpause
-             fesetround feenableexcept",
+             fesetround fesetenv fesetmode feupdateenv feenableexcept",
         )
     });
     NAMES.contains(plain_name(name))
@@ -53,6 +53,9 @@ pub(crate) fn assumption(name: &str) -> Option<&'static str> {
         "rand" | "random" => {
             "each call of 'rand' or 'random' may return any value from 0 to RAND_MAX, \
                  whatever the seed"
+        }
+        "fesetround" => {
+            "operators on constants round to nearest and all others in the current mode, as with gcc -O0"
         }
         "setlocale" | "uselocale" => {
             "the C library behaves as in the \"C\" locale, whichever locale is set"

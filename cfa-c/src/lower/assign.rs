@@ -121,16 +121,15 @@ impl Lower<'_> {
         }
         let ty = target.ty.clone();
         match (&target.place, value) {
-            (Place::Unmodelled(why), value) => {
+            (Place::Unmodelled(why), _) => {
                 if !self.is_opaque_variable(left) {
                     self.unsupported(&**why, range);
-                } else if let (Some(op), true) = (op, ty.is_float()) {
-                    // The operands may be integers; floating-point operations cannot trap.
-                    self.arithmetic(op, opaque(ty.clone()), value, range);
                 }
                 opaque(ty)
             }
-            (place, Val::Aggregate(from, from_ty)) if from_ty == ty && op.is_none() => {
+            (place, Val::Aggregate(from, from_ty))
+                if from_ty == ty && op.is_none() && !ty.is_multiword() =>
+            {
                 self.copy(place, &from, &ty, range);
                 Val::Aggregate(place.clone(), ty)
             }
@@ -143,6 +142,9 @@ impl Lower<'_> {
                         self.checked_arithmetic(op, old, value, range)
                     }
                 };
+                if ty.is_multiword() {
+                    return self.write_multiword(&target, value, range);
+                }
                 if ty.storage(self.machine).is_none() {
                     self.unsupported(format!("assignment to a {}", ty.describe()), range);
                     return opaque(ty);
@@ -167,6 +169,13 @@ impl Lower<'_> {
             self.mark_use(target, Use::Write);
             let lvalue = self.lvalue(target);
             let ty = lvalue.ty.clone();
+            if ty.is_multiword() {
+                let old = self.read_multiword(&lvalue.place, &ty, range);
+                self.check_read(target, &old);
+                let new = self.checked_arithmetic(op, old.clone(), one, range);
+                let new = self.write_multiword(&lvalue, new, range);
+                return if prefix { new } else { old };
+            }
             if ty.storage(self.machine).is_none() || matches!(lvalue.place, Place::Unmodelled(_)) {
                 if !self.is_opaque_variable(target) {
                     self.unsupported("increment of a value of an unsupported type", range);

@@ -125,6 +125,7 @@ impl<'a> Lower<'a> {
         self.unsequenced(begin, middle, (&[callee], &values), &between, range);
         let result = match &ty.ret {
             Type::Record(_) => Some(self.temporary_place(&ty.ret)),
+            ret if ret.is_multiword() => Some(self.temporary_place(ret)),
             ret => ret.storage(self.machine).map(|_| {
                 let var = self.typed_temporary(ret);
                 Place::Vars([Slot { offset: 0, var }].into(), 0)
@@ -297,6 +298,7 @@ impl<'a> Lower<'a> {
                 _ if ty.storage(self.machine).is_some() => {
                     passed.push(self.convert_int(value, ty, range))
                 }
+                _ if ty.is_multiword() => passed.extend(self.assigned_words(value, ty, range)),
                 Val::Aggregate(from, from_ty)
                     if self.interchangeable(&from_ty, ty) && !slots.is_empty() =>
                 {
@@ -502,6 +504,9 @@ impl<'a> Lower<'a> {
         if ret == Type::Void {
             return Val::Void;
         }
+        if ret.is_multiword() {
+            return self.unmodelled_words(&format!("result of '{name}'"), &ret, range);
+        }
         if ret.storage(self.machine).is_none() {
             return opaque(ret);
         }
@@ -538,7 +543,7 @@ impl<'a> Lower<'a> {
             Val::Int(expr, Type::Pointer(_)) => self.exprs.as_const(*expr) != Some(0),
             Val::Int(_, Type::VaList) => true,
             Val::Int(..) | Val::Void => false,
-            Val::Aggregate(..) => true,
+            Val::Aggregate(_, ty) => !ty.is_multiword(),
             Val::Opaque(ty, _) => !ty.is_float(),
         }
     }
@@ -561,6 +566,9 @@ impl<'a> Lower<'a> {
         if ty == Type::Void {
             self.unsupported(format!("call of '{name}', which returns nothing"), range);
             return Val::Void;
+        }
+        if ty.is_multiword() {
+            return self.unmodelled_words(&format!("result of '{name}'"), &ty, range);
         }
         let Some(storage) = ty.storage(self.machine) else { return opaque(ty) };
         let storage = if is_truth { IntTy { bits: 8, signed: false } } else { storage };
@@ -616,6 +624,8 @@ pub(super) fn nondet_type(suffix: &str, machine: MachineModel) -> Option<Type> {
         "ulong" | "unsigned_long" | "size_t" => int(long, false),
         "longlong" | "s64" | "loff_t" => int(64, true),
         "ulonglong" | "u64" => int(64, false),
+        "int128" => int(128, true),
+        "uint128" => int(128, false),
         "float" => Type::of_format(FloatTy::F32, machine),
         "double" => Type::of_format(FloatTy::F64, machine),
         "pointer" | "pchar" | "charp" | "const_char_pointer" => Type::Pointer(Type::Void.into()),

@@ -2,15 +2,15 @@
 //! Lowering of declarations and resolution of their types.
 
 use cfa::ids::ExprId;
-use cfa::ir::{HavocOrigin, IntTy, Op, Scope as VarScope};
+use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
 use rustc_hash::FxHashMap;
 
 use crate::ast::{
     Decl, Declarator, Expr, ExprRef, Field, Item, Param, Range, Storage, TypeName, TypeSpec,
 };
-use crate::attributes::{LayoutAttribute, Mode};
+use crate::attributes::{Bytes, LayoutAttribute, Mode};
 use crate::layout::{Member, Record, lay_out, size_align};
-use crate::types::{FunctionType, Type, keyword_type, named_type};
+use crate::types::{FunctionType, Type, int, keyword_type, named_type};
 
 use super::lvalue::{Place, Slot};
 use super::{Binding, Init, Lower, Rank, Scope, Tag, Val};
@@ -322,19 +322,23 @@ impl<'a> Lower<'a> {
         let changed = Type::Unknown("value of a type with an attribute");
         let ty = match (attribute.mode, ty) {
             (None, ty) => ty,
-            (Some(mode), Type::Int(ty)) => {
-                let bits = match mode {
-                    Mode::Bits(bits) => bits,
-                    Mode::Word => self.machine.long_bits(),
-                };
-                Type::Int(IntTy { bits, ..ty })
+            (Some(Mode::Bits(bits)), Type::Int(ty)) => int(bits, ty.signed),
+            (Some(Mode::Word), Type::Int(ty)) => int(self.machine.long_bits(), ty.signed),
+            (Some(Mode::Complex), ty) if ty.is_real() => Type::Complex(ty.into()),
+            // On i386 and beyond 16 bytes, the alignment depends on the instruction set.
+            (Some(Mode::Vector(bytes)), ty) if ty.is_real() && self.machine.long_bits() == 64 => {
+                let bytes = bytes.on(self.machine);
+                match ty.storage(self.machine).map(|storage| 8 * bytes / u64::from(storage.bits)) {
+                    Some(count @ 1..) if bytes <= 16 => Type::Vector(ty.into(), count),
+                    _ => return changed,
+                }
             }
             _ => return changed,
         };
         match attribute.aligned {
             Some(align)
                 if size_align(&ty, &self.records, self.machine)
-                    .is_none_or(|(_, own)| own != align) =>
+                    .is_none_or(|(_, own)| own != align.on(self.machine)) =>
             {
                 changed
             }
@@ -362,8 +366,10 @@ impl<'a> Lower<'a> {
         tag: Option<&'a str>,
         fields: Option<&'a [Field<'a>]>,
         pack: Option<u64>,
-        align: Option<u64>,
+        align: Option<Bytes>,
     ) -> Type {
+        let machine = self.machine;
+        let align = align.map(|bytes| bytes.on(machine));
         if let Some(index) =
             fields.and_then(|fields| self.completed.get(&(fields.as_ptr() as usize)))
         {
@@ -403,7 +409,10 @@ impl<'a> Lower<'a> {
                 }
                 let asked = |at: usize| {
                     let attribute = field.attributes.get(at).copied().unwrap_or_default();
-                    LayoutAttribute { aligned: attribute.aligned.max(alignas), ..attribute }
+                    (
+                        attribute.packed,
+                        attribute.aligned.map(|bytes| bytes.on(machine)).max(alignas),
+                    )
                 };
                 // Only an untagged structure or union is an anonymous member (C17 6.7.2.1p13).
                 if field.declarators.is_empty()
@@ -437,7 +446,7 @@ impl<'a> Lower<'a> {
                             Some(bits.unwrap_or(1))
                         }
                     };
-                    let (packed, aligned) = (asked(at).packed, asked(at).aligned);
+                    let (packed, aligned) = asked(at);
                     let qualification = qualification.clone().derive(declarator);
                     members.push(Member {
                         name,

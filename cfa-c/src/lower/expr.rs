@@ -27,11 +27,7 @@ impl<'a> Lower<'a> {
         let range = self.expr_range(at);
         match self.ast().expr(at) {
             Expr::Number(text) => match literals::number(text, self.machine) {
-                Some(Number::Int(value, ty)) => {
-                    Val::Int(self.exprs.constant(ty, value), Type::Int(ty))
-                }
-                Some(Number::Float(Some(bits), ty)) => self.constant(bits, ty),
-                Some(Number::Float(None, ty)) => opaque(ty),
+                Some(number) => self.numeric_literal(number, range),
                 None => self.unsupported_value(format!("the number '{text}'"), range),
             },
             Expr::Char(text) => match literals::character(text) {
@@ -89,6 +85,21 @@ impl<'a> Lower<'a> {
             Expr::Block(stmts) => self.statement_expression(stmts),
             Expr::Init(_) => self.unsupported_value("initialiser in braces".into(), range),
             Expr::Other(what) => self.unsupported_value((*what).to_owned(), range),
+        }
+    }
+
+    fn numeric_literal(&mut self, number: Number, range: Range) -> Val {
+        match number {
+            Number::Int(value, ty) => self.constant(value, Type::Int(ty)),
+            Number::Float(bits, ty) if ty.is_multiword() => {
+                self.extended_constant(bits.cast_unsigned(), range)
+            }
+            Number::Float(bits, ty) => self.constant(bits, ty),
+            Number::Imaginary(number) => {
+                let parts = vec![self.constant(0, Type::INT), self.numeric_literal(*number, range)];
+                let ty = Type::Complex(parts[1].ty().into());
+                self.value_of_elements(parts, &ty, range)
+            }
         }
     }
 
@@ -330,6 +341,12 @@ impl<'a> Lower<'a> {
                 self.arbitrary(to)
             }
             (Type::Record(_), Val::Aggregate(place, ty)) if ty == *to => Val::Aggregate(place, ty),
+            (_, value)
+                if to.is_multiword()
+                    || (value.is_multiword() && to.storage(self.machine).is_some()) =>
+            {
+                self.convert_multiword(value, to, range)
+            }
             (Type::Float(..), value @ Val::Int(..)) if to.format().is_some() => {
                 let format = to.format().expect("checked by the guard");
                 Val::Int(self.in_format(value, format, range), to.clone())
@@ -366,9 +383,7 @@ impl<'a> Lower<'a> {
             (Type::Pointer(_), Val::Int(expr, _)) => {
                 Val::Int(self.exprs.cast(expr, self.machine.size_type()), to.clone())
             }
-            (_, Val::Opaque(_, why)) if !to.is_float() || to.format().is_some() => {
-                Val::Opaque(to.clone(), why)
-            }
+            (_, Val::Opaque(_, why)) => Val::Opaque(to.clone(), why),
             _ => opaque(to.clone()),
         }
     }
@@ -545,6 +560,9 @@ impl<'a> Lower<'a> {
             ),
             Unary::Plus | Unary::Neg | Unary::BitNot => {
                 let value = self.value(arg);
+                if value.is_multiword() {
+                    return self.multiword_unary(op, value, range);
+                }
                 if let Val::Opaque(ty, why) = &value
                     && ty.is_float()
                     && op != Unary::BitNot

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Floating-point values: `float` and `double` as the bits of IEEE 754 numbers, evaluated in the
-//! format of their type (`FLT_EVAL_METHOD` is 0), rounded to nearest. `long double` is opaque.
+//! format of their type (`FLT_EVAL_METHOD` is 0). Directed rounding and `long double` are in
+//! `multiword`.
 
 use cfa::ids::ExprId;
 use cfa::ir::{BinOp, CmpOp, FloatOp, FloatTy, IntTy};
@@ -36,6 +37,10 @@ impl Lower<'_> {
         let (expr, ty) = self.integer(value, range);
         match ty.format() {
             Some(from) if from == to => expr,
+            None | Some(FloatTy::F64) if ty.is_real() && self.rounds_dynamically(&[expr]) => {
+                let rounded = self.convert_real(Val::Int(expr, ty), &self.float_type(to), range);
+                self.integer(rounded, range).0
+            }
             Some(from) => self.exprs.float_to_float(from, expr),
             None => self.exprs.float_from_int(to, expr),
         }
@@ -52,14 +57,16 @@ impl Lower<'_> {
     ) -> Option<Val> {
         let left = self.in_format(left, format, range);
         let right = self.in_format(right, format, range);
-        let arithmetic = match op {
-            Binary::Add => Some(FloatOp::Add),
-            Binary::Sub => Some(FloatOp::Sub),
-            Binary::Mul => Some(FloatOp::Mul),
-            Binary::Div => Some(FloatOp::Div),
-            _ => None,
-        };
-        if let Some(op) = arithmetic {
+        if !op.is_comparison() && self.rounds_dynamically(&[left, right]) {
+            let ty = self.float_type(format);
+            return self.soft_arithmetic(
+                op,
+                [left, right].map(|bits| Val::Int(bits, ty.clone())),
+                &ty,
+                range,
+            );
+        }
+        if let Some(op) = float_operator(op) {
             let expr = self.exprs.float(op, format, left, right);
             return Some(Val::Int(self.bounded(expr, range), self.float_type(format)));
         }
@@ -90,7 +97,11 @@ impl Lower<'_> {
     }
 
     /// An integer that is 0 exactly if the value compares equal to 0 (C11 6.3.1.2).
-    pub(super) fn condition(&mut self, value: Val, range: Range) -> ExprId {
+    pub(super) fn condition(&mut self, mut value: Val, range: Range) -> ExprId {
+        if value.is_multiword() {
+            let zero = self.constant(0, Type::INT);
+            value = self.multiword_arithmetic(Binary::Ne, value, zero, range);
+        }
         let (expr, ty) = self.integer(value, range);
         match ty.format() {
             Some(format) => self.float_truth(expr, format),
@@ -118,5 +129,16 @@ impl Lower<'_> {
             return self.exprs.cast(truth, storage);
         }
         self.exprs.float_to_int(from, expr, storage)
+    }
+}
+
+/// The floating-point operation of an arithmetic operator.
+pub(super) fn float_operator(op: Binary) -> Option<FloatOp> {
+    match op {
+        Binary::Add => Some(FloatOp::Add),
+        Binary::Sub => Some(FloatOp::Sub),
+        Binary::Mul => Some(FloatOp::Mul),
+        Binary::Div => Some(FloatOp::Div),
+        _ => None,
     }
 }

@@ -50,8 +50,10 @@ impl<'a> Lower<'a> {
         let ret_name = format!("{name}::__ret");
         let ret = self.typed_var(&ret_name, &ty.ret, VarScope::Local(func), true);
         let ret_parts = match &ty.ret {
-            Type::Record(_) => leaves(&ty.ret, &self.records, self.machine, PARTS)
-                .map(|parts| self.slots(&ret_name, &parts, VarScope::Global)),
+            ret if matches!(ret, Type::Record(_)) || ret.is_multiword() => {
+                leaves(&ty.ret, &self.records, self.machine, PARTS)
+                    .map(|parts| self.slots(&ret_name, &parts, VarScope::Global))
+            }
             _ => None,
         };
         for slot in ret_parts.iter().flat_map(|parts| parts.iter()) {

@@ -171,6 +171,17 @@ impl<'a> Lower<'a> {
                 _ => self.unsupported("initialiser of another type", range),
             },
             (Type::Array(..), _) => self.unsupported("initialiser of an array", range),
+            (Type::Vector(element, count), Expr::Init(_)) => {
+                let mut array = target.clone();
+                array.lvalue.ty = Type::Array(element.clone(), Some(*count));
+                self.fill(&array, init, filled);
+            }
+            (Type::Vector(..), _) if !matches!(self.type_of(init), Type::Vector(..)) => {
+                self.unsupported("initialiser of a vector without braces", range)
+            }
+            (_, Expr::Init(items)) if items.is_empty() && ty.is_multiword() => {
+                self.clear(target, filled, range)
+            }
             (_, Expr::Init(items)) => match items.first() {
                 Some(item) => self.fill(target, item.value, filled),
                 None => {
@@ -199,6 +210,10 @@ impl<'a> Lower<'a> {
                     &between,
                     range,
                 );
+                if ty.is_multiword() {
+                    self.write_multiword(&target.lvalue, value, range);
+                    return self.note(target, filled);
+                }
                 if ty.storage(self.machine).is_none() {
                     // The value cannot be read either.
                     return;

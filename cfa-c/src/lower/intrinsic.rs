@@ -7,6 +7,7 @@
 //! | `__choose_*()` | a [`Choice`] of the environment |
 //! | `__set_errno(v)`, `__clobber_errno()` | writes `errno`, if the program uses it |
 //! | `__set_global("x", v)`, `__clobber_global("x")` | the same for a variable of the library |
+//! | `__rounding_mode()`, `__set_rounding_mode(v)` | the floating-point rounding mode |
 //! | `__new_stream()` | a pointer to a new `FILE` |
 //! | `__unsupported("what")` | an unsupported edge |
 
@@ -51,6 +52,15 @@ impl<'a> Lower<'a> {
             "__set_global" | "__clobber_global" => {
                 let value = args.get(1).map(|value| self.value(*value));
                 self.write_global(&text?, value, range);
+            }
+            "__rounding_mode" => {
+                let var = self.rounding_variable(range);
+                return Some(self.read(var, &Type::INT));
+            }
+            "__set_rounding_mode" => {
+                let (var, mode) = (self.rounding_variable(range), self.value(args[0]));
+                let value = self.convert_int(mode, &Type::INT, range);
+                self.emit(Op::Assign { var, value }, range);
             }
             "__unsupported" => self.unsupported(text?, range),
             "__new_stream" => {

@@ -111,6 +111,7 @@ impl<'a> Lower<'a> {
             Self::allocation,
             Self::division,
             Self::math,
+            Self::multiword_builtin,
             Self::scanning,
             Self::printing,
         ];

@@ -97,9 +97,11 @@ impl<'a> Lower<'a> {
             }
             Expr::Index(array, index) => {
                 let begin = self.begin();
-                let mut pending = [self.value(*array)];
+                let first = self.value(*array);
+                let mut pending = [self.subscripted(first, self.expr_range(*array))];
                 let (length, second) = (self.array_length(*array), *index);
                 let index = self.sequence(begin, &mut pending, second, range);
+                let index = self.saturated(index, range);
                 let length = length.or_else(|| self.array_length(second));
                 let [array] = pending;
                 let (array, index) =
@@ -177,7 +179,7 @@ impl<'a> Lower<'a> {
             Some(Binding::Opaque(ty)) => {
                 self.sites.opaque_access(self.cur, name);
                 let why = match &ty {
-                    Type::Float(..) | Type::Unknown(_) => ty.describe().to_owned(),
+                    Type::Unknown(_) => ty.describe().to_owned(),
                     _ => format!("{} '{name}'", ty.describe()),
                 };
                 Lvalue::unmodelled(why, ty)
@@ -203,7 +205,7 @@ impl<'a> Lower<'a> {
 
     /// Looks up a member, searching anonymous structures and unions too.
     pub(super) fn member_of(&mut self, record: &Lvalue, name: &str) -> Option<Lvalue> {
-        let Type::Record(index) = record.ty else { return None };
+        let Type::Record(index) = record.ty else { return self.complex_part(record, name) };
         let (bit, ty, width) = self.find_member(index, name)?;
         let known = self.records[index].layout.is_some();
         Some(self.part(&record.place, bit, ty, width, known))
@@ -285,7 +287,8 @@ impl<'a> Lower<'a> {
                     _ => Val::Opaque(ty.decayed(), ty.describe().into()),
                 }
             }
-            (Type::Record(_), place, ..) => Val::Aggregate(place, ty),
+            (Type::Record(_) | Type::Vector(..), place, ..) => Val::Aggregate(place, ty),
+            (_, place, ..) if ty.is_multiword() => self.read_multiword(&place, &ty, range),
             (Type::Void, ..) => Val::Void,
             (_, Place::Memory(addr), ..) => {
                 self.size_of(&ty)

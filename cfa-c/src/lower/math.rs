@@ -2,7 +2,7 @@
 //! Models of `<math.h>` (C11 7.12, F.10) and the corresponding builtins. Exact functions become
 //! expressions; the others return an unmodelled value, on which no counterexample may depend.
 //!
-//! The rounding mode is to nearest. Floating-point exceptions are not modelled.
+//! Floating-point exceptions are not modelled.
 
 use cfa::ids::{ExprId, FuncId};
 use cfa::ir::{BinOp, CmpOp, FloatFn, FloatOp, FloatTy, IntTy};
@@ -152,8 +152,9 @@ fn known(name: &str, args: usize) -> Option<Math> {
         }
         // `__isnanf` and `__finitef` of older libraries, `__builtin_isnan`, and macros that were
         // not expanded.
-        if let Some((predicate, _)) =
-            PREDICATES.iter().find(|(p, count)| *p == stem && *count == args)
+        if let Some((predicate, _)) = PREDICATES
+            .iter()
+            .find(|(p, count)| (*p == stem || plain.strip_suffix('l') == Some(p)) && *count == args)
         {
             // glibc's function returns the sign of the infinity.
             let signed = *predicate == "isinf" && !name.starts_with("__builtin_");
@@ -170,11 +171,23 @@ impl<'a> Lower<'a> {
         let math = known(name, args.len()).filter(|math| self.is_declared_as(name, *math, func))?;
         let params =
             func.map(|func| self.signatures[func.index()].params.clone()).unwrap_or_default();
-        let values = self.values(call, &params);
+        let mut values = self.values(call, &params);
+        let signbit = match values.first().map(Val::ty) {
+            Some(Type::Float(4, _)) => "signbitf",
+            Some(Type::Float(10.., _)) => "signbitl",
+            _ => "signbit",
+        };
+        match math {
+            Math::Predicate(_) => self.narrow_for_predicate(&mut values, range),
+            Math::Number(_, format) | Math::ToInteger(_, format, _) => {
+                for value in values.iter_mut().filter(|value| value.is_multiword()) {
+                    *value = self.convert(value.clone(), &self.float_type(format), range);
+                }
+            }
+            Math::Constant(..) | Math::Inexact(_) => {}
+        }
         self.call_site(name, range);
         self.math_errors(math, &values, range);
-        let is_single =
-            matches!(values.first(), Some(Val::Int(_, ty)) if ty.format() == Some(FloatTy::F32));
         Some(match self.math_value(name, math, values, args, range) {
             // GCC returns different bits for true, depending on the format and the instruction set.
             Some(Val::Int(negative, ty))
@@ -182,18 +195,13 @@ impl<'a> Lower<'a> {
                     && usage > Usage::Truth
                     && !self.before_start =>
             {
-                let chosen = self.implementation_choice(
-                    if is_single { "signbitf" } else { "signbit" },
-                    &ty,
-                    range,
-                );
+                let chosen = self.implementation_choice(signbit, &ty, range);
                 let is_true = self.exprs.and(negative, chosen);
                 Val::Int(self.exprs.ite(is_true, chosen, negative), ty)
             }
             Some(value) => value,
-            None => {
-                self.unsupported_value(format!("call of '{name}' for a long double value"), range)
-            }
+            None => self
+                .unsupported_value(format!("call of '{name}' with operands of these types"), range),
         })
     }
 
@@ -260,7 +268,10 @@ impl<'a> Lower<'a> {
             Math::ToInteger(function, format, bits) => {
                 let value = values.into_iter().next()?;
                 let expr = self.in_format(value, format, range);
-                let expr = self.exprs.float_fn(function, format, expr);
+                let expr = match function {
+                    FloatFn::RoundEven => self.rint(expr, format, range),
+                    _ => self.exprs.float_fn(function, format, expr),
+                };
                 let ty = int(if bits == 0 { self.machine.long_bits() } else { bits }, true);
                 let storage = ty.storage(self.machine).expect("an integer type");
                 // Out of range the result is unspecified, not undefined; on x86 it is the minimum.
@@ -281,18 +292,22 @@ impl<'a> Lower<'a> {
     fn number(&mut self, function: &str, format: FloatTy, args: &[ExprId], range: Range) -> ExprId {
         let x = args[0];
         let rounding = match function {
-            "sqrt" => Some(FloatFn::Sqrt),
             "floor" => Some(FloatFn::Floor),
             "ceil" => Some(FloatFn::Ceil),
             "trunc" => Some(FloatFn::Trunc),
             "round" => Some(FloatFn::Round),
-            "rint" | "nearbyint" | "roundeven" => Some(FloatFn::RoundEven),
+            "roundeven" => Some(FloatFn::RoundEven),
             _ => None,
         };
         if let Some(rounding) = rounding {
             return self.exprs.float_fn(rounding, format, x);
         }
         match function {
+            "sqrt" => {
+                let root = self.exprs.float_fn(FloatFn::Sqrt, format, x);
+                self.if_nearest(function, root, range)
+            }
+            "rint" | "nearbyint" => self.rint(x, format, range),
             "fabs" => self.magnitude(x, format),
             "copysign" => {
                 let sign = self.sign_bit(format);
@@ -305,6 +320,7 @@ impl<'a> Lower<'a> {
                 let below = self.exprs.float_cmp(CmpOp::Le, format, x, args[1]);
                 let zero = self.exprs.constant(format.bits(), 0);
                 let difference = self.exprs.float(FloatOp::Sub, format, x, args[1]);
+                let difference = self.if_nearest(function, difference, range);
                 self.exprs.ite(below, zero, difference)
             }
             "fmin" | "fmax" => self.extremum(function == "fmin", format, x, args[1], range),

@@ -3,7 +3,7 @@
 //!
 //! Floating-point values are represented by their bits (`float`) and pointers by addresses. Objects
 //! that need no address live in variables, all others in memory (`lvalue`, `object`). A value of an
-//! unmodelled type such as `long double` is *opaque*: it may be declared and copied, but any other
+//! unmodelled type such as `_Float128` is *opaque*: it may be declared and copied, but any other
 //! use becomes an [`Op::Unsupported`] edge.
 
 mod addresses;
@@ -34,6 +34,7 @@ mod linkage;
 mod loop_sites;
 mod lvalue;
 mod math;
+mod multiword;
 mod nans;
 mod object;
 mod ops;
@@ -118,7 +119,7 @@ enum Val {
     /// A value of scalar type: an integer, `bool`, pointer or floating-point number; the expression
     /// has the type's storage.
     Int(ExprId, Type),
-    /// A structure or union, represented by its storage.
+    /// A structure, union or `multiword` value, represented by its storage.
     Aggregate(Place, Type),
     /// An unmodelled value, with the diagnostic for a use of it.
     Opaque(Type, Rc<str>),
@@ -222,6 +223,7 @@ struct Lower<'a> {
     /// Whether the code being lowered runs before the entry function.
     before_start: bool,
     memory: Memory,
+    multiword: multiword::Multiword,
     inits: Vec<Init>,
     /// The initialiser of each static object, keyed by its first variable or its address.
     init_of: FxHashMap<ExprId, usize>,
@@ -336,6 +338,7 @@ fn lowering<'a>(
         links: Links(symbols),
         before_start: false,
         memory: Memory::default(),
+        multiword: multiword::Multiword::default(),
         inits: Vec::new(),
         init_of: FxHashMap::default(),
         var_names: FxHashMap::default(),

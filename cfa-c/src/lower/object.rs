@@ -186,7 +186,7 @@ impl<'a> Lower<'a> {
                 );
             }
         }
-        if matches!(ty, Type::Void | Type::Float(10.., _)) {
+        if ty == Type::Void {
             return Binding::Opaque(ty);
         }
         let Some((size, align)) = size_align(&ty, &self.records, self.machine) else {
@@ -243,7 +243,7 @@ impl<'a> Lower<'a> {
                 return (Binding::Place(Place::Vars(slots, 0), ty), LifetimeStart::Vars(vars));
             }
         }
-        if matches!(ty, Type::Void | Type::Float(10.., _)) {
+        if ty == Type::Void {
             return (Binding::Opaque(ty), LifetimeStart::Nothing);
         }
         let Some(size) = self.size_of(&ty) else {

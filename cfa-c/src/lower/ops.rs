@@ -7,7 +7,6 @@ use cfa::ir::{BinOp, CmpOp, HavocOrigin, IntTy, Op};
 use crate::ast::{Binary, Expr, ExprRef, Range, Unary};
 use crate::types::{Type, common};
 
-use super::expr::opaque;
 use super::{Lower, Val};
 
 impl<'a> Lower<'a> {
@@ -106,10 +105,7 @@ impl<'a> Lower<'a> {
 
     /// An arithmetic, bit, shift or comparison operator.
     pub(super) fn arithmetic(&mut self, op: Binary, left: Val, right: Val, range: Range) -> Val {
-        let comparison = matches!(
-            op,
-            Binary::Lt | Binary::Le | Binary::Gt | Binary::Ge | Binary::Eq | Binary::Ne
-        );
+        let comparison = op.is_comparison();
         let (left, right) = if comparison && (left.is_pointer_like() || right.is_pointer_like()) {
             // An integer is converted to the type of the pointer, as gcc does.
             let left = self.integer(left, range).0;
@@ -354,6 +350,9 @@ impl<'a> Lower<'a> {
             return Val::Int(self.bounded(expr, range), ty);
         }
         self.branch(cond, yes_start, no_start);
+        if yes_value.is_multiword() || no_value.is_multiword() {
+            return self.join_multiword([(yes_end, yes_value), (no_end, no_value)], range);
+        }
         if let Some(ty) = result {
             self.cur = yes_end;
             let a = self.convert_implicitly(yes_value, &ty, range);
@@ -393,13 +392,20 @@ impl<'a> Lower<'a> {
 
     fn elvis(&mut self, cond: ExprRef, no: ExprRef, range: Range) -> Val {
         let value = self.value(cond);
-        let (cond, cond_ty) = self.integer(value, range);
-        let kept = Val::Int(self.saved_as(cond, &cond_ty, range), cond_ty);
+        let kept = if value.is_multiword() {
+            value
+        } else {
+            let (cond, cond_ty) = self.integer(value, range);
+            Val::Int(self.saved_as(cond, &cond_ty, range), cond_ty)
+        };
         let (yes, other) = (self.fresh(), self.fresh());
         let truth = self.condition(kept.clone(), range);
         self.assume(truth, yes, other, range);
         self.cur = other;
         let value = self.value(no);
+        if kept.is_multiword() || value.is_multiword() {
+            return self.join_multiword([(yes, kept), (self.cur, value)], range);
+        }
         let ty = self.common_type(&kept, &value).unwrap_or(Type::INT);
         let b = self.convert_int(value, &ty, range);
         let no_end = std::mem::replace(&mut self.cur, yes);
@@ -446,28 +452,11 @@ impl Val {
 
 /// The result of an operator on an opaque operand, if that result is also opaque.
 fn opaque_result(op: Binary, left: &Val, right: &Val) -> Option<Val> {
-    let comparison =
-        matches!(op, Binary::Lt | Binary::Le | Binary::Gt | Binary::Ge | Binary::Eq | Binary::Ne);
-    let ty = |value: &Val| match value {
-        Val::Int(_, ty) | Val::Aggregate(_, ty) | Val::Opaque(ty, _) => ty.clone(),
-        Val::Void => Type::Void,
-    };
-    let (l, r) = (ty(left), ty(right));
-    if comparison || matches!(op, Binary::Rem | Binary::Shl | Binary::Shr) {
-        return None;
-    }
-    match (&l, &r) {
-        // Extended-precision operations cannot trap.
-        (Type::Float(a, _), Type::Float(b, _)) if *a.max(b) > 8 => {
-            Some(opaque(if a >= b { l } else { r }))
-        }
-        (Type::Float(a, _), Type::Int(_) | Type::Bool) if *a > 8 => Some(opaque(l)),
-        (Type::Int(_) | Type::Bool, Type::Float(a, _)) if *a > 8 => Some(opaque(r)),
-        _ if op == Binary::Sub && l.is_pointer_like() && r.is_pointer_like() => None,
-        _ if matches!(op, Binary::Add | Binary::Sub) && l.is_pointer_like() => {
-            Some(pointer(l, left))
-        }
-        _ if op == Binary::Add && r.is_pointer_like() => Some(pointer(r, right)),
+    let (l, r) = (left.ty(), right.ty());
+    match op {
+        Binary::Sub if l.is_pointer_like() && r.is_pointer_like() => None,
+        Binary::Add | Binary::Sub if l.is_pointer_like() => Some(pointer(l, left)),
+        Binary::Add if r.is_pointer_like() => Some(pointer(r, right)),
         _ => None,
     }
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The `__builtin_*_overflow` family, which stores a wrapped result and returns whether it
-//! overflowed. 64-bit operands that may not fit the result type are unsupported.
+//! overflowed. The `_p` forms store nothing and take the type from their third argument.
 
 use cfa::MachineModel;
 use cfa::ids::ExprId;
 use cfa::ir::{BinOp, CmpOp, IntTy};
 
-use crate::ast::{ExprRef, Range};
+use crate::ast::{Expr, ExprRef, Range};
 use crate::types::Type;
 
 use super::lvalue::{Lvalue, Place};
@@ -40,11 +40,6 @@ fn known(name: &str, machine: MachineModel) -> Option<(BinOp, Option<IntTy>)> {
     Some((operator(stem.get(1..4)?)?, Some(IntTy { bits, signed })))
 }
 
-/// Whether `other` can represent every value of `ty`.
-fn is_within(ty: IntTy, other: IntTy) -> bool {
-    other.min() <= ty.min() && ty.max() <= other.max()
-}
-
 impl<'a> Lower<'a> {
     /// Lowers a call of an overflow builtin; `None` for other functions.
     pub(super) fn overflow(
@@ -53,45 +48,78 @@ impl<'a> Lower<'a> {
         args: &'a [ExprRef],
         range: Range,
     ) -> Option<Val> {
-        let (op, of) = known(name, self.machine)?;
+        let predicate = name.strip_suffix("_p");
+        let (op, of) = known(predicate.unwrap_or(name), self.machine)?;
         let params: Vec<Type> = of.map(|ty| vec![Type::Int(ty), Type::Int(ty)]).unwrap_or_default();
-        let mut values = self.arguments(args, &params, range);
+        let values = self.arguments(args, &params, range);
         self.call_site(name, range);
-        let unsupported_value = format!("call of '{name}' with operands of these types");
-        let (Some(Val::Int(place, Type::Pointer(result))), Some(right), Some(left), true) =
-            (values.pop(), values.pop(), values.pop(), values.is_empty())
-        else {
-            return Some(self.unsupported_value(unsupported_value, range));
-        };
-        let (Type::Int(ty), Val::Int(left, left_ty), Val::Int(right, right_ty)) =
-            (&*result, left, right)
-        else {
-            return Some(self.unsupported_value(unsupported_value, range));
-        };
-        if left_ty.is_float()
-            || right_ty.is_float()
-            || left_ty.is_pointer_like()
-            || right_ty.is_pointer_like()
-        {
-            return Some(self.unsupported_value(unsupported_value, range));
+        let overflows = <[Val; 3]>::try_from(values).ok().and_then(|[left, right, third]| {
+            if predicate.is_some() {
+                let ty = self.precision(args[2], &third)?;
+                return Some(self.overflowing(op, [left, right], ty, range)?.1);
+            }
+            let Val::Int(address, Type::Pointer(ty)) = third else { return None };
+            let (value, overflows) = self.overflowing(
+                op,
+                [left, right],
+                ty.integer().filter(|_| *ty != Type::Bool)?,
+                range,
+            )?;
+            let (overflows, value) =
+                (self.saved(overflows, range), self.convert(value, &ty, range));
+            let target = Lvalue::new(Place::Memory(address), (*ty).clone());
+            match value {
+                Val::Int(value, _) => self.write(&target, value, range),
+                value => self.write_multiword(&target, value, range),
+            };
+            Some(overflows)
+        });
+        Some(match overflows {
+            Some(overflows) => self.convert(Val::Int(overflows, Type::INT), &Type::Bool, range),
+            None => self
+                .unsupported_value(format!("call of '{name}' with operands of these types"), range),
+        })
+    }
+
+    /// The unpromoted type of an integer expression; a bit-field counts with its width.
+    fn precision(&mut self, at: ExprRef, value: &Val) -> Option<IntTy> {
+        if !matches!(self.ast().expr(at), Expr::Member { .. }) {
+            return value.ty().integer();
         }
-        let ty = *ty;
-        let (left, right) = (self.saved(left, range), self.saved(right, range));
-        let narrow = self.exprs.ty(left).bits <= 32 && self.exprs.ty(right).bits <= 32;
-        let (value, overflows) = if narrow {
-            self.by_wider_type(op, left, right, ty)
-        } else if is_within(self.exprs.ty(left), ty) && is_within(self.exprs.ty(right), ty) {
-            let (left, right) = (self.exprs.cast(left, ty), self.exprs.cast(right, ty));
-            self.by_result(op, left, right)
-        } else {
-            return Some(self.unsupported_value(unsupported_value, range));
-        };
-        let overflows = self.saved(overflows, range);
-        let target = Lvalue::new(Place::Memory(place), Type::Int(ty));
-        self.write(&target, value, range);
-        let truth = self.exprs.truth(overflows);
-        let storage = Type::Bool.storage(self.machine).expect("truth values are stored");
-        Some(Val::Int(self.exprs.cast(truth, storage), Type::Bool))
+        let member = self.unevaluated(|lower| lower.lvalue(at));
+        let ty = member.ty.integer()?;
+        Some(IntTy { bits: member.bits.map_or(ty.bits, |bits| bits.width), ..ty })
+    }
+
+    /// A value that converts to the wrapped result, and whether the exact one is outside of `ty`.
+    fn overflowing(
+        &mut self,
+        op: BinOp,
+        operands: [Val; 2],
+        ty: IntTy,
+        range: Range,
+    ) -> Option<(Val, ExprId)> {
+        let widest = operands[0].ty().integer()?.bits.max(operands[1].ty().integer()?.bits);
+        if let ([Val::Int(left, _), Val::Int(right, _)], 8 | 16 | 32 | 64) = (&operands, ty.bits) {
+            let fits = |operand| match self.exprs.as_const(operand) {
+                Some(value) => ty.wrap(value) == value,
+                None => cfa::exprs::contains(ty, self.exprs.ty(operand)),
+            };
+            if ty.bits >= 32 && fits(*left) && fits(*right) {
+                let [a, b] = [*left, *right].map(|operand| self.exprs.cast(operand, ty));
+                // Unsigned arithmetic wraps without undefined behaviour.
+                let unsigned = IntTy { signed: false, ..ty };
+                let [x, y] = [a, b].map(|operand| self.exprs.cast(operand, unsigned));
+                let value = Val::Int(self.exprs.binary(op, x, y), Type::Int(unsigned));
+                let overflows = self.overflows(op, a, b);
+                return Some((value, self.exprs.truth(overflows)));
+            }
+            if widest <= 32 {
+                let (value, overflows) = self.by_wider_type(op, *left, *right, ty);
+                return Some((Val::Int(value, Type::Int(ty)), overflows));
+            }
+        }
+        Some(self.exact_arithmetic(op, operands, ty, range))
     }
 
     /// Operands of at most 32 bits: 64 bits hold the exact result.
@@ -113,46 +141,6 @@ impl<'a> Lower<'a> {
         let (before, after) = (self.is_negative(exact), self.is_negative(value));
         let sign = self.exprs.cmp(CmpOp::Ne, before, after);
         (value, self.exprs.or(changed, sign))
-    }
-
-    /// Detects overflow from the wrapped result, when operands and result have the same type.
-    fn by_result(&mut self, op: BinOp, left: ExprId, right: ExprId) -> (ExprId, ExprId) {
-        let ty = self.exprs.ty(left);
-        let value = self.exprs.binary(op, left, right);
-        let overflows = match (op, ty.signed) {
-            (BinOp::Add, false) => self.exprs.cmp(CmpOp::Lt, value, left),
-            (BinOp::Sub, false) => self.exprs.cmp(CmpOp::Lt, left, right),
-            (BinOp::Add | BinOp::Sub, true) => {
-                // Overflow flips the sign of the left operand against the direction of the
-                // operation.
-                let minus = self.is_negative(right);
-                let zero = self.exprs.truth_const(op == BinOp::Add);
-                let down = self.exprs.cmp(CmpOp::Eq, minus, zero);
-                let (less, greater) = (
-                    self.exprs.cmp(CmpOp::Lt, value, left),
-                    self.exprs.cmp(CmpOp::Lt, left, value),
-                );
-                self.exprs.ite(down, greater, less)
-            }
-            (_, signed) => {
-                let (zero, one) = (self.exprs.constant(ty, 0), self.exprs.constant(ty, 1));
-                let minus_one = self.exprs.constant(ty, if signed { -1 } else { 0 });
-                let (is_zero, is_minus_one) = (
-                    self.exprs.cmp(CmpOp::Eq, left, zero),
-                    self.exprs.cmp(CmpOp::Eq, left, minus_one),
-                );
-                let special = self.exprs.or(is_zero, is_minus_one);
-                let divisor = self.exprs.ite(special, one, left);
-                let quotient = self.exprs.binary(BinOp::Div, value, divisor);
-                let usual = self.exprs.cmp(CmpOp::Ne, quotient, right);
-                let least = self.exprs.constant(ty, ty.min());
-                let of_minus_one = self.exprs.cmp(CmpOp::Eq, right, least);
-                let never = self.exprs.truth_const(false);
-                let otherwise = self.exprs.ite(is_minus_one, of_minus_one, usual);
-                self.exprs.ite(is_zero, never, otherwise)
-            }
-        };
-        (value, overflows)
     }
 
     fn is_negative(&mut self, value: ExprId) -> ExprId {

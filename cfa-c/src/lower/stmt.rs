@@ -11,7 +11,7 @@ use crate::error::ParseError;
 use crate::types::Type;
 
 use super::loop_sites::Header;
-use super::lvalue::Place;
+use super::lvalue::{Lvalue, Place};
 use super::{Alive, Lower, Scope, Switch, Val};
 
 impl<'a> Lower<'a> {
@@ -310,6 +310,11 @@ impl<'a> Lower<'a> {
     fn return_record(&mut self, value: ExprRef, range: Range) {
         let parts = self.signatures[self.cx.func.index()].ret_parts.clone();
         let ty = self.cx.ret.clone();
+        if let Some(parts) = parts.clone().filter(|_| ty.is_multiword()) {
+            let value = self.value(value);
+            self.write_multiword(&Lvalue::new(Place::Vars(parts, 0), ty), value, range);
+            return;
+        }
         if !matches!(ty, Type::Record(_)) {
             return self.discard(value);
         }

@@ -67,11 +67,17 @@ impl Scanner<'_> {
                 self.blank(start, end);
                 return Ok(());
             }
-            // Complex types are opaque, like types with unsupported attributes.
+            // The grammar lacks these keywords. The syntax tree takes their names from the source.
             b"_Complex" | b"__complex__" | b"__complex" => {
-                let other = LayoutAttribute { other: true, ..LayoutAttribute::default() };
-                self.layout_attributes.push((Self::offset(start), other));
-                self.blank(start, end);
+                self.overwrite(start, end, b"restrict");
+                return Ok(());
+            }
+            b"__real__" | b"__real" | b"__imag__" | b"__imag" => {
+                if src[..start].ends_with(b"/") {
+                    self.edits.replace(Self::offset(start), Self::offset(start), " ");
+                }
+                self.overwrite(start, end, b"*");
+                self.push(Token::Other(b'*', start));
                 return Ok(());
             }
             b"_Noreturn" => {
@@ -85,14 +91,7 @@ impl Scanner<'_> {
                 self.types_as_arguments(start, end)?;
             }
             b"__builtin_offsetof" => self.overwrite(start, end, b"offsetof"),
-            // This type is opaque anyway.
-            b"__int128"
-                if self.is_word(self.previous, &[b"unsigned", b"signed", b"__signed__"]) =>
-            {
-                if let Token::Word(start, end) = self.previous {
-                    self.blank(start, end);
-                }
-            }
+            b"__int128" => self.overwrite(start, end, b"int"),
             word if switches::has_body(word) => self.with_body.push(start),
             b"goto" => self.computed_goto(start, end),
             b"__label__" => return self.local_labels(start, end),

@@ -105,6 +105,10 @@ impl<'a> Builder<'a, '_> {
                 let arg = self.expr(self.required(node, "argument")?)?;
                 let operator = self.required(node, "operator")?;
                 match unary_operator(operator.kind()) {
+                    // `__real__` and `__imag__`.
+                    Some(_) if self.source_of(operator).starts_with('_') => {
+                        Expr::Member { object: arg, field: self.name(operator), arrow: false }
+                    }
                     Some(op) => Expr::Unary(op, arg),
                     None => return self.reject(operator, "an operator"),
                 }

@@ -6,7 +6,7 @@ use crate::ast::{
     Decl, Declarator, Designator, Expr, ExprRef, Field, InitItem, Param, Storage, TypeName,
     TypeSpec,
 };
-use crate::attributes::LayoutAttribute;
+use crate::attributes::{LayoutAttribute, Mode};
 use crate::error::ParseError;
 use crate::qualifiers::Qualifiers;
 use crate::tree::Node;
@@ -68,6 +68,19 @@ impl<'a> Builder<'a, '_> {
     }
 
     fn qualified(&self, spec: TypeSpec<'a>, node: Node<'_>) -> TypeSpec<'a> {
+        let is_complex = qualifier_nodes(node)
+            .any(|word| matches!(self.name(word), "_Complex" | "__complex__" | "__complex"));
+        let spec = if is_complex {
+            let is_implicit =
+                node.child_by_field("type").is_some_and(|ty| self.range(ty).0 == self.range(ty).1);
+            let part = if is_implicit { TypeSpec::Words(vec!["double"]) } else { spec };
+            TypeSpec::Attributed(
+                part.into(),
+                LayoutAttribute { mode: Some(Mode::Complex), ..Default::default() },
+            )
+        } else {
+            spec
+        };
         let qualifiers = self.qualifiers(node);
         if qualifiers == Qualifiers::default() {
             spec

@@ -102,7 +102,7 @@ fn functions_of_the_library() {
 #[test]
 fn results_that_are_not_modelled() {
     check_body(
-        "extern double sin(double), fmin(double, double); extern int log(int); long double l = 1; double d = nondet_int(); \
+        "extern double sin(double), fmin(double, double); extern int log(int); _Float128 l = 1; double d = nondet_int(); \
          double e = sin(d); e = fmin(d, e); x = log(3); d = l;",
         expect![[r#"
             main(): n7 .. n20
@@ -125,7 +125,7 @@ fn results_that_are_not_modelled() {
               n15 -> n16: e = __tmp3
               n16: call log
               n16 -> n17: x = ? (result of 'log')
-              n17 -> n18: unsupported: long double value
+              n17 -> n18: unsupported: extended floating-point value
               n18 -> n19: d = __tmp4
               n19 -> n20: __ret = 0
         "#]],

@@ -129,7 +129,7 @@ fn names_of_the_compiler() {
 }
 
 #[test]
-fn other_modes_of_rounding() {
-    let text = "extern int fesetround(int); int main(int x) { fesetround(0x400); if (0.1 + x < 0.3) reach_error(); }";
-    assert_eq!(found(text).0, ["call of 'fesetround' of the C library, which is not modelled"]);
+fn floating_point_traps() {
+    let text = "extern int feenableexcept(int); int main(int x) { feenableexcept(8); if (0.1 + x < 0.3) reach_error(); }";
+    assert_eq!(found(text).0, ["call of 'feenableexcept' of the C library, which is not modelled"]);
 }

@@ -20,6 +20,9 @@ impl Lower<'_> {
         right: Val,
         range: Range,
     ) -> Val {
+        if left.is_multiword() || right.is_multiword() {
+            return self.multiword_arithmetic(op, left, right, range);
+        }
         if !self.checks.faults.is_empty() && self.file < self.library {
             match (&left, &right) {
                 (
@@ -97,7 +100,7 @@ impl Lower<'_> {
     }
 
     /// Whether the mathematical result of `+`, `-` or `*` is outside of the operands' type.
-    pub(super) fn overflows(&mut self, op: BinOp, a: ExprId, b: ExprId) -> ExprId {
+    pub(in crate::lower) fn overflows(&mut self, op: BinOp, a: ExprId, b: ExprId) -> ExprId {
         let ty = self.exprs.ty(a);
         let (min, max) = (ty.min(), ty.max());
         match (op, self.exprs.as_const(a), self.exprs.as_const(b)) {
@@ -217,6 +220,7 @@ impl Lower<'_> {
 
     /// Guards an implicit conversion.
     pub(in crate::lower) fn check_conversion(&mut self, value: &Val, to: &Type, range: Range) {
+        self.check_int128_conversion(value, to, range);
         if let (Val::Int(value, Type::Int(_)), Type::Int(to)) = (value, to) {
             self.check_narrowing(*value, *to, range);
         }

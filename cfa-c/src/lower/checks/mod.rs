@@ -30,6 +30,7 @@ use self::lifetimes::Local;
 pub(super) use self::subscripts::Use;
 use super::{Lower, Val};
 use crate::ast::{Expr, ExprRef, Range, Unary};
+use crate::types::Type;
 
 /// What the value that is assigned to a marker variable stands for.
 #[derive(Clone, Copy, Debug)]
@@ -199,12 +200,18 @@ impl Lower<'_> {
             && (self.cx.name.starts_with("str") || &*self.cx.name == "__number")
             && matches!(self.ast().expr(at), Index(..) | Expr::Unary(..));
         if (self.is_checked(Fault::UninitializedRead) || inspects_string)
-            && let Val::Int(value, _) = *value
+            && matches!(
+                value,
+                Val::Int(..) | Val::Aggregate(_, Type::Int128 { .. } | Type::Float(..))
+            )
             && let Ident(_) | Index(..) | Member { .. } | Call(..) | Expr::Unary(Unary::Deref, _) =
                 self.ast().expr(at)
             && !self.checks.unread.contains(&self.span(self.expr_range(at)))
         {
-            self.check_initialised(value, self.expr_range(at));
+            let range = self.expr_range(at);
+            for word in self.words(value.clone(), range) {
+                self.check_initialised(word, range);
+            }
         }
     }
 

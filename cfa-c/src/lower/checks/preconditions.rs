@@ -146,7 +146,7 @@ impl<'a> Lower<'a> {
         };
         let has_pointer = values.iter().any(|value| {
             value.pointee().is_some()
-                || matches!(value, Val::Aggregate(..) | Val::Int(_, Type::VaList))
+                || matches!(value, Val::Aggregate(_, Type::Record(_)) | Val::Int(_, Type::VaList))
         });
         if in_library {
             self.check_preconditions(call, values);
