@@ -12,6 +12,9 @@ pub(crate) enum Annotation {
     Alias(Range),
     /// `int f(void) __asm__("g");`, with the location of `g`.
     Label(Range),
+    /// `cleanup(f)`, with the offset of `f`.
+    Cleanup(u32),
+    Hook(Hook),
     Weak,
     Common,
     Noreturn,
@@ -25,9 +28,15 @@ pub(crate) enum Annotation {
     Unsupported(String),
 }
 
+/// The attribute `constructor` or `destructor`.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Hook {
+    pub(crate) at_exit: bool,
+    pub(crate) priority: u64,
+}
+
 /// Unsupported attributes that implicitly change the program's behaviour.
-const UNSUPPORTED: [&str; 7] =
-    ["constructor", "destructor", "cleanup", "ifunc", "weakref", "ms_struct", "symver"];
+const UNSUPPORTED: [&str; 4] = ["ifunc", "weakref", "ms_struct", "symver"];
 
 /// Sections whose content is called at the start or end of a program.
 const SECTIONS: [&str; 7] =
@@ -65,11 +74,33 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotati
             }
             _ => words
                 .iter()
-                .filter_map(|word| attribute(word.trim_matches('_'), &string, last))
+                .filter_map(|word| {
+                    let after = word.as_ptr().addr() - text.as_ptr().addr() + word.len();
+                    let name = word.trim_matches('_');
+                    implicit_call(name, &text[after..], end)
+                        .or_else(|| attribute(name, &string, last))
+                })
                 .for_each(add),
         }
     }
     links
+}
+
+/// Parses an attribute that calls a function. `rest` follows its name and ends at the offset `end`.
+fn implicit_call(name: &str, rest: &str, end: usize) -> Option<Annotation> {
+    let operand = rest.trim_start().strip_prefix('(').map(str::trim_start);
+    let found = match name {
+        "cleanup" => operand.map(|operand| Annotation::Cleanup((end - operand.len()) as u32)),
+        "constructor" | "destructor" => operand
+            .map_or(Some(u16::MAX.into()), |operand| {
+                crate::attributes::constant(operand.split_once(')')?.0)
+            })
+            .map(|priority| Annotation::Hook(Hook { at_exit: name == "destructor", priority })),
+        _ => return None,
+    };
+    found.or_else(|| {
+        Some(Annotation::Unsupported(format!("this operand of the attribute '{name}'")))
+    })
 }
 
 fn attribute(name: &str, string: &str, last: Range) -> Option<Annotation> {
@@ -144,7 +175,7 @@ mod tests {
         assert_eq!(links("int x __attribute__((aligned(weak) /* weak */));"), []);
         assert_eq!(
             links("__attribute__((constructor(101))) void f(void) {}"),
-            [Annotation::Unsupported("the attribute 'constructor'".into())]
+            [Annotation::Hook(Hook { at_exit: false, priority: 101 })]
         );
         assert_eq!(
             links("#pragma weak f = g\n#pragma omp weak\n"),

@@ -5,8 +5,9 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::annotations::Annotation;
+use crate::annotations::{Annotation, Hook};
 use crate::attributes::LayoutAttribute;
+use crate::error::ParseError;
 use crate::qualifiers::Qualifiers;
 
 /// Index of an expression in [`Ast::exprs`].
@@ -301,6 +302,12 @@ pub(crate) struct Ast<'a> {
     pub(crate) links: Vec<(u32, Annotation)>,
     /// The annotations of declarators, by the offset of the declared name.
     pub(crate) annotations: FxHashMap<u32, Vec<Annotation>>,
+    /// The constructors and destructors.
+    pub(crate) hooks: Vec<(&'a str, Hook)>,
+    /// The call `f(&x)` of each `cleanup(f)`, by the offset of the declared name `x`.
+    pub(crate) cleanups: FxHashMap<u32, ExprRef>,
+    /// The syntax errors in function bodies, which have been left empty.
+    pub(crate) errors: Vec<ParseError>,
 }
 
 impl<'a> Ast<'a> {

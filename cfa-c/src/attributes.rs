@@ -107,7 +107,7 @@ fn parts(text: &str) -> Vec<&str> {
 }
 
 /// Evaluates an expression of literals, parentheses, `*`, `+`, `-` and `<<`; `None` otherwise.
-fn constant(text: &str) -> Option<u64> {
+pub(crate) fn constant(text: &str) -> Option<u64> {
     let mut at = 0;
     let value = sum(text.as_bytes(), &mut at, 0)?;
     blanks(text.as_bytes(), &mut at);

@@ -37,9 +37,9 @@ pub enum LoadError {
 }
 
 /// A syntax error whose byte offset is not yet resolved to a source location.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct ParseError {
-    at: u32,
+    pub(crate) at: u32,
     pub(crate) construct: String,
     advice: String,
 }

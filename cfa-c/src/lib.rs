@@ -23,6 +23,7 @@
 //! | `types`, `qualifiers`, `layout`, `literals` | C types, System V layout, constants |
 //! | `static_assertions` | static assertions about the data model |
 //! | `symbols` | linkage and ELF symbol resolution |
+//! | `reachability` | removal of unreachable definitions |
 //! | `library` | libc models written in C |
 //! | `lower` | translation to CFA edges, builtins, evaluation order, tail recursion |
 //! | `memory` | points-to analysis, memory regions, dependence on object placement |
@@ -42,6 +43,7 @@ mod parse;
 mod prefix_notation;
 mod prepass;
 mod qualifiers;
+mod reachability;
 mod repair;
 mod static_assertions;
 mod symbols;
@@ -110,10 +112,43 @@ pub fn syntax_around(text: &str, holes: &[std::ops::Range<usize>]) -> Option<Vec
 }
 
 fn read<'a>(text: &'a str, grammar: &grammar::Grammar) -> Result<ast::Ast<'a>, error::ParseError> {
-    let tree = parse::parse(text, grammar)?;
+    read_without(text, &[], grammar)
+}
+
+/// Parses a file as if the function bodies `skipped` were empty.
+fn read_without<'a>(
+    text: &'a str,
+    skipped: &[ast::Range],
+    grammar: &grammar::Grammar,
+) -> Result<ast::Ast<'a>, error::ParseError> {
+    let tree = parse::parse(text, skipped, grammar)?;
     let mut ast = syntax::build(&tree, text)?;
     library::forget_inline_copies(&mut ast, text);
     Ok(ast)
+}
+
+/// Parses a file, deferring the syntax errors in function bodies.
+fn read_with_recovery<'a>(
+    text: &'a str,
+    grammar: &grammar::Grammar,
+) -> Result<ast::Ast<'a>, error::ParseError> {
+    /// Each error costs another parse of the file.
+    const MAX_ERRORS: usize = 64;
+    let (mut skipped, mut errors) = (Vec::new(), Vec::new());
+    loop {
+        let error = match read_without(text, &skipped, grammar) {
+            Ok(ast) => return Ok(ast::Ast { errors, ..ast }),
+            Err(error) => error,
+        };
+        let bodies = prepass::scan(text)?.bodies;
+        match bodies.into_iter().find(|body| (body.0..body.1).contains(&error.at)) {
+            Some(body) if errors.len() < MAX_ERRORS && !skipped.contains(&body) => {
+                skipped.push(body)
+            }
+            _ => return Err(error),
+        }
+        errors.push(error);
+    }
 }
 
 /// Parses, links and lowers preprocessed translation units, given in link order.
@@ -124,20 +159,45 @@ fn read<'a>(text: &'a str, grammar: &grammar::Grammar) -> Result<ast::Ast<'a>, e
 /// and files of 2 GiB or more. A construct that parses but is not modelled is not an error: it
 /// becomes an [`Unsupported`](cfa::ir::Op::Unsupported) edge.
 pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
+    link(sources, options, |_, _| {})
+}
+
+/// Like [`load`], but without the definitions that the entry function, constructors and destructors
+/// cannot reach by a call or an address.
+///
+/// # Errors
+///
+/// Those of [`load`], except for syntax errors in the bodies of unreachable functions.
+pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
+    link(sources, options, reachability::prune)
+}
+
+fn link(
+    sources: &[Source],
+    options: &Options,
+    prune: for<'a> fn(&mut [ast::Ast<'a>], &symbols::Symbols<'a>),
+) -> Result<Program, LoadError> {
     let grammar = grammar::Grammar::new();
     let mut parsed = Vec::new();
     for source in sources {
         if source.text.len() >= 1 << 31 {
             return Err(LoadError::TooLong(source.name.clone()));
         }
-        let ast = read(&source.text, &grammar)
+        let ast = read_with_recovery(&source.text, &grammar)
             .map_err(|error| error.locate(source, options.line_markers))?;
         ast.static_asserts
             .iter()
             .try_for_each(|range| static_assertions::check(source, *range, options))?;
         parsed.push(ast);
     }
-    let symbols = symbols::Symbols::resolve(sources, &parsed, options)?;
+    let symbols = symbols::Symbols::resolve(sources, &parsed, options);
+    symbols.iter().for_each(|symbols| prune(&mut parsed, symbols));
+    for (source, ast) in sources.iter().zip(&parsed) {
+        if let Some(error) = ast.errors.first() {
+            return Err(error.clone().locate(source, options.line_markers));
+        }
+    }
+    let symbols = symbols?;
     let library = library::source(&parsed, &symbols);
     let mut all = sources.to_vec();
     all.extend(library);

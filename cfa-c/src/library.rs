@@ -128,6 +128,13 @@ fn callees(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
+/// The symbols that models use and that a program may define, such as `malloc`.
+pub(crate) fn imports() -> impl Iterator<Item = &'static str> {
+    let known = definitions();
+    let called = CHUNKS.iter().flat_map(|text| callees(text));
+    called.filter(move |name| !known.contains_key(name)).chain(names::GLOBALS.map(|(name, _)| name))
+}
+
 fn is_separator(c: char) -> bool {
     !c.is_ascii_alphanumeric() && c != '_'
 }

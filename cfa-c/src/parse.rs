@@ -32,19 +32,29 @@ pub(crate) struct Parsed<'g> {
     pub(crate) typeofs: Option<Box<Parsed<'g>>>,
 }
 
-pub(crate) fn parse<'g>(source: &str, grammar: &'g Grammar) -> Result<Parsed<'g>, ParseError> {
-    parse_with(source, &[], grammar, 0)
+/// Parses a source as if the function bodies `skipped` were empty.
+pub(crate) fn parse<'g>(
+    source: &str,
+    skipped: &[(u32, u32)],
+    grammar: &'g Grammar,
+) -> Result<Parsed<'g>, ParseError> {
+    parse_with(source, skipped, &[], grammar, 0)
 }
 
 /// Parses a source with predeclared typedef names. `depth` is the nesting depth of `typeof`.
 fn parse_with<'s, 'g>(
     source: &'s str,
+    skipped: &[(u32, u32)],
     known: &[&'s str],
     grammar: &'g Grammar,
     depth: u32,
 ) -> Result<Parsed<'g>, ParseError> {
-    let prepass = prepass::scan(source)?;
+    let mut prepass = prepass::scan(source)?;
     let mut edits = prepass.edits;
+    for &(start, end) in skipped {
+        edits.replace(start, end, &format!("{{{}}}", " ".repeat((end - start) as usize - 2)));
+        prepass.typeofs.retain(|(at, ..)| !(start as usize..end as usize).contains(at));
+    }
     let mut parser = Parser::new();
     parser.set_language(&grammar.language).expect("the grammar fits this tree-sitter");
     for _ in 0..MAX_ITERATIONS {
@@ -66,7 +76,7 @@ fn parse_with<'s, 'g>(
             // On failure the types stay unknown, which matters only if such a value is used.
             let inner = fragments(source, &typeofs).filter(|_| depth < 8);
             let typeofs = inner
-                .and_then(|inner| parse_with(&inner, &names, grammar, depth + 1).ok())
+                .and_then(|inner| parse_with(&inner, &[], &names, grammar, depth + 1).ok())
                 .map(Box::new);
             return Ok(Parsed {
                 tree,

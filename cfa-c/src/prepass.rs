@@ -40,6 +40,8 @@ pub(crate) struct Prepass {
     pub(crate) static_asserts: Vec<(u32, u32)>,
     /// The `__label__` declarations.
     pub(crate) labels: Vec<LocalLabels>,
+    /// The ranges of function bodies.
+    pub(crate) bodies: Vec<(u32, u32)>,
 }
 
 pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
@@ -54,6 +56,7 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
         typeofs: Vec::new(),
         attributes: Vec::new(),
         labels: Vec::new(),
+        bodies: Vec::new(),
         with_body: Vec::new(),
         typedefs: FxHashSet::default(),
         typedef_at: None,
@@ -73,10 +76,21 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
         attributes,
         labels,
         static_asserts,
+        bodies,
         ..
     } = scanner;
     let links = annotations::read(source, &attributes);
-    Ok(Prepass { base, edits, layout_attributes, packs, typeofs, links, labels, static_asserts })
+    Ok(Prepass {
+        base,
+        edits,
+        layout_attributes,
+        packs,
+        typeofs,
+        links,
+        labels,
+        static_asserts,
+        bodies,
+    })
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -116,6 +130,7 @@ struct Scanner<'s> {
     /// The ranges of attributes, assembler labels and pragmas.
     attributes: Vec<(usize, usize)>,
     labels: Vec<LocalLabels>,
+    bodies: Vec<(u32, u32)>,
     /// The offsets of statements that have a substatement.
     with_body: Vec<usize>,
     /// The names that plain typedefs have declared so far, anywhere.
@@ -384,8 +399,9 @@ impl Scanner<'_> {
                     self.block_ends(closed.map_or(0, |open| open.at));
                 }
                 if self.open.is_empty()
-                    && closed.is_some_and(|open| open.what == BracketContext::Body)
+                    && let Some(open) = closed.filter(|open| open.what == BracketContext::Body)
                 {
+                    self.bodies.push((Self::offset(open.at), Self::offset(self.at + 1)));
                     token = Token::Start;
                 }
             }

@@ -108,8 +108,18 @@ impl Input {
     }
 }
 
+/// Loads what the entry function can reach.
 pub(crate) fn load(sources: &[Source], options: &Options) -> Result<Arc<Program>, Failure> {
-    let program = cfa_c::load(sources, options).map(Arc::new);
+    loaded(cfa_c::load_reachable(sources, options))
+}
+
+/// Loads all definitions, for tasks that refer to the source text.
+pub(crate) fn load_all(sources: &[Source], options: &Options) -> Result<Arc<Program>, Failure> {
+    loaded(cfa_c::load(sources, options))
+}
+
+fn loaded(program: Result<Program, cfa_c::LoadError>) -> Result<Arc<Program>, Failure> {
+    let program = program.map(Arc::new);
     program.map_err(|error| Failure::Input(format!("Parsing failed: {error}")))
 }
 

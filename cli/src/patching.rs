@@ -169,7 +169,7 @@ impl<'a> Job<'a> {
         let input = Input::read(&args.programs, &selection, &config)?;
         let originals = args.programs.iter().map(|p| input::read(p)).collect::<Result<_, _>>()?;
         let options = cfa::Options { loop_sites: true, ..input.options.clone() };
-        let program = input::load(&input.sources, &options)?;
+        let program = input::load_all(&input.sources, &options)?;
         let task = Task::new(program.clone(), program.targets(&input.property), config.clone());
         let mut loops = Loops::new(&program, &task.targets, Purpose::Emission);
         if args.strategies.is_some() && config.loop_strategies.contains(&Strategy::Invariant) {
@@ -315,7 +315,8 @@ impl<'a> Job<'a> {
     }
 
     fn verify(&self, name: &str, text: String) -> Result<(), Failure> {
-        let program = input::load(&[cfa::Source { name: name.into(), text }], &self.input.options)?;
+        let program =
+            input::load_all(&[cfa::Source { name: name.into(), text }], &self.input.options)?;
         let verifier =
             Verifier { until: Until::FirstViolation, ..Verifier::new(self.config.clone()) };
         let checks = Check::all(&program, &self.input.property);

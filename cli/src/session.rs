@@ -55,7 +55,9 @@ impl Session {
     pub(crate) fn run(&self) -> Result<Reply, Failure> {
         let Self { args, input, config, .. } = self;
         self.monitor.lock().status = "reading the program".into();
-        let program = &input::load(&input.sources, &input.options)?;
+        let needs_all = args.dump.is_some() || args.validate_witness.is_some();
+        let load = if needs_all { input::load_all } else { input::load };
+        let program = &load(&input.sources, &input.options)?;
         Ok(Reply::Text(match (args.dump, &args.validate_witness) {
             (Some(Dump::Cfa), _) if !config.summarize => dump::write(program, args.format),
             (Some(Dump::Cfa), _) if args.format == DumpFormat::Text => {

@@ -59,6 +59,8 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
         caveats.push("LeakSanitizer does not report objects that are still reachable".into());
     }
     let mut flags = fault.map(sanitizers::flags).unwrap_or_default();
+    // Unreachable code may refer to symbols that nothing defines.
+    flags.extend(["-ffunction-sections", "-fdata-sections", "-Wl,--gc-sections"]);
     // The option would turn the sanitizer's arithmetic checks off.
     if !matches!(
         fault.map(Fault::category),

@@ -86,6 +86,10 @@ impl<'a> Lower<'a> {
             let call = |func| Call { name, func, args, evaluated: None, usage, range };
             match func {
                 Some((Some(func), _)) => return self.call_body(func, &call(Some(func))),
+                Some((None, _)) if self.symbols.definition(self.file, name).is_some() => {
+                    let what = format!("call of '{name}', whose definition is not linked");
+                    return self.unsupported_value(what, range);
+                }
                 Some((None, func)) => return self.call_external(&call(func)),
                 None => {}
             }
@@ -124,7 +128,7 @@ impl<'a> Lower<'a> {
         let values = self.arguments(args, &ty.params, range);
         self.unsequenced(begin, middle, (&[callee], &values), &between, range);
         let result = match &ty.ret {
-            Type::Record(_) => Some(self.temporary_place(&ty.ret)),
+            Type::Record(_) => Some(self.value_place(&ty.ret, range)),
             ret => ret.storage(self.machine).map(|_| {
                 let var = self.typed_temporary(ret);
                 Place::Vars([Slot { offset: 0, var }].into(), 0)
@@ -297,8 +301,13 @@ impl<'a> Lower<'a> {
                 _ if ty.storage(self.machine).is_some() => {
                     passed.push(self.convert_int(value, ty, range))
                 }
+                Val::Aggregate(Place::Memory(address), from_ty)
+                    if self.is_large(ty) && self.interchangeable(&from_ty, ty) =>
+                {
+                    passed.push(address)
+                }
                 Val::Aggregate(from, from_ty)
-                    if self.interchangeable(&from_ty, ty) && !slots.is_empty() =>
+                    if self.interchangeable(&from_ty, ty) && !self.is_large(ty) =>
                 {
                     for slot in slots.iter() {
                         let place = self.offset_place(&from, slot.offset);
@@ -308,9 +317,10 @@ impl<'a> Lower<'a> {
                     }
                 }
                 _ if slots.is_empty() && !matches!(ty, Type::Record(_)) => {}
+                Val::Opaque(_, why) => return self.unsupported_value(why.to_string(), range),
                 _ => {
                     return self.unsupported_value(
-                        format!("argument of '{name}' that is a large structure"),
+                        format!("argument of '{name}' of an incompatible type"),
                         range,
                     );
                 }
@@ -319,11 +329,22 @@ impl<'a> Lower<'a> {
         if signature.arguments.is_some() {
             passed.push(self.variable_arguments(others, range));
         }
+        let large = signature.ret_address.map(|_| self.temporary_object(&signature.ret, range));
+        match large {
+            Some(Place::Memory(address)) => passed.push(address),
+            Some(_) => {
+                return self.unsupported_value("object exceeding the address space".into(), range);
+            }
+            None => {}
+        }
         self.call_site(&name, range);
         let result =
             signature.ret.storage(self.machine).map(|_| self.typed_temporary(&signature.ret));
         self.emit(Op::Call { callee: func, args: passed, result }, range);
         self.forget_lists(&lists, range);
+        if let Some(place) = large {
+            return Val::Aggregate(place, signature.ret);
+        }
         match (result, signature.ret_parts) {
             (Some(var), _) => self.read(var, &signature.ret),
             (None, Some(parts)) => {

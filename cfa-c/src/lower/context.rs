@@ -40,6 +40,8 @@ pub(super) struct Cx<'a> {
     pub(super) ret_var: Option<VarId>,
     /// The hidden parameter for variadic arguments, if they can be read.
     pub(super) arguments: Option<VarId>,
+    /// The hidden parameter for a large result.
+    pub(super) ret_address: Option<VarId>,
     pub(super) exit: NodeId,
     pub(super) labels: FxHashMap<LabelName<'a>, Label>,
     pub(super) breaks: Vec<NodeId>,
@@ -49,6 +51,7 @@ pub(super) struct Cx<'a> {
     /// A parent-pointer tree of declarations: predecessor in scope, depth and lifetime start.
     pub(super) declarations: Vec<(Alive, u32, Rc<LifetimeStart>)>,
     pub(super) alive: Alive,
+    pub(super) cleanups: Vec<super::implicit_calls::Cleanup>,
     /// Pending gotos: source node, target label, locals in scope.
     pub(super) gotos: Vec<(NodeId, LabelName<'a>, Alive, Range)>,
     /// The labels whose addresses are taken, with the addresses.
@@ -72,6 +75,7 @@ impl Cx<'_> {
             ret,
             ret_var,
             arguments: None,
+            ret_address: None,
             exit,
             labels: FxHashMap::default(),
             breaks: Vec::new(),
@@ -80,6 +84,7 @@ impl Cx<'_> {
             temporaries: 0,
             declarations: vec![(0, 0, LifetimeStart::Nothing.into())],
             alive: 0,
+            cleanups: Vec::new(),
             gotos: Vec::new(),
             label_addresses: Vec::new(),
             computed_gotos: Vec::new(),

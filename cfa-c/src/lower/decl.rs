@@ -240,7 +240,10 @@ impl<'a> Lower<'a> {
                     self.static_init(&binding, false, *init, *range);
                     self.protect_constant(name, &binding);
                 }
-                (Storage::None, ty) => self.local(name, ty, *init, *range),
+                (Storage::None, ty) => {
+                    self.local(name, ty, *init, *range);
+                    self.register_cleanup(name_range.0);
+                }
             }
         }
     }

@@ -58,7 +58,7 @@ impl<'a> Lower<'a> {
                 let base = self.spec_type(&to.spec);
                 let to = self.declarator_type(base, &to.declarator);
                 let value = self.value(*arg);
-                self.convert(value, &to, range)
+                self.cast(value, &to, range)
             }
             Expr::SizeofValue(arg) => {
                 let mut ty = self.type_of(*arg);

@@ -35,6 +35,14 @@ impl<'a> Lower<'a> {
             let full = format!("{name}::{param}");
             let slots = match self.typed_var(&full, ty, VarScope::Local(func), false) {
                 Some(var) => [Slot { offset: 0, var }].into(),
+                None if self.is_large(ty) => {
+                    let (full, word) = (format!("{name}::&{param}"), self.machine.size_type());
+                    [Slot {
+                        offset: 0,
+                        var: self.new_var(&full, word, VarScope::Local(func), true),
+                    }]
+                    .into()
+                }
                 None => {
                     let parts = leaves(ty, &self.records, self.machine, PARTS).unwrap_or_default();
                     self.slots(&full, &parts, VarScope::Local(func))
@@ -49,6 +57,9 @@ impl<'a> Lower<'a> {
         });
         let ret_name = format!("{name}::__ret");
         let ret = self.typed_var(&ret_name, &ty.ret, VarScope::Local(func), true);
+        let ret_address = self.is_large(&ty.ret).then(|| {
+            self.new_var(&format!("{name}::(result)"), size_type, VarScope::Local(func), true)
+        });
         let ret_parts = match &ty.ret {
             Type::Record(_) => leaves(&ty.ret, &self.records, self.machine, PARTS)
                 .map(|parts| self.slots(&ret_name, &parts, VarScope::Global)),
@@ -62,6 +73,7 @@ impl<'a> Lower<'a> {
             .iter()
             .flat_map(|slots| slots.iter().map(|slot| slot.var))
             .chain(arguments)
+            .chain(ret_address)
             .collect();
         function.ret = ret;
         function.body = Some(Body { entry, exit });
@@ -79,6 +91,7 @@ impl<'a> Lower<'a> {
         signature.variadic = ty.variadic;
         signature.arguments = arguments;
         signature.ret_parts = ret_parts;
+        signature.ret_address = ret_address;
     }
 
     pub(super) fn function(
@@ -100,13 +113,19 @@ impl<'a> Lower<'a> {
         self.enter_function(pending.params, pending.range);
         self.cx.start = pending.range.0;
         self.cx.arguments = signature.arguments.filter(|_| !is_main);
+        self.cx.ret_address = signature.ret_address.filter(|_| !is_main);
         for (param, (ty, slots)) in
             pending.params.iter().zip(signature.params.iter().zip(&signature.vars))
         {
             if let Some((name, range)) = param.declarator.name() {
                 self.qualify(&param.spec, &param.declarator, None);
+                // No caller provides the object.
+                let slots = if is_main && self.is_large(ty) { &Rc::default() } else { slots };
                 self.parameter(name, param, ty, slots, range);
             }
+        }
+        if is_main {
+            self.run_hooks(false, (pending.range.0, pending.range.0));
         }
         self.stmt(pending.body)?;
         self.scopes.pop();
@@ -156,14 +175,20 @@ impl<'a> Lower<'a> {
         let scalar = ty.storage(self.machine).is_some();
         let in_variables = !taken && (scalar || split(&ty, &self.records, self.machine).is_some());
         let binding = match slots.as_ref() {
-            [] => Binding::Opaque(ty),
+            [] if leaves(&ty, &self.records, self.machine, 0).is_none() => Binding::Opaque(ty),
             [slot, ..] if in_variables && scalar => Binding::Var(slot.var, ty),
             _ if in_variables => Binding::Place(Place::Vars(slots.clone(), 0), ty),
             _ => {
                 let (binding, lifetime) = self.local_binding(name, ty, true, true, self.cx.start);
                 self.start_lifetime(&lifetime, true, range);
                 if let Binding::Place(place, ty) = &binding {
-                    self.copy(place, &Place::Vars(slots.clone(), 0), ty, range);
+                    let from = match self.is_large(ty) {
+                        true => {
+                            Place::Memory(self.exprs.var(slots[0].var, self.machine.size_type()))
+                        }
+                        false => Place::Vars(slots.clone(), 0),
+                    };
+                    self.copy(place, &from, ty, range);
                 }
                 binding
             }

@@ -285,7 +285,7 @@ impl<'a> Lower<'a> {
 
     /// Whether the program may register exit handlers.
     pub(super) fn has_exit_handlers(&self) -> bool {
-        self.library_function("__run_exit_handlers").is_some()
+        self.library_function("__run_exit_handlers").is_some() || self.has_destructors()
     }
 
     /// Runs the handlers that a call of the non-returning function `name` runs.
@@ -293,12 +293,19 @@ impl<'a> Lower<'a> {
         const RUNNERS: [&str; 2] = ["__run_exit_handlers", "__run_quick_exit_handlers"];
         match cfa::plain_name(name) {
             "exit" | "pthread_exit" | "thrd_exit" => {
-                self.call_if_linked(RUNNERS[0], Vec::new(), range)
+                self.call_if_linked(RUNNERS[0], Vec::new(), range);
+                self.run_hooks(true, range);
             }
             "quick_exit" => self.call_if_linked(RUNNERS[1], Vec::new(), range),
             _ if NORETURN.contains(&name) => {}
             // It may end the process by either function, or by neither.
             _ => {
+                if self.has_destructors() {
+                    self.unsupported(
+                        format!("call of '{name}', which may run the destructors"),
+                        range,
+                    );
+                }
                 for runner in RUNNERS {
                     let Some(func) = self.library_function(runner) else { continue };
                     let what = format!("whether '{name}' runs the exit handlers").into();

@@ -29,7 +29,7 @@ impl<'a> Lower<'a> {
         self.symbols.key(self.file, name)
     }
 
-    fn symbol_binding(&self, key: SymbolKey<'a>) -> Option<&Binding> {
+    pub(super) fn symbol_binding(&self, key: SymbolKey<'a>) -> Option<&Binding> {
         if key.unit.is_some() { self.internals.get(&key) } else { self.externals.get(key.name) }
     }
 
@@ -81,6 +81,7 @@ impl<'a> Lower<'a> {
                 params: ty.params.clone(),
                 vars: Vec::new(),
                 ret_parts: None,
+                ret_address: None,
                 variadic: ty.variadic,
                 arguments: None,
                 unspecified: ty.unspecified,

@@ -7,6 +7,7 @@
 //! use becomes an [`Op::Unsupported`] edge.
 
 mod addresses;
+mod aggregates;
 mod assertion;
 mod assign;
 mod assumptions;
@@ -26,6 +27,7 @@ mod function;
 mod globals;
 mod havoc;
 mod heap;
+mod implicit_calls;
 mod init;
 mod intrinsic;
 mod labels;
@@ -134,6 +136,8 @@ struct Signature {
     vars: Vec<Rc<[Slot]>>,
     /// The global variables that pass the parts of a returned structure.
     ret_parts: Option<Rc<[Slot]>>,
+    /// The hidden parameter for a large result.
+    ret_address: Option<VarId>,
     variadic: bool,
     /// The hidden parameter of a definition that reads its variadic arguments.
     arguments: Option<VarId>,

@@ -353,6 +353,10 @@ impl<'a> Lower<'a> {
             let expr = self.exprs.ite(cond, a, b);
             return Val::Int(self.bounded(expr, range), ty);
         }
+        let place = match &yes_value {
+            Val::Aggregate(_, ty) => Some(self.value_place(ty, range)),
+            _ => None,
+        };
         self.branch(cond, yes_start, no_start);
         if let Some(ty) = result {
             self.cur = yes_end;
@@ -366,8 +370,8 @@ impl<'a> Lower<'a> {
         }
         if let (Val::Aggregate(a, ty), Val::Aggregate(b, other)) = (&yes_value, &no_value)
             && ty == other
+            && let Some(place) = place
         {
-            let place = self.temporary_place(ty);
             self.cur = yes_end;
             self.copy(&place, a, ty, range);
             let yes_end = std::mem::replace(&mut self.cur, no_end);

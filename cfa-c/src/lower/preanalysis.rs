@@ -84,6 +84,7 @@ impl<'a> Preanalysis<'a> {
         calls: &mut FxHashMap<SymbolKey<'a>, Calls<'a>>,
     ) {
         let symbols = self.symbols;
+        self.valued.extend(ast.hooks.iter().map(|(name, _)| symbols.key(file, name).name));
         let locals = locals_of(ast, functions);
         let mut called = vec![false; ast.exprs.len()];
         // The `&` expressions that do not count as taking an address.

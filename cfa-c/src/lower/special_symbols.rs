@@ -84,11 +84,17 @@ impl Lower<'_> {
 
     /// The unsupported constructs that stop the program before it starts.
     pub(super) fn implicit_code(&self) -> impl Iterator<Item = (Op, Span)> {
-        (0..).zip(self.asts).flat_map(|(file, ast)| {
+        let has_sites = self.sites.wanted();
+        (0..).zip(self.asts).flat_map(move |(file, ast)| {
             ast.links.iter().filter_map(move |(at, link)| {
-                let Annotation::Unsupported(what) = link else { return None };
+                let what = match link {
+                    Annotation::Unsupported(what) => what.as_str(),
+                    // A summary of a loop cannot reproduce the calls on its exits.
+                    Annotation::Cleanup(_) if has_sites => "the attribute 'cleanup'",
+                    _ => return None,
+                };
                 Some((
-                    Op::Unsupported { construct: what.as_str().into() },
+                    Op::Unsupported { construct: what.into() },
                     Span { file, start: *at, end: *at },
                 ))
             })

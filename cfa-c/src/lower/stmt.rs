@@ -11,7 +11,6 @@ use crate::error::ParseError;
 use crate::types::Type;
 
 use super::loop_sites::Header;
-use super::lvalue::Place;
 use super::{Alive, Lower, Scope, Switch, Val};
 
 impl<'a> Lower<'a> {
@@ -32,6 +31,7 @@ impl<'a> Lower<'a> {
         ) {
             self.scopes.push(Scope::of(range));
         }
+        self.clean_up_before(self.ast().stmt(at));
         match self.ast().stmt(at) {
             Stmt::Empty => {}
             Stmt::Expr(expr) => self.discard(*expr),
@@ -42,7 +42,7 @@ impl<'a> Lower<'a> {
                 for stmt in stmts {
                     self.stmt(*stmt)?;
                 }
-                self.scopes.pop();
+                self.leave_block();
                 self.cx.alive = alive;
             }
             Stmt::If(arms, otherwise) => self.if_chain(arms, *otherwise, range)?,
@@ -207,7 +207,7 @@ impl<'a> Lower<'a> {
         self.edge(self.cur, head, Op::Skip, range);
         self.end_site();
         self.cur = after;
-        self.scopes.pop();
+        self.leave_block();
         self.cx.alive = alive;
         Ok(())
     }
@@ -296,29 +296,18 @@ impl<'a> Lower<'a> {
                 let value = self.convert_implicitly(value, &ty, range);
                 self.store(var, value, range);
             }
-            (Some(value), None) => self.return_record(value, range),
+            (Some(value), None) if matches!(self.cx.ret, Type::Record(_)) => {
+                return self.return_record(value, range);
+            }
+            (Some(value), None) => self.discard(value),
             (None, Some(var)) => {
                 self.emit(Op::Havoc { var, origin: HavocOrigin::Uninitialised }, range)
             }
             (None, None) => {}
         }
+        self.clean_up_function(Val::Void, range);
         let exit = self.cx.exit;
         self.jump(exit, range);
-    }
-
-    /// Copies a returned structure into the function's result variables.
-    fn return_record(&mut self, value: ExprRef, range: Range) {
-        let parts = self.signatures[self.cx.func.index()].ret_parts.clone();
-        let ty = self.cx.ret.clone();
-        if !matches!(ty, Type::Record(_)) {
-            return self.discard(value);
-        }
-        match (self.value(value), parts) {
-            (Val::Aggregate(from, from_ty), Some(parts)) if from_ty == ty => {
-                self.copy(&Place::Vars(parts, 0), &from, &ty, range);
-            }
-            _ => self.unsupported("return of a large structure", range),
-        }
     }
 
     /// Emits a jump, havocking the variables whose declarations it bypasses.
@@ -357,7 +346,8 @@ impl<'a> Lower<'a> {
                 self.nested_stmt(*stmt);
             }
         }
-        self.scopes.pop();
+        let value = self.saved_from_cleanups(value, range.unwrap_or_default());
+        self.leave_block();
         self.cx.alive = alive;
         value
     }

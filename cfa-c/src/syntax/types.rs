@@ -127,7 +127,7 @@ impl<'a> Builder<'a, '_> {
             for (_, link) in
                 own.iter().filter(|(at, _)| *at < first || position(*at) == position(name))
             {
-                self.ast.annotations.entry(name).or_default().push(link.clone());
+                self.attach(name, link);
             }
         }
     }

@@ -101,7 +101,9 @@ impl LoopAbstraction {
         }
         config.loop_strategies.push(Strategy::Base);
         let options = cfa::Options { loop_sites: true, ..program.options.clone() };
-        let source = cfa_c::load(&program.sources[..program.user_sources], &options);
+        // Loop sites that the caller knows must keep their numbers.
+        let load = if program.options.loop_sites { cfa_c::load } else { cfa_c::load_reachable };
+        let source = load(&program.sources[..program.user_sources], &options);
         let source = Arc::new(source.map_err(|error| Stop::Internal(error.to_string()))?);
         let loops = Loops::new(&source, &source.targets(&property), purpose);
         let enabled = |strategy: &Strategy| config.loop_strategies.contains(strategy);

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The GNU attributes that call functions: `cleanup`, `constructor` and `destructor`.
+
+use crate::ast::{ExprRef, LabelName, Range, Stmt};
+
+use super::assumptions::Assumption;
+use super::{Binding, Lower, Val};
+
+/// A variable in scope that has a cleanup function.
+#[derive(Clone, Copy)]
+pub(super) struct Cleanup {
+    call: ExprRef,
+    /// The scope of the variable.
+    visible: Range,
+    /// The numbers of scopes and of targets of `break` and `continue` around the declaration.
+    scopes: usize,
+    breaks: usize,
+    continues: usize,
+}
+
+impl<'a> Lower<'a> {
+    /// Registers the cleanup function, if any, of the local whose name is at an offset.
+    pub(super) fn register_cleanup(&mut self, at: u32) {
+        let Some(&call) = self.ast().cleanups.get(&at) else { return };
+        self.cx.cleanups.push(Cleanup {
+            call,
+            visible: (at, self.scopes.last().expect("there is a scope").range.1),
+            scopes: self.scopes.len(),
+            breaks: self.cx.breaks.len(),
+            continues: self.cx.continues.len(),
+        });
+    }
+
+    fn run_cleanups(&mut self, leaves: impl Fn(&Cleanup) -> bool) {
+        for cleanup in self.cx.cleanups.clone().into_iter().rev().filter(leaves) {
+            // Inner scopes may hide the variable or the function.
+            let inner = self.scopes.split_off(cleanup.scopes.min(self.scopes.len()));
+            self.discard(cleanup.call);
+            self.scopes.extend(inner);
+        }
+    }
+
+    /// Leaves the innermost scope at its end.
+    pub(super) fn leave_block(&mut self) {
+        let depth = self.scopes.len();
+        self.run_cleanups(|cleanup| cleanup.scopes >= depth);
+        self.cx.cleanups.retain(|cleanup| cleanup.scopes < depth);
+        self.scopes.pop();
+    }
+
+    /// Runs the cleanup functions of the scopes that a `break`, `continue` or `goto` leaves.
+    pub(super) fn clean_up_before(&mut self, stmt: &Stmt<'a>) {
+        let (breaks, continues) = (self.cx.breaks.len(), self.cx.continues.len());
+        match stmt {
+            Stmt::Break => self.run_cleanups(|cleanup| cleanup.breaks == breaks),
+            Stmt::Continue => self.run_cleanups(|cleanup| cleanup.continues == continues),
+            Stmt::Goto(label) => {
+                let stmts = &self.ast().stmts;
+                self.run_cleanups(|cleanup| !has_label(stmts, label, cleanup.visible));
+            }
+            _ => {}
+        }
+    }
+
+    /// Runs all cleanup functions; returns the result of the function as it was before them.
+    pub(super) fn clean_up_function(&mut self, result: Val, range: Range) -> Val {
+        let result = self.saved_from_cleanups(result, range);
+        self.run_cleanups(|_| true);
+        result
+    }
+
+    /// Copies a value that a cleanup function may overwrite.
+    pub(super) fn saved_from_cleanups(&mut self, value: Val, range: Range) -> Val {
+        match value {
+            _ if self.cx.cleanups.is_empty() => value,
+            Val::Int(expr, ty) => Val::Int(self.saved_as(expr, &ty, range), ty),
+            Val::Aggregate(from, ty) => {
+                let place = self.value_place(&ty, range);
+                self.copy(&place, &from, &ty, range);
+                Val::Aggregate(place, ty)
+            }
+            _ => value,
+        }
+    }
+
+    pub(super) fn has_destructors(&self) -> bool {
+        self.asts.iter().flat_map(|ast| &ast.hooks).any(|(_, hook)| hook.at_exit)
+    }
+
+    /// Calls the constructors by priority and then in link order, or the destructors in reverse.
+    pub(super) fn run_hooks(&mut self, at_exit: bool, range: Range) {
+        let mut hooks = Vec::new();
+        for (file, ast) in self.asts.iter().enumerate() {
+            for &(name, hook) in ast.hooks.iter().filter(|(_, hook)| hook.at_exit == at_exit) {
+                if let Some(&Binding::Func(func)) =
+                    self.symbol_binding(self.symbols.key(file, name))
+                    && let cfa::Function { body: Some(_), span, .. } = self.funcs[func.index()]
+                    && span.file as usize == file
+                {
+                    hooks.push((func, hook.priority, file, span.start));
+                }
+            }
+        }
+        hooks.sort_unstable();
+        hooks.dedup_by_key(|(func, ..)| *func);
+        hooks.sort_unstable_by_key(|&(_, priority, file, start)| (priority, file, start));
+        if hooks.windows(2).any(|pair| pair[0].1 == pair[1].1) {
+            let order =
+                "constructors of equal priority run in link order, and destructors in reverse";
+            self.rely_on(Assumption::Library(order), range);
+        }
+        if at_exit {
+            hooks.reverse();
+        } else if !hooks.is_empty() && self.preanalysis.repeats(&self.cx.name, self.file, range.0) {
+            self.unsupported("a constructor in a program that calls its entry function", range);
+        }
+        for (func, ..) in hooks {
+            self.call_values(func, Vec::new(), range);
+        }
+    }
+}
+
+fn has_label(stmts: &[(Stmt<'_>, Range)], label: &LabelName<'_>, within: Range) -> bool {
+    stmts.iter().any(|(stmt, range)| {
+        (within.0..within.1).contains(&range.0)
+            && matches!(stmt, Stmt::Labeled(name, _) if name == label)
+    })
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Removal of the definitions that the entry function cannot reach, like a link editor's garbage
+//! collection of sections. Identifiers are resolved regardless of block scopes, which
+//! over-approximates the references.
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::annotations::Annotation;
+use crate::ast::{Ast, Decl, Declarator, Expr, Item, Range, Stmt, Storage};
+use crate::library;
+use crate::symbols::{SymbolKey, Symbols};
+
+/// A function body or the initialiser of an object.
+struct Section<'a> {
+    range: Range,
+    symbol: SymbolKey<'a>,
+    is_function: bool,
+    /// Whether no other definition overrides it.
+    prevails: bool,
+    is_entry: bool,
+}
+
+/// Reduces unreachable functions to declarations and removes unreachable initialised objects.
+pub(crate) fn prune<'a>(asts: &mut [Ast<'a>], symbols: &Symbols<'a>) {
+    let mut all: Vec<_> =
+        asts.iter().enumerate().map(|(file, ast)| sections(file, ast, symbols)).collect();
+    let live = live_symbols(asts, &all, symbols);
+    let objects: FxHashSet<_> = all
+        .iter()
+        .flatten()
+        .filter(|one| !one.is_function && !live.contains(&one.symbol))
+        .map(|one| one.symbol)
+        .collect();
+    for (file, (ast, dead)) in asts.iter_mut().zip(&mut all).enumerate() {
+        dead.retain(|one| !live.contains(&one.symbol) || !one.prevails);
+        let is_dead = |at| section_at(dead, at).is_some();
+        for item in &mut ast.items {
+            match item {
+                Item::Function { storage, spec, declarator, range, .. } if is_dead(range.1 - 1) => {
+                    let items = vec![(declarator.clone(), None, *range)];
+                    *item = Item::Decl(Decl { storage: *storage, spec: spec.clone(), items });
+                }
+                Item::Decl(decl) if decl.storage != Storage::Typedef => {
+                    decl.items.retain(|(declarator, ..)| {
+                        let name = declarator.name();
+                        name.is_none_or(|(name, _)| !objects.contains(&symbols.key(file, name)))
+                    })
+                }
+                _ => {}
+            }
+        }
+        // Whole-program analyses scan the arenas.
+        for (expr, _) in ast.exprs.iter_mut().filter(|(_, range)| is_dead(range.0)) {
+            *expr = Expr::Other("unreachable code");
+        }
+        for (stmt, _) in ast.stmts.iter_mut().filter(|(_, range)| is_dead(range.0)) {
+            *stmt = Stmt::Empty;
+        }
+        ast.links.retain(|(at, link)| !(matches!(link, Annotation::Cleanup(_)) && is_dead(*at)));
+        ast.errors.retain(|error| !is_dead(error.at));
+    }
+}
+
+/// The sections of a unit in source order.
+fn sections<'a>(file: usize, ast: &Ast<'a>, symbols: &Symbols<'a>) -> Vec<Section<'a>> {
+    let mut found = Vec::new();
+    let mut add = |declarator: &Declarator<'a>, range, is_function: bool| {
+        let Some((name, (start, _))) = declarator.name() else { return };
+        let is_here = |span: cfa::Span| (span.file as usize, span.start) == (file, start);
+        found.push(Section {
+            range,
+            symbol: symbols.key(file, name),
+            is_function,
+            prevails: !is_function
+                || symbols.definition(file, name).is_some_and(|one| is_here(one.span)),
+            is_entry: is_here(symbols.entry()),
+        });
+    };
+    for item in &ast.items {
+        match item {
+            Item::Function { declarator, body, .. } => add(declarator, ast.stmt_range(*body), true),
+            Item::Decl(decl) => {
+                for (declarator, init, _) in &decl.items {
+                    init.iter().for_each(|init| add(declarator, ast.expr_range(*init), false));
+                }
+            }
+        }
+    }
+    found
+}
+
+fn section_at<'s, 'a>(sections: &'s [Section<'a>], at: u32) -> Option<&'s Section<'a>> {
+    sections[..sections.partition_point(|one| one.range.0 <= at)]
+        .last()
+        .filter(|one| at < one.range.1)
+}
+
+fn live_symbols<'a>(
+    asts: &[Ast<'a>],
+    sections: &[Vec<Section<'a>>],
+    symbols: &Symbols<'a>,
+) -> FxHashSet<SymbolKey<'a>> {
+    let mut worklist: Vec<SymbolKey<'a>> =
+        library::imports().map(|name| SymbolKey { name, unit: None }).collect();
+    let mut references: FxHashMap<_, Vec<_>> = FxHashMap::default();
+    for (file, (ast, sections)) in asts.iter().zip(sections).enumerate() {
+        worklist.extend(sections.iter().filter(|one| one.is_entry).map(|one| one.symbol));
+        worklist.extend(ast.hooks.iter().map(|(name, _)| symbols.key(file, name)));
+        for (expr, range) in &ast.exprs {
+            let Expr::Ident(name) = *expr else { continue };
+            let target = symbols.key(file, name);
+            let Some(section) = section_at(sections, range.0) else {
+                worklist.push(target);
+                continue;
+            };
+            // The environment can reach an internal object through an external one.
+            if !section.is_function
+                && section.symbol.unit.is_none()
+                && target.unit.is_some()
+                && symbols.get(target).is_some_and(|symbol| !symbol.is_function)
+            {
+                worklist.push(section.symbol);
+            }
+            if section.prevails {
+                let plain = Some(cfa::plain_name(name)).filter(|plain| *plain != name);
+                let targets =
+                    plain.map(|name| SymbolKey { name, unit: None }).into_iter().chain([target]);
+                references.entry(section.symbol).or_default().extend(targets);
+            }
+        }
+    }
+    let mut live = FxHashSet::default();
+    while let Some(symbol) = worklist.pop() {
+        live.insert(symbol);
+        worklist.extend(references.remove(&symbol).unwrap_or_default());
+    }
+    live
+}
