@@ -10,7 +10,7 @@ use crate::layout::{leaves, size_align};
 use crate::literals::string;
 use crate::types::Type;
 
-use super::lvalue::{Lvalue, Place};
+use super::lvalue::{Lvalue, PARTS, Place};
 use super::unsequenced::{OperandBoundary, OperandStart};
 use super::{Lower, Val};
 
@@ -41,7 +41,7 @@ struct Subobject {
 /// A stack of nested aggregates, each with the index of a subobject.
 type Levels = Vec<(Subobject, usize)>;
 
-/// Objects with more leaves are zeroed in a single operation.
+/// Objects in memory with more leaves are zeroed in a single operation.
 const MAX_ZEROED_LEAVES: usize = 16;
 
 impl<'a> Lower<'a> {
@@ -60,7 +60,8 @@ impl<'a> Lower<'a> {
             offset: 0,
             unions: Vec::new(),
         };
-        let parts = leaves(ty, &self.records, self.machine, MAX_ZEROED_LEAVES);
+        let limit = if matches!(place, Place::Vars(..)) { PARTS } else { MAX_ZEROED_LEAVES };
+        let parts = leaves(ty, &self.records, self.machine, limit);
         if let Place::Memory(addr) = place
             && (parts.is_none() || (is_static && ty.storage(self.machine).is_none()))
         {

@@ -349,6 +349,10 @@ impl<'a> Lower<'a> {
             let expr = self.exprs.ite(cond, a, b);
             return Val::Int(self.bounded(expr, range), ty);
         }
+        let place = match &yes_value {
+            Val::Aggregate(_, ty) => Some(self.value_place(ty, range)),
+            _ => None,
+        };
         self.branch(cond, yes_start, no_start);
         if yes_value.is_multiword() || no_value.is_multiword() {
             return self.join_multiword([(yes_end, yes_value), (no_end, no_value)], range);
@@ -365,8 +369,8 @@ impl<'a> Lower<'a> {
         }
         if let (Val::Aggregate(a, ty), Val::Aggregate(b, other)) = (&yes_value, &no_value)
             && ty == other
+            && let Some(place) = place
         {
-            let place = self.temporary_place(ty);
             self.cur = yes_end;
             self.copy(&place, a, ty, range);
             let yes_end = std::mem::replace(&mut self.cur, no_end);

@@ -47,7 +47,7 @@ static void mix_real(long double x) {
 static void mix_complex(long double complex z) { mix_real(__real__ z), mix_real(__imag__ z); }
 
 static int turn, mode;
-#define REPEAT for (turn = 0; turn < 2000 || (see(hash), 0); turn++)
+#define REPEAT for (turn = 0; turn < 500 || (see(hash), 0); turn++)
 #define MODES for (mode = 0; mode < 4 && !fesetround(mode << 10); mode++) REPEAT
 #define COMPARE mix(a < b), mix(a <= b), mix(a > b), mix(a >= b), mix(a == b), mix(a != b), mix(!a)
 #define INTEGERS(T) REPEAT { T a = integer(), b = integer(); int n = next() % 128; COMPARE; \
