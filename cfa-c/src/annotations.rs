@@ -49,7 +49,8 @@ const PRAGMAS: [&str; 4] = ["weak", "redefine_extname", "scalar_storage_order", 
 pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotation)> {
     let mut links = Vec::new();
     for &(start, end) in found {
-        let text = without_comments(&source.as_bytes()[start..end]);
+        let text =
+            crate::attributes::gnu_spelling(without_comments(&source.as_bytes()[start..end]));
         let (words, pieces) = parts(&text, end);
         let string: String =
             pieces.iter().map(|&(from, to)| &source[from as usize..to as usize]).collect();

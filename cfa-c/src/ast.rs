@@ -77,6 +77,9 @@ pub(crate) enum Expr<'a> {
     SizeofValue(ExprRef),
     SizeofType(Box<TypeName<'a>>),
     AlignofType(Box<TypeName<'a>>),
+    AlignofValue(ExprRef),
+    /// `_Generic`; the association `default` has no type.
+    Generic(ExprRef, Vec<(Option<TypeName<'a>>, ExprRef)>),
     Index(ExprRef, ExprRef),
     /// `offsetof(T, a.b[1])`: the type and the designator of the member.
     Offsetof(Box<TypeName<'a>>, Vec<Designator<'a>>),
@@ -110,6 +113,13 @@ pub(crate) enum Designator<'a> {
     Index(ExprRef, Option<ExprRef>),
 }
 
+/// The alignment that `aligned` or `_Alignas` requests.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Alignment {
+    Bytes(u64),
+    Operand(ExprRef),
+}
+
 /// A type name as in a cast.
 #[derive(Clone, Debug)]
 pub(crate) struct TypeName<'a> {
@@ -135,6 +145,8 @@ pub(crate) enum TypeSpec<'a> {
     },
     /// A type with `volatile` or `_Atomic`.
     Qualified(Box<TypeSpec<'a>>, Qualifiers),
+    /// `typeof_unqual`.
+    Unqualified(Box<TypeSpec<'a>>),
     /// A type with a width or alignment attribute.
     Attributed(Box<TypeSpec<'a>>, LayoutAttribute),
     Enum {
@@ -302,6 +314,8 @@ pub(crate) struct Ast<'a> {
     pub(crate) links: Vec<(u32, Annotation)>,
     /// The annotations of declarators, by the offset of the declared name.
     pub(crate) annotations: FxHashMap<u32, Vec<Annotation>>,
+    /// The requested alignments of objects, by the offset of the declared name.
+    pub(crate) alignments: FxHashMap<u32, Vec<Alignment>>,
     /// The constructors and destructors.
     pub(crate) hooks: Vec<(&'a str, Hook)>,
     /// The call `f(&x)` of each `cleanup(f)`, by the offset of the declared name `x`.

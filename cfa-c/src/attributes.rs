@@ -7,6 +7,8 @@ pub(crate) struct LayoutAttribute {
     pub(crate) packed: bool,
     /// The minimum alignment in bytes.
     pub(crate) aligned: Option<u64>,
+    /// The offset of an `aligned` whose operand must be parsed and evaluated as an expression.
+    pub(crate) operand: Option<u32>,
     /// The machine mode of an integer.
     pub(crate) mode: Option<Mode>,
     /// Whether an unsupported layout attribute is present.
@@ -52,7 +54,10 @@ impl LayoutAttribute {
                             found.other |= found.aligned.is_some_and(|known| known != align);
                             found.aligned = Some(align);
                         }
-                        None => found.other = true,
+                        None => {
+                            let at = name.as_ptr().addr() - text.as_ptr().addr();
+                            found.other |= found.operand.replace(at as u32).is_some();
+                        }
                     }
                 }
                 ("mode", args) => match args.map(|args| args.trim().trim_matches('_')) {
@@ -73,14 +78,32 @@ impl LayoutAttribute {
     pub(crate) fn and(self, other: LayoutAttribute) -> LayoutAttribute {
         // Compilers take the last one.
         let contradict = (self.mode.is_some() && other.mode.is_some())
+            || (self.operand.is_some() && other.operand.is_some())
             || (self.aligned.is_some() && other.aligned.is_some() && self.aligned != other.aligned);
         LayoutAttribute {
             packed: self.packed || other.packed,
             aligned: self.aligned.max(other.aligned),
             mode: self.mode.or(other.mode),
+            operand: self.operand.or(other.operand),
             other: self.other || other.other || contradict,
         }
     }
+}
+
+/// Rewrites `[[gnu::a, b]]` to `((a))`, preserving offsets; other text is unchanged. Of the standard
+/// attributes only `noreturn` matters, and gcc ignores those of other vendors.
+pub(crate) fn gnu_spelling(text: String) -> String {
+    let list = text.strip_prefix("[[").and_then(|rest| rest.strip_suffix("]]"));
+    let Some(list) = list else { return text };
+    let rewrite = |part: &str| {
+        let kept = match part.split_once("::") {
+            Some((vendor, rest)) if vendor.trim().trim_matches('_') == "gnu" => rest,
+            _ if part.trim().trim_matches('_').eq_ignore_ascii_case("noreturn") => "noreturn",
+            _ => "",
+        };
+        " ".repeat(part.len() - kept.len()) + kept
+    };
+    format!("(({}))", parts(list).into_iter().map(rewrite).collect::<Vec<_>>().join(","))
 }
 
 /// Splits a comma-separated attribute list.
@@ -197,9 +220,7 @@ mod tests {
             read("((aligned(2 * 8 + 16)))"),
             Some(LayoutAttribute { aligned: Some(32), ..none })
         );
-        for text in
-            ["((aligned(3)))", "((aligned(sizeof(long))))", "((mode(TI)))", "((vector_size(16)))"]
-        {
+        for text in ["((mode(TI)))", "((vector_size(16)))"] {
             assert_eq!(read(text), Some(LayoutAttribute { other: true, ..none }), "{text}");
         }
         assert_eq!(

@@ -123,13 +123,13 @@ pub(crate) fn lay_out(
         if let Type::Record(index) = member.ty.innermost_element() {
             user_aligned |= records[*index].layout?.user_aligned;
         }
-        let pack = if member.packed { Some(1) } else { pack };
-        let limited = pack.map_or(member_align, |pack| member_align.min(pack));
-        let limited = limited.max(member.aligned.unwrap_or(1));
-        if (limited != member_align || member.aligned.is_some()) && member.width.is_some() {
-            // Packed bit-fields follow other rules.
+        if member.width.is_some() && (member.aligned.is_some() || member.packed && pack > Some(1)) {
             return None;
         }
+        // Packing does not apply to a bit-field of width 0.
+        let pack = if member.packed { Some(1) } else { pack }.filter(|_| member.width != Some(0));
+        let limited = pack.map_or(member_align, |pack| member_align.min(pack));
+        let limited = limited.max(member.aligned.unwrap_or(1));
         let (size, member_align) = (size.checked_mul(8)?, limited * 8);
         if union {
             end = 0;
@@ -138,14 +138,10 @@ pub(crate) fn lay_out(
             Some(0) => end = end.next_multiple_of(member_align),
             Some(width) => {
                 let width = u64::from(width);
-                // A bit-field lies within one unit of its type.
+                // Unless it is packed, a bit-field lies within one unit of its type.
                 let within = (end % member_align + width).next_multiple_of(member_align)
                     <= size.max(member_align);
-                if !within && pack.is_some() {
-                    // A packed one would straddle two units.
-                    return None;
-                }
-                if !within {
+                if !within && pack.is_none() {
                     end = end.next_multiple_of(member_align);
                 }
                 member.bit = end;
@@ -203,8 +199,10 @@ pub(crate) fn size_align(
             let layout = records[*index].layout?;
             (layout.size, layout.align)
         }
-        // A real `va_list` is larger than its model.
-        Type::Vla(..) | Type::VaList | Type::Unknown(_) => return None,
+        // The model of a `va_list` uses only its first word.
+        Type::VaList if machine == MachineModel::Lp64 => (24, 8),
+        Type::VaList => (4, 4),
+        Type::Vla(..) | Type::Unknown(_) => return None,
     })
 }
 

@@ -14,7 +14,7 @@ pub(crate) enum Number {
 }
 
 pub(crate) fn number(text: &str, machine: MachineModel) -> Option<Number> {
-    let lower = text.to_ascii_lowercase();
+    let lower = text.replace('\'', "").to_ascii_lowercase();
     let (digits, radix) = if let Some(hex) = lower.strip_prefix("0x") {
         (hex, 16)
     } else if let Some(binary) = lower.strip_prefix("0b") {

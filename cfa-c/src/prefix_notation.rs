@@ -76,7 +76,9 @@ impl Writer<'_> {
                 });
                 format!("enum {}{{{}}}", tag.unwrap_or(""), items.collect::<String>())
             }
-            TypeSpec::Attributed(spec, _) | TypeSpec::Qualified(spec, _) => self.spec(spec),
+            TypeSpec::Attributed(spec, _)
+            | TypeSpec::Unqualified(spec)
+            | TypeSpec::Qualified(spec, _) => self.spec(spec),
             TypeSpec::TypeofValue(value) => format!("Typeof({})", self.expr(*value)),
             TypeSpec::TypeofType(name) => self.type_name(name),
             TypeSpec::Unknown(_) => "?".to_owned(),
@@ -227,6 +229,8 @@ impl Writer<'_> {
             Expr::Cast(to, arg) => format!("Cast({}, {})", self.type_name(to), self.expr(*arg)),
             Expr::SizeofValue(arg) => format!("Sizeof({})", self.expr(*arg)),
             Expr::SizeofType(name) => format!("SizeofType({})", self.type_name(name)),
+            Expr::AlignofValue(value) => format!("Alignof({})", self.expr(*value)),
+            Expr::Generic(..) => "_Generic".to_owned(),
             Expr::AlignofType(name) => format!("Alignof({})", self.type_name(name)),
             Expr::Index(array, index) => {
                 format!("Index({}, {})", self.expr(*array), self.expr(*index))

@@ -9,6 +9,7 @@
 //! declarations without a type, `sizeof` around types that are arguments, braces around bodies of
 //! `switch` and around case labels that are branches.
 
+mod declarations;
 mod keywords;
 mod labels;
 mod switches;
@@ -60,6 +61,9 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
         with_body: Vec::new(),
         typedefs: FxHashSet::default(),
         typedef_at: None,
+        declaration: 0,
+        closed: None,
+        declares_static_assert: false,
         at: 0,
         open: Vec::new(),
         before: [Token::Start; 2],
@@ -107,6 +111,10 @@ struct OpenBracket {
     bracket: u8,
     at: usize,
     what: BracketContext,
+    /// The offset of the enclosing declaration or statement.
+    declaration: usize,
+    /// The offset of the preceding group, which is the type of a compound literal.
+    preceding: usize,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -137,6 +145,11 @@ struct Scanner<'s> {
     typedefs: FxHashSet<Vec<u8>>,
     /// The bracket depth of the current `typedef`.
     typedef_at: Option<usize>,
+    /// The offset of the current declaration or statement.
+    declaration: usize,
+    /// The bracket that was closed last.
+    closed: Option<OpenBracket>,
+    declares_static_assert: bool,
     /// The stack of unclosed brackets.
     open: Vec<OpenBracket>,
     /// The lookbehind of three tokens, most recent first.
@@ -235,7 +248,8 @@ impl Scanner<'_> {
                     self.number()
                 }
                 _ if is_word(byte) => self.word()?,
-                _ => self.punctuation(byte)?,
+                b'[' if self.peek(1) == b'[' => self.standard_attribute()?,
+                _ => self.digraph_or_punctuation(byte)?,
             }
             line_start = false;
         }
@@ -360,6 +374,11 @@ impl Scanner<'_> {
                     && matches!(self.src[self.at - 1], b'e' | b'E')))
         {
             self.at += 1;
+            // A digit separator.
+            if self.peek(0) == b'\'' && self.peek(1).is_ascii_hexdigit() {
+                self.base[self.at] = b'0';
+                self.at += 1;
+            }
         }
         self.push(Token::Other(b'0', start));
     }
@@ -378,7 +397,15 @@ impl Scanner<'_> {
         match byte {
             b'(' | b'[' | b'{' => {
                 let what = if byte == b'{' { self.inside() } else { BracketContext::Other };
-                self.open.push(OpenBracket { bracket: byte, at: self.at, what });
+                let (declaration, preceding) =
+                    (self.declaration, self.closed.map_or(0, |open| open.at));
+                self.open.push(OpenBracket {
+                    bracket: byte,
+                    at: self.at,
+                    what,
+                    declaration,
+                    preceding,
+                });
             }
             b')' | b']' | b'}' => {
                 let wanted = match byte {
@@ -392,6 +419,7 @@ impl Scanner<'_> {
                         format!("'{}' without a matching opening bracket", char::from(byte));
                     return Self::reject(self.at, &construct, "this is not complete C");
                 }
+                closed.into_iter().for_each(|open| self.close(open));
                 if byte == b')' {
                     self.type_in_parentheses();
                 }
@@ -406,6 +434,7 @@ impl Scanner<'_> {
                 }
             }
             b';' => {
+                self.end_of_declaration();
                 self.end_of_typedef();
                 if self.open.is_empty() {
                     token = Token::Start;

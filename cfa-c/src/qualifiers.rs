@@ -13,10 +13,38 @@ pub(crate) struct Qualifiers {
     pub(crate) atomic: bool,
 }
 
+/// What distinguishes basic types that have the same representation.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Rank {
+    /// `void`, a standard floating type, a structure or a union.
+    NonInteger,
+    /// `char` without `signed` or `unsigned`.
+    PlainChar,
+    /// Any other integer type up to `int`.
+    Int,
+    Long,
+    LongLong,
+}
+
+impl Rank {
+    pub(crate) fn of_keywords(words: &[&str]) -> Self {
+        match words.iter().filter(|word| **word == "long").count() {
+            _ if words.iter().any(|word| matches!(*word, "void" | "float" | "double")) => {
+                Self::NonInteger
+            }
+            0 if words == ["char"] => Self::PlainChar,
+            0 => Self::Int,
+            1 => Self::Long,
+            _ => Self::LongLong,
+        }
+    }
+}
+
 /// The qualifiers of a type and of the types from which it is derived.
 #[derive(Clone, Debug)]
 pub(crate) enum Qualification {
-    Basic(Qualifiers),
+    /// The rank is absent for enumerations and for types that no declaration spells.
+    Basic(Qualifiers, Option<Rank>),
     Pointer(Qualifiers, Rc<Qualification>),
     Array(Rc<Qualification>),
     Function(Rc<Qualification>),
@@ -24,7 +52,7 @@ pub(crate) enum Qualification {
 
 impl Default for Qualification {
     fn default() -> Self {
-        Self::Basic(Qualifiers::default())
+        Self::Basic(Qualifiers::default(), None)
     }
 }
 
@@ -32,7 +60,7 @@ impl Qualification {
     /// The top-level qualifiers; an array has those of its elements.
     pub(crate) fn top(&self) -> Qualifiers {
         match self {
-            Self::Basic(own) | Self::Pointer(own, _) => *own,
+            Self::Basic(own, _) | Self::Pointer(own, _) => *own,
             Self::Array(element) => element.top(),
             Self::Function(_) => Qualifiers::default(),
         }
@@ -46,10 +74,15 @@ impl Qualification {
             volatile: own.volatile || more.volatile,
             atomic: own.atomic || more.atomic,
         };
+        self.with_only(all)
+    }
+
+    /// Replaces the top-level qualifiers.
+    pub(crate) fn with_only(&self, all: Qualifiers) -> Self {
         match self {
-            Self::Basic(_) => Self::Basic(all),
+            Self::Basic(_, rank) => Self::Basic(all, *rank),
             Self::Pointer(_, target) => Self::Pointer(all, target.clone()),
-            Self::Array(element) => Self::Array(element.with(more).into()),
+            Self::Array(element) => Self::Array(element.with_only(all).into()),
             Self::Function(_) => self.clone(),
         }
     }
@@ -71,7 +104,7 @@ impl Qualification {
     /// The result of a dereference.
     pub(crate) fn target(&self) -> Self {
         match self {
-            Self::Basic(_) => Self::default(),
+            Self::Basic(..) => Self::default(),
             Self::Pointer(_, target) | Self::Array(target) => (**target).clone(),
             Self::Function(_) => self.clone(),
         }
@@ -79,14 +112,20 @@ impl Qualification {
 
     /// The result of lvalue conversion and decay (C17 6.3.2.1).
     pub(crate) fn rvalue(&self) -> Self {
-        if matches!(self, Self::Basic(_)) { Self::default() } else { self.target().pointer() }
+        if matches!(self, Self::Basic(..)) {
+            self.with_only(Qualifiers::default())
+        } else {
+            self.target().pointer()
+        }
     }
 
     /// The result of pointer arithmetic or `?:` with two operands.
     pub(crate) fn join(&self, other: &Self) -> Self {
         match (self.target(), other.target()) {
-            _ if matches!(self, Self::Basic(_)) => other.rvalue(),
-            (Self::Basic(own), target) => target.with(own).pointer(),
+            _ if matches!((self, other), (Self::Basic(..), Self::Basic(..))) => Self::default(),
+            _ if matches!(self, Self::Basic(..)) => other.rvalue(),
+            _ if matches!(other, Self::Basic(..)) => self.rvalue(),
+            (Self::Basic(own, _), target) => target.with(own).pointer(),
             (target, other) => target.with(other.top()).pointer(),
         }
     }

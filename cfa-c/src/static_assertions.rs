@@ -19,7 +19,9 @@ pub(crate) fn check(
     options: &Options,
 ) -> Result<(), LoadError> {
     let text = &source.text[start as usize..end as usize];
-    let Some((cond, _)) = text.split_once('(').and_then(|(_, arguments)| arguments.split_once(','))
+    let Some((cond, _)) = text
+        .split_once('(')
+        .and_then(|(_, arguments)| arguments.split_once(',').or(arguments.rsplit_once(')')))
     else {
         return Ok(());
     };

@@ -39,9 +39,12 @@ impl<'a> Lower<'a> {
         })
     }
 
-    /// The operand that a `__builtin_choose_expr` selects; any other expression is returned as it
-    /// is.
+    /// The operand that `_Generic` or `__builtin_choose_expr` selects; any other expression is
+    /// returned as it is.
     pub(super) fn chosen(&mut self, at: ExprRef) -> ExprRef {
+        if let Some(value) = self.selected(at) {
+            return self.chosen(value);
+        }
         if let Expr::Call(callee, args) = self.ast().expr(at)
             && let (Expr::Ident("__builtin_choose_expr"), [cond, yes, no]) =
                 (self.ast().expr(*callee), &args[..])
@@ -52,32 +55,15 @@ impl<'a> Lower<'a> {
         at
     }
 
-    /// `__builtin_types_compatible_p`, whose operands the pre-pass wraps in `sizeof`. Types with
-    /// the same representation, such as `int` and `long` on ILP32, cannot be distinguished.
+    /// `__builtin_types_compatible_p`, whose operands the pre-pass wraps in `sizeof`.
     fn compatible(&mut self, left: ExprRef, right: ExprRef, range: Range) -> Val {
         let mut of = |at| match self.ast().expr(at) {
-            Expr::SizeofType(name) => {
-                let base = self.spec_type(&name.spec);
-                Some(self.declarator_type(base, &name.declarator))
-            }
+            Expr::SizeofType(name) => Some(self.full_type(name)),
             _ => None,
         };
-        let answer = match (of(left), of(right)) {
-            (Some(Type::Record(left)), Some(Type::Record(right))) => Some(left == right),
-            (Some(left), Some(right)) => {
-                let class = |ty: &Type| match ty {
-                    Type::Int(ty) => Some((0, ty.bits)),
-                    Type::Pointer(_) => Some((1, 0)),
-                    Type::Array(..) => Some((2, 0)),
-                    Type::Record(_) => Some((3, 0)),
-                    Type::Float(size @ (4 | 8), _) => Some((4, *size as u32)),
-                    _ => None,
-                };
-                (class(&left).is_some() && class(&right).is_some() && class(&left) != class(&right))
-                    .then_some(false)
-            }
-            _ => None,
-        };
+        let answer = of(left).zip(of(right)).and_then(|(left, right)| {
+            self.are_compatible((&left.0, &left.1), (&right.0, &right.1))
+        });
         match answer {
             Some(answer) => self.constant(i128::from(answer), Type::INT),
             None => self.unsupported_value("call of '__builtin_types_compatible_p'".into(), range),

@@ -59,7 +59,7 @@ impl<'a> Lower<'a> {
     pub(super) fn call(&mut self, callee: ExprRef, args: &'a [ExprRef], range: Range) -> Val {
         let usage = self.libc.usages[self.file][callee.0 as usize];
         // `(*f)(x)` and `(&f)(x)` are `f(x)` for the name of a function.
-        let mut direct = callee;
+        let mut direct = self.selected(callee).unwrap_or(callee);
         while let Expr::Unary(Unary::Deref | Unary::AddrOf, inner) = self.ast().expr(direct) {
             direct = *inner;
         }

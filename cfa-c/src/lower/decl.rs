@@ -313,7 +313,7 @@ impl<'a> Lower<'a> {
                 }
                 self.attributed(ty, *attribute)
             }
-            TypeSpec::Qualified(spec, _) => self.spec_type(spec),
+            TypeSpec::Qualified(spec, _) | TypeSpec::Unqualified(spec) => self.spec_type(spec),
             TypeSpec::Enum { tag, items, plain } => {
                 self.enumeration(*tag, items.as_deref(), *plain)
             }
@@ -441,6 +441,7 @@ impl<'a> Lower<'a> {
                         }
                     };
                     let (packed, aligned) = (asked(at).packed, asked(at).aligned);
+                    self.packed_fields |= width.is_some() && (packed || pack.is_some());
                     let qualification = qualification.clone().derive(declarator);
                     members.push(Member {
                         name,

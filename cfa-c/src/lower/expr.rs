@@ -62,6 +62,10 @@ impl<'a> Lower<'a> {
             }
             Expr::SizeofValue(arg) => {
                 let mut ty = self.type_of(*arg);
+                if ty == Type::VaList && matches!(self.ast().expr(*arg), Expr::Ident(_)) {
+                    // On x86-64, a parameter of this type is a pointer.
+                    ty = Type::Unknown(ty.describe());
+                }
                 if matches!(ty, Type::Vla(..)) && self.is_lvalue(*arg) {
                     // An operand of variable-length array type is evaluated (C11 6.5.3.4).
                     ty = self.lvalue(*arg).ty;
@@ -72,6 +76,11 @@ impl<'a> Lower<'a> {
                 let ty = self.sized_type(name);
                 self.sizeof(&ty, name.range)
             }
+            Expr::Generic(..) => match self.selected(at) {
+                Some(value) => self.value(value),
+                None => self.unsupported_value("_Generic with these types".into(), range),
+            },
+            Expr::AlignofValue(operand) => self.align_of_value(*operand, range),
             Expr::AlignofType(name) => self.align_of(at, name),
             Expr::Offsetof(name, path) => self.offset_of(name, path, range),
             Expr::Index(table, index) => match self.character(*table, index, range) {

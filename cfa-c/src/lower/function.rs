@@ -168,7 +168,8 @@ impl<'a> Lower<'a> {
                 lower.declarator_type(base, &param.declarator);
             });
             if effects {
-                self.unsupported("size of an array parameter with effects", range);
+                let base = self.spec_type(&param.spec);
+                self.declarator_type(base, &param.declarator);
             }
         }
         let taken = self.preanalysis.is_taken(name, (self.file, self.cx.start));

@@ -20,6 +20,8 @@ use super::{Binding, Lower, Val};
 /// The maximum number of leaves in an unrolled copy.
 pub(super) const PARTS: usize = 256;
 
+const BYTE: IntTy = IntTy { bits: 8, signed: false };
+
 /// A variable that holds a part of an object.
 #[derive(Clone, Debug)]
 pub(super) struct Slot {
@@ -43,6 +45,8 @@ pub(super) enum Place {
 pub(super) struct Bits {
     /// The unsigned storage unit that contains the field.
     unit: IntTy,
+    /// The number of bytes of the unit that exist, if they are accessed one by one.
+    bytes: Option<u32>,
     /// The lowest bit.
     pub(super) shift: u32,
     pub(super) width: u32,
@@ -74,6 +78,9 @@ impl<'a> Lower<'a> {
     }
 
     fn designated_object(&mut self, at: ExprRef) -> Lvalue {
+        if let Some(value) = self.selected(at) {
+            return self.lvalue(value);
+        }
         if let Some(errno) = self.as_errno(at) {
             return errno;
         }
@@ -240,6 +247,12 @@ impl<'a> Lower<'a> {
         }
         let Some(width) = width else { return Lvalue::new(self.offset_place(whole, bit / 8), ty) };
         let end = bit + u64::from(width) - 1;
+        let bytes = (end / 8 - bit / 8 + 1) as u32;
+        if self.packed_fields && bytes <= 8 {
+            let unit = IntTy { bits: 8 * bytes.next_power_of_two(), signed: false };
+            let bits = Some(Bits { unit, bytes: Some(bytes), shift: (bit % 8) as u32, width });
+            return Lvalue { place: self.offset_place(whole, bit / 8), ty, bits };
+        }
         // On i386 a unit of 64 bits may begin at a multiple of 32.
         let units = [(8u64, 8u64), (16, 16), (32, 32), (64, 64), (64, 32)];
         let Some((unit, step)) =
@@ -249,7 +262,11 @@ impl<'a> Lower<'a> {
         };
         let place = self.offset_place(whole, bit / step * step / 8);
         let unit = IntTy { bits: unit as u32, signed: false };
-        Lvalue { place, ty, bits: Some(Bits { unit, shift: (bit % step) as u32, width }) }
+        Lvalue {
+            place,
+            ty,
+            bits: Some(Bits { unit, bytes: None, shift: (bit % step) as u32, width }),
+        }
     }
 
     /// The value at an lvalue: a scalar is loaded, an array or function becomes its address.
@@ -259,7 +276,7 @@ impl<'a> Lower<'a> {
         match (&ty, place, storage, bits) {
             (_, Place::Unmodelled(why), ..) => Val::Opaque(ty.decayed(), why),
             (_, place, Some(storage), Some(bits)) => {
-                let unit = self.load(&place, bits.unit, None, range);
+                let unit = self.load_unit(&place, bits, range);
                 let expr = self.extract_bits(unit, bits.shift, bits.width, storage);
                 self.promoted_field(expr, ty, bits.width)
             }
@@ -306,6 +323,26 @@ impl<'a> Lower<'a> {
                 Val::Int(self.exprs.cast(value, promoted), Type::Int(promoted))
             }
             ty => Val::Int(value, ty),
+        }
+    }
+
+    fn load_unit(&mut self, place: &Place, bits: Bits, range: Range) -> ExprId {
+        let Some(bytes) = bits.bytes else { return self.load(place, bits.unit, None, range) };
+        let zero = self.exprs.constant(bits.unit, 0);
+        (0..bytes).fold(zero, |unit, at| {
+            let place = self.offset_place(place, at.into());
+            let byte = self.load(&place, BYTE, None, range);
+            self.insert_bits(unit, byte, 8 * at, 8)
+        })
+    }
+
+    fn store_unit(&mut self, place: &Place, bits: Bits, unit: ExprId, range: Range) {
+        let Some(bytes) = bits.bytes else { return self.store_at(place, unit, range) };
+        let unit = self.saved(unit, range);
+        for at in 0..bytes {
+            let place = self.offset_place(place, at.into());
+            let byte = self.extract_bits(unit, 8 * at, 8, BYTE);
+            self.store_at(&place, byte, range);
         }
     }
 
@@ -498,13 +535,13 @@ impl<'a> Lower<'a> {
         };
         self.check_narrowing(value, IntTy { bits: bits.width, ..self.exprs.ty(value) }, range);
         let overwritten = self.is_overwritten(value, &lvalue.place);
-        let old = self.load(&lvalue.place, bits.unit, None, range);
+        let old = self.load_unit(&lvalue.place, bits, range);
         let new = self.insert_bits(old, value, bits.shift, bits.width);
         let new = self.bounded(new, range);
-        self.store_at(&lvalue.place, new, range);
+        self.store_unit(&lvalue.place, bits, new, range);
         let storage = self.exprs.ty(value);
         let (unit, shift) = if overwritten {
-            (self.load(&lvalue.place, bits.unit, None, range), bits.shift)
+            (self.load_unit(&lvalue.place, bits, range), bits.shift)
         } else {
             (self.exprs.cast(value, bits.unit), 0)
         };

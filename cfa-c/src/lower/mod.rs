@@ -8,6 +8,7 @@
 
 mod addresses;
 mod aggregates;
+mod alignment;
 mod assertion;
 mod assign;
 mod assumptions;
@@ -24,6 +25,7 @@ mod expr;
 mod float;
 mod format;
 mod function;
+mod generic;
 mod globals;
 mod havoc;
 mod heap;
@@ -209,7 +211,7 @@ struct Lower<'a> {
     extents: Extents<'a>,
     /// The result types of functions as each unit declares them.
     result_types: Vec<Vec<(FuncId, Type)>>,
-    /// Whether each file mentions `volatile` or `_Atomic`.
+    /// Whether each file mentions `volatile`, `_Atomic` or `_Generic`.
     has_qualifiers: Vec<bool>,
     /// The qualifiers of member accesses and pointer values, by file and expression.
     qualifications: FxHashMap<(usize, u32), Qualification>,
@@ -265,6 +267,8 @@ struct Lower<'a> {
     loop_statements: Vec<LoopStatement>,
     /// Whether there is a bit-field with more than 32 bits.
     wide_fields: bool,
+    /// Whether there is a packed bit-field, whose storage unit may extend beyond its structure.
+    packed_fields: bool,
 }
 
 /// Lowers all translation units. Those from index `library` on contain library models, over which
@@ -327,7 +331,7 @@ fn lowering<'a>(
         result_types: vec![Vec::new(); asts.len()],
         has_qualifiers: sources
             .iter()
-            .map(|s| s.text.contains("volatile") || s.text.contains("_Atomic"))
+            .map(|s| ["volatile", "_Atomic", "_Generic"].iter().any(|word| s.text.contains(word)))
             .collect(),
         qualifications: FxHashMap::default(),
         converted: FxHashMap::default(),
@@ -367,6 +371,7 @@ fn lowering<'a>(
         declarations: Vec::new(),
         loop_statements: Vec::new(),
         wide_fields: false,
+        packed_fields: false,
     }
 }
 
@@ -419,6 +424,7 @@ impl<'a> Lower<'a> {
         self.sites.seal(self.graph.len());
         self.tail_calls(main);
         let mut regions = self.partition_memory(start, main);
+        self.assume_arguments_exist(main);
         self.havoc_observed_nans(&regions, start, main);
         let start = self.instrument(start, main, &mut regions);
         let guards = self.expand_markers(start, main);

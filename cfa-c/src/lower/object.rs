@@ -193,6 +193,7 @@ impl<'a> Lower<'a> {
             return Binding::Opaque(ty);
         };
         let unique = self.unique_name(name);
+        let align = self.object_alignment(local, align);
         match self.object(unique, (size.saturating_add(more), align), VarScope::Global, false) {
             Some(addr) => Binding::Place(Place::Memory(addr), ty),
             None => Binding::Place(
@@ -260,6 +261,7 @@ impl<'a> Lower<'a> {
         {
             let unique = self.unique_name(&full);
             let align = size_align(&ty, &self.records, self.machine).map_or(1, |(_, align)| align);
+            let align = self.object_alignment(name, align);
             let Some(addr) = self.object(unique, (size, align), scope, false) else {
                 return (
                     Binding::Place(

@@ -275,6 +275,7 @@ fn roots<'a>(ast: &Ast<'a>, arg: ExprRef) -> Vec<&'a str> {
         match ast.expr(at) {
             Expr::Ident(name) => found.push(*name),
             Expr::Member { object, arrow: false, .. } => todo.push(*object),
+            Expr::Generic(_, all) => todo.extend(all.iter().map(|(_, value)| value)),
             Expr::Comma(parts) => todo.extend(parts.last()),
             Expr::Cond(_, yes, no) => todo.extend(yes.iter().chain([no])),
             Expr::Cast(_, inner) | Expr::Assign(_, inner, _) => todo.push(*inner),

@@ -166,7 +166,18 @@ impl<'a> Lower<'a> {
             };
         }
         if to_stream {
-            return Some(self.call_values(self.library_function("__output")?, vec![end], range));
+            let result = self.call_values(self.library_function("__output")?, vec![end], range);
+            let (count, _) = self.integer(result.clone(), range);
+            let failed = self.outside(count, 0, i128::MAX);
+            // Only a call that flushes the buffer can fail.
+            self.when(failed, range, |lower| {
+                let what = format!("whether '{name}' flushes its stream and fails").into();
+                let flushes =
+                    lower.havoc(cfa::HavocOrigin::Unmodelled { what }, &Type::Bool, range);
+                let flushes = lower.condition(flushes, range);
+                lower.only_if(flushes, range);
+            });
+            return Some(result);
         }
         self.print("__print_end", &target, end.clone(), Vec::new(), range);
         Some(self.convert(end, &Type::INT, range))

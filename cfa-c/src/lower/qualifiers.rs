@@ -3,7 +3,7 @@
 
 use crate::ast::{Binary, Declarator, Expr, ExprRef, Stmt, TypeName, TypeSpec, Unary};
 use crate::layout::{Member, alignment};
-use crate::qualifiers::{Qualification, Qualifiers};
+use crate::qualifiers::{Qualification, Qualifiers, Rank};
 use crate::types::Type;
 
 use super::assumptions::Assumption;
@@ -17,7 +17,8 @@ impl<'a> Lower<'a> {
         declarator: &Declarator<'a>,
         init: Option<ExprRef>,
     ) {
-        let Some((name, _)) = declarator.name() else { return };
+        let Some((name, (at, _))) = declarator.name() else { return };
+        self.request_alignment(name, at);
         let mut found = self.spec_qualification(spec).derive(declarator);
         if let (TypeSpec::Name("__auto_type"), Some(init)) = (spec.unqualified(), init) {
             found = self.qualification(init).rvalue().with(found.top());
@@ -52,27 +53,42 @@ impl<'a> Lower<'a> {
             TypeSpec::Qualified(spec, qualifiers) => {
                 self.spec_qualification(spec).with(*qualifiers)
             }
+            TypeSpec::Attributed(spec, attribute) if attribute.mode.is_some() => {
+                Qualification::default().with(self.spec_qualification(spec).top())
+            }
             TypeSpec::Attributed(spec, _) => self.spec_qualification(spec),
             TypeSpec::TypeofValue(value) => self.qualification(*value),
             TypeSpec::TypeofType(name) => self.type_qualification(name),
-            TypeSpec::Words(_)
-            | TypeSpec::Record { .. }
-            | TypeSpec::Enum { .. }
-            | TypeSpec::Unknown(_) => Qualification::default(),
+            TypeSpec::Unqualified(spec) => {
+                self.spec_qualification(spec).with_only(Qualifiers::default())
+            }
+            TypeSpec::Words(words) => {
+                Qualification::Basic(Qualifiers::default(), Some(Rank::of_keywords(words)))
+            }
+            TypeSpec::Record { .. } => {
+                Qualification::Basic(Qualifiers::default(), Some(Rank::NonInteger))
+            }
+            TypeSpec::Enum { .. } | TypeSpec::Unknown(_) => Qualification::default(),
         }
     }
 
-    fn type_qualification(&self, name: &TypeName<'a>) -> Qualification {
+    pub(super) fn type_qualification(&self, name: &TypeName<'a>) -> Qualification {
         self.spec_qualification(&name.spec).derive(&name.declarator)
     }
 
     /// The qualifiers of an expression that has been lowered.
-    fn qualification(&self, at: ExprRef) -> Qualification {
+    pub(super) fn qualification(&self, at: ExprRef) -> Qualification {
         if let Some(known) = self.qualifications.get(&(self.file, at.0)) {
             return known.clone();
         }
         let of = |operand: &ExprRef| self.qualification(*operand);
         match self.ast().expr(at) {
+            Expr::Ident(name) if matches!(self.lookup(name), Some(Binding::Const(..))) => {
+                Qualification::default()
+            }
+            Expr::Str(text) if text.starts_with('"') => Qualification::Array(
+                Qualification::Basic(Qualifiers::default(), Some(Rank::PlainChar)).into(),
+            ),
             Expr::Ident(name) => self.name_qualification(name),
             Expr::Unary(Unary::Deref, pointer) => of(pointer).target(),
             Expr::Unary(Unary::AddrOf, object) => of(object).pointer(),

@@ -19,6 +19,8 @@ pub(super) struct Scope<'a> {
     pub(super) names: FxHashMap<&'a str, Binding>,
     pub(super) tags: FxHashMap<&'a str, Tag>,
     pub(super) qualifications: FxHashMap<&'a str, Qualification>,
+    /// The alignments that declarations request, in bytes; `None` if one is not a constant.
+    pub(super) alignments: FxHashMap<&'a str, Option<u64>>,
     /// Enumeration constants of type `int` that have the type of their enumeration in C23.
     pub(super) retyped_in_c23: FxHashSet<&'a str>,
     /// The source range of the scope.

@@ -158,6 +158,58 @@ impl Lower<'_> {
         start
     }
 
+    /// Instantiates, at each load in `main` from the argument vector, the fact that `argv[i]` is not
+    /// null for `i < argc` (C17 5.1.2.2.1). It holds if the program modifies none of them.
+    pub(super) fn assume_arguments_exist(&mut self, main: FuncId) {
+        let [argc, argv, ..] = self.funcs[main.index()].params[..] else { return };
+        let vector = self.graph.edges.iter().find_map(|edge| match edge.op {
+            Op::Alloc { kind: AllocKind::Arguments, size, .. } => Some(size),
+            _ => None,
+        });
+        let Some(size) = vector.filter(|_| !self.sites.wanted() && self.is_argument_count(main))
+        else {
+            return;
+        };
+        let (startup, mut modified) = (self.funcs[main.index()].span, Vec::new());
+        for edge in self.graph.edges.iter().filter(|edge| edge.span != startup) {
+            match edge.op {
+                Op::Store { region, .. } | Op::Zero { region, .. } => modified.push(region),
+                Op::Call { callee, .. } if callee == main => return,
+                _ if edge.op.written().is_some_and(|var| var == argc || var == argv) => return,
+                _ => {}
+            }
+        }
+        let word = self.machine.size_type();
+        let width = i128::from(word.bits / 8);
+        let [width, mask] = [width, width - 1].map(|value| self.exprs.constant(word, value));
+        let (base, end) = (self.exprs.var(argv, word), self.exprs.binary(BinOp::Sub, size, width));
+        (self.file, self.cx.func) = (startup.file as usize, main);
+        for at in 0..self.graph.edges.len() {
+            let edge = &self.graph.edges[at];
+            let (dst, range) = (edge.dst, (edge.span.start, edge.span.end));
+            let Op::Load { var, addr, region } = edge.op else { continue };
+            if !self.reads(&edge.op, argv)
+                || self.reads(&edge.op, var)
+                || self.vars[var.index()].ty != word
+                || modified.contains(&region)
+            {
+                continue;
+            }
+            self.cur = self.fresh();
+            self.graph.edges[at].dst = self.cur;
+            let offset = self.exprs.binary(BinOp::Sub, addr, base);
+            let outside = self.exprs.cmp(CmpOp::Le, end, offset);
+            let others =
+                [self.exprs.binary(BinOp::BitAnd, offset, mask), self.exprs.var(var, word)];
+            let fact = others.into_iter().fold(outside, |fact, value| {
+                let non_zero = self.exprs.truth(value);
+                self.exprs.or(non_zero, fact)
+            });
+            self.only_if(fact, range);
+            self.flow_to(dst, range);
+        }
+    }
+
     /// Whether the first parameter is `argc`, which is non-negative (C11 5.1.2.2.1), and is used. A
     /// program that ignores it must not branch on it.
     fn is_argument_count(&self, main: FuncId) -> bool {

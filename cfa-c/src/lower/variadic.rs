@@ -27,7 +27,8 @@ const POINTER: i128 = 3;
 const DOUBLE: i128 = 4;
 /// An opaque argument.
 const OTHER: i128 = 5;
-const KINDS: i128 = 7;
+/// A structure or union. The value is the address of a copy, and the tag includes its size.
+const RECORD: i128 = 6;
 /// A flag: this or a later argument points to writable memory.
 const WRITABLE: i128 = 8;
 
@@ -114,8 +115,23 @@ impl<'a> Lower<'a> {
                 let expr = self.exprs.cast(expr, unsigned);
                 (kind, self.exprs.cast(expr, CELL))
             }
+            Val::Aggregate(from, ty) => {
+                let place = self.temporary_object(&ty, range);
+                self.copy(&place, &from, &ty, range);
+                match place {
+                    Place::Memory(address) => {
+                        (self.record_tag(&ty), self.exprs.cast(address, CELL))
+                    }
+                    _ => (OTHER, self.exprs.constant(CELL, 0)),
+                }
+            }
             _ => (OTHER, self.exprs.constant(CELL, 0)),
         }
+    }
+
+    fn record_tag(&self, ty: &Type) -> i128 {
+        let extent = crate::layout::size_align(ty, &self.records, self.machine);
+        RECORD + 2 * WRITABLE * extent.map_or(0, |(size, _)| i128::from(size))
     }
 
     /// Whether an address is that of a string literal, or 0.
@@ -139,19 +155,20 @@ impl<'a> Lower<'a> {
             let (list, from) = (args.first().and_then(|list| self.list(*list)), self.cx.arguments);
             let (Some(list), Some(from)) = (list, from) else { return None };
             let value = self.exprs.var(from, self.machine.size_type());
-            self.emit(Op::Assign { var: list, value }, range);
+            self.store_at(&list, value, range);
             return Some(Val::Void);
         }
         match (name, args) {
             ("__builtin_va_copy", [to, from]) => {
                 let to = self.list(*to)?;
                 let Val::Int(value, Type::VaList) = self.value(*from) else { return None };
-                self.emit(Op::Assign { var: to, value }, range);
+                self.store_at(&to, value, range);
                 Some(Val::Void)
             }
             ("__builtin_va_end", [list]) => {
                 let list = self.list(*list)?;
-                self.forget_list(list, range);
+                let invalid = self.exprs.constant(self.machine.size_type(), 0);
+                self.store_at(&list, invalid, range);
                 Some(Val::Void)
             }
             ("__builtin_va_arg", [list, ty]) => {
@@ -159,18 +176,28 @@ impl<'a> Lower<'a> {
                 let Expr::SizeofType(name) = self.ast().expr(*ty) else { return None };
                 let base = self.spec_type(&name.spec);
                 let ty = self.declarator_type(base, &name.declarator);
-                Some(self.next_argument(list, &ty, range))
+                Some(self.next_argument(&list, &ty, range))
             }
             _ => None,
         }
     }
 
-    /// The variable that an expression names, if it is a `va_list`.
-    fn list(&mut self, at: ExprRef) -> Option<VarId> {
-        match self.target(at) {
-            Some((var, Type::VaList)) => Some(var),
-            _ => None,
-        }
+    /// The storage that an expression designates, if it is a `va_list`.
+    fn list(&mut self, at: ExprRef) -> Option<Place> {
+        let list = self.lvalue(at);
+        (list.ty == Type::VaList).then_some(list.place)
+    }
+
+    /// The address from which a temporary was loaded, unless a call may change that expression.
+    fn loaded_from(&self, value: ExprId) -> Option<ExprId> {
+        let ExprKind::Var(var) = self.exprs.get(value).kind else { return None };
+        let edge = self.graph.edges.iter().rfind(|edge| edge.op.written() == Some(var))?;
+        let Op::Load { addr, .. } = edge.op else { return None };
+        self.exprs
+            .vars(addr)
+            .iter()
+            .all(|var| self.vars[var.index()].scope != cfa::Scope::Global)
+            .then_some(addr)
     }
 
     /// Invalidates a `va_list`.
@@ -188,7 +215,13 @@ impl<'a> Lower<'a> {
                         self.forget_list(var, range)
                     }
                     ExprKind::Const(_) => {}
-                    _ => self.unsupported("variable argument list that is computed", range),
+                    _ => match self.loaded_from(*expr) {
+                        Some(address) => {
+                            let invalid = self.exprs.constant(self.machine.size_type(), 0);
+                            self.store_at(&Place::Memory(address), invalid, range);
+                        }
+                        None => self.unsupported("variable argument list that is computed", range),
+                    },
                 }
             }
         }
@@ -213,10 +246,11 @@ impl<'a> Lower<'a> {
     }
 
     /// `va_arg(list, ty)`.
-    fn next_argument(&mut self, list: VarId, ty: &Type, range: Range) -> Val {
+    fn next_argument(&mut self, list: &Place, ty: &Type, range: Range) -> Val {
         let kind = match ty {
             Type::Int(IntTy { bits: 32, .. }) => INT,
             Type::Int(IntTy { bits: 64, .. }) => LONG,
+            Type::Record(_) => self.record_tag(ty),
             Type::Pointer(_) => POINTER,
             Type::Float(8, _) => DOUBLE,
             // This includes types subject to promotion, which no argument can have.
@@ -226,9 +260,9 @@ impl<'a> Lower<'a> {
             }
         };
         let size_type = self.machine.size_type();
-        let at = self.exprs.var(list, size_type);
+        let at = self.load(list, size_type, None, range);
         let found = self.kind_of_next(at, range);
-        let mask = self.exprs.constant(CELL, KINDS);
+        let mask = self.exprs.constant(CELL, CELL.wrap(!WRITABLE));
         let found = self.exprs.binary(BinOp::BitAnd, found, mask);
         let expected = self.exprs.constant(CELL, kind);
         let other = self.exprs.cmp(CmpOp::Ne, found, expected);
@@ -240,8 +274,11 @@ impl<'a> Lower<'a> {
         let cell = self.offset_address(at, STEP / 2);
         let cell = self.load(&Place::Memory(cell), CELL, ty.format(), range);
         let value = self.offset_address(at, STEP);
-        self.emit(Op::Assign { var: list, value }, range);
+        self.store_at(list, value, range);
         self.lists_read.push(self.graph.edges.len());
+        if let Type::Record(_) = ty {
+            return Val::Aggregate(Place::Memory(self.exprs.cast(cell, size_type)), ty.clone());
+        }
         let storage = ty.storage(self.machine).expect("one of the types above");
         Val::Int(self.exprs.cast(cell, storage), ty.clone())
     }

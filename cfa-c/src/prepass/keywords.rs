@@ -3,13 +3,12 @@
 
 use crate::attributes::LayoutAttribute;
 use crate::error::ParseError;
-use crate::text::without_comments;
 
 use super::{BracketContext, Scanner, Token, is_word, switches};
 
 impl Scanner<'_> {
     /// The end of the parenthesised group that follows `from`, if any.
-    fn group(&self, from: usize) -> Result<Option<usize>, ParseError> {
+    pub(super) fn group(&self, from: usize) -> Result<Option<usize>, ParseError> {
         let mut at = from;
         while self.src.get(at).is_some_and(u8::is_ascii_whitespace) {
             at += 1;
@@ -30,6 +29,8 @@ impl Scanner<'_> {
                 Some(b'(') => open += 1,
                 Some(b')') if open == 1 => return Ok(Some(at + 1)),
                 Some(b')') => open -= 1,
+                // A digit separator.
+                Some(b'\'') if self.src[at - 1].is_ascii_digit() && self.src[at - 2] != b'u' => {}
                 Some(quote @ (b'"' | b'\'')) => {
                     at = self.end_of_literal(at, *quote)?;
                     continue;
@@ -47,23 +48,25 @@ impl Scanner<'_> {
         }
         let end = self.at;
         let src = self.src;
+        if self.starts_declaration() {
+            self.declaration = start;
+        }
         match &src[start..end] {
             b"__attribute__" | b"__attribute" => {
                 if let Some(close) = self.group(end)? {
-                    if let Some(found) =
-                        LayoutAttribute::read(&without_comments(&self.src[end..close]))
-                    {
-                        self.layout_attributes.push((Self::offset(start), found));
-                    }
-                    self.blank(start, close);
-                    self.attributes.push((start, close));
-                    self.at = close;
+                    self.attribute(start, end, close)?;
                 }
                 return Ok(());
             }
             b"__volatile" | b"__volatile__" => self.overwrite(start, end, b"volatile"),
-            b"__extension__" | b"__const" | b"__const__" | b"__restrict" | b"__restrict__"
-            | b"restrict" | b"_Thread_local" => {
+            b"__const" | b"__const__" => self.overwrite(start, end, b"const"),
+            // The grammar reserves Microsoft's keywords.
+            b"__uptr" | b"__sptr" | b"_unaligned" | b"__unaligned" | b"__based" | b"__leave" => {
+                self.base[start] = b'x'
+            }
+            // Unlike the grammar's, GNU's operator accepts expressions.
+            b"__alignof__" | b"__alignof" | b"_Alignof" => self.overwrite(start, end, b"sizeof"),
+            b"__extension__" | b"__restrict" | b"__restrict__" | b"restrict" | b"_Thread_local" => {
                 self.blank(start, end);
                 return Ok(());
             }
@@ -96,17 +99,22 @@ impl Scanner<'_> {
             word if switches::has_body(word) => self.with_body.push(start),
             b"goto" => self.computed_goto(start, end),
             b"__label__" => return self.local_labels(start, end),
-            b"typedef" => self.typedef_at = Some(self.open.len()),
+            b"typedef" => self.typedef(start, end),
             // Without a declarator, the specifier `_Atomic(T)` means the same as the qualifier.
             b"_Atomic" if self.unwrap_words(end)? => {}
-            b"typeof" | b"__typeof" | b"__typeof__" | b"_Atomic" => {
+            b"typeof" | b"__typeof" | b"__typeof__" | b"typeof_unqual" | b"__typeof_unqual__"
+            | b"_Atomic" => {
                 if let Some(close) = self.group(end)? {
                     self.typeofs.push((start, end, close));
                     self.overwrite(start, close, b"int");
                     self.at = close;
                 }
             }
-            b"_Static_assert" => {
+            // Before C23, a program may declare this name.
+            b"static_assert" if !self.starts_declaration() || self.declares_static_assert => {
+                self.declares_static_assert = true
+            }
+            b"_Static_assert" | b"static_assert" => {
                 if let Some(mut close) = self.group(end)? {
                     while self.src.get(close).is_some_and(u8::is_ascii_whitespace) {
                         close += 1;
@@ -131,6 +139,9 @@ impl Scanner<'_> {
                 return Ok(());
             }
             b"asm" | b"__asm" | b"__asm__" | b"_Alignas" | b"alignas" => {}
+            _ if self.open.is_empty() && matches!(self.previous, Token::Other(b'*', _)) => {
+                self.old_style_result(start, end)?
+            }
             _ if (self.previous == Token::Start && self.is_function_without_type(end)?)
                 || self.lacks_type(start, end)? =>
             {
@@ -180,7 +191,7 @@ impl Scanner<'_> {
         let next = self.src[end..].iter().find(|byte| !byte.is_ascii_whitespace());
         Ok(match next {
             Some(b'=' | b';' | b',' | b'[') => true,
-            Some(b'(') => self.is_function_without_type(end)?,
+            Some(b'(') => self.has_prototype(start, end) || self.is_function_without_type(end)?,
             _ => false,
         })
     }

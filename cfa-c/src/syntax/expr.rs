@@ -145,6 +145,14 @@ impl<'a> Builder<'a, '_> {
                 let to = self.type_name(self.required(node, "type")?)?;
                 Expr::Cast(to.into(), self.expr(self.required(node, "value")?)?)
             }
+            "sizeof_expression"
+                if matches!(self.name(node), "__alignof__" | "__alignof" | "_Alignof") =>
+            {
+                match node.child_by_field("type") {
+                    Some(ty) => Expr::AlignofType(self.type_name(ty)?.into()),
+                    None => Expr::AlignofValue(self.expr(self.required(node, "value")?)?),
+                }
+            }
             "sizeof_expression" => match node.child_by_field("type") {
                 Some(ty) => Expr::SizeofType(self.type_name(ty)?.into()),
                 None => Expr::SizeofValue(self.expr(self.required(node, "value")?)?),
@@ -189,7 +197,16 @@ impl<'a> Builder<'a, '_> {
                 self.offset_path(self.required(node, "member")?, &mut path)?;
                 Expr::Offsetof(ty.into(), path)
             }
-            "generic_expression" => Expr::Other("_Generic"),
+            "generic_expression" => {
+                let parts = children(node);
+                let control = self.expr(parts[0])?;
+                let mut associations = Vec::new();
+                for pair in parts[1..].chunks_exact(2) {
+                    let ty = (self.name(pair[0]) != "default").then(|| self.type_name(pair[0]));
+                    associations.push((ty.transpose()?, self.expr(pair[1])?));
+                }
+                Expr::Generic(control, associations)
+            }
             _ => return self.reject(node, "an unexpected expression"),
         };
         Ok(self.push_expr(expr, range))
@@ -243,6 +260,7 @@ impl<'a> Builder<'a, '_> {
             Expr::Unary(_, inner)
             | Expr::Cast(_, inner)
             | Expr::SizeofValue(inner)
+            | Expr::AlignofValue(inner)
             | Expr::Update { prefix: true, target: inner, .. }
                 if !self.parenthesised.contains_key(&operand.0) =>
             {

@@ -161,7 +161,19 @@ impl<'a, 'p> Builder<'a, 'p> {
             "function_definition" => {
                 let (storage, spec) = self.specifiers(node)?;
                 self.old_style_params(node)?;
-                let declarator = self.declarator(self.required(node, "declarator")?)?;
+                let outer = self.required(node, "declarator")?;
+                let mut declarator = self.declarator(outer)?;
+                // The pre-pass blanks the stars of a K&R definition.
+                let before = self.source[self.range(self.required(node, "type")?).1 as usize
+                    ..self.range(outer).0 as usize]
+                    .as_bytes();
+                let before = crate::text::without_comments(before);
+                for _ in
+                    before.chars().rev().filter(|c| !c.is_whitespace()).take_while(|c| *c == '*')
+                {
+                    declarator =
+                        crate::ast::Declarator::Pointer(declarator.into(), Default::default());
+                }
                 self.annotate(node, [&declarator]);
                 let body = self.stmt(self.required(node, "body")?)?;
                 self.ast.items.push(Item::Function { storage, spec, declarator, body, range });

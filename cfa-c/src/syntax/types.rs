@@ -50,7 +50,8 @@ impl<'a> Builder<'a, '_> {
         // The alignment of an object is not that of its type, and `packed` belongs to structures
         // and members.
         let aligned = all.aligned.filter(|_| node.kind() == "type_definition");
-        let all = LayoutAttribute { packed: false, aligned, ..all };
+        let operand = all.operand.filter(|_| node.kind() == "type_definition");
+        let all = LayoutAttribute { packed: false, aligned, operand, ..all };
         let spec = attributed(
             spec,
             all,
@@ -77,7 +78,7 @@ impl<'a> Builder<'a, '_> {
     }
 
     /// The operands of the alignment specifiers of a declaration (C17 6.7.5).
-    fn alignas(&mut self, node: Node<'_>) -> Result<Vec<ExprRef>, ParseError> {
+    pub(super) fn alignas(&mut self, node: Node<'_>) -> Result<Vec<ExprRef>, ParseError> {
         let operands = qualifier_nodes(node)
             .filter_map(|qualifier| qualifier.first_named_child()?.first_named_child());
         let value = |operand: Node<'_>| {
@@ -134,7 +135,7 @@ impl<'a> Builder<'a, '_> {
 
     /// Those of `all` attributes that belong to a declaration itself, and not to a structure that
     /// it defines, a parameter or an initialiser.
-    fn own<T: Clone>(&self, node: Node<'_>, all: &[(u32, T)]) -> Vec<(u32, T)> {
+    pub(super) fn own<T: Clone>(&self, node: Node<'_>, all: &[(u32, T)]) -> Vec<(u32, T)> {
         // Attributes are blanked in the parsed text.
         let is_blank = |byte: &&u8| byte.is_ascii_whitespace();
         let before = self.text.bytes[..node.start_byte()].iter().rev().take_while(is_blank).count();
@@ -209,6 +210,7 @@ impl<'a> Builder<'a, '_> {
             }
         }
         self.annotate(node, items.iter().map(|(declarator, ..)| declarator));
+        self.align_objects(node, &items)?;
         Ok(Decl { storage, spec, items })
     }
 
@@ -286,6 +288,12 @@ impl<'a> Builder<'a, '_> {
                     let known = self.typeofs.get(&range.0).cloned();
                     return Ok(known.unwrap_or(TypeSpec::Unknown("value of a typeof type")));
                 }
+                if matches!(name, "typeof_unqual" | "__typeof_unqual__") {
+                    let known = self.typeofs.get(&range.0).cloned();
+                    return Ok(TypeSpec::Unqualified(
+                        known.unwrap_or(TypeSpec::Unknown("value of a typeof type")).into(),
+                    ));
+                }
                 let is_keyword =
                     matches!(name, "char" | "int" | "float" | "double" | "void" | "_Bool");
                 if is_keyword { TypeSpec::Words(vec![name]) } else { TypeSpec::Name(name) }
@@ -320,15 +328,26 @@ impl<'a> Builder<'a, '_> {
                         align: None,
                     });
                 };
-                let fields = self.fields(body)?;
+                let mut fields = self.fields(body)?;
                 // gcc lays a record out at its closing brace.
                 let position = self.packs.partition_point(|(at, _)| *at < self.range(body).1);
                 let limit = position.checked_sub(1).and_then(|position| self.packs[position].1);
                 let own = self.record_attributes(node, body).unwrap_or_default();
+                // Aligning the first member aligns the record.
+                if let (Some(at), Some(first)) = (own.operand, fields.first_mut()) {
+                    first.alignas.push(self.alignment_operand(at));
+                    first.plain &= first.declarators.len() == 1 && own.aligned.is_none();
+                }
+                let has_bit_fields = fields
+                    .iter()
+                    .flat_map(|field| &field.declarators)
+                    .any(|(_, width)| width.is_some());
                 let pack = if own.packed { Some(1) } else { limit };
                 let aligned = own.aligned.is_some() || fields.iter().any(Field::is_aligned);
                 // The combination is compiler-dependent.
-                let unclear = limit == Some(0) || (limit.is_some() && aligned);
+                let unclear = limit == Some(0)
+                    || (limit.is_some() && aligned)
+                    || (limit > Some(1) && own.packed && has_bit_fields);
                 let spec =
                     TypeSpec::Record { union, tag, fields: Some(fields), pack, align: own.aligned };
                 if unclear || own.other || own.mode.is_some() { layout_changed(spec) } else { spec }
@@ -401,7 +420,11 @@ impl<'a> Builder<'a, '_> {
                 }
             }
             let mode = attributes.iter().any(|one| one.mode.is_some());
-            let plain = !attributes.iter().any(|one| one.other);
+            let plain = !attributes
+                .iter()
+                .any(|one| one.other || (one.operand.is_some() && declarators.len() != 1));
+            let mut alignas = self.alignas(node)?;
+            alignas.extend(attributes[0].operand.map(|at| self.alignment_operand(at)));
             let spec = match attributes.as_slice() {
                 [one] if mode => attributed(
                     spec,
@@ -411,13 +434,7 @@ impl<'a> Builder<'a, '_> {
                 _ if mode => TypeSpec::Unknown(CHANGED),
                 _ => spec,
             };
-            fields.push(Field {
-                spec,
-                declarators,
-                attributes,
-                alignas: self.alignas(node)?,
-                plain,
-            });
+            fields.push(Field { spec, declarators, attributes, alignas, plain });
         }
         Ok(fields)
     }
@@ -565,7 +582,7 @@ const CHANGED: &str = "type with an attribute that changes it";
 fn attributed(spec: TypeSpec<'_>, attribute: LayoutAttribute, plain: bool) -> TypeSpec<'_> {
     if attribute == LayoutAttribute::default() {
         spec
-    } else if attribute.other || !plain {
+    } else if attribute.other || attribute.operand.is_some() || !plain {
         layout_changed(spec)
     } else {
         TypeSpec::Attributed(spec.into(), attribute)

@@ -168,10 +168,6 @@ fn initialisers_and_sizes_that_are_refused() {
             "struct { int a[2]; } m[] = { [1].a[0] = 5, 6 }; int main(void) { return m[1].a[1]; }",
             "array whose initialiser does not determine its length",
         ),
-        (
-            "int f(int n, int a[n++]) { return n; } int main(void) { int a[9]; return f(3, a); }",
-            "size of an array parameter with effects",
-        ),
     ] {
         let program = load(text);
         let refused = |edge: &cfa::Edge| matches!(&edge.op, Op::Unsupported { construct: found } if **found == *construct);

@@ -45,9 +45,6 @@ fn reachable(program: &Program) -> BTreeSet<NodeId> {
 #[test]
 fn implicitly_executed_code() {
     for text in [
-        "__attribute__((constructor)) void f(void) { reach_error(); } int main(void) { return 0; }",
-        "void f(void) __attribute__((__destructor__)); void f(void) { reach_error(); } int main(void) { return 0; }",
-        "void f(int *p) { reach_error(); } int main(void) { __attribute__((cleanup(f))) int x = 1; return 0; }",
         "void g(void) { reach_error(); } void *h(void) { return g; }
             void f(void) __attribute__((ifunc(\"h\"))); int main(void) { f(); return 0; }",
         "void f(void) { reach_error(); } void (*p)(void) __attribute__((section(\".init_array\"), used)) = f;

@@ -175,7 +175,6 @@ fn records_are_packed() {
             + 1000000 * sizeof(struct G); }";
     assert_eq!(result(text), 6 + 60 + 800 + 5000 + 50000 + 800_000 + 3_000_000);
     let unknown = [
-        "struct A { char c; int x __attribute__((aligned(sizeof(long)))); }; int main(void) { return sizeof(struct A); }",
         "struct A { char c; int x : 3 __attribute__((aligned(8))); }; int main(void) { return sizeof(struct A); }",
         "struct A { char c; int *__attribute__((aligned(8))) x; }; int main(void) { return sizeof(struct A); }",
         "struct A { char c; int x __attribute__((aligned(8), aligned(2))); }; int main(void) { return sizeof(struct A); }",
@@ -183,7 +182,6 @@ fn records_are_packed() {
         "int x __attribute__((mode(TI))); int main(void) { return x; }",
         "int f(int x __attribute__((vector_size(16)))) { return x; } int main(void) { return f(1); }",
         "#pragma pack(2)\nstruct A { int x __attribute__((aligned(8))); }; int main(void) { return sizeof(struct A); }",
-        "struct __attribute__((packed)) A { char c; int x : 3; }; int main(void) { return sizeof(struct A); }",
     ];
     for text in unknown {
         let program = load(text);

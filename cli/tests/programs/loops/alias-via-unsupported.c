@@ -4,7 +4,7 @@
 extern void reach_error(void);
 int main(void) {
   int x = 0, y = 0, *p = &y;
-  p = _Generic(0, int: &x);
+  p = _Generic(main, int (*)(): &x, default: &y);
   for (int i = 0; i < 20; i++) ++*p;
   if (x == 20) reach_error();
 }

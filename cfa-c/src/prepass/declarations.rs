@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Rewrites of attributes, digraphs and irregular declarations.
+
+use crate::attributes::{LayoutAttribute, gnu_spelling};
+use crate::error::ParseError;
+use crate::text::without_comments;
+
+use super::{BracketContext, OpenBracket, Scanner, Token, is_word};
+
+const TYPE_KEYWORDS: [&str; 13] = [
+    "void", "char", "short", "int", "long", "float", "double", "signed", "unsigned", "const",
+    "struct", "union", "enum",
+];
+
+impl Scanner<'_> {
+    pub(super) fn digraph_or_punctuation(&mut self, byte: u8) -> Result<(), ParseError> {
+        let meaning = match &[byte, self.peek(1)] {
+            b"<%" => b'{',
+            b"%>" => b'}',
+            b"<:" => b'[',
+            b":>" => b']',
+            _ => return self.punctuation(byte),
+        };
+        self.overwrite(self.at, self.at + 2, &[meaning]);
+        self.punctuation(meaning)?;
+        self.at += 1;
+        Ok(())
+    }
+
+    /// `[[..]]` of C23.
+    pub(super) fn standard_attribute(&mut self) -> Result<(), ParseError> {
+        let (start, mut at, mut depth) = (self.at, self.at + 1, 1);
+        while depth > 0 {
+            match self.src.get(at) {
+                None => return Self::reject(start, "'[' is never closed", "is the file complete?"),
+                Some(b'"') => at = self.end_of_literal(at, b'"')? - 1,
+                Some(b'[') => depth += 1,
+                Some(b']') => depth -= 1,
+                Some(_) => {}
+            }
+            at += 1;
+        }
+        self.attribute(start, start, at)
+    }
+
+    /// Records and blanks the attribute `start..end`, whose list begins at `list`.
+    pub(super) fn attribute(
+        &mut self,
+        start: usize,
+        list: usize,
+        end: usize,
+    ) -> Result<(), ParseError> {
+        if let Some(mut found) =
+            LayoutAttribute::read(&gnu_spelling(without_comments(&self.src[list..end])))
+        {
+            // After a closing brace, gcc ignores some attributes in the standard syntax.
+            found.other |= list == start && matches!(self.previous, Token::Other(b'}', _));
+            if let Some(operand) = &mut found.operand {
+                *operand += Self::offset(list);
+                let name = *operand as usize;
+                let open = name + self.word_at(name).len();
+                self.typeofs.extend(self.group(open)?.map(|close| (name, open, close)));
+            }
+            self.layout_attributes.push((Self::offset(start), found));
+        }
+        self.blank(start, end);
+        self.attributes.push((start, end));
+        self.at = end;
+        Ok(())
+    }
+
+    fn word_at(&self, at: usize) -> &[u8] {
+        self.src[at..].split(|byte| !is_word(*byte)).next().unwrap_or_default()
+    }
+
+    fn follows_record(&self) -> bool {
+        matches!(self.previous, Token::Other(b'}', _))
+            && self.closed.is_some_and(|open| open.what == BracketContext::Record)
+    }
+
+    /// Whether the token at the cursor may start a declaration.
+    pub(super) fn starts_declaration(&self) -> bool {
+        matches!(self.previous, Token::Start | Token::Other(b';' | b'{' | b'}' | b':', _))
+            && !self.follows_record()
+    }
+
+    /// Moves `typedef` before the other specifiers.
+    pub(super) fn typedef(&mut self, start: usize, end: usize) {
+        self.typedef_at = Some(self.open.len());
+        let first = Self::offset(self.declaration);
+        if !self.starts_declaration() && self.edits.replace(first, first, "typedef ") {
+            self.blank(start, end);
+        }
+    }
+
+    /// Handles the bracket at the cursor, which closes `open`.
+    pub(super) fn close(&mut self, open: OpenBracket) {
+        let at = Self::offset(self.at);
+        let assigns = match self.src[self.at + 1..].trim_ascii_start() {
+            [b'=' | b'!' | b'<' | b'>', b'=', ..] => false,
+            [b'=', ..] | [b'<' | b'>', b'<' | b'>', b'=', ..] => true,
+            [operator, b'=', ..] => b"+-*/%&|^".contains(operator),
+            _ => false,
+        };
+        match open.what {
+            BracketContext::Record if !matches!(self.previous, Token::Other(b';' | b'{', _)) => {
+                self.edits.replace(at, at, ";");
+            }
+            // The grammar assigns to a compound literal only in parentheses.
+            BracketContext::Body if assigns => {
+                let start = Self::offset(open.preceding);
+                self.edits.replace(start, start, "(");
+                self.edits.replace(at + 1, at + 1, ")");
+            }
+            _ => {}
+        }
+        (self.declaration, self.closed) = (open.declaration, Some(open));
+    }
+
+    /// At a semicolon, blanks an empty member or the useless specifier of `static struct s {..};`.
+    pub(super) fn end_of_declaration(&mut self) {
+        if self.open.last().is_some_and(|open| open.what == BracketContext::Record) {
+            if matches!(self.previous, Token::Other(b';' | b'{', _)) {
+                self.blank(self.at, self.at + 1);
+            }
+        } else if self.follows_record()
+            && let word @ (b"static" | b"extern" | b"const" | b"volatile") =
+                self.word_at(self.declaration)
+        {
+            let end = self.declaration + word.len();
+            self.blank(self.declaration, end);
+        }
+    }
+
+    /// Whether the word at `start..end` is followed by a parameter list, and so cannot be a type.
+    pub(super) fn has_prototype(&self, start: usize, end: usize) -> bool {
+        let Some(list) = self.src[end..].trim_ascii_start().strip_prefix(b"(") else {
+            return false;
+        };
+        let list = list.trim_ascii_start();
+        let is_keyword = |at| TYPE_KEYWORDS.iter().any(|word| word.as_bytes() == self.word_at(at));
+        !is_keyword(start) && (list.starts_with(b")") || is_keyword(self.src.len() - list.len()))
+    }
+
+    /// Blanks the stars of `char *f(a) int a; {..}`: the grammar lacks K&R definitions that return
+    /// pointers. `syntax` reads them from the source.
+    pub(super) fn old_style_result(&mut self, start: usize, end: usize) -> Result<(), ParseError> {
+        let Some(close) = self.group(end)? else { return Ok(()) };
+        let next = self.word_at(self.src.len() - self.src[close..].trim_ascii_start().len());
+        if next == b"register"
+            || self.typedefs.contains(next)
+            || TYPE_KEYWORDS.iter().any(|word| word.as_bytes() == next)
+        {
+            let stars = self.src[..start]
+                .iter()
+                .rev()
+                .take_while(|byte| **byte == b'*' || byte.is_ascii_whitespace());
+            self.blank(start - stars.count(), start);
+        }
+        Ok(())
+    }
+}
