@@ -6,7 +6,7 @@
 use rustc_hash::FxHashMap;
 
 use crate::annotations::{Annotation, Hook};
-use crate::attributes::{Bytes, LayoutAttribute};
+use crate::attributes::LayoutAttribute;
 use crate::error::ParseError;
 use crate::qualifiers::Qualifiers;
 
@@ -83,6 +83,9 @@ pub(crate) enum Expr<'a> {
     SizeofValue(ExprRef),
     SizeofType(Box<TypeName<'a>>),
     AlignofType(Box<TypeName<'a>>),
+    AlignofValue(ExprRef),
+    /// `_Generic`; the association `default` has no type.
+    Generic(ExprRef, Vec<(Option<TypeName<'a>>, ExprRef)>),
     Index(ExprRef, ExprRef),
     /// `offsetof(T, a.b[1])`: the type and the designator of the member.
     Offsetof(Box<TypeName<'a>>, Vec<Designator<'a>>),
@@ -116,6 +119,13 @@ pub(crate) enum Designator<'a> {
     Index(ExprRef, Option<ExprRef>),
 }
 
+/// The alignment that `aligned` or `_Alignas` requests.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Alignment {
+    Bytes(u64),
+    Operand(ExprRef),
+}
+
 /// A type name as in a cast.
 #[derive(Clone, Debug)]
 pub(crate) struct TypeName<'a> {
@@ -137,10 +147,12 @@ pub(crate) enum TypeSpec<'a> {
         /// The maximum member alignment in bytes, if any.
         pack: Option<u64>,
         /// The minimum alignment of the record in bytes, as set by an attribute.
-        align: Option<Bytes>,
+        align: Option<u64>,
     },
     /// A type with `volatile` or `_Atomic`.
     Qualified(Box<TypeSpec<'a>>, Qualifiers),
+    /// `typeof_unqual`.
+    Unqualified(Box<TypeSpec<'a>>),
     /// A type with a width or alignment attribute.
     Attributed(Box<TypeSpec<'a>>, LayoutAttribute),
     Enum {
@@ -308,6 +320,8 @@ pub(crate) struct Ast<'a> {
     pub(crate) links: Vec<(u32, Annotation)>,
     /// The annotations of declarators, by the offset of the declared name.
     pub(crate) annotations: FxHashMap<u32, Vec<Annotation>>,
+    /// The requested alignments of objects, by the offset of the declared name.
+    pub(crate) alignments: FxHashMap<u32, Vec<Alignment>>,
     /// The constructors and destructors.
     pub(crate) hooks: Vec<(&'a str, Hook)>,
     /// The call `f(&x)` of each `cleanup(f)`, by the offset of the declared name `x`.

@@ -1,66 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Parsing of the GNU layout attributes `packed`, `aligned(n)`, `mode(m)` and `vector_size(n)`.
 
-use cfa::MachineModel;
-
-use crate::layout::{alignment, size_align};
-use crate::types::{Type, keyword_type};
-
-/// A power of two, in bytes, for each machine model.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Bytes {
-    ilp32: u64,
-    lp64: u64,
-}
-
-impl Bytes {
-    const fn everywhere(bytes: u64) -> Self {
-        Bytes { ilp32: bytes, lp64: bytes }
-    }
-
-    fn read(text: &str) -> Option<Self> {
-        let on = |machine| constant(&with_sizes(text, machine)?).filter(|n| n.is_power_of_two());
-        Some(Bytes { ilp32: on(MachineModel::Ilp32)?, lp64: on(MachineModel::Lp64)? })
-    }
-
-    pub(crate) fn on(self, machine: MachineModel) -> u64 {
-        match machine {
-            MachineModel::Ilp32 => self.ilp32,
-            MachineModel::Lp64 => self.lp64,
-        }
-    }
-}
-
-/// Replaces `sizeof` and `_Alignof` of basic types and of pointers by their values.
-fn with_sizes(mut text: &str, machine: MachineModel) -> Option<String> {
-    let mut done = String::new();
-    while let Some(at) = text.find(['s', '_']) {
-        let (operator, rest) = text[at..].split_once('(')?;
-        let (name, rest) = rest.split_once(')')?;
-        let ty = match name.trim_end() {
-            name if name.contains(['(', '[']) => return None,
-            name if name.ends_with('*') => Type::Pointer(Type::Void.into()),
-            name if name.contains(['*', '_']) => return None,
-            name => keyword_type(&Vec::from_iter(name.split_whitespace()), machine)?,
-        };
-        let value = match operator.trim_end() {
-            "sizeof" => size_align(&ty, &[], machine)?.0,
-            "_Alignof" => alignment(&ty, false, &[], machine)?.required,
-            "__alignof__" | "__alignof" => alignment(&ty, false, &[], machine)?.preferred,
-            _ => return None,
-        };
-        done = format!("{done}{}({value})", &text[..at]);
-        text = rest;
-    }
-    Some(done + text)
-}
-
 /// The layout attributes of a type, member or object.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub(crate) struct LayoutAttribute {
     pub(crate) packed: bool,
     /// The minimum alignment in bytes.
-    pub(crate) aligned: Option<Bytes>,
+    pub(crate) aligned: Option<u64>,
+    /// The offset of an `aligned` whose operand must be parsed and evaluated as an expression.
+    pub(crate) operand: Option<u32>,
     /// The machine mode of an integer.
     pub(crate) mode: Option<Mode>,
     /// Whether an unsupported layout attribute is present.
@@ -75,7 +23,7 @@ pub(crate) enum Mode {
     Word,
     Complex,
     /// A vector of this many bytes.
-    Vector(Bytes),
+    Vector(u64),
 }
 
 /// Unsupported attributes that change a type.
@@ -83,7 +31,7 @@ const OTHERS: [&str; 4] =
     ["copy", "transparent_union", "scalar_storage_order", "warn_if_not_aligned"];
 
 /// The alignment of a bare `aligned` on i386 and x86-64, in bytes.
-const GREATEST: Bytes = Bytes::everywhere(16);
+const GREATEST: u64 = 16;
 
 impl LayoutAttribute {
     /// Parses the parenthesised operand of `__attribute__`; `None` if it does not affect layout.
@@ -103,15 +51,20 @@ impl LayoutAttribute {
             };
             match (name.trim_matches('_'), args) {
                 ("packed", _) => found.packed = true,
-                ("aligned", args) => match args.map_or(Some(GREATEST), Bytes::read) {
-                    Some(align) => {
-                        found.other |= found.aligned.is_some_and(|known| known != align);
-                        found.aligned = Some(align);
+                ("aligned", args) => {
+                    match args.map_or(Some(GREATEST), constant).filter(|n| n.is_power_of_two()) {
+                        Some(align) => {
+                            found.other |= found.aligned.is_some_and(|known| known != align);
+                            found.aligned = Some(align);
+                        }
+                        None => {
+                            let at = name.as_ptr().addr() - text.as_ptr().addr();
+                            found.other |= found.operand.replace(at as u32).is_some();
+                        }
                     }
-                    None => found.other = true,
-                },
-                ("vector_size", args) => match args.and_then(Bytes::read) {
-                    Some(bytes) if !inside.contains("mode") => {
+                }
+                ("vector_size", args) => match args.and_then(constant) {
+                    Some(bytes) if bytes.is_power_of_two() && !inside.contains("mode") => {
                         found.mode = Some(Mode::Vector(bytes))
                     }
                     _ => found.other = true,
@@ -135,14 +88,32 @@ impl LayoutAttribute {
     pub(crate) fn and(self, other: LayoutAttribute) -> LayoutAttribute {
         // Compilers take the last one.
         let contradict = (self.mode.is_some() && other.mode.is_some())
+            || (self.operand.is_some() && other.operand.is_some())
             || (self.aligned.is_some() && other.aligned.is_some() && self.aligned != other.aligned);
         LayoutAttribute {
             packed: self.packed || other.packed,
-            aligned: self.aligned.or(other.aligned),
+            aligned: self.aligned.max(other.aligned),
             mode: self.mode.or(other.mode),
+            operand: self.operand.or(other.operand),
             other: self.other || other.other || contradict,
         }
     }
+}
+
+/// Rewrites `[[gnu::a, b]]` to `((a))`, preserving offsets; other text is unchanged. Of the standard
+/// attributes only `noreturn` matters, and gcc ignores those of other vendors.
+pub(crate) fn gnu_spelling(text: String) -> String {
+    let list = text.strip_prefix("[[").and_then(|rest| rest.strip_suffix("]]"));
+    let Some(list) = list else { return text };
+    let rewrite = |part: &str| {
+        let kept = match part.split_once("::") {
+            Some((vendor, rest)) if vendor.trim().trim_matches('_') == "gnu" => rest,
+            _ if part.trim().trim_matches('_').eq_ignore_ascii_case("noreturn") => "noreturn",
+            _ => "",
+        };
+        " ".repeat(part.len() - kept.len()) + kept
+    };
+    format!("(({}))", parts(list).into_iter().map(rewrite).collect::<Vec<_>>().join(","))
 }
 
 /// Splits a comma-separated attribute list.
@@ -248,23 +219,18 @@ mod tests {
         assert_eq!(read("((packed))"), Some(LayoutAttribute { packed: true, ..none }));
         assert_eq!(
             read("(( __packed__ , __aligned__( 4 ), unused))"),
-            Some(LayoutAttribute { packed: true, aligned: Some(Bytes::everywhere(4)), ..none })
+            Some(LayoutAttribute { packed: true, aligned: Some(4), ..none })
         );
-        assert_eq!(
-            read("((aligned))"),
-            Some(LayoutAttribute { aligned: Some(Bytes::everywhere(16)), ..none })
-        );
+        assert_eq!(read("((aligned))"), Some(LayoutAttribute { aligned: Some(16), ..none }));
         assert_eq!(
             read("((__aligned__((1 << (6)))))"),
-            Some(LayoutAttribute { aligned: Some(Bytes::everywhere(64)), ..none })
+            Some(LayoutAttribute { aligned: Some(64), ..none })
         );
         assert_eq!(
             read("((aligned(2 * 8 + 16)))"),
-            Some(LayoutAttribute { aligned: Some(Bytes::everywhere(32)), ..none })
+            Some(LayoutAttribute { aligned: Some(32), ..none })
         );
-        for text in
-            ["((aligned(3)))", "((aligned(sizeof(T))))", "((mode(TF)))", "((vector_size(3)))"]
-        {
+        for text in ["((mode(TF)))", "((vector_size(3)))"] {
             assert_eq!(read(text), Some(LayoutAttribute { other: true, ..none }), "{text}");
         }
         assert_eq!(

@@ -17,7 +17,7 @@ pub(crate) enum Number {
 }
 
 pub(crate) fn number(text: &str, machine: MachineModel) -> Option<Number> {
-    let lower = text.to_ascii_lowercase();
+    let lower = text.replace('\'', "").to_ascii_lowercase();
     if let Some((before, after)) = lower.split_once(['i', 'j']) {
         let is_suffix = after.chars().all(|c| matches!(c, 'f' | 'l' | 'u'));
         let real = is_suffix.then(|| number(&format!("{before}{after}"), machine))??;

@@ -8,7 +8,7 @@ use rustc_hash::FxHashMap;
 use crate::ast::{
     Decl, Declarator, Expr, ExprRef, Field, Item, Param, Range, Storage, TypeName, TypeSpec,
 };
-use crate::attributes::{Bytes, LayoutAttribute, Mode};
+use crate::attributes::{LayoutAttribute, Mode};
 use crate::layout::{Member, Record, lay_out, size_align};
 use crate::types::{FunctionType, Type, int, keyword_type, named_type};
 
@@ -313,7 +313,7 @@ impl<'a> Lower<'a> {
                 }
                 self.attributed(ty, *attribute)
             }
-            TypeSpec::Qualified(spec, _) => self.spec_type(spec),
+            TypeSpec::Qualified(spec, _) | TypeSpec::Unqualified(spec) => self.spec_type(spec),
             TypeSpec::Enum { tag, items, plain } => {
                 self.enumeration(*tag, items.as_deref(), *plain)
             }
@@ -330,7 +330,6 @@ impl<'a> Lower<'a> {
             (Some(Mode::Complex), ty) if ty.is_real() => Type::Complex(ty.into()),
             // On i386 and beyond 16 bytes, the alignment depends on the instruction set.
             (Some(Mode::Vector(bytes)), ty) if ty.is_real() && self.machine.long_bits() == 64 => {
-                let bytes = bytes.on(self.machine);
                 match ty.storage(self.machine).map(|storage| 8 * bytes / u64::from(storage.bits)) {
                     Some(count @ 1..) if bytes <= 16 => Type::Vector(ty.into(), count),
                     _ => return changed,
@@ -341,7 +340,7 @@ impl<'a> Lower<'a> {
         match attribute.aligned {
             Some(align)
                 if size_align(&ty, &self.records, self.machine)
-                    .is_none_or(|(_, own)| own != align.on(self.machine)) =>
+                    .is_none_or(|(_, own)| own != align) =>
             {
                 changed
             }
@@ -369,10 +368,8 @@ impl<'a> Lower<'a> {
         tag: Option<&'a str>,
         fields: Option<&'a [Field<'a>]>,
         pack: Option<u64>,
-        align: Option<Bytes>,
+        align: Option<u64>,
     ) -> Type {
-        let machine = self.machine;
-        let align = align.map(|bytes| bytes.on(machine));
         if let Some(index) =
             fields.and_then(|fields| self.completed.get(&(fields.as_ptr() as usize)))
         {
@@ -412,10 +409,7 @@ impl<'a> Lower<'a> {
                 }
                 let asked = |at: usize| {
                     let attribute = field.attributes.get(at).copied().unwrap_or_default();
-                    (
-                        attribute.packed,
-                        attribute.aligned.map(|bytes| bytes.on(machine)).max(alignas),
-                    )
+                    LayoutAttribute { aligned: attribute.aligned.max(alignas), ..attribute }
                 };
                 // Only an untagged structure or union is an anonymous member (C17 6.7.2.1p13).
                 if field.declarators.is_empty()
@@ -449,7 +443,8 @@ impl<'a> Lower<'a> {
                             Some(bits.unwrap_or(1))
                         }
                     };
-                    let (packed, aligned) = asked(at);
+                    let (packed, aligned) = (asked(at).packed, asked(at).aligned);
+                    self.packed_fields |= width.is_some() && (packed || pack.is_some());
                     let qualification = qualification.clone().derive(declarator);
                     members.push(Member {
                         name,

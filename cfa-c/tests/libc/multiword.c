@@ -8,7 +8,7 @@
 
 typedef unsigned __int128 u128;
 typedef __int128 i128;
-typedef int ints __attribute__((vector_size(4 * sizeof(int))));
+typedef int ints __attribute__((vector_size(16)));
 typedef unsigned char bytes __attribute__((vector_size(16)));
 typedef float floats __attribute__((vector_size(16)));
 
