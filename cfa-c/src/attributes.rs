@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Parsing of the GNU layout attributes `packed`, `aligned(n)` and `mode(m)`.
+//! Parsing of the GNU layout attributes `packed`, `aligned(n)`, `mode(m)` and `vector_size(n)`.
 
 /// The layout attributes of a type, member or object.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -7,23 +7,28 @@ pub(crate) struct LayoutAttribute {
     pub(crate) packed: bool,
     /// The minimum alignment in bytes.
     pub(crate) aligned: Option<u64>,
+    /// The offset of an `aligned` whose operand must be parsed and evaluated as an expression.
+    pub(crate) operand: Option<u32>,
     /// The machine mode of an integer.
     pub(crate) mode: Option<Mode>,
     /// Whether an unsupported layout attribute is present.
     pub(crate) other: bool,
 }
 
-/// The width of an integer.
+/// The width of an integer, or the derivation of a complex or vector type.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Mode {
     Bits(u32),
     /// As wide as a pointer.
     Word,
+    Complex,
+    /// A vector of this many bytes.
+    Vector(u64),
 }
 
 /// Unsupported attributes that change a type.
-const OTHERS: [&str; 5] =
-    ["copy", "vector_size", "transparent_union", "scalar_storage_order", "warn_if_not_aligned"];
+const OTHERS: [&str; 4] =
+    ["copy", "transparent_union", "scalar_storage_order", "warn_if_not_aligned"];
 
 /// The alignment of a bare `aligned` on i386 and x86-64, in bytes.
 const GREATEST: u64 = 16;
@@ -52,14 +57,24 @@ impl LayoutAttribute {
                             found.other |= found.aligned.is_some_and(|known| known != align);
                             found.aligned = Some(align);
                         }
-                        None => found.other = true,
+                        None => {
+                            let at = name.as_ptr().addr() - text.as_ptr().addr();
+                            found.other |= found.operand.replace(at as u32).is_some();
+                        }
                     }
                 }
+                ("vector_size", args) => match args.and_then(constant) {
+                    Some(bytes) if bytes.is_power_of_two() && !inside.contains("mode") => {
+                        found.mode = Some(Mode::Vector(bytes))
+                    }
+                    _ => found.other = true,
+                },
                 ("mode", args) => match args.map(|args| args.trim().trim_matches('_')) {
                     Some("QI" | "byte") => found.mode = Some(Mode::Bits(8)),
                     Some("HI") => found.mode = Some(Mode::Bits(16)),
                     Some("SI") => found.mode = Some(Mode::Bits(32)),
                     Some("DI") => found.mode = Some(Mode::Bits(64)),
+                    Some("TI") => found.mode = Some(Mode::Bits(128)),
                     Some("word" | "pointer") => found.mode = Some(Mode::Word),
                     _ => found.other = true,
                 },
@@ -73,14 +88,32 @@ impl LayoutAttribute {
     pub(crate) fn and(self, other: LayoutAttribute) -> LayoutAttribute {
         // Compilers take the last one.
         let contradict = (self.mode.is_some() && other.mode.is_some())
+            || (self.operand.is_some() && other.operand.is_some())
             || (self.aligned.is_some() && other.aligned.is_some() && self.aligned != other.aligned);
         LayoutAttribute {
             packed: self.packed || other.packed,
             aligned: self.aligned.max(other.aligned),
             mode: self.mode.or(other.mode),
+            operand: self.operand.or(other.operand),
             other: self.other || other.other || contradict,
         }
     }
+}
+
+/// Rewrites `[[gnu::a, b]]` to `((a))`, preserving offsets; other text is unchanged. Of the standard
+/// attributes only `noreturn` matters, and gcc ignores those of other vendors.
+pub(crate) fn gnu_spelling(text: String) -> String {
+    let list = text.strip_prefix("[[").and_then(|rest| rest.strip_suffix("]]"));
+    let Some(list) = list else { return text };
+    let rewrite = |part: &str| {
+        let kept = match part.split_once("::") {
+            Some((vendor, rest)) if vendor.trim().trim_matches('_') == "gnu" => rest,
+            _ if part.trim().trim_matches('_').eq_ignore_ascii_case("noreturn") => "noreturn",
+            _ => "",
+        };
+        " ".repeat(part.len() - kept.len()) + kept
+    };
+    format!("(({}))", parts(list).into_iter().map(rewrite).collect::<Vec<_>>().join(","))
 }
 
 /// Splits a comma-separated attribute list.
@@ -107,7 +140,7 @@ fn parts(text: &str) -> Vec<&str> {
 }
 
 /// Evaluates an expression of literals, parentheses, `*`, `+`, `-` and `<<`; `None` otherwise.
-fn constant(text: &str) -> Option<u64> {
+pub(crate) fn constant(text: &str) -> Option<u64> {
     let mut at = 0;
     let value = sum(text.as_bytes(), &mut at, 0)?;
     blanks(text.as_bytes(), &mut at);
@@ -197,9 +230,7 @@ mod tests {
             read("((aligned(2 * 8 + 16)))"),
             Some(LayoutAttribute { aligned: Some(32), ..none })
         );
-        for text in
-            ["((aligned(3)))", "((aligned(sizeof(long))))", "((mode(TI)))", "((vector_size(16)))"]
-        {
+        for text in ["((mode(TF)))", "((vector_size(3)))"] {
             assert_eq!(read(text), Some(LayoutAttribute { other: true, ..none }), "{text}");
         }
         assert_eq!(

@@ -67,6 +67,7 @@ pub(crate) fn alignment(
         // gcc aligns an array like one of non-atomic elements, but exempts it from the i386 limit.
         _ if atomic && element == ty && matches!(size, 2 | 4 | 8 | 16) => size,
         Type::Record(index) => records[*index].layout?.preferred,
+        Type::Complex(part) => alignment(part, false, records, machine)?.preferred,
         _ if size == 8 => size,
         _ => required,
     };
@@ -123,13 +124,13 @@ pub(crate) fn lay_out(
         if let Type::Record(index) = member.ty.innermost_element() {
             user_aligned |= records[*index].layout?.user_aligned;
         }
-        let pack = if member.packed { Some(1) } else { pack };
-        let limited = pack.map_or(member_align, |pack| member_align.min(pack));
-        let limited = limited.max(member.aligned.unwrap_or(1));
-        if (limited != member_align || member.aligned.is_some()) && member.width.is_some() {
-            // Packed bit-fields follow other rules.
+        if member.width.is_some() && (member.aligned.is_some() || member.packed && pack > Some(1)) {
             return None;
         }
+        // Packing does not apply to a bit-field of width 0.
+        let pack = if member.packed { Some(1) } else { pack }.filter(|_| member.width != Some(0));
+        let limited = pack.map_or(member_align, |pack| member_align.min(pack));
+        let limited = limited.max(member.aligned.unwrap_or(1));
         let (size, member_align) = (size.checked_mul(8)?, limited * 8);
         if union {
             end = 0;
@@ -138,14 +139,10 @@ pub(crate) fn lay_out(
             Some(0) => end = end.next_multiple_of(member_align),
             Some(width) => {
                 let width = u64::from(width);
-                // A bit-field lies within one unit of its type.
+                // Unless it is packed, a bit-field lies within one unit of its type.
                 let within = (end % member_align + width).next_multiple_of(member_align)
                     <= size.max(member_align);
-                if !within && pack.is_some() {
-                    // A packed one would straddle two units.
-                    return None;
-                }
-                if !within {
+                if !within && pack.is_none() {
                     end = end.next_multiple_of(member_align);
                 }
                 member.bit = end;
@@ -192,6 +189,14 @@ pub(crate) fn size_align(
             (size, if machine == MachineModel::Ilp32 { size.min(4) } else { size })
         }
         Type::Float(size, align) => (*size, *align),
+        Type::Int128 { .. } => (16, 16),
+        Type::Complex(part) => {
+            size_align(part, records, machine).map(|(size, align)| (2 * size, align))?
+        }
+        Type::Vector(element, count) => {
+            let size = size_align(element, records, machine)?.0 * count;
+            (size, size)
+        }
         Type::Pointer(_) => {
             (u64::from(machine.long_bits() / 8), u64::from(machine.long_bits() / 8))
         }
@@ -203,8 +208,10 @@ pub(crate) fn size_align(
             let layout = records[*index].layout?;
             (layout.size, layout.align)
         }
-        // A real `va_list` is larger than its model.
-        Type::Vla(..) | Type::VaList | Type::Unknown(_) => return None,
+        // The model of a `va_list` uses only its first word.
+        Type::VaList if machine == MachineModel::Lp64 => (24, 8),
+        Type::VaList => (4, 4),
+        Type::Vla(..) | Type::Unknown(_) => return None,
     })
 }
 
@@ -217,7 +224,7 @@ fn is_blob(record: &Record) -> bool {
 /// Whether a type contains an array.
 fn has_array(ty: &Type, records: &[Record]) -> bool {
     match ty {
-        Type::Array(..) | Type::Vla(..) => true,
+        Type::Array(..) | Type::Vla(..) | Type::Vector(..) => true,
         Type::Record(index) => records[*index]
             .members
             .as_deref()
@@ -244,7 +251,10 @@ pub(crate) fn leaves(
 /// The leaves of a record that is eligible for scalar replacement: it has no arrays and only small
 /// unions.
 pub(crate) fn split(ty: &Type, records: &[Record], machine: MachineModel) -> Option<Vec<Leaf>> {
-    if !matches!(ty, Type::Record(_)) || has_array(ty, records) || !small_blobs(ty, records) {
+    if !(matches!(ty, Type::Record(_)) || ty.is_multiword())
+        || has_array(ty, records)
+        || !small_blobs(ty, records)
+    {
         return None;
     }
     leaves(ty, records, machine, 64)
@@ -273,6 +283,24 @@ fn add_leaves(
         return (found.len() <= limit).then_some(());
     }
     match ty {
+        Type::Int128 { .. } | Type::Float(..) => {
+            for (at, bits) in [(0, 64), (8, if ty.is_float() { 16 } else { 64 })] {
+                let word = Type::Int(IntTy { bits, signed: false });
+                add_leaves(
+                    &word,
+                    offset + at,
+                    &format!("{path}@{at}"),
+                    records,
+                    machine,
+                    limit,
+                    found,
+                )?;
+            }
+        }
+        Type::Complex(element) | Type::Vector(element, _) => {
+            let array = Type::Array(element.clone(), Some(ty.elements()?.1));
+            add_leaves(&array, offset, path, records, machine, limit, found)?;
+        }
         Type::Array(element, Some(length)) => {
             let size = size_align(element, records, machine)?.0;
             if *length > limit as u64 {

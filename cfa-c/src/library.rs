@@ -28,11 +28,13 @@ pub(crate) const FILE: &str = "<library>";
 /// The prefix of a model that other models need although the program defines its name.
 const HIDDEN: &str = "__hidden_";
 
-const TEXTS: [&str; 13] = [
+const TEXTS: [&str; 15] = [
     include_str!("library/builtins.c"),
+    include_str!("library/complex.c"),
     include_str!("library/ctype.c"),
     include_str!("library/errno.c"),
     include_str!("library/error.c"),
+    include_str!("library/fenv.c"),
     include_str!("library/inet.c"),
     include_str!("library/math.c"),
     include_str!("library/stdio.c"),
@@ -126,6 +128,13 @@ fn callees(text: &str) -> impl Iterator<Item = &str> {
     code.flat_map(|line| {
         line.match_indices('(').filter_map(|(at, _)| line[..at].rsplit(is_separator).next())
     })
+}
+
+/// The symbols that models use and that a program may define, such as `malloc`.
+pub(crate) fn imports() -> impl Iterator<Item = &'static str> {
+    let known = definitions();
+    let called = CHUNKS.iter().flat_map(|text| callees(text));
+    called.filter(move |name| !known.contains_key(name)).chain(names::GLOBALS.map(|(name, _)| name))
 }
 
 fn is_separator(c: char) -> bool {

@@ -9,6 +9,7 @@
 //! declarations without a type, `sizeof` around types that are arguments, braces around bodies of
 //! `switch` and around case labels that are branches.
 
+mod declarations;
 mod keywords;
 mod labels;
 mod quantifiers;
@@ -41,6 +42,8 @@ pub(crate) struct Prepass {
     pub(crate) static_asserts: Vec<(u32, u32)>,
     /// The `__label__` declarations.
     pub(crate) labels: Vec<LocalLabels>,
+    /// The ranges of function bodies.
+    pub(crate) bodies: Vec<(u32, u32)>,
 }
 
 pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
@@ -55,9 +58,13 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
         typeofs: Vec::new(),
         attributes: Vec::new(),
         labels: Vec::new(),
+        bodies: Vec::new(),
         with_body: Vec::new(),
         typedefs: FxHashSet::default(),
         typedef_at: None,
+        declaration: 0,
+        closed: None,
+        declares_static_assert: false,
         at: 0,
         open: Vec::new(),
         before: [Token::Start; 2],
@@ -75,10 +82,21 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
         attributes,
         labels,
         static_asserts,
+        bodies,
         ..
     } = scanner;
     let links = annotations::read(source, &attributes);
-    Ok(Prepass { base, edits, layout_attributes, packs, typeofs, links, labels, static_asserts })
+    Ok(Prepass {
+        base,
+        edits,
+        layout_attributes,
+        packs,
+        typeofs,
+        links,
+        labels,
+        static_asserts,
+        bodies,
+    })
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -95,6 +113,10 @@ struct OpenBracket {
     bracket: u8,
     at: usize,
     what: BracketContext,
+    /// The offset of the enclosing declaration or statement.
+    declaration: usize,
+    /// The offset of the preceding group, which is the type of a compound literal.
+    preceding: usize,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -118,12 +140,18 @@ struct Scanner<'s> {
     /// The ranges of attributes, assembler labels and pragmas.
     attributes: Vec<(usize, usize)>,
     labels: Vec<LocalLabels>,
+    bodies: Vec<(u32, u32)>,
     /// The offsets of statements that have a substatement.
     with_body: Vec<usize>,
     /// The names that plain typedefs have declared so far, anywhere.
     typedefs: FxHashSet<Vec<u8>>,
     /// The bracket depth of the current `typedef`.
     typedef_at: Option<usize>,
+    /// The offset of the current declaration or statement.
+    declaration: usize,
+    /// The bracket that was closed last.
+    closed: Option<OpenBracket>,
+    declares_static_assert: bool,
     /// The stack of unclosed brackets.
     open: Vec<OpenBracket>,
     /// The lookbehind of three tokens, most recent first.
@@ -222,7 +250,8 @@ impl Scanner<'_> {
                     self.number()
                 }
                 _ if is_word(byte) => self.word()?,
-                _ => self.punctuation(byte)?,
+                b'[' if self.peek(1) == b'[' => self.standard_attribute()?,
+                _ => self.digraph_or_punctuation(byte)?,
             }
             line_start = false;
         }
@@ -347,6 +376,17 @@ impl Scanner<'_> {
                     && matches!(self.src[self.at - 1], b'e' | b'E')))
         {
             self.at += 1;
+            // A digit separator.
+            if self.peek(0) == b'\'' && self.peek(1).is_ascii_hexdigit() {
+                self.base[self.at] = b'0';
+                self.at += 1;
+            }
+        }
+        // The grammar lacks the suffix of imaginary constants.
+        for byte in &mut self.base[start..self.at] {
+            if b"iIjJ".contains(byte) {
+                *byte = b'L';
+            }
         }
         self.push(Token::Other(b'0', start));
     }
@@ -365,7 +405,15 @@ impl Scanner<'_> {
         match byte {
             b'(' | b'[' | b'{' => {
                 let what = if byte == b'{' { self.inside() } else { BracketContext::Other };
-                self.open.push(OpenBracket { bracket: byte, at: self.at, what });
+                let (declaration, preceding) =
+                    (self.declaration, self.closed.map_or(0, |open| open.at));
+                self.open.push(OpenBracket {
+                    bracket: byte,
+                    at: self.at,
+                    what,
+                    declaration,
+                    preceding,
+                });
             }
             b')' | b']' | b'}' => {
                 let wanted = match byte {
@@ -379,6 +427,7 @@ impl Scanner<'_> {
                         format!("'{}' without a matching opening bracket", char::from(byte));
                     return Self::reject(self.at, &construct, "this is not complete C");
                 }
+                closed.into_iter().for_each(|open| self.close(open));
                 if byte == b')' {
                     self.type_in_parentheses();
                 }
@@ -386,12 +435,14 @@ impl Scanner<'_> {
                     self.block_ends(closed.map_or(0, |open| open.at));
                 }
                 if self.open.is_empty()
-                    && closed.is_some_and(|open| open.what == BracketContext::Body)
+                    && let Some(open) = closed.filter(|open| open.what == BracketContext::Body)
                 {
+                    self.bodies.push((Self::offset(open.at), Self::offset(self.at + 1)));
                     token = Token::Start;
                 }
             }
             b';' => {
+                self.end_of_declaration();
                 self.end_of_typedef();
                 if self.open.is_empty() {
                     token = Token::Start;

@@ -121,10 +121,10 @@ impl Input {
     }
 
     /// Applies the substitutions, then parses, links and lowers the program.
-    pub(crate) fn load(&self, options: &Options) -> Result<Arc<Program>, Failure> {
+    pub(crate) fn load(&self, options: &Options, loader: Loader) -> Result<Arc<Program>, Failure> {
         let mut sources = self.sources.clone();
         let entry = self.substitutions.apply(&mut sources, options)?;
-        let mut program = cfa_c::load(&sources, &Options { entry, ..options.clone() })?;
+        let mut program = loader(&sources, &Options { entry, ..options.clone() })?;
         program.assumptions.extend(self.remarks.assumptions.iter().cloned());
         Ok(Arc::new(program))
     }
@@ -158,8 +158,11 @@ impl Input {
     }
 }
 
+/// [`cfa_c::load`] or [`cfa_c::load_reachable`].
+type Loader = fn(&[Source], &Options) -> Result<Program, LoadError>;
+
 pub(crate) fn load(sources: &[Source], options: &Options) -> Result<Arc<Program>, Failure> {
-    Ok(Arc::new(cfa_c::load(sources, options)?))
+    Ok(Arc::new(cfa_c::load_reachable(sources, options)?))
 }
 
 impl From<LoadError> for Failure {

@@ -173,7 +173,7 @@ impl<'a> Job<'a> {
         let originals =
             input.units.iter().map(|unit| input::read(&unit.path)).collect::<Result<_, _>>()?;
         let options = cfa::Options { loop_sites: true, ..input.options.clone() };
-        let program = input.load(&options)?;
+        let program = input.load(&options, cfa_c::load)?;
         let task = Task::new(program.clone(), program.targets(&input.property), config.clone());
         let mut loops = Loops::new(&program, &task.targets, Purpose::Emission);
         if args.strategies.is_some() && config.loop_strategies.contains(&Strategy::Invariant) {

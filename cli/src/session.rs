@@ -63,7 +63,9 @@ impl Session {
     pub(crate) fn run(&self) -> Result<Reply, Failure> {
         let Self { args, input, config, .. } = self;
         self.monitor.lock().status = "reading the program".into();
-        let program = &input.load(&input.options)?;
+        let needs_all = args.dump.is_some() || args.validate_witness.is_some();
+let loader = if needs_all { cfa_c::load } else { cfa_c::load_reachable };
+let program = &input.load(&input.options, loader)?;
         Ok(Reply::Text(match (args.dump, &args.validate_witness) {
             (Some(Dump::Cfa), _) if !config.summarize => dump::write(program, args.format),
             (Some(Dump::Cfa), _) if args.format == DumpFormat::Text => {
@@ -240,7 +242,7 @@ mod tests {
         std::fs::write(&file, "int main(int n) { return 1 / n + 1; }").unwrap();
         let args = Args::parse_from([Path::new("cpa-verify"), file.path()]);
         let session = Session::new(&args, Config::preset("default").unwrap()).unwrap();
-        let program = session.input.load(&session.input.options).unwrap();
+        let program = session.input.load(&session.input.options, cfa_c::load).unwrap();
         let checks = Check::all(&program, &session.input.property);
         session.begin_phase("busy", &Ledger::new(&program, &checks));
         let proof = Outcome::conclude(Verdict::True, Assurance::full(), Vec::new());

@@ -59,7 +59,7 @@ impl<'a> Lower<'a> {
     pub(super) fn call(&mut self, callee: ExprRef, args: &'a [ExprRef], range: Range) -> Val {
         let usage = self.libc.usages[self.file][callee.0 as usize];
         // `(*f)(x)` and `(&f)(x)` are `f(x)` for the name of a function.
-        let mut direct = callee;
+        let mut direct = self.selected(callee).unwrap_or(callee);
         while let Expr::Unary(Unary::Deref | Unary::AddrOf, inner) = self.ast().expr(direct) {
             direct = *inner;
         }
@@ -86,6 +86,10 @@ impl<'a> Lower<'a> {
             let call = |func| Call { name, func, args, evaluated: None, usage, range };
             match func {
                 Some((Some(func), _)) => return self.call_body(func, &call(Some(func))),
+                Some((None, _)) if self.symbols.definition(self.file, name).is_some() => {
+                    let what = format!("call of '{name}', whose definition is not linked");
+                    return self.unsupported_value(what, range);
+                }
                 Some((None, func)) => return self.call_external(&call(func)),
                 None => {}
             }
@@ -124,7 +128,8 @@ impl<'a> Lower<'a> {
         let values = self.arguments(args, &ty.params, range);
         self.unsequenced(begin, middle, (&[callee], &values), &between, range);
         let result = match &ty.ret {
-            Type::Record(_) => Some(self.temporary_place(&ty.ret)),
+            Type::Record(_) => Some(self.value_place(&ty.ret, range)),
+            ret if ret.is_multiword() => Some(self.temporary_place(ret)),
             ret => ret.storage(self.machine).map(|_| {
                 let var = self.typed_temporary(ret);
                 Place::Vars([Slot { offset: 0, var }].into(), 0)
@@ -297,8 +302,14 @@ impl<'a> Lower<'a> {
                 _ if ty.storage(self.machine).is_some() => {
                     passed.push(self.convert_int(value, ty, range))
                 }
+                _ if ty.is_multiword() => passed.extend(self.assigned_words(value, ty, range)),
+                Val::Aggregate(Place::Memory(address), from_ty)
+                    if self.is_large(ty) && self.interchangeable(&from_ty, ty) =>
+                {
+                    passed.push(address)
+                }
                 Val::Aggregate(from, from_ty)
-                    if self.interchangeable(&from_ty, ty) && !slots.is_empty() =>
+                    if self.interchangeable(&from_ty, ty) && !self.is_large(ty) =>
                 {
                     for slot in slots.iter() {
                         let place = self.offset_place(&from, slot.offset);
@@ -308,9 +319,10 @@ impl<'a> Lower<'a> {
                     }
                 }
                 _ if slots.is_empty() && !matches!(ty, Type::Record(_)) => {}
+                Val::Opaque(_, why) => return self.unsupported_value(why.to_string(), range),
                 _ => {
                     return self.unsupported_value(
-                        format!("argument of '{name}' that is a large structure"),
+                        format!("argument of '{name}' of an incompatible type"),
                         range,
                     );
                 }
@@ -319,11 +331,22 @@ impl<'a> Lower<'a> {
         if signature.arguments.is_some() {
             passed.push(self.variable_arguments(others, range));
         }
+        let large = signature.ret_address.map(|_| self.temporary_object(&signature.ret, range));
+        match large {
+            Some(Place::Memory(address)) => passed.push(address),
+            Some(_) => {
+                return self.unsupported_value("object exceeding the address space".into(), range);
+            }
+            None => {}
+        }
         self.call_site(&name, range);
         let result =
             signature.ret.storage(self.machine).map(|_| self.typed_temporary(&signature.ret));
         self.emit(Op::Call { callee: func, args: passed, result }, range);
         self.forget_lists(&lists, range);
+        if let Some(place) = large {
+            return Val::Aggregate(place, signature.ret);
+        }
         match (result, signature.ret_parts) {
             (Some(var), _) => self.read(var, &signature.ret),
             (None, Some(parts)) => {
@@ -506,6 +529,9 @@ impl<'a> Lower<'a> {
         if ret == Type::Void {
             return Val::Void;
         }
+        if ret.is_multiword() {
+            return self.unmodelled_words(&format!("result of '{name}'"), &ret, range);
+        }
         if ret.storage(self.machine).is_none() {
             return opaque(ret);
         }
@@ -542,7 +568,7 @@ impl<'a> Lower<'a> {
             Val::Int(expr, Type::Pointer(_)) => self.exprs.as_const(*expr) != Some(0),
             Val::Int(_, Type::VaList) => true,
             Val::Int(..) | Val::Void => false,
-            Val::Aggregate(..) => true,
+            Val::Aggregate(_, ty) => !ty.is_multiword(),
             Val::Opaque(ty, _) => !ty.is_float(),
         }
     }
@@ -566,6 +592,9 @@ impl<'a> Lower<'a> {
         if ty == Type::Void {
             self.unsupported(format!("call of '{name}', which returns nothing"), range);
             return Val::Void;
+        }
+        if ty.is_multiword() {
+            return self.unmodelled_words(&format!("result of '{name}'"), &ty, range);
         }
         let Some(storage) = ty.storage(self.machine) else { return opaque(ty) };
         let storage = if is_truth { IntTy { bits: 8, signed: false } } else { storage };
@@ -621,6 +650,8 @@ pub(super) fn nondet_type(suffix: &str, machine: MachineModel) -> Option<Type> {
         "ulong" | "unsigned_long" | "size_t" => int(long, false),
         "longlong" | "s64" | "loff_t" => int(64, true),
         "ulonglong" | "u64" => int(64, false),
+        "int128" => int(128, true),
+        "uint128" => int(128, false),
         "float" => Type::of_format(FloatTy::F32, machine),
         "double" => Type::of_format(FloatTy::F64, machine),
         "pointer" | "pchar" | "charp" | "const_char_pointer" => Type::Pointer(Type::Void.into()),

@@ -2,7 +2,7 @@
 //! Lowering of declarations and resolution of their types.
 
 use cfa::ids::ExprId;
-use cfa::ir::{HavocOrigin, IntTy, Op, Scope as VarScope};
+use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
 use rustc_hash::FxHashMap;
 
 use crate::ast::{
@@ -10,7 +10,7 @@ use crate::ast::{
 };
 use crate::attributes::{LayoutAttribute, Mode};
 use crate::layout::{Member, Record, lay_out, size_align};
-use crate::types::{FunctionType, Type, keyword_type, named_type};
+use crate::types::{FunctionType, Type, int, keyword_type, named_type};
 
 use super::lvalue::{Place, Slot};
 use super::{Binding, Init, Lower, Rank, Scope, Tag, Val};
@@ -240,7 +240,10 @@ impl<'a> Lower<'a> {
                     self.static_init(&binding, false, *init, *range);
                     self.protect_constant(name, &binding);
                 }
-                (Storage::None, ty) => self.local(name, ty, *init, *range),
+                (Storage::None, ty) => {
+                    self.local(name, ty, *init, *range);
+                    self.register_cleanup(name_range.0);
+                }
             }
         }
     }
@@ -311,7 +314,7 @@ impl<'a> Lower<'a> {
                 }
                 self.attributed(ty, *attribute)
             }
-            TypeSpec::Qualified(spec, _) => self.spec_type(spec),
+            TypeSpec::Qualified(spec, _) | TypeSpec::Unqualified(spec) => self.spec_type(spec),
             TypeSpec::Enum { tag, items, plain } => {
                 self.enumeration(*tag, items.as_deref(), *plain)
             }
@@ -323,12 +326,15 @@ impl<'a> Lower<'a> {
         let changed = Type::Unknown("value of a type with an attribute");
         let ty = match (attribute.mode, ty) {
             (None, ty) => ty,
-            (Some(mode), Type::Int(ty)) => {
-                let bits = match mode {
-                    Mode::Bits(bits) => bits,
-                    Mode::Word => self.machine.long_bits(),
-                };
-                Type::Int(IntTy { bits, ..ty })
+            (Some(Mode::Bits(bits)), Type::Int(ty)) => int(bits, ty.signed),
+            (Some(Mode::Word), Type::Int(ty)) => int(self.machine.long_bits(), ty.signed),
+            (Some(Mode::Complex), ty) if ty.is_real() => Type::Complex(ty.into()),
+            // On i386 and beyond 16 bytes, the alignment depends on the instruction set.
+            (Some(Mode::Vector(bytes)), ty) if ty.is_real() && self.machine.long_bits() == 64 => {
+                match ty.storage(self.machine).map(|storage| 8 * bytes / u64::from(storage.bits)) {
+                    Some(count @ 1..) if bytes <= 16 => Type::Vector(ty.into(), count),
+                    _ => return changed,
+                }
             }
             _ => return changed,
         };
@@ -439,6 +445,7 @@ impl<'a> Lower<'a> {
                         }
                     };
                     let (packed, aligned) = (asked(at).packed, asked(at).aligned);
+                    self.packed_fields |= width.is_some() && (packed || pack.is_some());
                     let qualification = qualification.clone().derive(declarator);
                     members.push(Member {
                         name,

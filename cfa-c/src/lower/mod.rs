@@ -3,10 +3,12 @@
 //!
 //! Floating-point values are represented by their bits (`float`) and pointers by addresses. Objects
 //! that need no address live in variables, all others in memory (`lvalue`, `object`). A value of an
-//! unmodelled type such as `long double` is *opaque*: it may be declared and copied, but any other
+//! unmodelled type such as `_Float128` is *opaque*: it may be declared and copied, but any other
 //! use becomes an [`Op::Unsupported`] edge.
 
 mod addresses;
+mod aggregates;
+mod alignment;
 mod assertion;
 mod assign;
 mod assumptions;
@@ -24,9 +26,11 @@ mod expr;
 mod float;
 mod format;
 mod function;
+mod generic;
 mod globals;
 mod havoc;
 mod heap;
+mod implicit_calls;
 mod init;
 mod intrinsic;
 mod labels;
@@ -35,6 +39,7 @@ mod linkage;
 mod loop_sites;
 mod lvalue;
 mod math;
+mod multiword;
 mod nans;
 mod object;
 mod ops;
@@ -120,7 +125,7 @@ enum Val {
     /// A value of scalar type: an integer, `bool`, pointer or floating-point number; the expression
     /// has the type's storage.
     Int(ExprId, Type),
-    /// A structure or union, represented by its storage.
+    /// A structure, union or `multiword` value, represented by its storage.
     Aggregate(Place, Type),
     /// An unmodelled value, with the diagnostic for a use of it.
     Opaque(Type, Rc<str>),
@@ -136,6 +141,8 @@ struct Signature {
     vars: Vec<Rc<[Slot]>>,
     /// The global variables that pass the parts of a returned structure.
     ret_parts: Option<Rc<[Slot]>>,
+    /// The hidden parameter for a large result.
+    ret_address: Option<VarId>,
     variadic: bool,
     /// The hidden parameter of a definition that reads its variadic arguments.
     arguments: Option<VarId>,
@@ -207,7 +214,7 @@ struct Lower<'a> {
     extents: Extents<'a>,
     /// The result types of functions as each unit declares them.
     result_types: Vec<Vec<(FuncId, Type)>>,
-    /// Whether each file mentions `volatile` or `_Atomic`.
+    /// Whether each file mentions `volatile`, `_Atomic` or `_Generic`.
     has_qualifiers: Vec<bool>,
     /// The qualifiers of member accesses and pointer values, by file and expression.
     qualifications: FxHashMap<(usize, u32), Qualification>,
@@ -224,6 +231,7 @@ struct Lower<'a> {
     /// Whether the code being lowered runs before the entry function.
     before_start: bool,
     memory: Memory,
+    multiword: multiword::Multiword,
     inits: Vec<Init>,
     /// The initialiser of each static object, keyed by its first variable or its address.
     init_of: FxHashMap<ExprId, usize>,
@@ -268,6 +276,8 @@ struct Lower<'a> {
     loop_statements: Vec<LoopStatement>,
     /// Whether there is a bit-field with more than 32 bits.
     wide_fields: bool,
+    /// Whether there is a packed bit-field, whose storage unit may extend beyond its structure.
+    packed_fields: bool,
 }
 
 /// Lowers all translation units. Those from index `library` on contain library models, over which
@@ -330,7 +340,7 @@ fn lowering<'a>(
         result_types: vec![Vec::new(); asts.len()],
         has_qualifiers: sources
             .iter()
-            .map(|s| s.text.contains("volatile") || s.text.contains("_Atomic"))
+            .map(|s| ["volatile", "_Atomic", "_Generic"].iter().any(|word| s.text.contains(word)))
             .collect(),
         qualifications: FxHashMap::default(),
         converted: FxHashMap::default(),
@@ -343,6 +353,7 @@ fn lowering<'a>(
         links: Links(symbols),
         before_start: false,
         memory: Memory::default(),
+        multiword: multiword::Multiword::default(),
         inits: Vec::new(),
         init_of: FxHashMap::default(),
         var_names: FxHashMap::default(),
@@ -373,6 +384,7 @@ fn lowering<'a>(
         declarations: Vec::new(),
         loop_statements: Vec::new(),
         wide_fields: false,
+        packed_fields: false,
     }
 }
 
@@ -425,6 +437,7 @@ impl<'a> Lower<'a> {
         self.sites.seal(self.graph.len());
         self.tail_calls(main);
         let mut regions = self.partition_memory(start, main);
+        self.assume_arguments_exist(main);
         self.havoc_observed_nans(&regions, start, main);
         let start = self.instrument(start, main, &mut regions);
         let guards = self.expand_markers(start, main);

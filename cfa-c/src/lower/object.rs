@@ -186,13 +186,14 @@ impl<'a> Lower<'a> {
                 );
             }
         }
-        if matches!(ty, Type::Void | Type::Float(10.., _)) {
+        if ty == Type::Void {
             return Binding::Opaque(ty);
         }
         let Some((size, align)) = size_align(&ty, &self.records, self.machine) else {
             return Binding::Opaque(ty);
         };
         let unique = self.unique_name(name);
+        let align = self.object_alignment(local, align);
         match self.object(unique, (size.saturating_add(more), align), VarScope::Global, false) {
             Some(addr) => Binding::Place(Place::Memory(addr), ty),
             None => Binding::Place(
@@ -240,7 +241,7 @@ impl<'a> Lower<'a> {
                 return (Binding::Place(Place::Vars(slots, 0), ty), LifetimeStart::Vars(vars));
             }
         }
-        if matches!(ty, Type::Void | Type::Float(10.., _)) {
+        if ty == Type::Void {
             return (Binding::Opaque(ty), LifetimeStart::Nothing);
         }
         let Some(size) = self.size_of(&ty) else {
@@ -257,6 +258,7 @@ impl<'a> Lower<'a> {
         {
             let unique = self.unique_name(&full);
             let align = size_align(&ty, &self.records, self.machine).map_or(1, |(_, align)| align);
+            let align = self.object_alignment(name, align);
             let Some(addr) = self.object(unique, (size, align), scope, false) else {
                 return (
                     Binding::Place(

@@ -102,7 +102,7 @@ fn model(file: &Path, variant: &str) -> Program {
     for edge in &mut program.edges {
         if let Op::Havoc { origin, .. } = &mut edge.op
             && let HavocOrigin::Unmodelled { what } = origin
-            && ["result of", "choice of", "value that the C library"]
+            && ["result of", "choice of", "whether", "value that the C library"]
                 .iter()
                 .any(|kind| what.starts_with(kind))
         {
