@@ -140,8 +140,8 @@ pub(crate) enum TypeSpec<'a> {
         fields: Option<Vec<Field<'a>>>,
         /// The maximum member alignment in bytes, if any.
         pack: Option<u64>,
-        /// The minimum alignment of the record in bytes, as set by an attribute.
-        align: Option<u64>,
+        /// The minimum alignment of the record, as set by an attribute.
+        align: Option<Alignment>,
     },
     /// A type with `volatile` or `_Atomic`.
     Qualified(Box<TypeSpec<'a>>, Qualifiers),

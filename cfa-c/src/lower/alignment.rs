@@ -8,16 +8,19 @@ use crate::types::Type;
 use super::{Lower, Val};
 
 impl<'a> Lower<'a> {
+    /// The value of a requested alignment, if it is a constant power of two.
+    pub(super) fn alignment_in_bytes(&mut self, request: Alignment) -> Option<u64> {
+        let bytes = match request {
+            Alignment::Bytes(bytes) => bytes,
+            Alignment::Operand(at) => u32::try_from(self.constant_value(at)?).ok()?.into(),
+        };
+        bytes.is_power_of_two().then_some(bytes)
+    }
+
     /// Records the alignments that the declaration of the name at an offset requests.
     pub(super) fn request_alignment(&mut self, name: &'a str, at: u32) {
         for request in self.ast().alignments.get(&at).into_iter().flatten() {
-            let bytes = match *request {
-                Alignment::Bytes(bytes) => Some(bytes),
-                Alignment::Operand(at) => {
-                    self.constant_value(at).and_then(|n| u32::try_from(n).ok()).map(u64::from)
-                }
-            };
-            let bytes = bytes.filter(|bytes| bytes.is_power_of_two());
+            let bytes = self.alignment_in_bytes(*request);
             let scope = self.scopes.last_mut().expect("there is a scope");
             let known = scope.alignments.entry(name).or_insert(bytes);
             *known = known.zip(bytes).map(|(known, bytes)| known.max(bytes));

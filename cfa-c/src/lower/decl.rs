@@ -6,7 +6,8 @@ use cfa::ir::{HavocOrigin, IntTy, Op, Scope as VarScope};
 use rustc_hash::FxHashMap;
 
 use crate::ast::{
-    Decl, Declarator, Expr, ExprRef, Field, Item, Param, Range, Storage, TypeName, TypeSpec,
+    Alignment, Decl, Declarator, Expr, ExprRef, Field, Item, Param, Range, Storage, TypeName,
+    TypeSpec,
 };
 use crate::attributes::{LayoutAttribute, Mode};
 use crate::layout::{Member, Record, lay_out, size_align};
@@ -365,7 +366,7 @@ impl<'a> Lower<'a> {
         tag: Option<&'a str>,
         fields: Option<&'a [Field<'a>]>,
         pack: Option<u64>,
-        align: Option<u64>,
+        align: Option<Alignment>,
     ) -> Type {
         if let Some(index) =
             fields.and_then(|fields| self.completed.get(&(fields.as_ptr() as usize)))
@@ -387,7 +388,8 @@ impl<'a> Lower<'a> {
             _ => self.new_record(union, tag),
         };
         if let Some(fields) = fields {
-            let mut plain = true;
+            let requested = align.map(|request| self.alignment_in_bytes(request));
+            let (mut plain, align) = (requested != Some(None), requested.flatten());
             let mut members = Vec::new();
             for field in fields {
                 let base = self.spec_type(&field.spec);

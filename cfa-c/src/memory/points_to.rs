@@ -80,7 +80,7 @@ pub(super) struct Class {
     pub(super) stride: u64,
     /// Pairwise disjoint fields.
     pub(super) fields: Vec<Field>,
-    /// The alignment in bytes that all its objects have in every placement, at most 16.
+    /// The alignment in bytes that all its objects have in every placement.
     pub(super) align: u64,
     /// Whether the environment supplies the initial contents of one of its objects.
     external: bool,
@@ -579,7 +579,7 @@ impl<'p> PointsTo<'p> {
             }
             // A mask aligns the offset only as far as the object itself is aligned.
             BinOp::BitAnd if constant.is_some_and(|mask| mask != 0) => {
-                let align = class.map_or(16, |class| self.classes[class].align);
+                let align = class.map_or(16, |class| self.classes[class].align.min(16));
                 let zeros = constant.unwrap_or(1).trailing_zeros().min(align.trailing_zeros());
                 combined(Congruence::new(1 << zeros, 0))
             }
@@ -594,7 +594,7 @@ fn fixed_classes(program: &Input<'_>) -> Vec<Class> {
     let objects = program.objects;
     let mut classes: Vec<Class> = (objects.iter().zip(program.aligns))
         .map(|(object, align)| Class {
-            align: (*align).clamp(1, 16),
+            align: (*align).max(1),
             external: object.scope == Scope::Global && !object.constant,
             ..Class::default()
         })

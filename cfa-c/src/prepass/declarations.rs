@@ -106,15 +106,26 @@ impl Scanner<'_> {
             BracketContext::Record if !matches!(self.previous, Token::Other(b';' | b'{', _)) => {
                 self.edits.replace(at, at, ";");
             }
-            // The grammar assigns to a compound literal only in parentheses.
-            BracketContext::Body if assigns => {
-                let start = Self::offset(open.preceding);
-                self.edits.replace(start, start, "(");
-                self.edits.replace(at + 1, at + 1, ")");
+            BracketContext::Body if assigns => self.parenthesise(open.preceding),
+            BracketContext::Other if assigns => {
+                if let Some(before) =
+                    self.base[..open.at].trim_ascii_end().strip_suffix(b"_Generic")
+                    && !before.last().is_some_and(|byte| is_word(*byte))
+                {
+                    self.parenthesise(before.len());
+                }
             }
             _ => {}
         }
         (self.declaration, self.closed) = (open.declaration, Some(open));
+    }
+
+    /// Wraps the text from `start` through the cursor. The grammar assigns to a compound literal or a
+    /// generic selection only in parentheses.
+    fn parenthesise(&mut self, start: usize) {
+        let (start, end) = (Self::offset(start), Self::offset(self.at + 1));
+        self.edits.replace(start, start, "(");
+        self.edits.replace(end, end, ")");
     }
 
     /// At a semicolon, blanks an empty member or the useless specifier of `static struct s {..};`.

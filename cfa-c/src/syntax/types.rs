@@ -3,8 +3,8 @@
 
 use crate::annotations::{self, Annotation};
 use crate::ast::{
-    Decl, Declarator, Designator, Expr, ExprRef, Field, InitItem, Param, Storage, TypeName,
-    TypeSpec,
+    Alignment, Decl, Declarator, Designator, Expr, ExprRef, Field, InitItem, Param, Storage,
+    TypeName, TypeSpec,
 };
 use crate::attributes::LayoutAttribute;
 use crate::error::ParseError;
@@ -328,28 +328,25 @@ impl<'a> Builder<'a, '_> {
                         align: None,
                     });
                 };
-                let mut fields = self.fields(body)?;
+                let fields = self.fields(body)?;
                 // gcc lays a record out at its closing brace.
                 let position = self.packs.partition_point(|(at, _)| *at < self.range(body).1);
                 let limit = position.checked_sub(1).and_then(|position| self.packs[position].1);
                 let own = self.record_attributes(node, body).unwrap_or_default();
-                // Aligning the first member aligns the record.
-                if let (Some(at), Some(first)) = (own.operand, fields.first_mut()) {
-                    first.alignas.push(self.alignment_operand(at));
-                    first.plain &= first.declarators.len() == 1 && own.aligned.is_none();
-                }
+                let operand = own.operand.map(|at| Alignment::Operand(self.alignment_operand(at)));
+                let align = own.aligned.map(Alignment::Bytes).or(operand);
                 let has_bit_fields = fields
                     .iter()
                     .flat_map(|field| &field.declarators)
                     .any(|(_, width)| width.is_some());
                 let pack = if own.packed { Some(1) } else { limit };
-                let aligned = own.aligned.is_some() || fields.iter().any(Field::is_aligned);
+                let aligned = align.is_some() || fields.iter().any(Field::is_aligned);
                 // The combination is compiler-dependent.
                 let unclear = limit == Some(0)
+                    || (own.aligned.is_some() && operand.is_some())
                     || (limit.is_some() && aligned)
                     || (limit > Some(1) && own.packed && has_bit_fields);
-                let spec =
-                    TypeSpec::Record { union, tag, fields: Some(fields), pack, align: own.aligned };
+                let spec = TypeSpec::Record { union, tag, fields: Some(fields), pack, align };
                 if unclear || own.other || own.mode.is_some() { layout_changed(spec) } else { spec }
             }
             "enum_specifier" => {

@@ -440,7 +440,12 @@ fn effects_that_only_the_source_has() {
         ("__attribute__((weak)) void hook(void) {}", "", "hook();", "the weak 'hook'"),
         ("void note(void);", "", "note();", "a call of 'note'"),
         ("_Noreturn void die(void);", "", "if (i == 5) die();", "a call of 'die'"),
-        ("int x, y, *p = &y;", "p = _Generic(main, int (*)(): &x, default: &y);", "++*p;", "aliases may be hidden"),
+        (
+            "int x, y, *p = &y;",
+            "p = _Generic(main, int (*)(): &x, default: &y);",
+            "++*p;",
+            "aliases may be hidden",
+        ),
         ("int y, *p = &y; void redirect(void);", "redirect();", "++*p;", "aliases may be hidden"),
         ("void bye(int *p) {}", "", "int t __attribute__((cleanup(bye))) = 0;", "'cleanup'"),
         ("volatile int port;", "", "port = i;", "volatile"),

@@ -1,5 +1,4 @@
-// expect: UNKNOWN
-// output: cleanup
+// expect: FALSE
 // run: --64 --preset value-la
 extern void reach_error(void);
 int n;
