@@ -1,5 +1,4 @@
-// expect: UNKNOWN
-// output: array parameter
+// expect: FALSE
 void reach_error(void);
 int length(void) { reach_error(); return 1; }
 void f(int a[length()]) {}
