@@ -92,7 +92,17 @@ pub(crate) enum Expr<'a> {
     Init(Vec<InitItem<'a>>),
     /// `(T){..}`.
     Compound(Box<TypeName<'a>>, ExprRef),
+    Assembly(Box<Assembly<'a>>),
     Other(&'static str),
+}
+
+/// GNU inline assembly without labels. Operands are paired with their constraints.
+#[derive(Clone, Debug)]
+pub(crate) struct Assembly<'a> {
+    pub(crate) template: String,
+    pub(crate) outputs: Vec<(&'a str, ExprRef)>,
+    pub(crate) inputs: Vec<(&'a str, ExprRef)>,
+    pub(crate) clobbers_memory: bool,
 }
 
 /// An item of an initialiser list, with its designators.

@@ -248,6 +248,7 @@ impl Writer<'_> {
             Expr::Compound(name, init) => {
                 format!("Compound({}, {})", self.type_name(name), self.expr(*init))
             }
+            Expr::Assembly(_) => "inline assembly".to_owned(),
             Expr::Other(what) => (*what).to_owned(),
         }
     }

@@ -466,3 +466,11 @@ pub const NO_MODEL: &str = " of the C library, which is not modelled";
 
 /// The suffix of the message for an unsupported call of an undefined function.
 pub const NO_BODY: &str = ", which has no body";
+
+/// The suffix of the input function for what an undefined function writes to memory or returns in a
+/// structure.
+pub const OUTPUT: &str = " (output)";
+
+/// The unmodelled value that is tested before an access through a pointer from the environment.
+/// The test can always succeed; it only invalidates counterexamples.
+pub const FOREIGN_TARGET: &str = "which object a pointer from outside the program points to";

@@ -25,8 +25,7 @@ pub struct Source {
 /// The semantics of calls to functions with neither a definition nor a model.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub enum UndefinedFunctions {
-    /// It returns any value and changes nothing else, which is an assumption; a call that could
-    /// change what a pointer argument points to is not supported.
+    /// It returns any value and may change whatever is reachable from its arguments.
     #[default]
     Havoc,
     /// It is not supported.
@@ -34,6 +33,9 @@ pub enum UndefinedFunctions {
     /// It returns any value and changes nothing, whatever its arguments are, which is an
     /// assumption.
     Skip,
+    /// The convention of SV-COMP's tasks: as [`Self::Skip`], except for the C library and builtins.
+    /// Pointers from the environment do not point to variables whose address is never taken.
+    Competition,
 }
 
 /// When `malloc` and its relatives return a null pointer.
@@ -132,7 +134,7 @@ pub struct Program {
     pub loop_sites: LoopSites,
     /// The assumptions made beyond the C standard.
     pub assumptions: Vec<String>,
-    /// The undefined functions assumed to be side-effect-free, sorted by name.
+    /// The undefined functions whose behaviour is assumed, sorted by name.
     pub undefined: Vec<Arc<str>>,
     /// The declarations, in source order.
     pub declarations: Vec<Declaration>,

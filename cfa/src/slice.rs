@@ -11,7 +11,7 @@ use std::sync::Arc;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ids::{EdgeId, FuncId, NodeId, RegionId, VarId};
-use crate::ir::{Edge, Op, Scope};
+use crate::ir::{Edge, FOREIGN_TARGET, Op, Scope};
 use crate::liveness::reached;
 use crate::loops::Loops;
 use crate::postdominators::Postdominators;
@@ -42,6 +42,7 @@ impl Program {
     pub fn slice(&self, targets: &BTreeSet<NodeId>) -> Slice {
         let leading = self.leading_to(targets);
         let mut program = self.clone();
+        program.bypass_foreign_tests();
         let mut taken = self.taken();
         taken.retain(|&id| leading.contains(&self.edge(id).src));
         program.cut(&taken);
@@ -118,6 +119,19 @@ impl Program {
         program.cut(&program.taken());
         program.loops = Loops::find(&program);
         program
+    }
+
+    /// Lets every test of [`FOREIGN_TARGET`] succeed, so that nothing depends on it.
+    fn bypass_foreign_tests(&mut self) {
+        for id in self.edge_ids().collect::<Vec<_>>() {
+            if let Edge { op: Op::Havoc { origin, .. }, dst, .. } = self.edge(id)
+                && origin.unmodelled() == Some(FOREIGN_TARGET)
+                && let [yes, no] = self.node(*dst).leaving[..]
+                && self.node(self.edge(no).dst).leaving.is_empty()
+            {
+                self.redirect(no, self.edge(yes).dst);
+            }
+        }
     }
 
     /// The edges reachable under constant conditions, and their siblings.
@@ -213,11 +227,18 @@ impl<'a> Relevance<'a> {
         }
     }
 
-    /// Computes the closure. Sinks and unsupported edges are always relevant.
+    /// Computes the closure. Reachable sinks and unsupported edges are always relevant.
     fn close(&mut self, targets: &BTreeSet<NodeId>) {
-        self.open
-            .extend(targets.iter().chain(&self.postdominators.sinks).map(|&node| Item::Node(node)));
         let program = self.program;
+        let mut reachable = FxHashSet::from_iter([program.entry]);
+        for edge in program.taken().into_iter().map(|id| program.edge(id)) {
+            reachable.insert(edge.dst);
+            if let Op::Call { callee, .. } = edge.op {
+                reachable.extend(program.func(callee).body.map(|body| body.entry));
+            }
+        }
+        let sinks = self.postdominators.sinks.iter().filter(|node| reachable.contains(node));
+        self.open.extend(targets.iter().chain(sinks).map(|&node| Item::Node(node)));
         let unsupported =
             program.edge_ids().filter(|&id| matches!(program.edge(id).op, Op::Unsupported { .. }));
         self.open.extend(unsupported.map(Item::Edge));

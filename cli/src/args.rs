@@ -49,7 +49,7 @@ pub(crate) enum Preprocess {
 /// The semantics of calls to undefined functions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(crate) enum Undefined {
-    /// Nondeterministic result; unsupported if the call could write through a pointer.
+    /// Nondeterministic result and contents of whatever is reachable from the arguments.
     Havoc,
     /// The call is not supported.
     Error,
@@ -232,9 +232,9 @@ pub(crate) struct InputArgs {
     #[arg(long, value_name = "WHEN", default_value = "auto")]
     pub(crate) preprocess: Preprocess,
     /// The semantics of calls to undefined functions. cpa-loopabs abstracts loops with such calls
-    /// only with `skip`.
-    #[arg(long, value_name = "MEANING", default_value = "havoc")]
-    pub(crate) undefined_functions: Undefined,
+    /// only with `skip`. The default is `havoc`, and with --spec the convention of SV-COMP.
+    #[arg(long, value_name = "MEANING")]
+    pub(crate) undefined_functions: Option<Undefined>,
     /// Assume that malloc and its relatives succeed unless more than PTRDIFF_MAX bytes are
     /// requested. By default any allocation may fail; with --spec none does, as in SV-COMP.
     #[arg(long)]

@@ -43,9 +43,10 @@ impl Input {
             },
             entry: args.entry_function.as_ref().unwrap_or(&config.entry_function).clone(),
             undefined_functions: match args.undefined_functions {
-                Undefined::Havoc => UndefinedFunctions::Havoc,
-                Undefined::Error => UndefinedFunctions::Error,
-                Undefined::Skip => UndefinedFunctions::Skip,
+                None if args.spec.is_some() => UndefinedFunctions::Competition,
+                None | Some(Undefined::Havoc) => UndefinedFunctions::Havoc,
+                Some(Undefined::Error) => UndefinedFunctions::Error,
+                Some(Undefined::Skip) => UndefinedFunctions::Skip,
             },
             allocation: match (&args.spec, args.no_malloc_may_fail) {
                 (Some(_), _) => Allocation::NeverFails,

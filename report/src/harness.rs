@@ -50,6 +50,11 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
     if counterexample.memory.values().any(|byte| *byte != 0) {
         caveats.push("memory that was never written holds values other than 0".to_string());
     }
+    let writers = BTreeSet::from_iter(inputs.iter().filter_map(|input| match &input.origin {
+        Origin::Function(function) => function.strip_suffix(cfa::ir::OUTPUT),
+        _ => None,
+    }));
+    caveats.extend(writers.iter().map(|name| format!("the outputs of '{name}' are not reproduced")));
     caveats.extend(fault_injection::caveats(&inputs));
     let (wrappers, wrapped) = fault_injection::wrappers(program, &inputs);
     let linker_flag =

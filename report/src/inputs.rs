@@ -96,6 +96,7 @@ pub(crate) fn nondet_functions(program: &Program) -> BTreeMap<&str, VarId> {
     for edge in &program.edges {
         if let Op::Havoc { var, origin: HavocOrigin::Nondet { function } } = &edge.op
             && cfa::Choice::of(function).is_none()
+            && !function.ends_with(cfa::ir::OUTPUT)
         {
             functions.entry(&**function).or_insert(*var);
         }

@@ -358,7 +358,7 @@ impl<'a> Portfolio<'a> {
         });
         let expired = (cx.remaining() == Some(Duration::ZERO)).then_some(Stop::Timeout);
         let evicted = self.runners.iter().any(|runner| runner.evicted).then_some(Stop::MemoryOut);
-        let limit = expired.or(cx.check().err()).or(evicted).map(Reason::Stopped);
+        let limit = expired.clone().or(cx.check().err()).or(evicted).map(Reason::Stopped);
         // A rejected counterexample explains why the other stages ran into the limit.
         let unconfirmed = reasons.clone().find_map(|reason| match (reason, &limit) {
             (Reason::Unconfirmed(why), Some(limit)) => {
@@ -367,9 +367,35 @@ impl<'a> Portfolio<'a> {
             (reason @ Reason::Unconfirmed(_), None) => Some(reason),
             _ => None,
         });
-        let reason = unsupported.or(unconfirmed).or(limit).or(reasons.next_back());
+        // No proof is possible unless the remaining unsupported constructs are unreachable.
+        let obstacle = expired.and_then(|limit| {
+            let (edge, construct) = first_unsupported(&self.program)?;
+            Some(Reason::Unsupported {
+                construct: format!("{construct}; {limit} before it was shown to be unreachable"),
+                place: self.program.location(edge.span).to_string(),
+            })
+        });
+        let reason = unsupported.or(unconfirmed).or(obstacle).or(limit).or(reasons.next_back());
         let reason = reason.unwrap_or(Reason::Stopped(Stop::GaveUp("no stage applies".into())));
         let assumptions = outcomes.flat_map(|outcome| outcome.assumptions().to_vec()).collect();
         Outcome::conclude(Verdict::Unknown(reason), Assurance::full(), assumptions)
     }
+}
+
+/// The unsupported construct of the user's code that is nearest to the entry.
+fn first_unsupported(program: &Program) -> Option<(&cfa::Edge, &str)> {
+    let (mut open, mut seen) = (VecDeque::from([program.entry]), BTreeSet::new());
+    while let Some(node) = open.pop_front() {
+        for edge in program.node(node).leaving.iter().map(|&id| program.edge(id)) {
+            let entry = match &edge.op {
+                cfa::Op::Unsupported { construct } if program.is_users(edge.span) => {
+                    return Some((edge, construct));
+                }
+                cfa::Op::Call { callee, .. } => program.func(*callee).body.map(|body| body.entry),
+                _ => None,
+            };
+            open.extend(entry.into_iter().chain([edge.dst]).filter(|&next| seen.insert(next)));
+        }
+    }
+    None
 }

@@ -210,7 +210,7 @@ fn unsupported_constructs_are_reported() {
         reason("int a[8]; int f(int n) { a[n & 7] = n; return n <= 0 ? a[0] : f(n - 1); }");
     assert!(of_memory.contains("memory"), "{of_memory}");
     let of_assembly = reason(
-        "int f(int n) { if (n == 2) __asm__(\"nop\" : : \"r\"(n)); return n <= 0 ? 0 : f(n - 1); }",
+        "int f(int n) { if (n == 2) __asm__(\"int3\" : : \"r\"(n)); return n <= 0 ? 0 : f(n - 1); }",
     );
     assert!(of_assembly.contains("not supported"), "{of_assembly}");
 }

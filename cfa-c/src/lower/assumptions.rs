@@ -26,7 +26,10 @@ pub(super) enum Assumption {
     /// One of [`crate::library::names::assumption`].
     Library(&'static str),
     NoModel(String),
-    ValidArguments(String),
+    ValidArguments,
+    Assembly,
+    ForeignCallee,
+    NoRetention,
     Interposed(&'static str),
     GlibcResult(String),
 }
@@ -45,9 +48,22 @@ impl fmt::Display for Assumption {
                 "'{name}' of the C library, which is not modelled, returns, changes only \
                  variables of the library, and does not call back"
             ),
-            Self::ValidArguments(name) => {
-                write!(f, "'{name}' makes no invalid access through its arguments and frees none")
-            }
+            Self::ValidArguments => f.write_str(
+                "a function without a body makes no invalid access through its arguments and \
+                 frees none",
+            ),
+            Self::Assembly => f.write_str(
+                "inline assembly continues with the next statement, makes no invalid access, and \
+                 changes only its outputs and, if it clobbers memory, what its operands reach",
+            ),
+            Self::ForeignCallee => f.write_str(
+                "a called pointer that matches no function of the program points to a function \
+                 without a body",
+            ),
+            Self::NoRetention => f.write_str(
+                "a function without a body initialises the objects that it is given, unless as \
+                 const, and does not write through addresses that it got in earlier calls",
+            ),
             Self::Interposed(name) => write!(
                 f,
                 "the program's own '{name}' is not called by internals of the C library or by \

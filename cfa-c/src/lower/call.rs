@@ -7,8 +7,8 @@ use std::sync::Arc;
 use cfa::MachineModel;
 use cfa::assertions::AssertionFunction;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
-use cfa::ir::{CmpOp, FloatTy, HavocOrigin, IntTy, NO_BODY, NO_MODEL, Op};
-use cfa::{Fault, Operands, Roots, UndefinedFunctions};
+use cfa::ir::{CmpOp, FloatTy, HavocOrigin, IntTy, Op};
+use cfa::{Fault, Operands, Roots};
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
 use crate::library::Usage;
@@ -16,7 +16,6 @@ use crate::library::names::{self, is_side_effect_free};
 use crate::types::{FunctionType, Type, int};
 
 use super::expr::opaque;
-use super::format::format_of;
 use super::lvalue::{Lvalue, Place, Slot};
 use super::unsequenced::{OperandBoundary, OperandStart};
 use super::{Binding, Lower, Val};
@@ -169,7 +168,11 @@ impl<'a> Lower<'a> {
         }
         let is_null = self.exprs.not(pointer);
         self.guard(Fault::NullDereference, is_null, Operands::None, range);
-        self.unsupported(NO_FUNCTION, range);
+        if self.calls_foreign_pointers() {
+            self.foreign_call(result.as_ref(), &ty.ret, range);
+        } else {
+            self.unsupported(NO_FUNCTION, range);
+        }
         self.edge(self.cur, after, Op::Skip, range);
         self.cur = after;
         match result {
@@ -212,8 +215,10 @@ impl<'a> Lower<'a> {
             return self.call_external(call);
         }
         self.call_site(name, range);
-        self.unsupported(format!("call of '{name}'{NO_BODY}"), range);
-        Val::Void
+        if name.starts_with("__VERIFIER_") {
+            return self.unsupported_value(format!("call of '{name}'{}", cfa::ir::NO_BODY), range);
+        }
+        self.undefined(call, call.evaluated.unwrap_or_default())
     }
 
     /// Resolves a name to a defined function; a builtin resolves to its library counterpart.
@@ -451,96 +456,6 @@ impl<'a> Lower<'a> {
             values.push(value);
         }
         values
-    }
-
-    /// A call of a function that has neither a body nor a model. Its result is an input, unless it
-    /// belongs to the C library.
-    fn undefined(&mut self, call: &Call<'_, 'a>, values: &[Val]) -> Val {
-        let Call { name, func, args, range, .. } = *call;
-        let in_library = names::is_function(name);
-        let ret = func.map_or(Type::INT, |func| self.signatures[func.index()].ret.clone());
-        let list = values.last().and_then(|value| match value {
-            Val::Int(list, Type::VaList)
-                if is_side_effect_free(name) && format_of(name).is_some() =>
-            {
-                Some(*list)
-            }
-            _ => None,
-        });
-        let side_effect_free = list.is_some()
-            || (is_side_effect_free(name)
-                && !format_of(name).is_some_and(|at| self.may_use_percent_n(at, args, values)));
-        if let Some(list) = list {
-            self.printed_list(name, list, range);
-        }
-        self.forget_lists(values, range);
-        let mut may_write =
-            args.iter().zip(values).any(|(arg, value)| self.may_be_written(*arg, value));
-        may_write |= args.iter().any(|arg| self.is_address(*arg));
-        may_write |= name.starts_with("__") || names::has_global_effects(name);
-        let meaning =
-            if side_effect_free { UndefinedFunctions::Skip } else { self.undefined_functions };
-        let supported = match meaning {
-            UndefinedFunctions::Error => false,
-            UndefinedFunctions::Havoc => !may_write,
-            UndefinedFunctions::Skip => true,
-        };
-        if supported {
-            self.check_skipped_call(call, values);
-        }
-        if !supported {
-            self.unsupported(
-                format!("call of '{name}'{}", if in_library { NO_MODEL } else { NO_BODY }),
-                range,
-            );
-        } else if in_library {
-            self.unmodelled_effects(name, side_effect_free, range);
-        } else if !side_effect_free {
-            self.undefined.insert(name.to_owned());
-            self.clobber_errno(range);
-        }
-        if ret == Type::Void {
-            return Val::Void;
-        }
-        if ret.storage(self.machine).is_none() {
-            return opaque(ret);
-        }
-        if supported && in_library {
-            return self.unmodelled(name, &ret, range);
-        }
-        let var = self.typed_temporary(&ret);
-        if supported {
-            self.emit(
-                Op::Havoc { var, origin: HavocOrigin::Nondet { function: name.into() } },
-                range,
-            );
-        }
-        if ret == Type::Bool {
-            return self.truth_of(var, ret);
-        }
-        self.read(var, &ret)
-    }
-
-    /// Whether an argument is a pointer cast to a non-pointer type.
-    fn is_address(&mut self, arg: ExprRef) -> bool {
-        let mut inner = arg;
-        while let Expr::Cast(_, below) = self.ast().expr(inner) {
-            inner = *below;
-        }
-        let literal = matches!(self.ast().expr(inner), Expr::Str(_) | Expr::Number(_));
-        inner != arg && !literal && matches!(self.type_of(inner).decayed(), Type::Pointer(_))
-    }
-
-    /// Whether an argument may give the callee access to writable memory.
-    pub(super) fn may_be_written(&self, arg: ExprRef, value: &Val) -> bool {
-        match value {
-            _ if matches!(self.ast().expr(arg), Expr::Str(_)) => false,
-            Val::Int(expr, Type::Pointer(_)) => self.exprs.as_const(*expr) != Some(0),
-            Val::Int(_, Type::VaList) => true,
-            Val::Int(..) | Val::Void => false,
-            Val::Aggregate(..) => true,
-            Val::Opaque(ty, _) => !ty.is_float(),
-        }
     }
 
     /// An input of the program.

@@ -61,7 +61,16 @@ impl<'a> Lower<'a> {
                 self.convert(value, &to, range)
             }
             Expr::SizeofValue(arg) => {
+                let mark = self.graph.edges.len();
                 let mut ty = self.type_of(*arg);
+                // The construct that makes the type unknown is the one to report.
+                let mut ops = self.graph.edges[mark..].iter().map(|edge| &edge.op);
+                if let Type::Unknown(_) = ty
+                    && let Some(cause) = ops.find(|op| matches!(op, Op::Unsupported { .. }))
+                {
+                    self.emit(cause.clone(), range);
+                    return self.arbitrary(&Type::Int(self.machine.size_type()));
+                }
                 if matches!(ty, Type::Vla(..)) && self.is_lvalue(*arg) {
                     // An operand of variable-length array type is evaluated (C11 6.5.3.4).
                     ty = self.lvalue(*arg).ty;
@@ -88,6 +97,7 @@ impl<'a> Lower<'a> {
             Expr::LabelAddress(name) => self.label_address(*name, range),
             Expr::Block(stmts) => self.statement_expression(stmts),
             Expr::Init(_) => self.unsupported_value("initialiser in braces".into(), range),
+            Expr::Assembly(assembly) => self.assembly(assembly, range),
             Expr::Other(what) => self.unsupported_value((*what).to_owned(), range),
         }
     }

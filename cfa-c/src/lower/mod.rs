@@ -7,6 +7,7 @@
 //! use becomes an [`Op::Unsupported`] edge.
 
 mod addresses;
+mod assembly;
 mod assertion;
 mod assign;
 mod assumptions;
@@ -46,11 +47,13 @@ mod qualifiers;
 mod regions;
 mod scanf;
 mod scope;
+mod side_effects;
 mod sorting;
 mod special_symbols;
 mod startup;
 mod stmt;
 mod tail_recursion;
+mod undefined;
 mod unsequenced;
 mod variables;
 mod variadic;
@@ -257,6 +260,7 @@ struct Lower<'a> {
     sites: loop_sites::Sites,
     /// The bodyless functions whose behaviour is assumed.
     undefined: BTreeSet<String>,
+    environment: undefined::Environment,
     declarations: Vec<Declaration>,
     loop_statements: Vec<LoopStatement>,
     /// Whether there is a bit-field with more than 32 bits.
@@ -360,6 +364,7 @@ fn lowering<'a>(
         line_markers: options.line_markers,
         sites: loop_sites::Sites::new(options.loop_sites),
         undefined: BTreeSet::new(),
+        environment: undefined::Environment::default(),
         declarations: Vec::new(),
         loop_statements: Vec::new(),
         wide_fields: false,
@@ -412,6 +417,7 @@ impl<'a> Lower<'a> {
 
     fn finish(mut self, start: NodeId, main: FuncId, options: &Options) -> (Program, Feedback) {
         let relied_on = self.reachable_assumptions(start);
+        self.assume_environment();
         self.sites.seal(self.graph.len());
         self.tail_calls(main);
         let mut regions = self.partition_memory(start, main);
@@ -445,12 +451,6 @@ impl<'a> Lower<'a> {
                 "operands with side effects are evaluated from left to right (first at {first})"
             ));
         }
-        assumptions.extend(self.undefined.iter().map(|name| {
-            format!(
-                "'{name}', which has no body, returns any value, modifies no program state, \
-                 and does not call back"
-            )
-        }));
         let named =
             calls.iter().map(|(name, node, _)| (name.clone(), *node)).chain(labels.iter().cloned());
         let mentions = named.map(|(name, node)| (name, graph.func(node))).collect();

@@ -158,7 +158,7 @@ impl Lower<'_> {
         }
         let (branch, next) = (self.graph.node(func, false), self.graph.node(func, false));
         let dead_end = self.graph.node(func, false);
-        let what = "which object a pointer from outside the program points to".into();
+        let what = cfa::ir::FOREIGN_TARGET.into();
         let havoc = Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } };
         let assume = |truth| Op::Assume { cond, truth };
         for (from, to, op) in

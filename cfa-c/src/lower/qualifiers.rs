@@ -18,6 +18,7 @@ impl<'a> Lower<'a> {
         init: Option<ExprRef>,
     ) {
         let Some((name, _)) = declarator.name() else { return };
+        self.note_read_only(name, declarator);
         let mut found = self.spec_qualification(spec).derive(declarator);
         if let (TypeSpec::Name("__auto_type"), Some(init)) = (spec.unqualified(), init) {
             found = self.qualification(init).rvalue().with(found.top());

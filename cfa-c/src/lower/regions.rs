@@ -25,6 +25,7 @@ impl Lower<'_> {
         let touched = self.graph.edges.iter().any(|edge| touches(&edge.op));
         let live = self.live(start, main);
         if !touched && self.memory.objects.is_empty() {
+            self.define_stubs(&Default::default(), &[]);
             self.resolve_evaluation_order(&[], &FxHashSet::default(), &live);
             return Vec::new();
         }
@@ -40,10 +41,12 @@ impl Lower<'_> {
             pointer_bits: self.machine.long_bits(),
             typing: &self.memory.typing,
             library: self.library,
+            escaping: &self.escaping_pointers(),
             scanned: self.checks.has_leaks(),
             wants_fresh: !self.unsequenced.is_empty() || !self.sorts.is_empty(),
         });
         self.abstract_placement(&found.placement, &live);
+        self.define_stubs(&found.reach, &found.regions);
         if !touched {
             self.resolve_evaluation_order(&[], &found.fresh, &live);
             return Vec::new();

@@ -6,6 +6,7 @@
 mod bases;
 mod placement;
 mod points_to;
+mod reach;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +17,7 @@ use rustc_hash::FxHashSet;
 
 pub(crate) use placement::{Dependence, Dependences, Observation};
 use points_to::PointsTo;
+pub(crate) use reach::{Reach, Targets};
 
 /// C type information for CFA expressions, in which pointers are plain integers.
 #[derive(Default)]
@@ -50,6 +52,8 @@ pub(crate) struct Input<'p> {
     pub(crate) typing: &'p Typing,
     /// The first source file that holds library models.
     pub(crate) library: usize,
+    /// The pointers that are given to the environment, and whether it may write to their targets.
+    pub(crate) escaping: &'p [(ExprId, bool)],
     /// Whether leak checks scan memory, so that no store is dead.
     pub(crate) scanned: bool,
     /// Whether to compute [`Regions::fresh`].
@@ -67,6 +71,8 @@ pub(crate) struct Regions {
     /// The edges that access objects allocated by the same activation.
     pub(crate) fresh: FxHashSet<usize>,
     pub(crate) unknown: Vec<UnknownAccess>,
+    /// What each of [`Input::escaping`] reaches.
+    pub(crate) reach: BTreeMap<ExprId, Reach>,
 }
 
 /// Partitions the memory of a program into regions.
@@ -89,6 +95,7 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
         placement: placement::dependences(input, &edges, &mut found),
         fresh: FxHashSet::default(),
         unknown: Vec::new(),
+        reach: BTreeMap::new(),
     };
     if input.wants_fresh {
         result.fresh =
@@ -103,6 +110,10 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
                 let known = class.map(|class| intervals(input, &found, class)).unwrap_or_default();
                 result.unknown.push(UnknownAccess { edge: *at, known });
             }
+        }
+        for &(pointer, _) in input.escaping {
+            let all = |_| vec![RegionId::new(0)];
+            result.reach.insert(pointer, reach::reach(input, &mut found, pointer, all));
         }
         return result.undivided(input);
     }
@@ -197,6 +208,13 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
             result.of_edges.insert(*at, vec![first(class)]);
         }
     }
+    for &(pointer, _) in input.escaping {
+        let read = |class| {
+            let regions = of_classes.get(&class).into_iter().flatten();
+            regions.filter(|(id, loaded)| *loaded && used.contains(id)).map(|(id, _)| *id).collect()
+        };
+        result.reach.insert(pointer, reach::reach(input, &mut found, pointer, read));
+    }
     result.without_unused(&used)
 }
 
@@ -236,7 +254,9 @@ impl Regions {
             }
         }
         self.regions = regions;
-        for region in self.of_edges.values_mut().flatten().chain(&mut self.of_objects) {
+        let targets = self.reach.values_mut().flat_map(|reach| &mut reach.targets);
+        let reached = targets.flat_map(|targets| &mut targets.regions);
+        for region in self.of_edges.values_mut().flatten().chain(&mut self.of_objects).chain(reached) {
             *region = numbers[region.index()];
         }
         self

@@ -67,6 +67,11 @@ pub(super) struct Field {
 }
 
 impl Field {
+    /// The class that its contents may point into.
+    pub(super) fn target(&self) -> Option<usize> {
+        self.content.class
+    }
+
     /// Whether it may hold an address.
     pub(super) fn holds_address(&self) -> bool {
         self.content.class.is_some()
@@ -148,9 +153,21 @@ impl<'p> PointsTo<'p> {
             for (at, edge) in edges {
                 analysis.edge(*at, &edge.op);
             }
+            analysis.escape();
         }
         analysis.wild = true;
         analysis
+    }
+
+    /// Lets the environment supply the contents of all objects that it may write to.
+    fn escape(&mut self) {
+        for &(pointer, writable) in self.program.escaping {
+            let direct = self.pointed(pointer);
+            let indirect = super::reach::successors(self, direct);
+            for class in indirect.into_iter().chain(direct.filter(|_| writable)) {
+                self.changed |= !std::mem::replace(&mut self.classes[class].external, true);
+            }
+        }
     }
 
     pub(super) fn find(&self, mut class: usize) -> usize {

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! AST construction for expressions.
 
-use cfa::ir::IntTy;
-
 use crate::ast::{Binary, CaseLabel, Expr, ExprRef, Range, Unary};
 use crate::error::ParseError;
-use crate::literals;
 use crate::tree::Node;
 
 use super::{Builder, children};
@@ -172,17 +169,7 @@ impl<'a> Builder<'a, '_> {
                 let ty = self.type_name(self.required(node, "type")?)?;
                 Expr::Compound(ty.into(), self.initializer(self.required(node, "value")?)?)
             }
-            "gnu_asm_expression" => {
-                let none = |field| {
-                    node.child_by_field(field)
-                        .is_none_or(|operands| operands.first_named_child().is_none())
-                };
-                let code =
-                    node.child_by_field("assembly_code").map_or("", |code| self.source_of(code));
-                let changes = !does_nothing(code) || self.source_of(node).contains("goto");
-                let barrier = !changes && none("output_operands") && none("input_operands");
-                if barrier { Expr::Number("0") } else { Expr::Other("inline assembly") }
-            }
+            "gnu_asm_expression" => self.assembly(node)?,
             "offsetof_expression" => {
                 let ty = self.type_name(self.required(node, "type")?)?;
                 let mut path = Vec::new();
@@ -258,15 +245,6 @@ impl<'a> Builder<'a, '_> {
             _ => self.push_expr(apply(operand), range),
         }
     }
-}
-
-/// Whether inline assembly consists only of wait and barrier instructions.
-fn does_nothing(code: &str) -> bool {
-    let Some((units, IntTy { bits: 8, .. })) = literals::string(code) else { return false };
-    let text: String =
-        units.into_iter().map(|unit| u8::try_from(unit).map_or('?', char::from)).collect();
-    let nothing = ["", "nop", "rep", "pause", "mfence", "lfence", "sfence"];
-    text.split([';', '\n']).all(|part| nothing.contains(&part.trim()))
 }
 
 fn unary_operator(text: &str) -> Option<Unary> {

@@ -2,6 +2,7 @@
 //! Builds the AST from the repaired tree-sitter tree. Corrects the grammar's deviations from C
 //! (`-x++` as `(-x)++`, keyword nodes for `true` and `NULL`) and flattens long chains.
 
+mod assembly;
 mod expr;
 mod types;
 

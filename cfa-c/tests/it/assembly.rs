@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Inline assembly: no-ops are accepted, everything else is unsupported.
+//! Inline assembly: only effects beyond the operands are unsupported.
 
 use cfa::Op;
 
@@ -21,9 +21,6 @@ fn no_op_assembly() {
         assert_eq!(unsupported(text), 0, "{text}");
     }
     for text in [
-        "asm(\"incl %0\" : \"+r\"(x))",
-        "asm(\"\" : \"=r\"(x))",
-        "asm(\"\" : : \"r\"(x++))",
         "asm(\"hlt\")",
         "asm(\"nop; ud2\")",
     ] {

@@ -27,29 +27,14 @@ fn unknown_functions_return_anything() {
     let text = "int f(int); void g(char *); int main(void) { char c; return f(1) + f(2) + (g(\"text\"), 1); }";
     let program = with(text, UndefinedFunctions::Havoc);
     assert_eq!(unsupported(&program), [""; 0]);
-    let names: Vec<_> =
-        program.assumptions.iter().map(|text| text.split(',').next().unwrap()).collect();
-    assert_eq!(names, ["'f'", "'g'"]);
+    assert!(program.assumptions[0].starts_with("'f', 'g' have no body"));
     assert_eq!(unsupported(&with(text, UndefinedFunctions::Error)).len(), 3);
-}
-
-#[test]
-fn unknown_functions_may_write_through_pointers() {
-    let text = "void g(char *); int main(void) { char c; g(&c); return 0; }";
-    assert!(
-        unsupported(&with(text, UndefinedFunctions::Havoc))
-            .contains(&"call of 'g', which has no body".to_string())
-    );
-    assert!(
-        !unsupported(&with(text, UndefinedFunctions::Skip))
-            .contains(&"call of 'g', which has no body".to_string())
-    );
 }
 
 #[test]
 fn addresses_are_passed_as_numbers_too() {
     for (call, count) in [
-        ("f((long)&x)", 1),
+        ("f((long)&x)", 0),
         ("f((int)(long)g)", 1),
         ("f((long)(x + 1))", 0),
         ("f((long)\"text\")", 0),

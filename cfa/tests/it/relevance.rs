@@ -48,7 +48,7 @@ fn calls_in_unsupported_constructs_reach_all_targets() {
         );
     }
     for statement in [
-        "__asm__ volatile (\"nop\" : : \"r\" (1) : \"memory\");",
+        "__asm__ volatile (\"int3\" : : \"r\" (1) : \"memory\");",
         "long double d = 1; int x = d * 2 > 1",
     ] {
         assert!(

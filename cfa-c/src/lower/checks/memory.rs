@@ -76,6 +76,17 @@ impl Instrumenter<'_, '_> {
             (_, Some((Marker::Access { bytes, write }, address))) => {
                 self.guard_access(at, address, bytes, if write { Use::Write } else { Use::Read })
             }
+            (_, Some((Marker::Extent(vars), pointer))) => {
+                let [tag, size] = [Field::Tag, Field::Size].map(|field| self.metadata(pointer, field));
+                let is_other = self.lower.outside(tag, Tag::Stack as i128, Tag::Heap as i128);
+                let is_unknown = self.lower.equals(tag, Tag::Unknown as i128);
+                let (zero, offset) = (self.word(0), self.offset(pointer));
+                let size = self.lower.exprs.ite(is_other, zero, size);
+                for (var, value) in vars.into_iter().zip([offset, size, is_unknown]) {
+                    let value = self.lower.exprs.cast(value, self.lower.machine.size_type());
+                    self.before(at, Op::Assign { var, value });
+                }
+            }
             (_, Some((Marker::Freeable, pointer))) => self.guard_free(at, pointer),
             (_, Some((Marker::Copy { from, written, read }, to))) => {
                 self.guard_overlap(at, [to, from], [written, read])

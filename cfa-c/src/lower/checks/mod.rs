@@ -46,6 +46,8 @@ enum Marker {
     Close,
     /// A pointer whose object's size is stored in a variable.
     ObjectSize(VarId),
+    /// A pointer for which the results of [`Lower::dynamic_extent`] are stored in variables.
+    Extent([VarId; 3]),
     /// The condition under which a construct is not supported.
     Unsupported(&'static str),
     /// A value that must be initialised.
@@ -175,6 +177,15 @@ impl Lower<'_> {
         self.emit(Op::Havoc { var, origin: HavocOrigin::Uninitialised }, range);
         self.emit_marker(Marker::ObjectSize(var), pointer, range);
         self.exprs.var(var, ty)
+    }
+
+    /// A pointer's offset, the size of its object or 0 unless that is dynamically allocated, and
+    /// whether its object is unknown.
+    pub(super) fn dynamic_extent(&mut self, pointer: ExprId, range: Range) -> [ExprId; 3] {
+        let ty = self.machine.size_type();
+        let vars = ["offset", "size", "unknown"].map(|name| self.local_ghost(name, ty, self.cx.func));
+        self.emit_marker(Marker::Extent(vars), pointer, range);
+        vars.map(|var| self.exprs.var(var, ty))
     }
 
     /// Marks the end of the process, where leaks are checked.

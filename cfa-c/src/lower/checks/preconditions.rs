@@ -155,7 +155,7 @@ impl<'a> Lower<'a> {
             if in_library {
                 self.unchecked(call.range);
             } else {
-                self.rely_on(Assumption::ValidArguments(call.name.into()), call.range);
+                self.rely_on(Assumption::ValidArguments, call.range);
             }
         }
     }

@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+// SPDX-License-Identifier: Apache-2.0
+//! Calls of functions that have neither a body nor a model, and what is assumed about them.
+
+use cfa::UndefinedFunctions;
+use cfa::ir::{FOREIGN_TARGET, HavocOrigin, NO_BODY, NO_MODEL, OUTPUT, Op};
+use itertools::Itertools;
+use rustc_hash::FxHashMap;
+
+use crate::ast::{Declarator, Expr, ExprRef, Param, Range};
+use crate::library::names::{self, is_side_effect_free};
+use crate::types::Type;
+
+use super::assumptions::Assumption;
+use super::call::Call;
+use super::decl::params_of;
+use super::expr::opaque;
+use super::format::format_of;
+use super::lvalue::{PARTS, Place};
+use super::side_effects::{Agent, Stub};
+use super::{Lower, Val};
+
+/// The most functions that an assumption lists.
+const MAX_NAMES: usize = 8;
+
+/// The prefixes, after `__`, of functions of compilers, verifiers and the C library.
+const IMPLEMENTATION: &str =
+    "builtin_ atomic_ sync_ c11_ VERIFIER_ CPROVER_ ESBMC_ isoc libc_ cxa_ ctype_ xpg_ pthread_ sysv_";
+
+/// What the lowering records about code outside the program.
+#[derive(Default)]
+pub(super) struct Environment {
+    /// Which parameters point to `const`, by file and function.
+    read_only: FxHashMap<(usize, String), Vec<bool>>,
+    pub(super) stubs: Vec<Stub>,
+}
+
+impl<'a> Lower<'a> {
+    /// A call of a function that has neither a body nor a model. Its result is an input, unless it
+    /// belongs to the C library.
+    pub(super) fn undefined(&mut self, call: &Call<'_, 'a>, values: &[Val]) -> Val {
+        let Call { name, func, args, range, .. } = *call;
+        let in_library = names::is_function(name);
+        let ret = func.map_or(Type::INT, |func| self.signatures[func.index()].ret.clone());
+        let list = values.last().and_then(|value| match value {
+            Val::Int(list, Type::VaList)
+                if is_side_effect_free(name) && format_of(name).is_some() =>
+            {
+                Some(*list)
+            }
+            _ => None,
+        });
+        let side_effect_free = list.is_some()
+            || (is_side_effect_free(name)
+                && !format_of(name).is_some_and(|at| self.may_use_percent_n(at, args, values)));
+        if let Some(list) = list {
+            self.printed_list(name, list, range);
+        }
+        self.forget_lists(values, range);
+        let mut may_write =
+            args.iter().zip(values).any(|(arg, value)| self.may_be_written(*arg, value));
+        may_write |= args.iter().any(|arg| self.is_address(*arg));
+        let is_special = names::has_global_effects(name) || self.is_reserved(name, values);
+        let meaning =
+            if side_effect_free { UndefinedFunctions::Skip } else { self.undefined_functions };
+        let supported = match meaning {
+            UndefinedFunctions::Error => false,
+            UndefinedFunctions::Havoc | UndefinedFunctions::Competition => !(is_special || in_library && may_write),
+            UndefinedFunctions::Skip => true,
+        };
+        if supported {
+            self.check_skipped_call(call, values);
+        }
+        if !supported {
+            self.unsupported(
+                format!("call of '{name}'{}", if in_library { NO_MODEL } else { NO_BODY }),
+                range,
+            );
+        } else if in_library {
+            self.unmodelled_effects(name, side_effect_free, range);
+        } else if !side_effect_free {
+            self.undefined.insert(name.to_owned());
+            self.clobber_errno(range);
+            if meaning == UndefinedFunctions::Havoc {
+                if may_write {
+                    self.rely_on(Assumption::NoRetention, range);
+                }
+                let read_only = self.environment.read_only.get(&(self.file, name.to_owned()));
+                let read_only = read_only.cloned().unwrap_or_default();
+                self.side_effects(Agent::Function(name.into()), values, &read_only, range);
+            }
+        }
+        if ret == Type::Void {
+            return Val::Void;
+        }
+        if ret.storage(self.machine).is_none() {
+            let origin = if in_library {
+                HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() }
+            } else {
+                HavocOrigin::Nondet { function: format!("{name}{OUTPUT}").into() }
+            };
+            return self.any_value(origin, &ret, range);
+        }
+        if supported && in_library {
+            return self.unmodelled(name, &ret, range);
+        }
+        let var = self.typed_temporary(&ret);
+        if supported {
+            self.emit(
+                Op::Havoc { var, origin: HavocOrigin::Nondet { function: name.into() } },
+                range,
+            );
+        }
+        if ret == Type::Bool {
+            return self.truth_of(var, ret);
+        }
+        self.read(var, &ret)
+    }
+
+    /// Whether an argument is a pointer cast to a non-pointer type.
+    fn is_address(&mut self, arg: ExprRef) -> bool {
+        let mut inner = arg;
+        while let Expr::Cast(_, below) = self.ast().expr(inner) {
+            inner = *below;
+        }
+        let literal = matches!(self.ast().expr(inner), Expr::Str(_) | Expr::Number(_));
+        inner != arg && !literal && matches!(self.type_of(inner).decayed(), Type::Pointer(_))
+    }
+
+    /// Whether an argument may give the callee access to writable memory.
+    pub(super) fn may_be_written(&self, arg: ExprRef, value: &Val) -> bool {
+        match value {
+            _ if matches!(self.ast().expr(arg), Expr::Str(_)) => false,
+            Val::Int(expr, Type::Pointer(_)) => self.exprs.as_const(*expr) != Some(0),
+            Val::Int(_, Type::VaList) => true,
+            Val::Int(..) | Val::Void => false,
+            Val::Aggregate(..) => true,
+            Val::Opaque(ty, _) => !ty.is_float(),
+        }
+    }
+
+    /// Whether a function may have a meaning that the implementation defines. The competition's
+    /// tasks include kernel code, which uses reserved names for itself.
+    fn is_reserved(&self, name: &str, values: &[Val]) -> bool {
+        let Some(rest) = name.strip_prefix("__") else { return false };
+        let plain = rest.trim_end_matches("_chk");
+        self.undefined_functions != UndefinedFunctions::Competition
+            || IMPLEMENTATION.split(' ').any(|prefix| rest.starts_with(prefix))
+            || names::is_function(name)
+            || names::is_function(plain)
+            || names::has_global_effects(plain)
+            || values.iter().any(|v| matches!(v, Val::Int(_, ty) | Val::Opaque(ty, _) if ty.is_float()))
+    }
+
+    /// Records which parameters of a declared function point to `const`.
+    pub(super) fn note_read_only(&mut self, name: &str, declarator: &Declarator<'a>) {
+        let is_read_only = |param: &Param<'a>| {
+            self.spec_qualification(&param.spec).derive(&param.declarator).target().top().constant
+        };
+        let found = Vec::from_iter(params_of(declarator).into_iter().flatten().map(is_read_only));
+        if found.contains(&true) {
+            self.environment.read_only.insert((self.file, name.to_owned()), found);
+        }
+    }
+
+    /// Any value of a scalar or structure type.
+    pub(super) fn any_value(&mut self, origin: HavocOrigin, ty: &Type, range: Range) -> Val {
+        if ty.storage(self.machine).is_some() {
+            return self.havoc(origin, ty, range);
+        }
+        let Type::Record(_) = ty else { return opaque(ty.clone()) };
+        let place = self.temporary_place(ty);
+        if let Place::Vars(slots, _) = &place {
+            for slot in slots.iter() {
+                self.emit(Op::Havoc { var: slot.var, origin: origin.clone() }, range);
+            }
+            for offset in self.boolean_offsets(ty) {
+                let part = self.offset_place(&place, offset);
+                let byte = cfa::IntTy { bits: 8, signed: false };
+                let value = Val::Int(self.load(&part, byte, None, range), Type::Int(byte));
+                let value = self.convert_int(value, &Type::Bool, range);
+                self.store_at(&part, value, range);
+            }
+        }
+        Val::Aggregate(place, ty.clone())
+    }
+
+    /// The offsets of the first bytes of a type that can only be 0 or 1.
+    pub(super) fn boolean_offsets(&self, ty: &Type) -> Vec<u64> {
+        let Some((size, _)) = crate::layout::size_align(ty, &self.records, self.machine) else {
+            return Vec::new();
+        };
+        let at = |start: u64, ty: &Type| self.boolean_offsets(ty).into_iter().map(move |at| start + at);
+        match ty {
+            Type::Bool => vec![0],
+            Type::Array(element, Some(length)) if at(0, element).next().is_some() => {
+                (0..*length).flat_map(|index| at(size / length * index, element)).take(PARTS).collect()
+            }
+            Type::Record(index) if !self.records[*index].union => {
+                let members = self.records[*index].members.iter().flatten();
+                members.filter(|m| m.width.is_none()).flat_map(|m| at(m.bit / 8, &m.ty)).take(PARTS).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Whether the program uses pointers from the environment under the competition's convention.
+    pub(super) fn calls_foreign_pointers(&self) -> bool {
+        self.feedback.externals_in_memory && self.undefined_functions == UndefinedFunctions::Competition
+    }
+
+    /// A call through a pointer from the environment, which no counterexample may execute.
+    pub(super) fn foreign_call(&mut self, result: Option<&Place>, ty: &Type, range: Range) {
+        self.rely_on(Assumption::ForeignCallee, range);
+        let origin = HavocOrigin::Unmodelled { what: FOREIGN_TARGET.into() };
+        let is_valid = self.havoc(origin, &Type::INT, range);
+        let is_valid = self.condition(is_valid, range);
+        self.only_if(is_valid, range);
+        let origin = HavocOrigin::Unmodelled { what: "result of an unknown function".into() };
+        match (self.any_value(origin, ty, range), result) {
+            (Val::Int(value, _), Some(place)) => self.store_at(place, value, range),
+            (Val::Aggregate(from, _), Some(place)) => self.copy(place, &from, ty, range),
+            _ => {}
+        }
+    }
+
+    /// Adds the assumptions about the undefined functions that are called.
+    pub(super) fn assume_environment(&mut self) {
+        if self.calls_foreign_pointers() {
+            self.assumptions.push(
+                "pointers from outside the program do not point to variables whose address it \
+                 never takes".into(),
+            );
+        }
+        let names = self.undefined.iter().take(MAX_NAMES).map(|name| format!("'{name}'")).join(", ");
+        let subject = match self.undefined.len() {
+            0 => return,
+            1 => format!("{names}, which has no body,"),
+            2..=MAX_NAMES => format!("{names} have no body; each"),
+            count => format!("{names} and {} more have no body; each", count - MAX_NAMES),
+        };
+        let effect = match self.undefined_functions {
+            UndefinedFunctions::Havoc => "only what its arguments reach",
+            _ => "no program state",
+        };
+        self.assumptions.push(format!("{subject} returns any value, modifies {effect}, and does not call back"));
+    }
+}

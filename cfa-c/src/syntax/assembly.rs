@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+// SPDX-License-Identifier: Apache-2.0
+//! AST construction for inline assembly.
+
+use crate::ast::{Assembly, Expr, ExprRef};
+use crate::error::ParseError;
+use crate::literals;
+use crate::tree::Node;
+
+use super::{Builder, children};
+
+impl<'a> Builder<'a, '_> {
+    pub(super) fn assembly(&mut self, node: Node<'_>) -> Result<Expr<'a>, ParseError> {
+        let part = |kind| node.named_children().find(|child| child.kind() == kind);
+        if part("gnu_asm_goto_list").is_some() {
+            return Ok(Expr::Other("inline assembly that jumps to labels"));
+        }
+        let code = self.source_of(self.required(node, "assembly_code")?);
+        let Some((units, _)) = literals::string(code) else {
+            return Ok(Expr::Other("inline assembly with unknown characters"));
+        };
+        let character = |unit| u8::try_from(unit).map_or('?', char::from);
+        Ok(Expr::Assembly(Box::new(Assembly {
+            template: units.into_iter().map(character).collect(),
+            outputs: self.assembly_operands(node.child_by_field("output_operands"))?,
+            inputs: self.assembly_operands(node.child_by_field("input_operands"))?,
+            clobbers_memory: part("gnu_asm_clobber_list").is_some_and(|list| self.source_of(list).contains("memory")),
+        })))
+    }
+
+    fn assembly_operands(&mut self, list: Option<Node<'_>>) -> Result<Vec<(&'a str, ExprRef)>, ParseError> {
+        let mut operands = Vec::new();
+        for operand in list.map(children).unwrap_or_default() {
+            let Some(constraint) = operand.named_children().find(|n| n.kind() == "string_literal") else {
+                return self.reject(operand, "an operand without a constraint");
+            };
+            let value = self.expr(self.required(operand, "value")?)?;
+            operands.push((self.source_of(constraint).trim_matches('"'), value));
+        }
+        Ok(operands)
+    }
+}
