@@ -45,6 +45,7 @@ pub mod domains;
 pub mod engines;
 mod error;
 pub mod features;
+mod foreign_memory;
 mod observer;
 mod portfolio;
 pub mod resources;

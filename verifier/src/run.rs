@@ -13,7 +13,7 @@ use crate::features::features;
 use crate::portfolio::Portfolio;
 use crate::resources::Meter;
 use crate::schedule::Schedule;
-use crate::{Config, Error, Observer, SearchReport, Verification, discharge};
+use crate::{Config, Error, Observer, SearchReport, Verification, discharge, foreign_memory};
 
 /// Default timeout for reproducing a slice's counterexample on the original program.
 const CONCRETISATION_TIMEOUT: Duration = Duration::from_secs(60);
@@ -165,28 +165,51 @@ impl Algorithm for Run<'_> {
             Portfolio::spawn(self.verifier, &self.meter, program, targets, stages, log)?.run(cx)
         };
         let event = |text: &str| (self.meter.start.elapsed(), text.to_owned());
-        let mut report;
-        if let Some(slice) = self.verifier.slice(&self.schedule, program, targets) {
-            let Slice { branches, steps, .. } = slice;
-            let removed =
-                format!("The slice leaves out {branches} branches and {steps} other steps");
-            report = portfolio(&slice.program, vec![event(&removed)])?;
-            report.invariants = report.invariants.about(|node, var| slice.agrees(node, var));
-            if let Verdict::False(run) = report.outcome.verdict() {
-                let share = cx.share(cx.remaining().map_or(CONCRETISATION_TIMEOUT, |t| t / 4));
-                let found = Concretisation { from: &slice.program, run, to: program, targets };
-                if let Ok(Some(cex)) = found.of_slice(&share) {
-                    let assurance = report.outcome.assurance().clone();
-                    let assumptions = program.assumptions.clone();
-                    report.outcome = Outcome::conclude(Verdict::False(cex), assurance, assumptions);
-                } else {
-                    report.log.push(event("Counterexample not reproduced; restarting unsliced"));
-                    report = portfolio(program, report.log)?;
-                }
-            }
-        } else {
-            report = portfolio(program, Vec::new())?;
+        // The slices to try in turn, each with whether it has all executions of the program.
+        let mut slices = Vec::new();
+        let reloads = self.schedule.stages.iter().any(|stage| stage.config.loop_abstraction);
+        if let Some(coarse) = foreign_memory::abstracted(program).filter(|_| !reloads) {
+            slices.push((coarse.slice(targets), true));
+            slices.push((foreign_memory::without_foreign_accesses(coarse).slice(targets), false));
         }
+        let abstractions = slices.len();
+        slices.extend(self.verifier.slice(&self.schedule, program, targets).map(|one| (one, true)));
+        let (mut log, mut decisive) = (Vec::new(), None);
+        for (at, (slice, is_complete)) in slices.iter().enumerate() {
+            let Slice { branches, steps, .. } = slice;
+            log.push(event(&format!(
+                "The slice leaves out {branches} branches and {steps} other steps"
+            )));
+            let mut report = portfolio(&slice.program, std::mem::take(&mut log))?;
+            report.invariants = report.invariants.about(|node, var| slice.agrees(node, var));
+            let is_final = match report.outcome.verdict() {
+                Verdict::True => *is_complete,
+                Verdict::Unknown(_) => at >= abstractions || cx.check().is_err(),
+                Verdict::False(run) => {
+                    let share = cx.share(cx.remaining().map_or(CONCRETISATION_TIMEOUT, |t| t / 4));
+                    let found = Concretisation { from: &slice.program, run, to: program, targets };
+                    if let Ok(Some(cex)) = found.of_slice(&share) {
+                        let assurance = report.outcome.assurance().clone();
+                        let assumptions = program.assumptions.clone();
+                        report.outcome =
+                            Outcome::conclude(Verdict::False(cex), assurance, assumptions);
+                        true
+                    } else {
+                        false
+                    }
+                }
+            };
+            if is_final {
+                decisive = Some(report);
+                break;
+            }
+            log = report.log;
+            log.push(event(match at < abstractions {
+                true => "Inconclusive without the memory of the environment; restarting",
+                false => "Counterexample not reproduced; restarting unsliced",
+            }));
+        }
+        let mut report = decisive.map_or_else(|| portfolio(program, log), Ok)?;
         // The assumptions of the front end apply whichever engine has answered.
         let (verdict, assurance) = (report.outcome.verdict(), report.outcome.assurance());
         let mut assumptions = [report.outcome.assumptions(), &program.assumptions].concat();

@@ -101,7 +101,10 @@ impl<'a> Lower<'a> {
                 Some(value @ Val::Int(expr, ty))
                     if is_barrier
                         && self.exprs.ty(*expr).bits == storage.bits
-                        && ty.is_float() == output.ty.is_float() => value.clone(),
+                        && ty.is_float() == output.ty.is_float() =>
+                {
+                    value.clone()
+                }
                 _ => self.havoc(origin.clone(), &output.ty, range),
             };
             let value = self.convert_int(value, &output.ty, range);
@@ -111,7 +114,12 @@ impl<'a> Lower<'a> {
     }
 
     /// Evaluates the outputs and inputs. An input in memory stands for its address.
-    fn assembly_operands(&mut self, assembly: &Assembly<'a>, is_barrier: bool, range: Range) -> (Vec<Lvalue>, Vec<Val>) {
+    fn assembly_operands(
+        &mut self,
+        assembly: &Assembly<'a>,
+        is_barrier: bool,
+        range: Range,
+    ) -> (Vec<Lvalue>, Vec<Val>) {
         let (mut outputs, mut inputs) = (Vec::new(), Vec::new());
         for &(constraint, operand) in &assembly.outputs {
             self.mark_use(operand, Use::Write);
@@ -139,7 +147,9 @@ impl<'a> Lower<'a> {
                 self.value(operand)
             };
             inputs.push(match value {
-                Val::Int(expr, ty) if !outputs.is_empty() => Val::Int(self.saved_as(expr, &ty, range), ty),
+                Val::Int(expr, ty) if !outputs.is_empty() => {
+                    Val::Int(self.saved_as(expr, &ty, range), ty)
+                }
                 value => value,
             });
         }
@@ -158,10 +168,12 @@ impl<'a> Lower<'a> {
 
     /// An instruction or symbol through which a template does more than its operands declare.
     fn undeclared_effect<'t>(&self, statements: &[Vec<&'t str>]) -> Option<&'t str> {
-        let is_in = |list: &str, word: &str| list.split(' ').any(|one| one.eq_ignore_ascii_case(word));
+        let is_in =
+            |list: &str, word: &str| list.split(' ').any(|one| one.eq_ignore_ascii_case(word));
         let may_call = self.undefined_functions == UndefinedFunctions::Competition;
         statements.iter().find_map(|words| {
-            let is_indirect_jump = words[0].starts_with("jmp") && words.iter().any(|word| word.starts_with('%'));
+            let is_indirect_jump =
+                words[0].starts_with("jmp") && words.iter().any(|word| word.starts_with('%'));
             let transfers = is_indirect_jump || is_in(TRANSFERS, words[0]);
             if is_in(MODE_SWITCHES, words[0]) || transfers && !(may_call && words[0] == "call") {
                 return Some(words[0]);

@@ -224,7 +224,9 @@ impl<'a> Lower<'a> {
                 ty,
             );
         }
-        let escapes = self.feedback.externals_in_memory && key.unit.is_none() && !self.calls_foreign_pointers();
+        let escapes = self.feedback.externals_in_memory
+            && key.unit.is_none()
+            && !self.calls_foreign_pointers();
         let taken = escapes || self.preanalysis.is_symbol_taken(key);
         self.static_binding(key.name, key.name, ty, taken, more)
     }

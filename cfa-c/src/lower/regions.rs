@@ -41,6 +41,7 @@ impl Lower<'_> {
             pointer_bits: self.machine.long_bits(),
             typing: &self.memory.typing,
             library: self.library,
+            isolated: self.calls_foreign_pointers() && !self.undefined.is_empty(),
             escaping: &self.escaping_pointers(),
             scanned: self.checks.has_leaks(),
             wants_fresh: !self.unsequenced.is_empty() || !self.sorts.is_empty(),

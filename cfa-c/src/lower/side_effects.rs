@@ -76,7 +76,13 @@ impl Agent {
 
 impl Lower<'_> {
     /// Havocs what is reachable from `values`, except the targets of those that are `read_only`.
-    pub(super) fn side_effects(&mut self, agent: Agent, values: &[Val], read_only: &[bool], range: Range) {
+    pub(super) fn side_effects(
+        &mut self,
+        agent: Agent,
+        values: &[Val],
+        read_only: &[bool],
+        range: Range,
+    ) {
         if self.unevaluated_at.is_some() || self.before_start || self.at_file_scope() {
             return;
         }
@@ -85,7 +91,9 @@ impl Lower<'_> {
             let writable = read_only.get(at) != Some(&true);
             match self.possible_addresses(value, writable, range) {
                 Some(found) => arguments.extend(found),
-                None => return self.unsupported(format!("call of '{}'{NO_BODY}", agent.name()), range),
+                None => {
+                    return self.unsupported(format!("call of '{}'{NO_BODY}", agent.name()), range);
+                }
             }
         }
         arguments.retain(|argument| {
@@ -99,7 +107,8 @@ impl Lower<'_> {
         let (mut params, mut args) = (Vec::new(), Vec::new());
         for Argument { pointer, .. } in &mut arguments {
             if self.exprs.as_const(*pointer).is_none() {
-                let param = self.new_var(&format!("{name}::pointer"), word, Scope::Local(func), true);
+                let param =
+                    self.new_var(&format!("{name}::pointer"), word, Scope::Local(func), true);
                 let outer = std::mem::replace(pointer, self.exprs.var(param, word));
                 if self.memory.typing.pointers.contains(&outer) {
                     self.memory.typing.pointers.insert(*pointer);
@@ -127,16 +136,33 @@ impl Lower<'_> {
     }
 
     /// The parts of a value that may be addresses; `None` if they are not modelled.
-    fn possible_addresses(&mut self, value: &Val, writable: bool, range: Range) -> Option<Vec<Argument>> {
+    fn possible_addresses(
+        &mut self,
+        value: &Val,
+        writable: bool,
+        range: Range,
+    ) -> Option<Vec<Argument>> {
         let word = self.machine.size_type();
-        let plain = |pointer, writable| Argument { pointer, writable, is_pointer: false, booleans: Vec::new() };
+        let plain = |pointer, writable| Argument {
+            pointer,
+            writable,
+            is_pointer: false,
+            booleans: Vec::new(),
+        };
         Some(match value {
             Val::Int(pointer, Type::Pointer(target)) => {
                 self.memory.note_type(value);
-                vec![Argument { pointer: *pointer, writable, is_pointer: true, booleans: self.boolean_offsets(target) }]
+                vec![Argument {
+                    pointer: *pointer,
+                    writable,
+                    is_pointer: true,
+                    booleans: self.boolean_offsets(target),
+                }]
             }
             Val::Int(_, Type::VaList) => return None,
-            Val::Int(value, Type::Int(ty)) if ty.bits >= word.bits && self.exprs.as_const(*value).is_none() => {
+            Val::Int(value, Type::Int(ty))
+                if ty.bits >= word.bits && self.exprs.as_const(*value).is_none() =>
+            {
                 vec![plain(self.exprs.cast(*value, word), true)]
             }
             Val::Aggregate(Place::Memory(address), _) => vec![plain(*address, false)],
@@ -144,7 +170,8 @@ impl Lower<'_> {
                 let mut found = Vec::new();
                 for leaf in leaves(ty, &self.records, self.machine, PARTS)? {
                     for at in 0..leaf.ty.bits / word.bits {
-                        let part = self.offset_place(place, leaf.offset + u64::from(at * word.bits / 8));
+                        let part =
+                            self.offset_place(place, leaf.offset + u64::from(at * word.bits / 8));
                         let pointer = self.load(&part, word, None, range);
                         found.push(plain(pointer, true));
                     }
@@ -168,7 +195,10 @@ impl Lower<'_> {
         for stub in std::mem::take(&mut self.environment.stubs) {
             let Function { name, body, span, .. } = self.funcs[stub.func.index()].clone();
             let (body, range) = (body.expect("a stub has a body"), (span.start, span.end));
-            let cx = std::mem::replace(&mut self.cx, Cx::new(stub.func, name, Type::Void, None, body.exit));
+            let cx = std::mem::replace(
+                &mut self.cx,
+                Cx::new(stub.func, name, Type::Void, None, body.exit),
+            );
             (self.file, self.cur) = (span.file as usize, body.entry);
             let first = self.graph.edges.len();
             self.stub_body(&stub, reach, regions, range);
@@ -182,22 +212,33 @@ impl Lower<'_> {
         }
         self.before_start = before_start;
         for edge in &mut self.graph.edges {
-            if matches!(edge.op, Op::Call { callee, .. } if self.funcs[callee.index()].body.is_none()) {
+            if matches!(edge.op, Op::Call { callee, .. } if self.funcs[callee.index()].body.is_none())
+            {
                 edge.op = Op::Skip;
             }
         }
     }
 
-    fn stub_body(&mut self, stub: &Stub, reach: &BTreeMap<ExprId, Reach>, regions: &[Region], range: Range) {
+    fn stub_body(
+        &mut self,
+        stub: &Stub,
+        reach: &BTreeMap<ExprId, Reach>,
+        regions: &[Region],
+        range: Range,
+    ) {
         let agent = &stub.agent;
         let reached = stub.arguments.iter().filter_map(|one| Some((one, reach.get(&one.pointer)?)));
         let mut all = Vec::from_iter(
             reached.clone().flat_map(|(one, reach)| reach.targets.iter().map(move |to| (one, to))),
         );
         let is_function = matches!(agent, Agent::Function(_));
-        let mut fixed = all.iter().flat_map(|(_, to)| &to.fixed).map(|&at| &self.memory.objects[at]);
-        if is_function && let Some(callback) = fixed.find(|object| object.size == 0 && object.constant) {
-            let text = format!("call of '{}'{NO_BODY} and may call '{}'", agent.name(), callback.name);
+        let mut fixed =
+            all.iter().flat_map(|(_, to)| &to.fixed).map(|&at| &self.memory.objects[at]);
+        if is_function
+            && let Some(callback) = fixed.find(|object| object.size == 0 && object.constant)
+        {
+            let text =
+                format!("call of '{}'{NO_BODY} and may call '{}'", agent.name(), callback.name);
             return self.unsupported(text, range);
         }
         if reached.clone().any(|(_, reach)| reach.foreign) {
@@ -242,7 +283,10 @@ impl Lower<'_> {
             anywhere = is_unknown;
         }
         self.when(anywhere, range, |lower| {
-            targets.regions.iter().for_each(|&id| lower.overwrite_region(agent, id, regions, range));
+            targets
+                .regions
+                .iter()
+                .for_each(|&id| lower.overwrite_region(agent, id, regions, range));
         });
     }
 
@@ -262,14 +306,21 @@ impl Lower<'_> {
                     });
                     let fits = lower.exprs.cmp(CmpOp::Le, to, size);
                     let addr = lower.displace(BinOp::Add, base, from);
-                    lower.when(fits, how.range, |lower| lower.overwrite_cell(addr, ty, region, how));
+                    lower
+                        .when(fits, how.range, |lower| lower.overwrite_cell(addr, ty, region, how));
                 }
             });
         }
     }
 
     /// Lowers `act` for the multiples of `stride` below `size`; only for 0 if there is no stride.
-    fn for_each_element(&mut self, size: ExprId, stride: u64, range: Range, act: impl Fn(&mut Self, ExprId)) {
+    fn for_each_element(
+        &mut self,
+        size: ExprId,
+        stride: u64,
+        range: Range,
+        act: impl Fn(&mut Self, ExprId),
+    ) {
         let step = i128::from(stride);
         let count = match self.exprs.as_const(size) {
             _ if stride == 0 => 1,
@@ -297,20 +348,26 @@ impl Lower<'_> {
     }
 
     /// Overwrites any number of cells of a region, wherever they are.
-    fn overwrite_region(&mut self, agent: &Agent, region: RegionId, regions: &[Region], range: Range) {
+    fn overwrite_region(
+        &mut self,
+        agent: &Agent,
+        region: RegionId,
+        regions: &[Region],
+        range: Range,
+    ) {
         let head = self.fresh();
         self.flow_to(head, range);
         let more = self.any_integer(agent.input(), IntTy::INT, range);
         self.when(more, range, |lower| {
             let cell = IntTy { bits: regions[region.index()].width.unwrap_or(8), signed: false };
-            let [addr, value] =
-                [lower.machine.size_type(), cell].map(|ty| lower.any_integer(agent.unmodelled(), ty, range));
+            let [addr, value] = [lower.machine.size_type(), cell]
+                .map(|ty| lower.any_integer(agent.unmodelled(), ty, range));
             lower.emit(Op::Store { addr, value, region }, range);
             lower.jump(head, range);
         });
     }
 
-    fn any_integer(&mut self, origin: HavocOrigin, ty: IntTy, range: Range) -> ExprId {
+    pub(super) fn any_integer(&mut self, origin: HavocOrigin, ty: IntTy, range: Range) -> ExprId {
         let var = self.temporary(ty);
         self.emit(Op::Havoc { var, origin }, range);
         self.exprs.var(var, ty)

@@ -24,8 +24,7 @@ use super::{Lower, Val};
 const MAX_NAMES: usize = 8;
 
 /// The prefixes, after `__`, of functions of compilers, verifiers and the C library.
-const IMPLEMENTATION: &str =
-    "builtin_ atomic_ sync_ c11_ VERIFIER_ CPROVER_ ESBMC_ isoc libc_ cxa_ ctype_ xpg_ pthread_ sysv_";
+const IMPLEMENTATION: &str = "builtin_ atomic_ sync_ c11_ VERIFIER_ CPROVER_ ESBMC_ isoc libc_ cxa_ ctype_ xpg_ pthread_ sysv_";
 
 /// What the lowering records about code outside the program.
 #[derive(Default)]
@@ -65,7 +64,9 @@ impl<'a> Lower<'a> {
             if side_effect_free { UndefinedFunctions::Skip } else { self.undefined_functions };
         let supported = match meaning {
             UndefinedFunctions::Error => false,
-            UndefinedFunctions::Havoc | UndefinedFunctions::Competition => !(is_special || in_library && may_write),
+            UndefinedFunctions::Havoc | UndefinedFunctions::Competition => {
+                !(is_special || in_library && may_write)
+            }
             UndefinedFunctions::Skip => true,
         };
         if supported {
@@ -147,9 +148,11 @@ impl<'a> Lower<'a> {
         self.undefined_functions != UndefinedFunctions::Competition
             || IMPLEMENTATION.split(' ').any(|prefix| rest.starts_with(prefix))
             || names::is_function(name)
-            || names::is_function(plain)
+            || plain != rest
             || names::has_global_effects(plain)
-            || values.iter().any(|v| matches!(v, Val::Int(_, ty) | Val::Opaque(ty, _) if ty.is_float()))
+            || values
+                .iter()
+                .any(|v| matches!(v, Val::Int(_, ty) | Val::Opaque(ty, _) if ty.is_float()))
     }
 
     /// Records which parameters of a declared function point to `const`.
@@ -190,15 +193,21 @@ impl<'a> Lower<'a> {
         let Some((size, _)) = crate::layout::size_align(ty, &self.records, self.machine) else {
             return Vec::new();
         };
-        let at = |start: u64, ty: &Type| self.boolean_offsets(ty).into_iter().map(move |at| start + at);
+        let at =
+            |start: u64, ty: &Type| self.boolean_offsets(ty).into_iter().map(move |at| start + at);
         match ty {
             Type::Bool => vec![0],
-            Type::Array(element, Some(length)) if at(0, element).next().is_some() => {
-                (0..*length).flat_map(|index| at(size / length * index, element)).take(PARTS).collect()
-            }
+            Type::Array(element, Some(length)) if at(0, element).next().is_some() => (0..*length)
+                .flat_map(|index| at(size / length * index, element))
+                .take(PARTS)
+                .collect(),
             Type::Record(index) if !self.records[*index].union => {
                 let members = self.records[*index].members.iter().flatten();
-                members.filter(|m| m.width.is_none()).flat_map(|m| at(m.bit / 8, &m.ty)).take(PARTS).collect()
+                members
+                    .filter(|m| m.width.is_none())
+                    .flat_map(|m| at(m.bit / 8, &m.ty))
+                    .take(PARTS)
+                    .collect()
             }
             _ => Vec::new(),
         }
@@ -206,16 +215,20 @@ impl<'a> Lower<'a> {
 
     /// Whether the program uses pointers from the environment under the competition's convention.
     pub(super) fn calls_foreign_pointers(&self) -> bool {
-        self.feedback.externals_in_memory && self.undefined_functions == UndefinedFunctions::Competition
+        self.feedback.externals_in_memory
+            && self.undefined_functions == UndefinedFunctions::Competition
     }
 
     /// A call through a pointer from the environment, which no counterexample may execute.
     pub(super) fn foreign_call(&mut self, result: Option<&Place>, ty: &Type, range: Range) {
         self.rely_on(Assumption::ForeignCallee, range);
         let origin = HavocOrigin::Unmodelled { what: FOREIGN_TARGET.into() };
-        let is_valid = self.havoc(origin, &Type::INT, range);
-        let is_valid = self.condition(is_valid, range);
-        self.only_if(is_valid, range);
+        let target = self.any_integer(origin, cfa::IntTy::INT, range);
+        let zero = self.exprs.constant(cfa::IntTy::INT, 0);
+        let (cond, dead_end) = (self.exprs.cmp(cfa::CmpOp::Eq, target, zero), self.fresh());
+        let branch = self.cur;
+        self.emit(Op::Assume { cond, truth: true }, range);
+        self.edge(branch, dead_end, Op::Assume { cond, truth: false }, range);
         let origin = HavocOrigin::Unmodelled { what: "result of an unknown function".into() };
         match (self.any_value(origin, ty, range), result) {
             (Val::Int(value, _), Some(place)) => self.store_at(place, value, range),
@@ -228,11 +241,13 @@ impl<'a> Lower<'a> {
     pub(super) fn assume_environment(&mut self) {
         if self.calls_foreign_pointers() {
             self.assumptions.push(
-                "pointers from outside the program do not point to variables whose address it \
-                 never takes".into(),
+                "pointers from outside the program do not point to objects whose address it \
+                 never stores in memory"
+                    .into(),
             );
         }
-        let names = self.undefined.iter().take(MAX_NAMES).map(|name| format!("'{name}'")).join(", ");
+        let names =
+            self.undefined.iter().take(MAX_NAMES).map(|name| format!("'{name}'")).join(", ");
         let subject = match self.undefined.len() {
             0 => return,
             1 => format!("{names}, which has no body,"),
@@ -243,6 +258,8 @@ impl<'a> Lower<'a> {
             UndefinedFunctions::Havoc => "only what its arguments reach",
             _ => "no program state",
         };
-        self.assumptions.push(format!("{subject} returns any value, modifies {effect}, and does not call back"));
+        self.assumptions.push(format!(
+            "{subject} returns any value, modifies {effect}, and does not call back"
+        ));
     }
 }

@@ -54,6 +54,8 @@ pub(crate) struct Input<'p> {
     pub(crate) library: usize,
     /// The pointers that are given to the environment, and whether it may write to their targets.
     pub(crate) escaping: &'p [(ExprId, bool)],
+    /// Whether pointers from the environment can point only to objects whose address is in memory.
+    pub(crate) isolated: bool,
     /// Whether leak checks scan memory, so that no store is dead.
     pub(crate) scanned: bool,
     /// Whether to compute [`Regions::fresh`].
@@ -80,6 +82,7 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
     let edges: Vec<(usize, &Edge)> =
         input.edges.iter().enumerate().filter(|(at, _)| input.live[*at]).collect();
     let mut found = PointsTo::new(input, &edges);
+    let isolated = input.isolated && found.has_converged();
     // Region 0 holds the accesses without a class: undefined accesses and dead code.
     let mut result = Regions {
         regions: vec![Region {
@@ -104,19 +107,25 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
     if found.wild {
         for (at, edge) in &edges {
             if let Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Zero { addr, .. } = &edge.op
-                && found.is_unknown(*addr)
+                && (found.is_unknown(*addr) || input.isolated && found.pointed(*addr).is_none())
             {
                 let class = found.pointed(*addr);
                 let known = class.map(|class| intervals(input, &found, class)).unwrap_or_default();
                 result.unknown.push(UnknownAccess { edge: *at, known });
             }
         }
+    }
+    if found.wild && !isolated {
         for &(pointer, _) in input.escaping {
             let all = |_| vec![RegionId::new(0)];
             result.reach.insert(pointer, reach::reach(input, &mut found, pointer, all));
         }
         return result.undivided(input);
     }
+    let shared = reach::shared_classes(&edges, &mut found);
+    let fixed =
+        input.objects.iter().enumerate().filter(|(at, _)| shared.contains(&found.find(*at)));
+    result.regions[0].objects = fixed.map(|(_, object)| object.addr).collect();
     let zeroed = zeroed_classes(input, &edges, &mut found);
     let mut objects: BTreeMap<usize, Vec<u64>> = BTreeMap::new();
     for (at, object) in input.objects.iter().enumerate() {
@@ -130,6 +139,10 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
     roots.extend(edges.iter().filter_map(|(at, _)| found.allocated_by(*at)));
     for root in roots {
         if of_classes.contains_key(&root) {
+            continue;
+        }
+        if shared.contains(&root) {
+            of_classes.insert(root, vec![(RegionId::new(0), true)]);
             continue;
         }
         let class = found.class(root);
@@ -256,7 +269,9 @@ impl Regions {
         self.regions = regions;
         let targets = self.reach.values_mut().flat_map(|reach| &mut reach.targets);
         let reached = targets.flat_map(|targets| &mut targets.regions);
-        for region in self.of_edges.values_mut().flatten().chain(&mut self.of_objects).chain(reached) {
+        for region in
+            self.of_edges.values_mut().flatten().chain(&mut self.of_objects).chain(reached)
+        {
             *region = numbers[region.index()];
         }
         self

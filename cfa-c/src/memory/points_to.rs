@@ -159,8 +159,18 @@ impl<'p> PointsTo<'p> {
         analysis
     }
 
+    pub(super) fn has_converged(&self) -> bool {
+        !self.changed
+    }
+
     /// Lets the environment supply the contents of all objects that it may write to.
     fn escape(&mut self) {
+        if self.wild && self.program.isolated {
+            // Stores through unknown pointers are not tracked.
+            for class in &mut self.classes {
+                self.changed |= !std::mem::replace(&mut class.external, true);
+            }
+        }
         for &(pointer, writable) in self.program.escaping {
             let direct = self.pointed(pointer);
             let indirect = super::reach::successors(self, direct);

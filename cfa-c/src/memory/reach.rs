@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use cfa::ids::{ExprId, RegionId};
+use cfa::ir::{Edge, Op};
 
 use super::Input;
 use super::points_to::PointsTo;
@@ -45,7 +46,12 @@ pub(super) fn reach(
         let word = i64::from(input.pointer_bits / 8);
         foreign |= found.class(class).fields.iter().any(|field| field.end - field.start >= word);
         let fixed = (0..input.objects.len()).filter(|&at| found.find(at) == class).collect();
-        targets.push(Targets { direct, fixed, dynamic: found.is_allocated(class), regions: regions(class) });
+        targets.push(Targets {
+            direct,
+            fixed,
+            dynamic: found.is_allocated(class),
+            regions: regions(class),
+        });
     }
     Reach { targets, foreign: foreign && found.wild }
 }
@@ -58,4 +64,27 @@ pub(super) fn successors(found: &PointsTo<'_>, class: Option<usize>) -> BTreeSet
         open.extend(next.map(|class| found.find(class)).filter(|&class| reached.insert(class)));
     }
     reached
+}
+
+/// The classes that share region 0 with the memory of the environment, if that is accessed: those
+/// whose addresses are stored or mixed with pointers from the environment.
+pub(super) fn shared_classes(
+    edges: &[(usize, &Edge)],
+    found: &mut PointsTo<'_>,
+) -> BTreeSet<usize> {
+    let mut shared = BTreeSet::new();
+    if !found.wild {
+        return shared;
+    }
+    for (_, edge) in edges {
+        if let Op::Store { value, .. } = edge.op {
+            shared.extend(found.pointed(value));
+        }
+        if let Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Zero { addr, .. } = edge.op
+            && (found.is_unknown(addr) || found.value(addr).number)
+        {
+            shared.extend(found.pointed(addr));
+        }
+    }
+    shared
 }

@@ -24,14 +24,19 @@ impl<'a> Builder<'a, '_> {
             template: units.into_iter().map(character).collect(),
             outputs: self.assembly_operands(node.child_by_field("output_operands"))?,
             inputs: self.assembly_operands(node.child_by_field("input_operands"))?,
-            clobbers_memory: part("gnu_asm_clobber_list").is_some_and(|list| self.source_of(list).contains("memory")),
+            clobbers_memory: part("gnu_asm_clobber_list")
+                .is_some_and(|list| self.source_of(list).contains("memory")),
         })))
     }
 
-    fn assembly_operands(&mut self, list: Option<Node<'_>>) -> Result<Vec<(&'a str, ExprRef)>, ParseError> {
+    fn assembly_operands(
+        &mut self,
+        list: Option<Node<'_>>,
+    ) -> Result<Vec<(&'a str, ExprRef)>, ParseError> {
         let mut operands = Vec::new();
         for operand in list.map(children).unwrap_or_default() {
-            let Some(constraint) = operand.named_children().find(|n| n.kind() == "string_literal") else {
+            let Some(constraint) = operand.named_children().find(|n| n.kind() == "string_literal")
+            else {
                 return self.reject(operand, "an operand without a constraint");
             };
             let value = self.expr(self.required(operand, "value")?)?;

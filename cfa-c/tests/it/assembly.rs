@@ -20,10 +20,7 @@ fn no_op_assembly() {
     ] {
         assert_eq!(unsupported(text), 0, "{text}");
     }
-    for text in [
-        "asm(\"hlt\")",
-        "asm(\"nop; ud2\")",
-    ] {
+    for text in ["asm(\"hlt\")", "asm(\"nop; ud2\")"] {
         assert_eq!(unsupported(text), 1, "{text}");
     }
 }

@@ -77,7 +77,8 @@ impl Instrumenter<'_, '_> {
                 self.guard_access(at, address, bytes, if write { Use::Write } else { Use::Read })
             }
             (_, Some((Marker::Extent(vars), pointer))) => {
-                let [tag, size] = [Field::Tag, Field::Size].map(|field| self.metadata(pointer, field));
+                let [tag, size] =
+                    [Field::Tag, Field::Size].map(|field| self.metadata(pointer, field));
                 let is_other = self.lower.outside(tag, Tag::Stack as i128, Tag::Heap as i128);
                 let is_unknown = self.lower.equals(tag, Tag::Unknown as i128);
                 let (zero, offset) = (self.word(0), self.offset(pointer));

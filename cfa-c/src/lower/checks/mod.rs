@@ -183,7 +183,8 @@ impl Lower<'_> {
     /// whether its object is unknown.
     pub(super) fn dynamic_extent(&mut self, pointer: ExprId, range: Range) -> [ExprId; 3] {
         let ty = self.machine.size_type();
-        let vars = ["offset", "size", "unknown"].map(|name| self.local_ghost(name, ty, self.cx.func));
+        let vars =
+            ["offset", "size", "unknown"].map(|name| self.local_ghost(name, ty, self.cx.func));
         self.emit_marker(Marker::Extent(vars), pointer, range);
         vars.map(|var| self.exprs.var(var, ty))
     }
