@@ -158,7 +158,7 @@ impl<'a> Lower<'a> {
     }
 
     /// The pointee type of an argument before its conversion to `void *`.
-    fn element_type(&mut self, arg: ExprRef) -> Type {
+    pub(super) fn element_type(&mut self, arg: ExprRef) -> Type {
         let mut inner = arg;
         while let Expr::Cast(_, casted) = self.ast().expr(inner) {
             inner = *casted;

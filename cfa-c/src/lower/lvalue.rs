@@ -70,6 +70,9 @@ impl<'a> Lower<'a> {
     pub(super) fn lvalue(&mut self, at: ExprRef) -> Lvalue {
         let lvalue = self.designated_object(at);
         self.note_lvalue(at, &lvalue);
+        if self.unevaluated_at.is_none() {
+            self.note_whole(&lvalue.ty);
+        }
         lvalue
     }
 
@@ -135,7 +138,10 @@ impl<'a> Lower<'a> {
                 };
                 self.qualify_member(at, &record.ty);
                 match self.member_of(&record, field) {
-                    Some(member) => member,
+                    Some(member) => {
+                        self.note_member(&record.ty, field, &member);
+                        member
+                    }
                     None => {
                         self.unsupported(format!("the member '{field}'"), range);
                         Lvalue::unmodelled("member", Type::INT)

@@ -22,6 +22,7 @@ mod decl;
 mod enums;
 mod expr;
 mod float;
+mod foreign_members;
 mod format;
 mod function;
 mod globals;

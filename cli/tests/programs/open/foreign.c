@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --preset bmc-incremental --checks assertions
+// run: --preset predicate --checks assertions
 // output: could not be confirmed
 #include <assert.h>
 void get(int *);

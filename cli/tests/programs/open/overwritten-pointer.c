@@ -1,5 +1,6 @@
-// expect: FALSE
-// run: --stop-on-fail
+// expect: UNKNOWN
+// run: --preset predicate
+// output: could not be confirmed
 void get(int **);
 int main(void) {
   int x = 0, *p = &x;
