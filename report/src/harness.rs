@@ -54,7 +54,8 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
         Origin::Function(function) => function.strip_suffix(cfa::ir::OUTPUT),
         _ => None,
     }));
-    caveats.extend(writers.iter().map(|name| format!("the outputs of '{name}' are not reproduced")));
+    caveats
+        .extend(writers.iter().map(|name| format!("the outputs of '{name}' are not reproduced")));
     caveats.extend(fault_injection::caveats(&inputs));
     let (wrappers, wrapped) = fault_injection::wrappers(program, &inputs);
     let linker_flag =

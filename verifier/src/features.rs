@@ -36,6 +36,8 @@ choice! {
         Large = "large",
         /// Is checked for run-time errors.
         Guards = "guards",
+        /// Depends on memory that is shared with the environment and has been abstracted.
+        Open = "open",
     }
 }
 
@@ -51,6 +53,9 @@ pub fn features(program: &Program) -> BTreeSet<Feature> {
     let Scanner { branches, comparisons, .. } = scanner;
     if program.checks_run_time_errors() {
         found.insert(Feature::Guards);
+    }
+    if crate::foreign_memory::is_abstracted(program) {
+        found.insert(Feature::Open);
     }
     if edges > 10_000 {
         found.insert(Feature::Large);

@@ -8,6 +8,17 @@
 use cfa::ir::FOREIGN_TARGET;
 use cfa::{HavocOrigin, Op, Program, UndefinedFunctions};
 
+/// The input function that replaces loads.
+const SHARED_MEMORY: &str = "(shared memory)";
+
+/// Whether a program contains loads that [`abstracted`] has replaced.
+pub(crate) fn is_abstracted(program: &Program) -> bool {
+    program.edges.iter().any(|edge| match &edge.op {
+        Op::Havoc { origin: HavocOrigin::Nondet { function }, .. } => &**function == SHARED_MEMORY,
+        _ => false,
+    })
+}
+
 fn is_foreign_test(op: &Op) -> bool {
     matches!(op, Op::Havoc { origin, .. } if origin.unmodelled() == Some(FOREIGN_TARGET))
 }
@@ -23,7 +34,7 @@ pub(crate) fn abstracted(program: &Program) -> Option<Program> {
         return None;
     }
     let mut program = program.clone();
-    let origin = HavocOrigin::Nondet { function: "(shared memory)".into() };
+    let origin = HavocOrigin::Nondet { function: SHARED_MEMORY.into() };
     for edge in &mut program.edges {
         if edge.op.accessed().is_some_and(|region| region.index() == 0) {
             edge.op =

@@ -18,6 +18,9 @@ use crate::{Config, Error, Observer, SearchReport, Verification, discharge, fore
 /// Default timeout for reproducing a slice's counterexample on the original program.
 const CONCRETISATION_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// Default timeout for a search that can only find counterexamples.
+const BUG_SEARCH_TIMEOUT: Duration = Duration::from_secs(20);
+
 /// A configured verifier. It holds no state of a run and may be shared between threads.
 #[derive(Clone)]
 pub struct Verifier {
@@ -160,7 +163,7 @@ impl Algorithm for Run<'_> {
         program: &Arc<Program>,
         targets: &BTreeSet<NodeId>,
     ) -> Result<Outcome, Error> {
-        let portfolio = |program: &Arc<Program>, log| {
+        let portfolio = |cx: &Cx, program: &Arc<Program>, log| {
             let stages = self.schedule.applicable(&features(program));
             Portfolio::spawn(self.verifier, &self.meter, program, targets, stages, log)?.run(cx)
         };
@@ -169,8 +172,8 @@ impl Algorithm for Run<'_> {
         let mut slices = Vec::new();
         let reloads = self.schedule.stages.iter().any(|stage| stage.config.loop_abstraction);
         if let Some(coarse) = foreign_memory::abstracted(program).filter(|_| !reloads) {
-            slices.push((coarse.slice(targets), true));
-            slices.push((foreign_memory::without_foreign_accesses(coarse).slice(targets), false));
+            let replayable = foreign_memory::without_foreign_accesses(coarse.clone());
+            slices.extend([(replayable.slice(targets), false), (coarse.slice(targets), true)]);
         }
         let abstractions = slices.len();
         slices.extend(self.verifier.slice(&self.schedule, program, targets).map(|one| (one, true)));
@@ -180,7 +183,10 @@ impl Algorithm for Run<'_> {
             log.push(event(&format!(
                 "The slice leaves out {branches} branches and {steps} other steps"
             )));
-            let mut report = portfolio(&slice.program, std::mem::take(&mut log))?;
+            let share = (!is_complete)
+                .then(|| cx.share(cx.remaining().map_or(BUG_SEARCH_TIMEOUT, |t| t / 3)));
+            let mut report =
+                portfolio(share.as_ref().unwrap_or(cx), &slice.program, std::mem::take(&mut log))?;
             report.invariants = report.invariants.about(|node, var| slice.agrees(node, var));
             let is_final = match report.outcome.verdict() {
                 Verdict::True => *is_complete,
@@ -209,7 +215,7 @@ impl Algorithm for Run<'_> {
                 false => "Counterexample not reproduced; restarting unsliced",
             }));
         }
-        let mut report = decisive.map_or_else(|| portfolio(program, log), Ok)?;
+        let mut report = decisive.map_or_else(|| portfolio(cx, program, log), Ok)?;
         // The assumptions of the front end apply whichever engine has answered.
         let (verdict, assurance) = (report.outcome.verdict(), report.outcome.assurance());
         let mut assumptions = [report.outcome.assumptions(), &program.assumptions].concat();

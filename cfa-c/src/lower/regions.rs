@@ -41,7 +41,9 @@ impl Lower<'_> {
             pointer_bits: self.machine.long_bits(),
             typing: &self.memory.typing,
             library: self.library,
-            isolated: self.calls_foreign_pointers() && !self.undefined.is_empty(),
+            isolated: self.undefined_functions == cfa::UndefinedFunctions::Competition
+                && !self.undefined.is_empty()
+                && !self.checks.has_memory(),
             escaping: &self.escaping_pointers(),
             scanned: self.checks.has_leaks(),
             wants_fresh: !self.unsequenced.is_empty() || !self.sorts.is_empty(),

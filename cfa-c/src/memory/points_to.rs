@@ -208,7 +208,7 @@ impl<'p> PointsTo<'p> {
         self.wild |= value.unknown;
         let Some(class) = value.class else {
             // A later iteration may still find an address that flows here.
-            self.wild |= value.input && self.settled;
+            self.wild |= (value.input || self.program.isolated) && self.settled;
             return None;
         };
         let at = value.at.or(self.settled.then_some(Congruence::TOP))?;

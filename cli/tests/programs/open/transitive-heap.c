@@ -1,6 +1,6 @@
 // expect: UNKNOWN
-// run: --preset bmc-incremental
-// output: may change
+// run: --preset execution
+// output: effects of use
 #include <assert.h>
 #include <stdlib.h>
 struct s { int *p; };
