@@ -19,6 +19,7 @@ impl<'a> Lower<'a> {
     ) {
         let Some((name, (at, _))) = declarator.name() else { return };
         self.request_alignment(name, at);
+        self.note_read_only(name, declarator);
         let mut found = self.spec_qualification(spec).derive(declarator);
         if let (TypeSpec::Name("__auto_type"), Some(init)) = (spec.unqualified(), init) {
             found = self.qualification(init).rvalue().with(found.top());

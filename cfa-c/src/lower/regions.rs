@@ -25,10 +25,11 @@ impl Lower<'_> {
         let touched = self.graph.edges.iter().any(|edge| touches(&edge.op));
         let live = self.live(start, main);
         if !touched && self.memory.objects.is_empty() {
+            self.define_stubs(&Default::default(), &[]);
             self.resolve_evaluation_order(&[], &FxHashSet::default(), &live);
             return Vec::new();
         }
-        let found = divide(&Input {
+        let mut found = divide(&Input {
             exprs: &self.exprs,
             vars: &self.vars,
             funcs: &self.funcs,
@@ -40,10 +41,15 @@ impl Lower<'_> {
             pointer_bits: self.machine.long_bits(),
             typing: &self.memory.typing,
             library: self.library,
+            isolated: self.undefined_functions == cfa::UndefinedFunctions::Competition
+                && !self.undefined.is_empty()
+                && !self.checks.has_memory(),
+            escaping: &self.escaping_pointers(),
             scanned: self.checks.has_leaks(),
             wants_fresh: !self.unsequenced.is_empty() || !self.sorts.is_empty(),
         });
         self.abstract_placement(&found.placement, &live);
+        self.define_stubs(&found.reach, &found.regions);
         if !touched {
             self.resolve_evaluation_order(&[], &found.fresh, &live);
             return Vec::new();
@@ -54,6 +60,7 @@ impl Lower<'_> {
         for (at, regions) in found.of_edges {
             self.set_regions(at, &regions);
         }
+        self.separate_flags(&found.unknown, &live, &mut found.regions);
         for access in &found.unknown {
             self.guard_unknown_access(access);
             self.wanted.externals_in_memory = true;

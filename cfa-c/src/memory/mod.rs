@@ -6,6 +6,7 @@
 mod bases;
 mod placement;
 mod points_to;
+mod reach;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +17,7 @@ use rustc_hash::FxHashSet;
 
 pub(crate) use placement::{Dependence, Dependences, Observation};
 use points_to::PointsTo;
+pub(crate) use reach::{Reach, Targets};
 
 /// C type information for CFA expressions, in which pointers are plain integers.
 #[derive(Default)]
@@ -50,6 +52,10 @@ pub(crate) struct Input<'p> {
     pub(crate) typing: &'p Typing,
     /// The first source file that holds library models.
     pub(crate) library: usize,
+    /// The pointers that are given to the environment, and whether it may write to their targets.
+    pub(crate) escaping: &'p [(ExprId, bool)],
+    /// Whether pointers from the environment can point only to objects whose address is in memory.
+    pub(crate) isolated: bool,
     /// Whether leak checks scan memory, so that no store is dead.
     pub(crate) scanned: bool,
     /// Whether to compute [`Regions::fresh`].
@@ -67,6 +73,8 @@ pub(crate) struct Regions {
     /// The edges that access objects allocated by the same activation.
     pub(crate) fresh: FxHashSet<usize>,
     pub(crate) unknown: Vec<UnknownAccess>,
+    /// What each of [`Input::escaping`] reaches.
+    pub(crate) reach: BTreeMap<ExprId, Reach>,
 }
 
 /// Partitions the memory of a program into regions.
@@ -74,6 +82,7 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
     let edges: Vec<(usize, &Edge)> =
         input.edges.iter().enumerate().filter(|(at, _)| input.live[*at]).collect();
     let mut found = PointsTo::new(input, &edges);
+    let isolated = input.isolated && found.has_converged();
     // Region 0 holds the accesses without a class: undefined accesses and dead code.
     let mut result = Regions {
         regions: vec![Region {
@@ -89,6 +98,7 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
         placement: placement::dependences(input, &edges, &mut found),
         fresh: FxHashSet::default(),
         unknown: Vec::new(),
+        reach: BTreeMap::new(),
     };
     if input.wants_fresh {
         result.fresh =
@@ -97,15 +107,25 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
     if found.wild {
         for (at, edge) in &edges {
             if let Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Zero { addr, .. } = &edge.op
-                && found.is_unknown(*addr)
+                && (found.is_unknown(*addr) || input.isolated && found.pointed(*addr).is_none())
             {
                 let class = found.pointed(*addr);
                 let known = class.map(|class| intervals(input, &found, class)).unwrap_or_default();
                 result.unknown.push(UnknownAccess { edge: *at, known });
             }
         }
+    }
+    if found.wild && !isolated {
+        for &(pointer, _) in input.escaping {
+            let all = |_| vec![RegionId::new(0)];
+            result.reach.insert(pointer, reach::reach(input, &mut found, pointer, all));
+        }
         return result.undivided(input);
     }
+    let shared = reach::shared_classes(&edges, &mut found);
+    let fixed =
+        input.objects.iter().enumerate().filter(|(at, _)| shared.contains(&found.find(*at)));
+    result.regions[0].objects = fixed.map(|(_, object)| object.addr).collect();
     let zeroed = zeroed_classes(input, &edges, &mut found);
     let mut objects: BTreeMap<usize, Vec<u64>> = BTreeMap::new();
     for (at, object) in input.objects.iter().enumerate() {
@@ -119,6 +139,10 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
     roots.extend(edges.iter().filter_map(|(at, _)| found.allocated_by(*at)));
     for root in roots {
         if of_classes.contains_key(&root) {
+            continue;
+        }
+        if shared.contains(&root) {
+            of_classes.insert(root, vec![(RegionId::new(0), true)]);
             continue;
         }
         let class = found.class(root);
@@ -197,6 +221,13 @@ pub(crate) fn divide(input: &Input<'_>) -> Regions {
             result.of_edges.insert(*at, vec![first(class)]);
         }
     }
+    for &(pointer, _) in input.escaping {
+        let read = |class| {
+            let regions = of_classes.get(&class).into_iter().flatten();
+            regions.filter(|(id, loaded)| *loaded && used.contains(id)).map(|(id, _)| *id).collect()
+        };
+        result.reach.insert(pointer, reach::reach(input, &mut found, pointer, read));
+    }
     result.without_unused(&used)
 }
 
@@ -236,7 +267,11 @@ impl Regions {
             }
         }
         self.regions = regions;
-        for region in self.of_edges.values_mut().flatten().chain(&mut self.of_objects) {
+        let targets = self.reach.values_mut().flat_map(|reach| &mut reach.targets);
+        let reached = targets.flat_map(|targets| &mut targets.regions);
+        for region in
+            self.of_edges.values_mut().flatten().chain(&mut self.of_objects).chain(reached)
+        {
             *region = numbers[region.index()];
         }
         self

@@ -67,6 +67,11 @@ pub(super) struct Field {
 }
 
 impl Field {
+    /// The class that its contents may point into.
+    pub(super) fn target(&self) -> Option<usize> {
+        self.content.class
+    }
+
     /// Whether it may hold an address.
     pub(super) fn holds_address(&self) -> bool {
         self.content.class.is_some()
@@ -148,9 +153,31 @@ impl<'p> PointsTo<'p> {
             for (at, edge) in edges {
                 analysis.edge(*at, &edge.op);
             }
+            analysis.escape();
         }
         analysis.wild = true;
         analysis
+    }
+
+    pub(super) fn has_converged(&self) -> bool {
+        !self.changed
+    }
+
+    /// Lets the environment supply the contents of all objects that it may write to.
+    fn escape(&mut self) {
+        if self.wild && self.program.isolated {
+            // Stores through unknown pointers are not tracked.
+            for class in &mut self.classes {
+                self.changed |= !std::mem::replace(&mut class.external, true);
+            }
+        }
+        for &(pointer, writable) in self.program.escaping {
+            let direct = self.pointed(pointer);
+            let indirect = super::reach::successors(self, direct);
+            for class in indirect.into_iter().chain(direct.filter(|_| writable)) {
+                self.changed |= !std::mem::replace(&mut self.classes[class].external, true);
+            }
+        }
     }
 
     pub(super) fn find(&self, mut class: usize) -> usize {
@@ -181,7 +208,7 @@ impl<'p> PointsTo<'p> {
         self.wild |= value.unknown;
         let Some(class) = value.class else {
             // A later iteration may still find an address that flows here.
-            self.wild |= value.input && self.settled;
+            self.wild |= (value.input || self.program.isolated) && self.settled;
             return None;
         };
         let at = value.at.or(self.settled.then_some(Congruence::TOP))?;

@@ -3,6 +3,7 @@
 //! (`-x++` as `(-x)++`, keyword nodes for `true` and `NULL`) and flattens long chains.
 
 mod attributes;
+mod assembly;
 mod expr;
 mod types;
 

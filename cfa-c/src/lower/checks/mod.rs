@@ -54,6 +54,8 @@ enum Marker {
     /// The condition under which a variable takes the described unmodelled value, or else one that
     /// depends on the placement.
     Havoc(VarId, Option<&'static str>),
+    /// A pointer for which the results of [`Lower::dynamic_extent`] are stored in variables.
+    Extent([VarId; 3]),
     /// The condition under which a construct is not supported.
     Unsupported(&'static str),
     /// A value that must be initialised.
@@ -197,6 +199,16 @@ impl Lower<'_> {
                 );
             }
         }
+    }
+
+    /// A pointer's offset, the size of its object or 0 unless that is dynamically allocated, and
+    /// whether its object is unknown.
+    pub(super) fn dynamic_extent(&mut self, pointer: ExprId, range: Range) -> [ExprId; 3] {
+        let ty = self.machine.size_type();
+        let vars =
+            ["offset", "size", "unknown"].map(|name| self.local_ghost(name, ty, self.cx.func));
+        self.emit_marker(Marker::Extent(vars), pointer, range);
+        vars.map(|var| self.exprs.var(var, ty))
     }
 
     /// Marks the end of the process, where leaks are checked.
