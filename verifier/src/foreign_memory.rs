@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 //! Abstraction of the memory that a program shares with its environment.
 //!
 //! That memory is a single array of bytes, which is expensive to reason about and rarely matters

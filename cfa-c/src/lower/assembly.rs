@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 //! Inline assembly, over-approximated by what its constraints and clobbers allow.
 
 use cfa::ir::OUTPUT;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 //! Regions for members of the environment's structures (Burstall, 1972; Bornat, 2000).
 //!
 //! Pointers from the environment may overlap in any way, so any store through one destroys all that

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 //! The writes of undefined functions and inline assembly to the memory that they can reach.
 //!
 //! Each site calls a *stub*, whose body is generated once the points-to sets are known. The object
@@ -121,6 +120,7 @@ impl Lower<'_> {
         let (linkage, span) = (Linkage::Internal, self.span(range));
         self.funcs.push(Function { name, linkage, params, ret: None, body: Some(body), span });
         self.signatures.push(Signature {
+            ret_address: None,
             ret: Type::Void,
             params: Vec::new(),
             vars: Vec::new(),

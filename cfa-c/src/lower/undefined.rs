@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 //! Calls of functions that have neither a body nor a model, and what is assumed about them.
 
 use cfa::UndefinedFunctions;
@@ -95,6 +94,9 @@ impl<'a> Lower<'a> {
         if ret == Type::Void {
             return Val::Void;
         }
+        if ret.is_multiword() {
+            return self.unmodelled_words(&format!("result of '{name}'"), &ret, range);
+        }
         if ret.storage(self.machine).is_none() {
             let origin = if in_library {
                 HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() }
@@ -136,7 +138,7 @@ impl<'a> Lower<'a> {
             Val::Int(expr, Type::Pointer(_)) => self.exprs.as_const(*expr) != Some(0),
             Val::Int(_, Type::VaList) => true,
             Val::Int(..) | Val::Void => false,
-            Val::Aggregate(..) => true,
+            Val::Aggregate(_, ty) => !ty.is_multiword(),
             Val::Opaque(ty, _) => !ty.is_float(),
         }
     }

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 //! The memory that code outside the program can reach from a pointer.
 
 use std::collections::BTreeSet;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 //! AST construction for inline assembly.
 
 use crate::ast::{Assembly, Expr, ExprRef};

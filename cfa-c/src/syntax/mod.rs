@@ -2,8 +2,8 @@
 //! Builds the AST from the repaired tree-sitter tree. Corrects the grammar's deviations from C
 //! (`-x++` as `(-x)++`, keyword nodes for `true` and `NULL`) and flattens long chains.
 
-mod attributes;
 mod assembly;
+mod attributes;
 mod expr;
 mod types;
 
@@ -165,9 +165,9 @@ impl<'a, 'p> Builder<'a, 'p> {
                 let outer = self.required(node, "declarator")?;
                 let mut declarator = self.declarator(outer)?;
                 // The pre-pass blanks the stars of a K&R definition.
-                let before = self.source[self.range(self.required(node, "type")?).1 as usize
-                    ..self.range(outer).0 as usize]
-                    .as_bytes();
+                let before = &self.source.as_bytes()[self.range(self.required(node, "type")?).1
+                    as usize
+                    ..self.range(outer).0 as usize];
                 let before = crate::text::without_comments(before);
                 for _ in
                     before.chars().rev().filter(|c| !c.is_whitespace()).take_while(|c| *c == '*')

@@ -30,7 +30,7 @@ fn verify(verifier: &Verifier, text: &str, cancel: &CancelToken) -> Result<Verif
     let result = verifier.verify(&program, &checks, cancel)?;
     for check in checks {
         if let Verdict::False(cex) = result.checks[&check.id].verdict() {
-            assert_eq!(cex.end(&program), check.target);
+            assert!(check.targets.contains(&cex.end(&program)));
         }
     }
     Ok(result)

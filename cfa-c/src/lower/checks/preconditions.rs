@@ -165,7 +165,10 @@ impl<'a> Lower<'a> {
         let has_pointer = in_library && params.any(|ty| matches!(ty, Type::Pointer(_)))
             || values.iter().any(|value| {
                 value.pointee().is_some()
-                    || matches!(value, Val::Aggregate(_, Type::Record(_)) | Val::Int(_, Type::VaList))
+                    || matches!(
+                        value,
+                        Val::Aggregate(_, Type::Record(_)) | Val::Int(_, Type::VaList)
+                    )
             });
         if in_library {
             self.check_preconditions(call, values);
