@@ -14,7 +14,9 @@ use crate::text::{Edits, Text, identifier_at};
 use crate::tree::{ErrorSite, Node, Tree};
 
 /// Builtin type names.
-pub(crate) const BUILTIN_TYPES: [&str; 14] = [
+pub(crate) const BUILTIN_TYPES: [&str; 16] = [
+    "__CPROVER_size_t",
+    "__CPROVER_bool",
     "__builtin_va_list",
     "__int128",
     "__int128_t",

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Tests of the abstract interpreter: what it proves, and its soundness on random programs.
+//! Tests of the abstract interpreter. Random programs are in the tests of `verifier`.
 
 mod proofs;
-mod random;
 
 use cfa::{Category, MachineModel, Options, Program, Property, Source};
 

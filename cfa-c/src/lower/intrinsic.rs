@@ -68,7 +68,7 @@ impl<'a> Lower<'a> {
                 let var = self.typed_temporary(&pointer);
                 let size = self.exprs.constant(self.machine.size_type(), STREAM_SIZE.into());
                 self.alloc(var, size, AllocKind::Heap, range);
-                self.checks.new_stream = Some(var);
+                self.checks.new_stream = Some(self.cx.func);
                 if self.checks.has_leaks() {
                     self.register_stream(var, range);
                 }

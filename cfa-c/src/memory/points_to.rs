@@ -278,9 +278,15 @@ impl<'p> PointsTo<'p> {
                         .assign(*var, Value { number: false, ..Value::number(Congruence::TOP) });
                 };
                 let at = self.locate(class, start);
+                // A field into which several members have collapsed holds the integers that are read
+                // from it, also if they were never initialised.
+                let is_number = self.classes[class].stride != 0
+                    && bits == self.program.pointer_bits
+                    && !self.pointer_vars.contains(var);
                 let field = &mut self.classes[class].fields[at];
-                self.changed |= !field.loaded;
+                self.changed |= !field.loaded || is_number && !field.content.number;
                 field.loaded = true;
+                field.content.number |= is_number;
                 let value = field.content;
                 // Loaded integers may be uninitialised, and a fragment of an address has no exact
                 // offset.

@@ -10,6 +10,7 @@ mod library;
 mod loop_abstraction;
 mod octagon;
 mod predicate;
+mod random_programs;
 mod sign;
 mod tiny;
 

@@ -28,7 +28,9 @@ impl Instrumenter<'_, '_> {
         let mut exiting = BTreeSet::new();
         for at in self.edges.clone() {
             let value = match (self.op(at), self.marker(at)) {
-                (Op::Alloc { var, .. }, _) if Some(var) == self.lower.checks.new_stream => continue,
+                (Op::Alloc { .. }, _) if Some(self.func(at)) == self.lower.checks.new_stream => {
+                    continue;
+                }
                 (Op::Alloc { kind: AllocKind::Heap, .. }, _) => {
                     self.lower.exprs.binary(BinOp::Add, count, one)
                 }

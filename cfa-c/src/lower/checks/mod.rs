@@ -100,8 +100,8 @@ pub(super) struct Checks {
     pub(super) heap_counter: Option<VarId>,
     /// The edges whose accesses are valid by construction.
     pub(super) valid_edges: FxHashSet<usize>,
-    /// The variable that receives new streams, which do not count as allocations of the program.
-    pub(super) new_stream: Option<VarId>,
+    /// The model that allocates streams, which do not count as allocations of the program.
+    pub(super) new_stream: Option<FuncId>,
 }
 
 impl Checks {

@@ -163,11 +163,15 @@ impl Provenance {
         }
         for &at in edges {
             match lower.graph.edges[at].op {
-                Op::Alloc { var, size, kind, .. } => {
+                Op::Alloc { size, kind, .. } => {
                     this.external.extend(startup.contains(&at).then_some(this.objects.len()));
                     this.sites.insert(at, this.objects.len());
                     let tag = match kind {
-                        _ if Some(var) == lower.checks.new_stream => Tag::Stream,
+                        _ if Some(lower.graph.func(lower.graph.edges[at].src))
+                            == lower.checks.new_stream =>
+                        {
+                            Tag::Stream
+                        }
                         AllocKind::Heap => Tag::Heap,
                         _ => Tag::Stack,
                     };

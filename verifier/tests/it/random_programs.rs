@@ -4,11 +4,12 @@
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use algo_absint::{PRECISIONS, feasible_edges};
-use cfa::{Category, IntTy, MachineModel};
+use cfa::{Category, EdgeId, IntTy, MachineModel, Options, Program, Property};
 use cfa_interp::{Code, InputRequest, Inputs, Interpreter, Setup, Storage};
-use cpa_core::Cx;
+use cpa_core::{Cx, Engine, Reason, Stop, Verdict};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
@@ -70,6 +71,8 @@ fn alternatives(symbol: char) -> Option<&'static [&'static str]> {
             "if (C) q = calloc(1, sizeof r);",
             "if (C) h = p = malloc(32);",
             "if (C) goto end;",
+            "memmove(h + (X), p, V & 7); P",
+            "memset(t, E, X); P",
             "{ int *o = p; p = h; h = o; }",
         ],
         'P' => &["if (V R K) e();", "if (V R V) e();", "if (C) e(); if (M R K) e();"],
@@ -77,7 +80,9 @@ fn alternatives(symbol: char) -> Option<&'static [&'static str]> {
     })
 }
 
-const TEMPLATE: &str = "int g, z[4]; struct pair { int x, y; } r; void e(void) {}
+const TEMPLATE: &str = "void *malloc(unsigned long), *calloc(unsigned long, unsigned long); int nondet_int(void);
+    void *memmove(void *, const void *, unsigned long), *memset(void *, int, unsigned long);
+    int g, z[4]; struct pair { int x, y; } r; void e(void) {}
     int f(int x, int y) { if (x R K) g++, z[1] = y; if (y > 0 && y < 9) return f(x O K, y - 1); return x; }
     int main(void) { int i = K, j = K, n = nondet_int(), a[4] = {1, 2}; unsigned u = K; char c = K; long w = nondet_int();
       if (n < 1 || n > 8) return 0;
@@ -107,24 +112,25 @@ impl Inputs for RandomInputs {
     }
 }
 
-#[test]
-fn executions_are_contained() {
+/// A random program, with the edges that random executions cover.
+struct Sample {
+    seed: usize,
+    program: Arc<Program>,
+    covered: Vec<EdgeId>,
+}
+
+fn samples() -> impl Iterator<Item = Sample> {
     let seeds = std::env::var("SEEDS").unwrap_or("0..60".into());
     let (from, to) = seeds.split_once("..").unwrap();
-    let mut infeasible = 0;
-    for seed in from.parse().unwrap()..to.parse().unwrap() {
-        let mut inputs = RandomInputs(Pcg64Mcg::seed_from_u64(seed));
+    (from.parse().unwrap()..to.parse().unwrap()).map(|seed: usize| {
+        let mut inputs = RandomInputs(Pcg64Mcg::seed_from_u64(seed as u64));
         let text = expand(TEMPLATE, 0, &mut inputs.0);
-        let categories = if seed % 5 == 0 { &Category::DEFAULT[..] } else { &[Category::Memory] };
-        let program = crate::load(
-            &text,
-            categories,
-            [MachineModel::Ilp32, MachineModel::Lp64][seed as usize % 2],
-        );
-        let precision =
-            algo_absint::Precision { unrolling_steps: 300, ..PRECISIONS[seed as usize % 3] };
-        let feasible = feasible_edges(&Cx::unlimited(), &program, precision)
-            .unwrap_or_else(|stop| panic!("{stop} for seed {seed}:\n{text}"));
+        let categories =
+            if seed.is_multiple_of(5) { &Category::DEFAULT[..] } else { &[Category::Memory] };
+        let machine = [MachineModel::Ilp32, MachineModel::Lp64][seed % 2];
+        let options =
+            Options { machine, faults: Property::of(categories).faults, ..Options::default() };
+        let program = crate::load_with(&text, &options);
         let code = Code::new(
             &program,
             &Setup { coverage: true, ..Setup::new(&BTreeSet::new(), Storage::Inputs) },
@@ -134,16 +140,68 @@ fn executions_are_contained() {
             interpreter.reset();
             interpreter.run(&mut inputs, 300);
         }
-        for edge in program.edge_ids().filter(|&edge| !feasible.contains(edge)) {
-            infeasible += 1;
-            let span = program.edge(edge).span;
-            assert!(
-                !interpreter.is_covered(edge),
-                "seed {seed}: {} {}\n{text}",
-                program.location(span),
-                program.text(span)
-            );
+        let covered = program.edge_ids().filter(|&edge| interpreter.is_covered(edge)).collect();
+        Sample { seed, program: program.into(), covered }
+    })
+}
+
+fn describe(seed: usize, program: &Program, edge: EdgeId) -> String {
+    let span = program.edge(edge).span;
+    format!(
+        "seed {seed}: {} {}\n{}",
+        program.location(span),
+        program.text(span),
+        program.sources[0].text
+    )
+}
+
+#[test]
+fn abstract_interpretation_contains_executions() {
+    let mut infeasible = 0;
+    for Sample { seed, program, covered } in samples() {
+        let precision = algo_absint::Precision { unrolling_steps: 300, ..PRECISIONS[seed % 3] };
+        let feasible = feasible_edges(&Cx::unlimited(), &program, precision)
+            .unwrap_or_else(|stop| panic!("{stop} for seed {seed}"));
+        infeasible += program.edge_ids().filter(|&edge| !feasible.contains(edge)).count();
+        for edge in covered {
+            assert!(feasible.contains(edge), "{}", describe(seed, &program, edge));
         }
     }
     assert!(infeasible > 0);
+}
+
+/// Ends a search after a number of polls.
+struct Fuel(std::cell::Cell<u32>);
+
+impl cpa_core::Budget for Fuel {
+    fn check(&self) -> Result<(), Stop> {
+        self.0.get().checked_sub(1).map(|left| self.0.set(left)).ok_or(Stop::Timeout)
+    }
+
+    fn remaining(&self) -> Option<std::time::Duration> {
+        None
+    }
+
+    fn elapsed(&self) -> std::time::Duration {
+        std::time::Duration::ZERO
+    }
+}
+
+#[test]
+fn bounded_model_checking_finds_executions() {
+    let mut found = 0;
+    for Sample { seed, program, covered } in samples() {
+        for &edge in covered.iter().step_by(covered.len() / 12 + 1) {
+            let mut cx = Cx::new(Box::new(Fuel(1_500.into())), Default::default());
+            let targets = BTreeSet::from([program.edge(edge).dst]);
+            match algo_symex::Symex::new(Arc::clone(&program), targets).run(&mut cx).verdict() {
+                Verdict::False(_) => found += 1,
+                Verdict::True | Verdict::Unknown(Reason::Stopped(Stop::Internal(_))) => {
+                    panic!("{}", describe(seed, &program, edge))
+                }
+                Verdict::Unknown(_) => {}
+            }
+        }
+    }
+    assert!(found > 0);
 }
