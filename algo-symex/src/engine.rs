@@ -25,9 +25,14 @@ const MAX_SPURIOUS: u64 = 4;
 const REPLAY_BYTES: usize = 1 << 30;
 const REPLAY_STEPS: u64 = 1 << 27;
 
-/// The bound of each loop and recursive function, as a total weight of repetitions.
+/// How much of the program an unrolling covers.
 #[derive(Default)]
-pub(crate) struct Bounds(BTreeMap<NodeId, u64>);
+pub(crate) struct Bounds {
+    /// For each loop and recursive function, the total weight of its repetitions.
+    weights: BTreeMap<NodeId, u64>,
+    /// Whether accesses are followed out of their objects.
+    pub(crate) follows_strays: bool,
+}
 
 impl Bounds {
     /// The weight of an iteration that may leave its loop; others weigh the words that they create.
@@ -36,7 +41,7 @@ impl Bounds {
     pub(crate) const CALL: u64 = 6 * Self::ITERATION;
 
     pub(crate) fn get(&self, node: NodeId) -> u64 {
-        self.0.get(&node).copied().unwrap_or(24 * Self::ITERATION)
+        self.weights.get(&node).copied().unwrap_or(24 * Self::ITERATION)
     }
 }
 
@@ -99,11 +104,11 @@ impl Symex {
         Self { program, targets, circuit, oracle, bounds, unrollings, unrolling_time, spurious }
     }
 
-    fn search(&mut self, cx: &Cx) -> Result<Verdict, Stop> {
+    fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
         let (polled, program) = (cx.share(Duration::MAX / 2), Arc::clone(&self.program));
         self.oracle.solver.sat().stop_when(move || polled.check().is_err());
         let (dead, mut obstacle) = (DeadVars::new(&program), None);
-        loop {
+        'unroll: loop {
             let start = cx.elapsed();
             let mut executor = Executor::new(
                 cx,
@@ -119,10 +124,15 @@ impl Symex {
             finished?;
             let cuts =
                 Vec::from_iter(unrolling.ends.extract_if(.., |end| matches!(end.0, End::Bound(_))));
+            cx.report(&cpa_core::Progress::Converging(cuts.is_empty()));
             // An incomplete unrolling is searched for shallow errors only.
             let conflicts =
                 (!cuts.is_empty()).then(|| FEW_CONFLICTS << (2 * self.unrollings).min(18));
             while let Some((end, mut model)) = self.reach(cx, &unrolling, conflicts)? {
+                if end == End::Stray {
+                    self.bounds.follows_strays = true;
+                    continue 'unroll;
+                }
                 match self.conclude(cx, end, (&unrolling, &arrays), &mut model)? {
                     Verdict::Unknown(reason) if self.spurious < MAX_SPURIOUS => {
                         _ = obstacle.get_or_insert(reason)
@@ -136,7 +146,7 @@ impl Symex {
             }
             for end in BTreeSet::from_iter(cuts.into_iter().map(|cut| cut.0)) {
                 if let End::Bound(node) = end {
-                    self.bounds.0.insert(node, self.bounds.get(node).saturating_mul(3));
+                    self.bounds.weights.insert(node, self.bounds.get(node).saturating_mul(3));
                 }
             }
         }
@@ -150,13 +160,15 @@ impl Symex {
         conflicts: Option<i32>,
     ) -> Result<Option<(End, Model)>, Stop> {
         let any = unrolling.ends.iter().fold(Word::FALSE, |any, end| self.circuit.or(any, end.1));
-        let mut model = match self.oracle.check(&self.circuit, &[any], conflicts) {
-            Answer::Sat(model) => model,
-            Answer::Unknown if conflicts.is_none() => {
-                return Err(cx.check().err().unwrap_or(Stop::Timeout));
-            }
-            Answer::Unsat | Answer::Unknown => return Ok(None),
-        };
+        let mut model =
+            match self.oracle.check(&self.circuit, &[any], conflicts.or(Some(FEW_CONFLICTS))) {
+                Answer::Sat(model) => model,
+                Answer::Unknown if conflicts.is_none() => match self.reach_each(cx, unrolling)? {
+                    Some(model) => model,
+                    None => return Ok(None),
+                },
+                Answer::Unsat | Answer::Unknown => return Ok(None),
+            };
         let preferred =
             unrolling.preferences.iter().fold(any, |all, &one| self.circuit.and(all, one));
         if model.value(&self.circuit, preferred) == 0
@@ -169,6 +181,23 @@ impl Symex {
         Ok(Some((reached.ok_or(Stop::Internal("the model reaches no end".into()))?.0, model)))
     }
 
+    /// Asks for the ends one by one, with growing budgets. The whole path condition of each is then
+    /// propagated, and each refutation is a lemma for the later ones.
+    fn reach_each(&mut self, cx: &Cx, unrolling: &Unrolling) -> Result<Option<Model>, Stop> {
+        let mut open =
+            VecDeque::from_iter(unrolling.ends.iter().map(|end| (end.1, 8 * FEW_CONFLICTS)));
+        while let Some((bit, conflicts)) = open.pop_front() {
+            cx.check()?;
+            match self.oracle.check(&self.circuit, &[bit], (!open.is_empty()).then_some(conflicts))
+            {
+                Answer::Sat(model) => return Ok(Some(model)),
+                Answer::Unsat => {}
+                Answer::Unknown => open.push_back((bit, conflicts.saturating_mul(4))),
+            }
+        }
+        Ok(None)
+    }
+
     /// FALSE if the model reaches a target also in the interpreter; else why there is no proof.
     fn conclude(
         &mut self,
@@ -179,7 +208,8 @@ impl Symex {
     ) -> Result<Verdict, Stop> {
         let (program, mut value) = (&*self.program, |word| model.value(&self.circuit, word));
         let target = match end {
-            End::Target(node) | End::Bound(node) => node,
+            End::Target(node) => node,
+            End::Bound(_) | End::Stray => unreachable!("they lead to another unrolling"),
             End::Unsupported(edge) | End::TooLarge(edge) => {
                 let place = program.location(program.edge(edge).span).to_string();
                 return Ok(Verdict::Unknown(match &program.edge(edge).op {

@@ -33,6 +33,8 @@ pub(crate) enum End {
     Unsupported(EdgeId),
     /// The object does not fit into the addresses that are reserved for it.
     TooLarge(EdgeId),
+    /// An access lies outside the object that its address is derived from.
+    Stray,
     /// The bound of a loop head or of the entry of a recursive function.
     Bound(NodeId),
 }
@@ -52,10 +54,10 @@ pub(crate) struct Executor<'e> {
     pub(crate) program: &'e Program,
     pub(crate) circuit: &'e mut Circuit,
     oracle: &'e mut Oracle,
-    cx: &'e Cx,
+    cx: &'e mut Cx,
     dead: &'e DeadVars,
     goals: &'e BTreeSet<NodeId>,
-    bounds: &'e Bounds,
+    pub(crate) bounds: &'e Bounds,
     /// Whether guards end all executions that would make an invalid access.
     pub(crate) accesses_are_checked: bool,
     pub(crate) unrolling: Unrolling,
@@ -68,6 +70,8 @@ pub(crate) struct Executor<'e> {
     pub(crate) memo: FxHashMap<ExprId, Word>,
     block_loops: FxHashMap<NodeId, Option<Rc<BlockLoop>>>,
     inputs: u32,
+    /// Whether a path has reached a bound.
+    is_cut: bool,
     /// The heads of the active loops of the current call, and the entries of the active calls.
     heads: Vec<NodeId>,
     calls: Vec<NodeId>,
@@ -75,7 +79,7 @@ pub(crate) struct Executor<'e> {
 
 impl<'e> Executor<'e> {
     pub(crate) fn new(
-        cx: &'e Cx,
+        cx: &'e mut Cx,
         program: &'e Program,
         (goals, dead, bounds): (&'e BTreeSet<NodeId>, &'e DeadVars, &'e Bounds),
         circuit: &'e mut Circuit,
@@ -116,6 +120,7 @@ impl<'e> Executor<'e> {
             memo,
             block_loops,
             inputs,
+            is_cut: false,
             heads,
             calls,
         }
@@ -170,6 +175,10 @@ impl<'e> Executor<'e> {
         let is_feasible = self.is_feasible_with(state, Word::TRUE);
         let is_cut = is_feasible && weight > self.bounds.get(node);
         self.unrolling.ends.extend(is_cut.then_some((End::Bound(node), state.path.word())));
+        if (is_cut || !is_feasible) && !self.is_cut {
+            self.is_cut = is_cut;
+            self.cx.report(&cpa_core::Progress::Converging(!is_cut));
+        }
         is_feasible && !is_cut
     }
 
@@ -361,9 +370,9 @@ impl<'e> Executor<'e> {
     ) -> Result<Word, Stop> {
         let machine = self.program.machine;
         let (sizes, all) = (self.circuit.facts(size), machine.size_type().max() as u64);
-        let extent = (sizes.high.min((all >> 8).min(machine.largest_object())) + 1)
-            .next_power_of_two()
-            .max(16);
+        let most = state.path.upper_bound(self.circuit, size).unwrap_or(sizes.high);
+        let extent =
+            (most.min((all >> 8).min(machine.largest_object())) + 1).next_power_of_two().max(16);
         let end = self.objects.last_key_value().map_or(0, |(base, object)| base + object.extent);
         let base = end.max(self.program.heap_start()).next_multiple_of(extent);
         if base + extent > all - (all >> 2) {

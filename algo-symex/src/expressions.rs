@@ -61,7 +61,10 @@ impl Executor<'_> {
                 if op == UnOp::Neg { self.negated_if(Word::TRUE, a) } else { self.circuit.not(a) }
             }
             ExprKind::Binary(op, a, b) => {
-                let (a, b) = (self.value(state, a), self.value(state, b));
+                let (mut a, mut b) = (self.value(state, a), self.value(state, b));
+                if matches!(op, BinOp::Mul | BinOp::MulOverflows | BinOp::Div | BinOp::Rem) {
+                    [a, b] = [a, b].map(|word| state.path.narrow(self.circuit, word));
+                }
                 self.binary(op, ty, a, b)
             }
             ExprKind::Cmp(op, left, right) => {

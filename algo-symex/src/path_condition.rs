@@ -75,6 +75,23 @@ impl PathCondition {
         }
     }
 
+    /// The first constant upper bound of a word on the path. Later ones are ignored, so that equal
+    /// computations stay equal words.
+    pub(crate) fn upper_bound(&self, circuit: &Circuit, word: Word) -> Option<u64> {
+        self.known[1].iter().find_map(|&bit| match circuit.kind(bit) {
+            Kind::Apply(Op::Ult, own, bound) if own == word => circuit.value(bound)?.checked_sub(1),
+            Kind::Apply(Op::Eq, own, value) if own == word => circuit.value(value),
+            _ => None,
+        })
+    }
+
+    /// A word without the high bits that are zero on the path.
+    pub(crate) fn narrow(&self, circuit: &mut Circuit, word: Word) -> Word {
+        let Some(most) = self.upper_bound(circuit, word) else { return word };
+        let low = circuit.extract(word, 0, most.max(1).ilog2() + 1);
+        circuit.resize(low, circuit.width(word), false)
+    }
+
     /// A word without the outer alternatives that the path excludes.
     pub(crate) fn simplify(&self, circuit: &Circuit, mut word: Word) -> Word {
         while let Kind::Ite(cond, yes, no) = circuit.kind(word)

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use cfa::RegionId;
 use smt_sat::{Kind, Op, Word};
 
-use crate::executor::Executor;
+use crate::executor::{End, Executor};
 use crate::memory::{Data, Location, Write};
 use crate::state::State;
 
@@ -117,6 +117,25 @@ impl Executor<'_> {
         }
     }
 
+    /// When the object of an address must be found by comparisons. Arithmetic on integers may lead
+    /// from one object into another; at first, it is only a proof obligation that it does not.
+    fn opaque_condition(&mut self, state: &State, targets: &Targets) -> Word {
+        let mut strays = Word::FALSE;
+        for (base, &(cond, offset)) in targets.objects.iter().filter(|_| !self.accesses_are_checked)
+        {
+            let inside = self.circuit.apply_constant(Op::Ult, offset, self.objects[base].extent);
+            let outside = self.circuit.ite(inside, Word::FALSE, cond);
+            strays = self.circuit.or(strays, outside);
+        }
+        if self.bounds.follows_strays {
+            return self.circuit.or(targets.opaque, strays);
+        }
+        if strays != Word::FALSE {
+            self.unrolling.ends.push((End::Stray, self.circuit.and(state.path.word(), strays)));
+        }
+        targets.opaque
+    }
+
     /// The cases of an access. If none applies, it hits no object.
     pub(crate) fn dereference(
         &mut self,
@@ -127,8 +146,9 @@ impl Executor<'_> {
     ) -> Vec<Case> {
         let (targets, data) = (self.targets(address), self.program.region(region));
         let mut objects = targets.objects.clone();
-        if state.path.decide(self.circuit, targets.opaque) != Some(false)
-            && self.is_feasible_with(state, targets.opaque)
+        let opaque = self.opaque_condition(state, &targets);
+        if state.path.decide(self.circuit, opaque) != Some(false)
+            && self.is_feasible_with(state, opaque)
         {
             let is_listed = |base: &u64| {
                 data.shadow && state.memory.contains_key(&Location { base: *base, region })

@@ -347,6 +347,16 @@ impl<'s, 't> Checker<'_, 's, 't> {
                     }
                     _ => false,
                 });
+                if node
+                    .first_named_child()
+                    .is_some_and(|child| child.kind() == "gnu_asm_expression")
+                {
+                    return self.reject(
+                        node,
+                        "assembly at file scope".into(),
+                        "it is not supported; exclude it with #if",
+                    );
+                }
                 if !ignorable {
                     return self.reject(
                         node,

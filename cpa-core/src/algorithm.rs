@@ -79,7 +79,8 @@ pub trait Algorithm {
     ///
     /// Open checks are searched jointly; a violated one is removed and the search repeated. A group
     /// whose search is inconclusive in its share of the time is bisected (compare Apel, Beyer, Mordan,
-    /// Mutilin, Stahlbauer, 2016). Leaks and limitations start in groups of their own.
+    /// Mutilin, Stahlbauer, 2016). Leaks start in a group of their own, and limitations get one as soon
+    /// as a search is inconclusive.
     ///
     /// # Errors
     /// The first error of [`search`](Algorithm::search).
@@ -93,7 +94,9 @@ pub trait Algorithm {
         let mut outcomes = BTreeMap::from_iter(
             checks.iter().map(|check| (check.id, Outcome::unknown(Reason::Skipped))),
         );
-        let mut open = groups(checks);
+        let mut open = groups(checks, |check| check.kind.category() == Some(Category::Leaks));
+        open.extend(checks.is_empty().then(Default::default));
+        let is_limitation = |check: &Check| check.kind.limitation().is_some();
         while let Some((mut group, spent)) = open.pop_front() {
             let splits = until == Until::AllDecided && group.len() > 1;
             let shares = open.len() as u32 + 1 + u32::from(splits);
@@ -111,7 +114,7 @@ pub trait Algorithm {
             };
             match outcome.verdict() {
                 Verdict::False(run) => {
-                    let rest;
+                    let rest: Vec<&Check>;
                     (group, rest) =
                         group.iter().partition(|check| check.targets.contains(&run.end(program)));
                     let first = group.first().expect("a counterexample ends at a target");
@@ -124,12 +127,22 @@ pub trait Algorithm {
                             }
                             _ => Reason::Unsupported { construct, place },
                         });
+                        let is_needed =
+                            |check: &&Check| until == Until::AllDecided || !is_limitation(check);
+                        open.extend(groups(rest.into_iter().filter(is_needed), is_limitation));
                     } else if until == Until::FirstViolation {
                         open.clear();
-                    }
-                    if until == Until::AllDecided && !rest.is_empty() {
+                    } else if !rest.is_empty() {
                         open.push_front((rest, Duration::ZERO));
                     }
+                }
+                Verdict::Unknown(_)
+                    if cx.check().is_ok()
+                        && group
+                            .iter()
+                            .any(|check| is_limitation(check) != is_limitation(group[0])) =>
+                {
+                    open.extend(groups(group.iter().copied(), is_limitation))
                 }
                 Verdict::True | Verdict::Unknown(Reason::Unsupported { .. }) => {}
                 // An earlier reason says more than the limit.
@@ -162,15 +175,16 @@ const FIRST_SHARE: Duration = Duration::from_secs(20);
 
 /// The initial groups, each with the time in which it has failed. Without checks there is one, since
 /// an unsupported construct may still hide an error.
-fn groups(checks: &[Check]) -> VecDeque<(Vec<&Check>, Duration)> {
-    let mut groups: BTreeMap<_, Vec<&Check>> = BTreeMap::new();
-    for check in checks {
-        let key =
-            (check.kind.limitation().is_some(), check.kind.category() == Some(Category::Leaks));
-        groups.entry(key).or_default().push(check);
-    }
-    let groups = groups.into_values().chain(checks.is_empty().then(Vec::new));
-    groups.map(|group| (group, Duration::ZERO)).collect()
+fn groups<'c>(
+    checks: impl IntoIterator<Item = &'c Check>,
+    is_later: impl Fn(&Check) -> bool,
+) -> VecDeque<(Vec<&'c Check>, Duration)> {
+    let (later, first): (Vec<_>, Vec<_>) = checks.into_iter().partition(|check| is_later(check));
+    [first, later]
+        .into_iter()
+        .filter(|group| !group.is_empty())
+        .map(|group| (group, Duration::ZERO))
+        .collect()
 }
 
 impl<E: Engine, F: FnMut(Arc<Program>, BTreeSet<NodeId>) -> E> Algorithm for F {

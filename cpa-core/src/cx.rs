@@ -112,6 +112,8 @@ pub enum Progress {
     },
     /// The next solver query covers all executions and decides the verdict.
     FinalQuery,
+    /// Whether the engine expects to finish: so far it has found a sufficient bound for every loop.
+    Converging(bool),
     /// The current path is in long-running loops.
     ActiveLoops {
         /// Their heads, outermost first, with iteration counts.

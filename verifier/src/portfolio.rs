@@ -187,7 +187,19 @@ impl<'a> Portfolio<'a> {
 
     /// The next stage to run: probes first, then round-robin. A suspended stage overtakes a fresh
     /// one if all its slices, including the next, total at most a quarter of the other's first.
+    /// A converging stage repeats its probe whenever it has had less than half of the time.
     fn next(&mut self) -> Option<usize> {
+        let total: Duration = self.runners.iter().map(|runner| runner.report.cpu_time).sum();
+        let is_owed = |index: &&usize| {
+            let Runner { signals, report, stage, .. } = &self.runners[**index];
+            signals.converging.load(Relaxed)
+                && stage.probe.is_some()
+                && report.cpu_time < total / 2
+                && !self.active.contains_key(index)
+        };
+        if let Some(&index) = self.waiting.iter().find(is_owed) {
+            self.probes.push_front(index);
+        }
         if let Some(index) = self.probes.pop_front() {
             self.runners[index].probing = true;
             return Some(index);
@@ -368,7 +380,7 @@ impl<'a> Portfolio<'a> {
             _ => None,
         });
         // No proof is possible unless the remaining unsupported constructs are unreachable.
-        let obstacle = expired.and_then(|limit| {
+        let obstacle = expired.filter(|_| cx.left_of_share().is_none()).and_then(|limit| {
             let (edge, construct) = first_unsupported(&self.program)?;
             Some(Reason::Unsupported {
                 construct: format!("{construct}; {limit} before it was shown to be unreachable"),
@@ -388,7 +400,9 @@ fn first_unsupported(program: &Program) -> Option<(&cfa::Edge, &str)> {
     while let Some(node) = open.pop_front() {
         for edge in program.node(node).leaving.iter().map(|&id| program.edge(id)) {
             let entry = match &edge.op {
-                cfa::Op::Unsupported { construct } if program.is_users(edge.span) => {
+                cfa::Op::Unsupported { construct }
+                    if program.is_users(edge.span) && **construct != *cfa_c::NO_FUNCTION =>
+                {
                     return Some((edge, construct));
                 }
                 cfa::Op::Call { callee, .. } => program.func(*callee).body.map(|body| body.entry),

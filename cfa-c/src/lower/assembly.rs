@@ -141,6 +141,12 @@ impl<'a> Lower<'a> {
                 if !is_barrier {
                     self.check_operand(&input, false, range);
                 }
+                if assembly.clobbers_memory && !is_barrier && address_of(&input).is_none() {
+                    self.unsupported(
+                        "inline assembly that may write to a variable that is only its input",
+                        range,
+                    );
+                }
                 address_of(&input).unwrap_or_else(|| self.rvalue(input, range))
             } else {
                 self.value(operand)

@@ -21,6 +21,7 @@ const INTERPOSABLE: [&str; 15] = [
 pub(super) enum Assumption {
     Volatile,
     ExitsFirst,
+    NoGuessedPointers,
     EnumeratorIsInt,
     UndefinedWeak(String),
     ExternalDefinition(String),
@@ -39,6 +40,7 @@ impl fmt::Display for Assumption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Volatile => f.write_str("volatile objects are changed only by the program"),
+            Self::NoGuessedPointers => f.write_str("an uninitialised pointer points to no object, whatever is assumed about it"),
             Self::ExitsFirst => f.write_str("an operand that ends the process is evaluated before those to its right; gcc evaluates arguments in reverse"),
             Self::EnumeratorIsInt => f.write_str(
                 "an enumeration constant that fits into int has type int even if others of \

@@ -52,7 +52,7 @@ pub(super) struct Call<'c, 'a> {
 }
 
 /// The unsupported construct reported when an indirect call matches no candidate.
-const NO_FUNCTION: &str = "call through an invalid or incompatible function pointer";
+pub const NO_FUNCTION: &str = "call through an invalid or incompatible function pointer";
 
 impl<'a> Lower<'a> {
     pub(super) fn call(&mut self, callee: ExprRef, args: &'a [ExprRef], range: Range) -> Val {
@@ -375,6 +375,9 @@ impl<'a> Lower<'a> {
             let long = int(self.machine.long_bits(), true);
             let value = values.into_iter().next().expect("there is an argument");
             return self.convert(value, &long, range);
+        }
+        if name == "__CPROVER_assume" {
+            self.rely_on(super::assumptions::Assumption::NoGuessedPointers, range);
         }
         if matches!(name, "__VERIFIER_assume" | "__CPROVER_assume" | "__ESBMC_assume")
             && args.len() == 1

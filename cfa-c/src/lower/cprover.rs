@@ -8,6 +8,8 @@ use super::{Init, Lower, Rank, Scope, Val};
 use crate::ast::{Binary, Expr, ExprRef, Range, Stmt};
 use crate::types::Type;
 
+/// The most scalar members of structures that are compared.
+const MAX_MEMBERS: usize = 64;
 /// The number of applications of an uninterpreted function that are remembered.
 const APPLICATIONS: usize = 24;
 
@@ -34,6 +36,36 @@ impl<'a> Lower<'a> {
             (name, _) if name.starts_with("uninterpreted_") => self.uninterpreted(call),
             (name, _) => self.cprover_predicate(name, call),
         }
+    }
+
+    /// Lowers `==` or `!=` of two structures, which compares their members.
+    pub(super) fn compare_structures(
+        &mut self,
+        op: Binary,
+        left: &Val,
+        right: &Val,
+        range: Range,
+    ) -> Option<Val> {
+        let (
+            Binary::Eq | Binary::Ne,
+            Val::Aggregate(a, ty @ Type::Record(_)),
+            Val::Aggregate(b, same),
+        ) = (op, left, right)
+        else {
+            return None;
+        };
+        let mut all = self.exprs.truth_const(true);
+        for leaf in crate::layout::leaves(ty, &self.records, self.machine, MAX_MEMBERS)
+            .filter(|_| ty == same)?
+        {
+            let [a, b] = [a, b].map(|place| {
+                let place = self.offset_place(place, leaf.offset);
+                self.load(&place, leaf.ty, None, range)
+            });
+            let equal = self.exprs.cmp(CmpOp::Eq, a, b);
+            all = self.exprs.and(all, equal);
+        }
+        Some(Val::Int(if op == Binary::Eq { all } else { self.exprs.not(all) }, Type::INT))
     }
 
     /// Whether what was parsed as `left ?: right` is `left ==> right`.

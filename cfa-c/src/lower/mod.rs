@@ -15,7 +15,7 @@ mod assign;
 mod assumptions;
 mod atomic;
 mod builtin;
-mod call;
+pub(crate) mod call;
 mod checks;
 mod context;
 mod control;

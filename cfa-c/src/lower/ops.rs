@@ -109,6 +109,9 @@ impl<'a> Lower<'a> {
 
     /// An arithmetic, bit, shift or comparison operator.
     pub(super) fn arithmetic(&mut self, op: Binary, left: Val, right: Val, range: Range) -> Val {
+        if let Some(equal) = self.compare_structures(op, &left, &right, range) {
+            return equal;
+        }
         let comparison = op.is_comparison();
         let (left, right) = if comparison && (left.is_pointer_like() || right.is_pointer_like()) {
             // An integer is converted to the type of the pointer, as gcc does.

@@ -60,8 +60,14 @@ impl Lower<'_> {
                     expr = self.relation(arbitrary, dependence, expr, [new[0], new[1]])
                 }
                 Some(at) if dependence.part != id => {
-                    new[at] = self.over_approximation(arbitrary, dependence, new[at], new[at]);
+                    let address = new[at];
+                    new[at] = self.over_approximation(arbitrary, dependence, address, address);
                     expr = self.exprs.with_operands(id, &new);
+                    if let cfa::ExprKind::Binary(BinOp::BitAnd, ..) = self.exprs.get(id).kind {
+                        // Branch-free code selects a pointer with a mask of all ones.
+                        let clears = self.exprs.unary(cfa::UnOp::BitNot, new[1 - at]);
+                        expr = self.exprs.ite(clears, expr, address);
+                    }
                 }
                 at => {
                     expr = self.over_approximation(

@@ -280,9 +280,7 @@ impl<'p> PointsTo<'p> {
                 let at = self.locate(class, start);
                 // A field into which several members have collapsed holds the integers that are read
                 // from it, also if they were never initialised.
-                let is_number = self.classes[class].stride != 0
-                    && bits == self.program.pointer_bits
-                    && !self.pointer_vars.contains(var);
+                let is_number = self.classes[class].stride != 0 && !self.pointer_vars.contains(var);
                 let field = &mut self.classes[class].fields[at];
                 self.changed |= !field.loaded || is_number && !field.content.number;
                 field.loaded = true;

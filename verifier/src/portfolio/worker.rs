@@ -34,6 +34,8 @@ pub(super) struct Signals {
     pub(super) suspends: AtomicBool,
     /// The engine has reported [`Progress::FinalQuery`].
     pub(super) final_query: AtomicBool,
+    /// Its latest [`Progress::Converging`].
+    pub(super) converging: AtomicBool,
 }
 
 pub(super) struct Worker {
@@ -68,6 +70,9 @@ impl Worker {
             let (this, Task { observer, program, .. }) = (Rc::clone(&self), task.clone());
             cx.on_progress(move |progress| {
                 this.signals.final_query.fetch_or(*progress == Progress::FinalQuery, Relaxed);
+                if let Progress::Converging(converging) = *progress {
+                    this.signals.converging.store(converging, Relaxed);
+                }
                 observer.progress(&this.name, &program, progress);
             });
             let outcome = engine.run(&mut cx);

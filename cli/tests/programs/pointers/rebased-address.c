@@ -1,0 +1,11 @@
+// expect: UNKNOWN
+// run: --checks assertions --preset bmc-sat
+// output: cannot be executed
+#include <assert.h>
+#include <stdint.h>
+int a, b;
+int main(void) {
+  uintptr_t distance = (uintptr_t)&b - (uintptr_t)&a;
+  *(int *)((uintptr_t)&a + distance) = 1;
+  assert(b == 0);
+}
