@@ -37,6 +37,8 @@ pub(crate) struct Bounds {
 impl Bounds {
     /// The weight of an iteration that may leave its loop; others weigh the words that they create.
     pub(crate) const ITERATION: u64 = 1 << 10;
+    /// Greater bounds are not raised again.
+    const MAX: u64 = 512 * Self::ITERATION;
     /// The weight of a recursive call.
     pub(crate) const CALL: u64 = 6 * Self::ITERATION;
 
@@ -146,6 +148,12 @@ impl Symex {
             }
             for end in BTreeSet::from_iter(cuts.into_iter().map(|cut| cut.0)) {
                 if let End::Bound(node) = end {
+                    if self.bounds.get(node) > Bounds::MAX {
+                        return Err(Stop::GaveUp(format!(
+                            "{}: no bound suffices",
+                            program.place(node)
+                        )));
+                    }
                     self.bounds.weights.insert(node, self.bounds.get(node).saturating_mul(3));
                 }
             }

@@ -24,7 +24,7 @@
 //! | `static_assertions` | static assertions about the data model |
 //! | `symbols` | linkage and ELF symbol resolution |
 //! | [`substitution`], [`tokens`] | removal and replacement of functions, source to source |
-//! | `reachability` | removal of unreachable definitions |
+//! | `lazy_parsing`, `reachability` | removal of unreachable definitions |
 //! | `library` | libc models written in C |
 //! | `lower` | translation to CFA edges, builtins, evaluation order, tail recursion |
 //! | `memory` | points-to analysis, memory regions, dependence on object placement |
@@ -36,6 +36,7 @@ mod attributes;
 mod error;
 mod grammar;
 mod layout;
+mod lazy_parsing;
 mod library;
 mod literals;
 mod lower;
@@ -131,14 +132,18 @@ fn read_without<'a>(
     Ok(ast)
 }
 
-/// Parses a file, deferring the syntax errors in function bodies.
+/// Parses a file, deferring the syntax errors in function bodies. A skipped body counts as one.
 fn read_with_recovery<'a>(
     text: &'a str,
+    mut skipped: Vec<ast::Range>,
     grammar: &grammar::Grammar,
 ) -> Result<ast::Ast<'a>, error::ParseError> {
     /// Each error costs another parse of the file.
     const MAX_ERRORS: usize = 64;
-    let (mut skipped, mut errors) = (Vec::new(), Vec::new());
+    let mut errors = Vec::from_iter(
+        skipped.iter().map(|body| error::ParseError::new(body.0, "a skipped body", "parse it")),
+    );
+    let most = errors.len() + MAX_ERRORS;
     loop {
         let error = match read_without(text, &skipped, grammar) {
             Ok(ast) => return Ok(ast::Ast { errors, ..ast }),
@@ -146,9 +151,7 @@ fn read_with_recovery<'a>(
         };
         let bodies = prepass::scan(text)?.bodies;
         match bodies.into_iter().find(|body| (body.0..body.1).contains(&error.at)) {
-            Some(body) if errors.len() < MAX_ERRORS && !skipped.contains(&body) => {
-                skipped.push(body)
-            }
+            Some(body) if errors.len() < most && !skipped.contains(&body) => skipped.push(body),
             _ => return Err(error),
         }
         errors.push(error);
@@ -163,7 +166,7 @@ fn read_with_recovery<'a>(
 /// and files of 2 GiB or more. A construct that parses but is not modelled is not an error: it
 /// becomes an [`Unsupported`](cfa::ir::Op::Unsupported) edge.
 pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
-    link(sources, options, |_, _| {})
+    link(sources, options, &[], |_, _| {})
 }
 
 /// Like [`load`], but without the definitions that the entry function, constructors and destructors
@@ -173,22 +176,33 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
 ///
 /// Those of [`load`], except for syntax errors in the bodies of unreachable functions.
 pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
-    link(sources, options, reachability::prune)
+    check_lengths(sources)?;
+    let unused = lazy_parsing::unused_bodies(sources, &options.entry);
+    link(sources, options, &unused, reachability::prune)
+        .or_else(|_| link(sources, options, &[], reachability::prune))
+}
+
+fn check_lengths(sources: &[Source]) -> Result<(), LoadError> {
+    let long = sources.iter().find(|source| source.text.len() >= 1 << 31);
+    long.map_or(Ok(()), |source| Err(LoadError::TooLong(source.name.clone())))
 }
 
 fn link(
     sources: &[Source],
     options: &Options,
+    skipped: &[Vec<ast::Range>],
     prune: for<'a> fn(&mut [ast::Ast<'a>], &symbols::Symbols<'a>),
 ) -> Result<Program, LoadError> {
     let grammar = grammar::Grammar::new();
     let mut parsed = Vec::new();
-    for source in sources {
-        if source.text.len() >= 1 << 31 {
-            return Err(LoadError::TooLong(source.name.clone()));
-        }
-        let ast = read_with_recovery(&source.text, &grammar)
-            .map_err(|error| error.locate(source, options.line_markers))?;
+    check_lengths(sources)?;
+    for (file, source) in sources.iter().enumerate() {
+        let ast = read_with_recovery(
+            &source.text,
+            skipped.get(file).cloned().unwrap_or_default(),
+            &grammar,
+        )
+        .map_err(|error| error.locate(source, options.line_markers))?;
         ast.static_asserts
             .iter()
             .try_for_each(|range| static_assertions::check(source, *range, options))?;

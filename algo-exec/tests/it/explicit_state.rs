@@ -430,11 +430,11 @@ fn interleavings_are_merged() {
 /// Only a more precise exploration shows that the unsupported call is unreachable.
 #[test]
 fn unsupported_operations_trigger_refinement() {
-    let text = "void other(char *); char c; void f(void) {} void (*p)(void) = f; int main(void) { int n = 0; for (;;) {
+    let text = "void __other(char *); char c; void f(void) {} void (*p)(void) = f; int main(void) { int n = 0; for (;;) {
         if (__VERIFIER_nondet_int() == 1) n = n < 500 ? n + 2 : 0;
-        if (n == 101) { other(&c); if (c) reach_error(); } } }";
+        if (n == 101) { __other(&c); if (c) reach_error(); } } }";
     let (verdict, attempts, _) = explore(text);
     assert_eq!(verdict, "TRUE");
     assert!(attempts > 1);
-    assert!(explore(&text.replace("n == 101", "n == 102")).0.contains("call of 'other'"));
+    assert!(explore(&text.replace("n == 101", "n == 102")).0.contains("call of '__other'"));
 }

@@ -20,7 +20,6 @@ const INTERPOSABLE: [&str; 15] = [
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Assumption {
     Volatile,
-    ExitsFirst,
     NoGuessedPointers,
     EnumeratorIsInt,
     UndefinedWeak(String),
@@ -40,8 +39,9 @@ impl fmt::Display for Assumption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Volatile => f.write_str("volatile objects are changed only by the program"),
-            Self::NoGuessedPointers => f.write_str("an uninitialised pointer points to no object, whatever is assumed about it"),
-            Self::ExitsFirst => f.write_str("an operand that ends the process is evaluated before those to its right; gcc evaluates arguments in reverse"),
+            Self::NoGuessedPointers => f.write_str(
+                "an uninitialised pointer points to no object, whatever is assumed about it",
+            ),
             Self::EnumeratorIsInt => f.write_str(
                 "an enumeration constant that fits into int has type int even if others of \
                  its enumeration do not, as in gcc 12 and unlike C23 and gcc 14",
@@ -108,11 +108,6 @@ impl Lower<'_> {
             .then_some(self.unevaluated_at.unwrap_or(self.cur));
         self.sites.assumption(self.span(range), &assumption);
         self.reliances.push(Reliance { assumption, node, span: self.span(range) });
-    }
-
-    /// Records that a construct that starts at a node relies on an assumption.
-    pub(super) fn rely_on_at(&mut self, assumption: Assumption, node: NodeId, span: Span) {
-        self.reliances.push(Reliance { assumption, node: Some(node), span });
     }
 
     /// The assumptions of the code that is reachable from `start`, each with its first use.

@@ -325,7 +325,11 @@ impl Lower<'_> {
         for pair in pairs.iter().filter(|pair| !pair.right.edges.is_empty()) {
             let (_, called) = self.effects_of(&Vec::from_iter(pair.left.edges.clone()), known);
             if !called.callees.is_disjoint(&self.checks.exiting) {
-                self.rely_on_at(super::assumptions::Assumption::ExitsFirst, pair.node, pair.span);
+                return self.assumptions.push(
+                    "an operand that ends the process is evaluated before those to its right; \
+                     gcc evaluates arguments in reverse"
+                        .into(),
+                );
             }
         }
     }

@@ -49,7 +49,7 @@ fn calls_in_unsupported_constructs_reach_all_targets() {
     }
     for statement in [
         "__asm__ volatile (\"int3\" : : \"r\" (1) : \"memory\");",
-        "long double d = 1; int x = d * 2 > 1",
+        "_Float128 d = 1; int x = d * 2 > 1",
     ] {
         assert!(
             leads(&format!("{head} int main(void) {{ {statement}; return 0; }}")).0,

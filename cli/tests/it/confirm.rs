@@ -204,9 +204,9 @@ fn the_arguments_of_the_program() {
             (
                 "short",
                 "if (argc == 2) { while (argv[n]) n++; if (n != argc) reach_error(); }",
-                "UNKNOWN",
+                "TRUE",
             ),
-            ("null", "if (argc > 1 && argc < 9 && !argv[1]) reach_error();", "UNKNOWN"),
+            ("null", "if (argc > 6 && argc < 9 && !argv[6]) reach_error();", "UNKNOWN"),
             ("not-null", "if (argc > 1 && argv[1]) reach_error();", "FALSE"),
         ] {
             let preset = if verdict == "UNKNOWN" { "bmc-incremental" } else { "default" };

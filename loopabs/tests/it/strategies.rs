@@ -435,8 +435,8 @@ fn phases_are_computed_in_front_of_the_loop() {
 #[test]
 fn effects_that_only_the_source_has() {
     for (declarations, before, body, reason) in [
-        ("long double a, b;", "", "a = b;", "an access to 'b'"),
-        ("long double a; void f(void) { a++; }", "", "f();", "an access to 'a'"),
+        ("_Float128 a, b;", "", "a = b;", "an access to 'b'"),
+        ("_Float128 a; void f(void) { a++; }", "", "f();", "an access to 'a'"),
         ("__attribute__((weak)) void hook(void) {}", "", "hook();", "the weak 'hook'"),
         ("void note(void);", "", "note();", "a call of 'note'"),
         ("_Noreturn void die(void);", "", "if (i == 5) die();", "a call of 'die'"),

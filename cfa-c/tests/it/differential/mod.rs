@@ -93,7 +93,10 @@ fn programs_of_the_repository() {
     let files = std::fs::read_dir(root.join("examples")).expect("the examples are there");
     for file in files.map(|file| file.expect("the folder is readable").path()) {
         if file.extension().is_some_and(|extension| extension == "c") {
-            agree(&std::fs::read_to_string(file).expect("examples are readable"));
+            let text = std::fs::read_to_string(file).expect("examples are readable");
+            if !cfa_c::needs_preprocessor(&text) {
+                agree(&text);
+            }
         }
     }
 }

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// output: pointer whose object is unknown
+// output: unknown [unknown-pointer]
 int *get(void);
 int main(void) {
   int *p = get();

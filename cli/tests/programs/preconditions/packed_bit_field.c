@@ -1,5 +1,4 @@
-// expect: UNKNOWN
-// output: not supported
+// expect: TRUE
 struct __attribute__((packed)) s { unsigned x : 24; };
 int main(void) {
   struct s v, *p = &v;
