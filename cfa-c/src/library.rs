@@ -197,7 +197,11 @@ pub(crate) fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
         let head = &source[from..name_range.0 as usize];
         let copy = *storage == Storage::Extern && head.contains("gnu_inline");
         let forwards = source[body.0 as usize..body.1 as usize].contains("__builtin_va_arg_pack");
-        if copy && (forwards || known.contains_key(name) || names::is_side_effect_free(name)) {
+        if copy
+            && (forwards && names::is_function(name)
+                || known.contains_key(name)
+                || names::is_side_effect_free(name))
+        {
             let items = vec![(declarator.clone(), None, *range)];
             *item = Item::Decl(Decl { storage: Storage::Extern, spec: spec.clone(), items });
         }
