@@ -206,17 +206,15 @@ fn the_arguments_of_the_program() {
                 "if (argc == 2) { while (argv[n]) n++; if (n != argc) reach_error(); }",
                 "TRUE",
             ),
-            ("null", "if (argc > 6 && argc < 9 && !argv[6]) reach_error();", "UNKNOWN"),
+            ("null", "if (argc > 6 && argc < 9 && !argv[6]) reach_error();", "TRUE"),
             ("not-null", "if (argc > 1 && argv[1]) reach_error();", "FALSE"),
         ] {
-            let preset = if verdict == "UNKNOWN" { "bmc-incremental" } else { "default" };
+            let preset = if verdict == "TRUE" { "bmc-incremental" } else { "default" };
             let lines = with(name, statements, &["--preset", preset, size]);
             assert!(
                 lines.contains(&format!("Verification result: {verdict}")),
                 "{name} {size}: {lines}"
             );
-            let reason = "not modelled (arguments of the program)";
-            assert!(verdict != "UNKNOWN" || lines.contains(reason), "{name} {size}: {lines}");
         }
     }
 }
