@@ -47,10 +47,11 @@ impl Solver {
 
     /// Whether one-bit words can all be 1, within a number of conflicts.
     pub fn check(&mut self, circuit: &Circuit, words: &[Word], conflicts: Option<i32>) -> Answer {
-        let literals = Vec::from_iter(words.iter().map(|&word| {
-            self.blast(circuit, word);
+        let literals = words.iter().map(|&word| {
+            self.blast(circuit, word)?;
             self.gates.encode(self.words[word.0 as usize][0])
-        }));
+        });
+        let Some(literals) = literals.collect::<Option<Vec<_>>>() else { return Answer::Unknown };
         match self.gates.sat.solve(&literals, conflicts) {
             Some(true) => {
                 let value = |bits: &[Bit]| {
@@ -69,7 +70,7 @@ impl Solver {
         }
     }
 
-    fn blast(&mut self, circuit: &Circuit, root: Word) {
+    fn blast(&mut self, circuit: &Circuit, root: Word) -> Option<()> {
         self.words.resize(circuit.size(), Vec::new());
         let mut stack = vec![root];
         while let Some(&word) = stack.last() {
@@ -77,6 +78,7 @@ impl Solver {
                 stack.pop();
                 continue;
             }
+            self.gates.sat.step()?;
             match self.translate(circuit, word) {
                 Ok(mut bits) => {
                     // All values share the common prefix of their bounds.
@@ -91,6 +93,7 @@ impl Solver {
                 Err(missing) => stack.push(missing),
             }
         }
+        Some(())
     }
 
     /// The bits of a word, or an operand that must be translated first.

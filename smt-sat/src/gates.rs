@@ -169,13 +169,14 @@ impl Gates {
         }
     }
 
-    /// Adds the clauses that define a bit, and returns its literal.
-    pub(crate) fn encode(&mut self, root: Bit) -> Literal {
+    /// Adds the clauses that define a bit, and returns its literal; `None` if it is stopped.
+    pub(crate) fn encode(&mut self, root: Bit) -> Option<Literal> {
         let (mut stack, mut operands, mut literals) = (vec![root.gate()], Vec::new(), Vec::new());
         while let Some(gate) = stack.pop() {
             if self.variables[gate] != 0 {
                 continue;
             }
+            self.sat.step()?;
             self.operands(gate, &mut operands);
             literals.clear();
             literals.extend(operands.iter().map(|&bit| self.literal(bit)));
@@ -215,6 +216,6 @@ impl Gates {
             };
             clauses.iter().for_each(|&clause| self.sat.clause(clause));
         }
-        self.literal(root)
+        Some(self.literal(root))
     }
 }

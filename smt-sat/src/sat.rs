@@ -4,6 +4,9 @@
 /// A literal in DIMACS convention.
 pub type Literal = i32;
 
+/// The encoding steps between two polls of the stop condition.
+const POLL_INTERVAL: u64 = 1024;
+
 struct Terminator(Box<dyn Fn() -> bool>);
 
 impl cadical::Callbacks for Terminator {
@@ -17,6 +20,7 @@ impl cadical::Callbacks for Terminator {
 pub struct Sat {
     solver: cadical::Solver<Terminator>,
     variables: Literal,
+    steps: u64,
 }
 
 impl Sat {
@@ -39,6 +43,14 @@ impl Sat {
     /// Sets the condition that is polled while solving. It may block, and so suspend a query.
     pub fn stop_when(&mut self, condition: impl Fn() -> bool + 'static) {
         self.solver.set_callbacks(Some(Terminator(Box::new(condition))));
+    }
+
+    /// Counts a step of encoding; `None` if the solver is to stop.
+    pub(crate) fn step(&mut self) -> Option<()> {
+        self.steps += 1;
+        let stops = self.steps.is_multiple_of(POLL_INTERVAL)
+            && self.solver.get_callbacks().is_some_and(|terminator| terminator.0());
+        (!stops).then_some(())
     }
 
     /// Whether the clauses are satisfiable under assumptions; `None` if the solver is stopped or
