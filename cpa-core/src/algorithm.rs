@@ -51,7 +51,7 @@ pub enum Until {
     /// When every check is decided or has been tried on its own.
     #[default]
     AllDecided,
-    /// At the first violation. Checks are only searched jointly.
+    /// At the first violation. Groups of checks are not bisected.
     FirstViolation,
 }
 
@@ -95,6 +95,7 @@ pub trait Algorithm {
             checks.iter().map(|check| (check.id, Outcome::unknown(Reason::Skipped))),
         );
         let mut open = groups(checks, |check| check.kind.category() == Some(Category::Leaks));
+        // Without checks, an unsupported construct may still hide an error.
         open.extend(checks.is_empty().then(Default::default));
         let is_limitation = |check: &Check| check.kind.limitation().is_some();
         while let Some((mut group, spent)) = open.pop_front() {
@@ -173,8 +174,7 @@ pub trait Algorithm {
 const MIN_SHARE: Duration = Duration::from_millis(250);
 const FIRST_SHARE: Duration = Duration::from_secs(20);
 
-/// The initial groups, each with the time in which it has failed. Without checks there is one, since
-/// an unsupported construct may still hide an error.
+/// Partitions checks into non-empty groups, each with the time in which it has failed: none yet.
 fn groups<'c>(
     checks: impl IntoIterator<Item = &'c Check>,
     is_later: impl Fn(&Check) -> bool,
