@@ -16,8 +16,8 @@ use cfa::Program;
 use cfa::ids::NodeId;
 use cfa_interp::replay;
 use cpa_core::{
-    Arg, ArgId, Assurance, Counting, Cx, Engine, Outcome, Outlook, Progress, Reason, Statistics,
-    Stop, Target, Verdict,
+    Arg, ArgId, Assurance, Convergence, Counting, Cx, Engine, Outcome, Progress, Reason,
+    Statistics, Stop, Target, Verdict,
 };
 use cpa_predicate::{Manager, PredicateOptions};
 use smt::Value;
@@ -209,7 +209,7 @@ impl Bmc {
         self.k = k;
         cx.report(&Progress::Unrolled { bound: k });
         if k > DEEP_BOUND {
-            cx.report(&Progress::Outlook(Outlook::Diverging));
+            cx.report(&Progress::Convergence(Convergence::Diverging));
         }
         // The visit before the first iteration does not count; the paper's counters start at -1.
         let bound = match self.options.counting {
@@ -223,7 +223,7 @@ impl Bmc {
         if self.unrolling.frontier().is_empty() && self.options.check_targets && self.open.is_none()
         {
             cx.report(&Progress::FinalQuery);
-            cx.report(&Progress::Outlook(Outlook::Converging));
+            cx.report(&Progress::Convergence(Convergence::Converging));
         }
         self.bounds_checked += 1;
         let built = cx.elapsed();

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use cfa::{EdgeId, NodeId, Program};
 use cfa_interp::{End, Interpreter, NoInputs, Storage};
-use cpa_core::{Cx, Engine, Outcome, Outlook, Progress, Statistics, Stop, Verdict};
+use cpa_core::{Convergence, Cx, Engine, Outcome, Progress, Statistics, Stop, Verdict};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
@@ -173,7 +173,7 @@ impl Fuzzer {
                     return Err(Stop::GaveUp(format!("no error was found in {runs} executions")));
                 }
                 report_runs(cx, runs);
-                cx.report(&Progress::Outlook(campaign.outlook()));
+                cx.report(&Progress::Convergence(campaign.convergence()));
                 campaign.running = Some(campaign.next_run(&self.problem.program, runs));
                 self.counters.runs += 1;
             }
@@ -203,8 +203,9 @@ impl Fuzzer {
             if let Some(end) = end {
                 return Ok(end);
             }
-            let outlook = if slices < LONG_RUN { Outlook::Converging } else { Outlook::Open };
-            cx.report(&Progress::Outlook(outlook));
+            let convergence =
+                if slices < LONG_RUN { Convergence::Converging } else { Convergence::Unknown };
+            cx.report(&Progress::Convergence(convergence));
             sampler.sample(cx, &self.problem.program, machine, 0);
         }
     }
@@ -225,10 +226,10 @@ impl Campaign {
         })
     }
 
-    fn outlook(&self) -> Outlook {
+    fn convergence(&self) -> Convergence {
         let plateau = self.covered_at.saturating_mul(PLATEAU_FACTOR).max(MIN_PLATEAU);
         let grows = self.lengths.spent() < plateau || self.lengths.is_rising();
-        if grows { Outlook::Open } else { Outlook::Diverging }
+        if grows { Convergence::Unknown } else { Convergence::Diverging }
     }
 
     /// Resets the interpreter and selects the next run's length and inputs.

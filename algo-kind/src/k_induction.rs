@@ -14,7 +14,7 @@ use cfa::Program;
 use cfa::ids::NodeId;
 use cfa_smt::Decoder;
 use cpa_core::{
-    Arg, Assurance, Counting, Cx, Engine, Invariants, Outcome, Outlook, Progress, Reason,
+    Arg, Assurance, Convergence, Counting, Cx, Engine, Invariants, Outcome, Progress, Reason,
     Statistics, Stop, Verdict,
 };
 use cpa_predicate::Manager;
@@ -209,8 +209,9 @@ impl KInduction {
             self.times.invariants += cx.elapsed().saturating_sub(begin);
             if method == Method::Algebraic && !generator.context.has_memory() {
                 // Polynomial invariants for a polynomial property usually lead to a proof.
-                let outlook = if stronger { Outlook::Converging } else { Outlook::Open };
-                cx.report(&Progress::Outlook(outlook));
+                let convergence =
+                    if stronger { Convergence::Converging } else { Convergence::Unknown };
+                cx.report(&Progress::Convergence(convergence));
             }
             if !stronger {
                 return Ok(false);

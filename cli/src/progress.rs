@@ -41,7 +41,7 @@ impl StageProgress {
                 self.unrolled = *bound;
                 self.last = format!("loops are unrolled {bound} times");
             }
-            Progress::Outlook(_) => {}
+            Progress::Convergence(_) => {}
             Progress::FinalQuery => {
                 self.last = format!("loops are unrolled {} times, completely", self.unrolled);
             }

@@ -87,10 +87,10 @@ impl CancelToken {
 /// What an engine expects from more time, judging by its own counters. A scheduler distributes time
 /// by it; no verdict depends on it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Outlook {
+pub enum Convergence {
     /// There is no evidence either way.
     #[default]
-    Open,
+    Unknown,
     /// The remaining work appears finite, and ends with a verdict.
     Converging,
     /// Recent work has brought no verdict closer.
@@ -126,7 +126,7 @@ pub enum Progress {
     /// The next solver query covers all executions and decides the verdict.
     FinalQuery,
     /// The engine has assessed its progress.
-    Outlook(Outlook),
+    Convergence(Convergence),
     /// The current path is in long-running loops.
     ActiveLoops {
         /// Their heads, outermost first, with iteration counts.

@@ -60,7 +60,7 @@ pub use crate::check::{Check, CheckId, CheckKind};
 pub use crate::composite::{Composite, Precision, State};
 pub use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Target};
 pub use crate::cpa_algorithm::{Added, Status, run};
-pub use crate::cx::{Budget, CancelToken, Cx, Outlook, Progress, Stop, Unlimited};
+pub use crate::cx::{Budget, CancelToken, Convergence, Cx, Progress, Stop, Unlimited};
 pub use crate::erased::{ComponentPrecision, ComponentState, Handle};
 pub use crate::exploration::{Applied, Exploration, Remerge};
 pub use crate::invariants::Invariants;

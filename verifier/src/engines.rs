@@ -52,7 +52,7 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
             targets,
             config.absint_precision as usize,
         )),
-        Technique::Symex => Box::new(algo_symex::Symex::new(program, targets)),
+        Technique::BmcSat => Box::new(algo_bmc_sat::SatBmc::new(program, targets)),
         Technique::Summaries => Box::new(Summaries::new(program, targets)),
         Technique::Contracts => Box::new(Contracts::new(&program, &targets, &task.manager()?)),
         Technique::Execution => {

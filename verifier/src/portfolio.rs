@@ -178,7 +178,7 @@ impl<'a> Portfolio<'a> {
                 let by_wall = account.time + (now.0 - then) * u32::from(is_running);
                 let time = runner.signals.cpu_time().map_or(by_wall, |time| account.lost + time);
                 is_blocked |= is_running && time == account.time;
-                account.observe(runner.signals.outlook());
+                account.observe(runner.signals.convergence());
                 account.charge(time);
                 runner.report.cpu_time = time;
             }

@@ -31,7 +31,7 @@ pub struct Stage {
     /// Its first time slice, which precedes the rounds unless there is a `first_round`.
     #[serde(default, deserialize_with = "duration")]
     pub probe: Option<Duration>,
-    /// Its time in each round, while its outlook is open. `None` runs to completion.
+    /// Its time in each round, while its convergence is unknown. `None` runs to completion.
     #[serde(default, deserialize_with = "duration")]
     pub time_slice: Option<Duration>,
     /// The number of rounds that pass before it starts.

@@ -67,7 +67,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("algo-exec", &["numeric", "cfa", "cpa-core", "cfa-interp"]),
     ("algo-summaries", &["numeric", "smt", "smt-z3", "cfa", "cpa-core"]),
-    ("algo-symex", &["smt-sat", "cfa", "cpa-core", "cfa-interp"]),
+    ("algo-bmc-sat", &["smt-sat", "cfa", "cpa-core", "cfa-interp"]),
     ("loopabs", &["numeric", "cfa", "cpa-core", "cfa-c"]),
     (
         "verifier",
@@ -95,7 +95,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "algo-contracts",
             "algo-exec",
             "algo-summaries",
-            "algo-symex",
+            "algo-bmc-sat",
             "loopabs",
         ],
     ),

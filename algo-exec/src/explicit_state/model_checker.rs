@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use cfa::{EdgeId, NodeId, Program};
 use cfa_interp::End;
-use cpa_core::{Cx, Engine, Outcome, Outlook, Progress, Reason, Statistics, Stop, Verdict};
+use cpa_core::{Convergence, Cx, Engine, Outcome, Progress, Reason, Statistics, Stop, Verdict};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
@@ -248,14 +248,14 @@ impl ModelChecker {
     }
 
     /// The search converges if it keeps reaching known states although no value was widened.
-    fn outlook(&self) -> Outlook {
+    fn convergence(&self) -> Convergence {
         let Widening { limit, widened, .. } = self.current.widening;
         if limit > MANY_VALUES {
-            Outlook::Diverging
+            Convergence::Diverging
         } else if !widened && self.revisits > MANY_REVISITS.max(self.current.seen.len() / 4) {
-            Outlook::Converging
+            Convergence::Converging
         } else {
-            Outlook::Open
+            Convergence::Unknown
         }
     }
 
@@ -267,7 +267,7 @@ impl ModelChecker {
                     let waiting = nodes.saturating_sub(expanded);
                     cx.report(&Progress::Explored { iterations: expanded as u64, nodes, waiting });
                 }
-                cx.report(&Progress::Outlook(self.outlook()));
+                cx.report(&Progress::Convergence(self.convergence()));
                 if self.current.bytes > self.options.max_bytes {
                     self.current.paused.push_front(expansion);
                     return Err(Stop::GaveUp(format!("there are more than {nodes} states")));

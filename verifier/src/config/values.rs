@@ -138,7 +138,7 @@ choice! {
         /// Explicit-state model checking.
         ExplicitState = "EXPLICIT_STATE",
         /// Bounded model checking by symbolic execution with state merging.
-        Symex = "SYMEX",
+        BmcSat = "BMC_SAT",
         /// Relational abstract interpretation.
         AbstractInterpretation = "ABSINT",
         /// Symbolic execution with loop summaries.

@@ -3,7 +3,7 @@
 //!
 //! After the probes, time is distributed by stride scheduling (Waldspurger and Weihl, 1995): the
 //! stage that has completed the fewest rounds runs next. Its time in a round is the time slice of
-//! the schedule, scaled by the [`Outlook`] that its engine reports.
+//! the schedule, scaled by the [`Convergence`] that its engine reports.
 //!
 //! Suspended stages keep their memory, within an allowance that grows with the time spent. Beyond
 //! it, minor stages, which get a small share of the time, are evicted. An evicted stage starts
@@ -14,7 +14,7 @@ use std::fmt;
 use std::time::Duration;
 
 use bytesize::{ByteSize, MIB};
-use cpa_core::Outlook;
+use cpa_core::Convergence;
 
 use crate::schedule::Stage;
 
@@ -50,7 +50,7 @@ pub(super) struct Account {
     has_probe: bool,
     time_slice: Option<Duration>,
     pub(super) status: Status,
-    outlook: Outlook,
+    convergence: Convergence,
     /// The time slices started, including the probe.
     pub(super) slices: u32,
     /// Its time, including `lost`.
@@ -83,17 +83,17 @@ impl Account {
 
     /// Its seconds in a round; infinite if it runs to completion.
     fn rate(&self) -> f64 {
-        let factor = match self.outlook {
-            Outlook::Converging => CONVERGING,
-            Outlook::Open => 1.0,
-            Outlook::Diverging => DIVERGING,
+        let factor = match self.convergence {
+            Convergence::Converging => CONVERGING,
+            Convergence::Unknown => 1.0,
+            Convergence::Diverging => DIVERGING,
         };
         self.time_slice.map_or(f64::INFINITY, |slice| slice.as_secs_f64() * factor)
     }
 
-    /// Records its outlook. If that improves, its past time is charged again at the new rate.
-    pub(super) fn observe(&mut self, outlook: Outlook) {
-        if std::mem::replace(&mut self.outlook, outlook) != outlook {
+    /// Records its convergence. If that improves, its past time is charged again at the new rate.
+    pub(super) fn observe(&mut self, convergence: Convergence) {
+        if std::mem::replace(&mut self.convergence, convergence) != convergence {
             self.rounds = self.rounds.min(self.time.as_secs_f64() / self.rate());
         }
     }
@@ -134,9 +134,13 @@ impl Account {
 
 impl fmt::Display for Account {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { slices, time, memory, outlook, .. } = self;
-        let outlook = format!("{outlook:?}").to_lowercase();
-        write!(f, "time slice {slices}, after {time:.1?} and {}, {outlook}", ByteSize(*memory))
+        let Self { slices, time, memory, convergence, .. } = self;
+        let trend = match convergence {
+            Convergence::Unknown => "",
+            Convergence::Converging => ", converging",
+            Convergence::Diverging => ", diverging",
+        };
+        write!(f, "time slice {slices}, after {time:.1?} and {}{trend}", ByteSize(*memory))
     }
 }
 
@@ -146,7 +150,7 @@ fn waiting(accounts: &[Account]) -> impl Iterator<Item = (usize, &Account)> {
 
 /// The stage to run next. Probes come first, but converging stages get two thirds of that time.
 pub(super) fn next(accounts: &[Account]) -> Option<usize> {
-    let is_converging = |account: &Account| account.outlook == Outlook::Converging;
+    let is_converging = |account: &Account| account.convergence == Convergence::Converging;
     let Some((probed, _)) = waiting(accounts).find(|(_, a)| a.slices == 0 && a.has_probe) else {
         let room = room(accounts).max(0.0);
         let key = |a: &Account| (a.demand as f64 > room && is_minor(a, accounts), a.rounds);
@@ -169,8 +173,10 @@ fn room(accounts: &[Account]) -> f64 {
 }
 
 fn is_minor(account: &Account, accounts: &[Account]) -> bool {
-    let mut others = accounts.iter().filter(|a| a.is_live() && a.outlook != Outlook::Converging);
-    account.outlook != Outlook::Converging && others.any(|a| account.rate() < a.rate() * MINOR)
+    let mut others =
+        accounts.iter().filter(|a| a.is_live() && a.convergence != Convergence::Converging);
+    account.convergence != Convergence::Converging
+        && others.any(|a| account.rate() < a.rate() * MINOR)
 }
 
 /// The stage to evict if the allowance is exceeded: the largest minor one that is suspended.
@@ -204,16 +210,16 @@ mod tests {
 
     const SLICE: Duration = Duration::from_millis(10);
 
-    fn accounts(outlooks: &[Outlook]) -> Vec<Account> {
+    fn accounts(estimates: &[Convergence]) -> Vec<Account> {
         let (has_probe, time_slice) = (true, Some(SLICE));
-        let account = |&outlook| Account {
+        let account = |&convergence| Account {
             has_probe,
             time_slice,
-            outlook,
+            convergence,
             credit: SLICE,
             ..Account::default()
         };
-        outlooks.iter().map(account).collect()
+        estimates.iter().map(account).collect()
     }
 
     /// Runs one time slice and returns its stage.
@@ -227,8 +233,9 @@ mod tests {
     }
 
     #[test]
-    fn time_follows_the_outlook() {
-        let mut accounts = accounts(&[Outlook::Diverging, Outlook::Open, Outlook::Converging]);
+    fn time_follows_the_convergence() {
+        let mut accounts =
+            accounts(&[Convergence::Diverging, Convergence::Unknown, Convergence::Converging]);
         (0..200).for_each(|_| _ = step(&mut accounts));
         let ratio = |index: usize| accounts[index].time.div_duration_f64(accounts[1].time);
         assert!((0.2..0.3).contains(&ratio(0)) && (8.5..12.0).contains(&ratio(2)), "{accounts:?}");
@@ -236,14 +243,15 @@ mod tests {
 
     #[test]
     fn a_converging_stage_runs_between_the_probes() {
-        let mut accounts = accounts(&[Outlook::Open; 5]);
-        accounts[1].outlook = Outlook::Converging;
+        let mut accounts = accounts(&[Convergence::Unknown; 5]);
+        accounts[1].convergence = Convergence::Converging;
         assert_eq!([(); 8].map(|()| step(&mut accounts)), [0, 1, 1, 2, 1, 1, 3, 1]);
     }
 
     #[test]
     fn a_minor_stage_is_evicted_and_returns_with_a_longer_time_slice() {
-        let mut accounts = accounts(&[Outlook::Open, Outlook::Diverging, Outlook::Open]);
+        let mut accounts =
+            accounts(&[Convergence::Unknown, Convergence::Diverging, Convergence::Unknown]);
         (0..3).for_each(|_| _ = step(&mut accounts));
         accounts[1].memory = 2 * SMALL_MEMORY;
         assert_eq!(over_allowance(&accounts), None);
@@ -258,7 +266,7 @@ mod tests {
 
     #[test]
     fn a_stage_is_late_if_the_others_use_up_the_time() {
-        let mut accounts = accounts(&[Outlook::Open; 2]);
+        let mut accounts = accounts(&[Convergence::Unknown; 2]);
         (accounts[1].rounds, accounts[1].memory) = (10.0, 2 * SMALL_MEMORY);
         assert_eq!((late(&accounts, 9 * SLICE), late(&accounts, 11 * SLICE)), (Some(1), None));
     }

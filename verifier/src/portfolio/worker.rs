@@ -11,7 +11,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use cfa::{NodeId, Program};
-use cpa_core::{Budget, CancelToken, Cx, Engine, Invariants, Outlook, Progress, Stop, Verdict};
+use cpa_core::{Budget, CancelToken, Convergence, Cx, Engine, Invariants, Progress, Stop, Verdict};
 use smt::solver::ThreadClock;
 
 use crate::engines::shared_bounds::SharedBounds;
@@ -30,7 +30,7 @@ pub(super) type Message = (usize, Result<(StageReport, Option<Invariants>), Erro
 pub(super) struct Signals {
     pub(super) cancel: CancelToken,
     clock: OnceLock<Option<ThreadClock>>,
-    outlook: AtomicU8,
+    convergence: AtomicU8,
 }
 
 impl Signals {
@@ -39,11 +39,11 @@ impl Signals {
         self.clock.get().map_or(Some(Duration::ZERO), |clock| clock.as_ref()?.now())
     }
 
-    /// The latest outlook that the engine has reported.
-    pub(super) fn outlook(&self) -> Outlook {
-        let all = [Outlook::Open, Outlook::Converging, Outlook::Diverging];
-        let code = self.outlook.load(Relaxed);
-        all.into_iter().find(|&outlook| outlook as u8 == code).unwrap_or_default()
+    /// The latest convergence that the engine has reported.
+    pub(super) fn convergence(&self) -> Convergence {
+        let all = [Convergence::Unknown, Convergence::Converging, Convergence::Diverging];
+        let code = self.convergence.load(Relaxed);
+        all.into_iter().find(|&convergence| convergence as u8 == code).unwrap_or_default()
     }
 }
 
@@ -91,7 +91,9 @@ impl Worker {
         let (signals, observer) = (self.signals.clone(), verifier.observer.clone());
         let (stage, observed) = (name.clone(), program.clone());
         cx.on_progress(move |progress| match *progress {
-            Progress::Outlook(outlook) => signals.outlook.store(outlook as u8, Relaxed),
+            Progress::Convergence(convergence) => {
+                signals.convergence.store(convergence as u8, Relaxed)
+            }
             _ => observer.progress(&stage, &observed, progress),
         });
         let outcome = engine.run(cx);

@@ -194,7 +194,7 @@ fn bounded_model_checking_finds_executions() {
         for &edge in covered.iter().step_by(covered.len() / 12 + 1) {
             let mut cx = Cx::new(Box::new(Fuel(1_500.into())), Default::default());
             let targets = BTreeSet::from([program.edge(edge).dst]);
-            match algo_symex::Symex::new(Arc::clone(&program), targets).run(&mut cx).verdict() {
+            match algo_bmc_sat::SatBmc::new(Arc::clone(&program), targets).run(&mut cx).verdict() {
                 Verdict::False(_) => found += 1,
                 Verdict::True | Verdict::Unknown(Reason::Stopped(Stop::Internal(_))) => {
                     panic!("{}", describe(seed, &program, edge))

@@ -14,7 +14,7 @@
 //!     memset(a, 1, n); if (a[i] != (i < n)) reach_error(); }";
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text: text.into() }], &Default::default())?;
 //! let targets = program.targets(&cfa::Property::default_errors());
-//! let outcome = algo_symex::Symex::new(program.into(), targets).run(&mut Cx::unlimited());
+//! let outcome = algo_bmc_sat::SatBmc::new(program.into(), targets).run(&mut Cx::unlimited());
 //! assert_eq!(*outcome.verdict(), Verdict::True);
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
@@ -42,4 +42,4 @@ mod path_condition;
 mod pointers;
 mod state;
 
-pub use engine::Symex;
+pub use engine::SatBmc;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use cfa::liveness::DeadVars;
 use cfa::{NodeId, Op, Program};
 use cpa_core::{
-    Assurance, Cx, Engine, Outcome, Outlook, Progress, Reason, Statistics, Stop, Verdict,
+    Assurance, Convergence, Cx, Engine, Outcome, Progress, Reason, Statistics, Stop, Verdict,
 };
 use smt_sat::{Answer, Model, Word};
 
@@ -53,18 +53,18 @@ impl Bounds {
 
     /// The search converges while all loops seem bounded, and diverges if one does not although
     /// bounds were raised.
-    pub(crate) fn outlook(&self, seems_unbounded: bool) -> Progress {
-        Progress::Outlook(match seems_unbounded {
-            false => Outlook::Converging,
-            true if self.is_finite => Outlook::Converging,
-            true if self.weights.is_empty() => Outlook::Open,
-            true => Outlook::Diverging,
+    pub(crate) fn convergence(&self, seems_unbounded: bool) -> Progress {
+        Progress::Convergence(match seems_unbounded {
+            false => Convergence::Converging,
+            true if self.is_finite => Convergence::Converging,
+            true if self.weights.is_empty() => Convergence::Unknown,
+            true => Convergence::Diverging,
         })
     }
 }
 
 /// Bounded model checking with bounds that grow until they cover all executions.
-pub struct Symex {
+pub struct SatBmc {
     problem: Problem,
     encoding: Encoding,
     bounds: Bounds,
@@ -73,7 +73,7 @@ pub struct Symex {
     spurious: u64,
 }
 
-impl Symex {
+impl SatBmc {
     /// Prepares a search for an execution that reaches one of `targets`.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
         let (encoding, unrollings, unrolling_time, spurious) = Default::default();
@@ -86,7 +86,7 @@ impl Symex {
 
     fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
         let mut obstacle = None;
-        cx.report(&self.bounds.outlook(false));
+        cx.report(&self.bounds.convergence(false));
         'unroll: loop {
             let start = cx.elapsed();
             let unrolling = self.encoding.unroll(cx, &self.problem, &self.bounds);
@@ -95,7 +95,7 @@ impl Symex {
             let mut unrolling = unrolling?;
             let cuts =
                 Vec::from_iter(unrolling.ends.extract_if(.., |end| matches!(end.0, End::Bound(_))));
-            cx.report(&self.bounds.outlook(!cuts.is_empty()));
+            cx.report(&self.bounds.convergence(!cuts.is_empty()));
             // An incomplete unrolling is searched for shallow errors only.
             let conflicts =
                 (!cuts.is_empty()).then(|| FEW_CONFLICTS << (2 * self.unrollings).min(18));
@@ -242,7 +242,7 @@ impl Symex {
     }
 }
 
-impl Engine for Symex {
+impl Engine for SatBmc {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
         let verdict =
             self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Scanners: verdicts, the size of their encodings, and the outlook that the engine reports.
+//! Scanners: verdicts, the size of their encodings, and the convergence that the engine reports.
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use algo_symex::Symex;
-use cpa_core::{Cx, Engine, Metric, Outlook, Progress, Verdict};
+use algo_bmc_sat::SatBmc;
+use cpa_core::{Convergence, Cx, Engine, Metric, Progress, Verdict};
 
 /// The result of a search.
 struct Search {
     verdict: Verdict,
-    engine: Symex,
-    outlooks: Vec<Outlook>,
+    engine: SatBmc,
+    estimates: Vec<Convergence>,
 }
 
 impl Search {
@@ -37,16 +37,16 @@ fn search(length: usize, functions: &str, body: &str) -> Search {
     let source = cfa::Source { name: "a.c".into(), text };
     let program = cfa_c::load(&[source], &Default::default()).unwrap();
     let targets = program.targets(&cfa::Property::default_errors());
-    let (mut engine, mut cx) = (Symex::new(program.into(), targets), Cx::unlimited());
-    let outlooks = Rc::new(RefCell::new(Vec::new()));
-    let seen = Rc::clone(&outlooks);
+    let (mut engine, mut cx) = (SatBmc::new(program.into(), targets), Cx::unlimited());
+    let estimates = Rc::new(RefCell::new(Vec::new()));
+    let seen = Rc::clone(&estimates);
     cx.on_progress(move |progress| {
-        if let Progress::Outlook(outlook) = *progress {
-            seen.borrow_mut().push(outlook);
+        if let Progress::Convergence(convergence) = *progress {
+            seen.borrow_mut().push(convergence);
         }
     });
     let verdict = engine.run(&mut cx).verdict().clone();
-    Search { verdict, engine, outlooks: outlooks.take() }
+    Search { verdict, engine, estimates: estimates.take() }
 }
 
 /// Removes comments in place, with both cursors in a structure.
@@ -97,13 +97,13 @@ fn a_scan_of_a_small_object_needs_no_bound() {
         search(200, "", "char *p = text; while (*p) p++; if (p > text + 200) reach_error();");
     assert_eq!((&proof.verdict, proof.count("Number of unrollings")), (&Verdict::True, 1));
     assert!(proof.count("Number of SAT queries") < 20);
-    assert!(proof.outlooks.iter().all(|&outlook| outlook == Outlook::Converging));
+    assert!(proof.estimates.iter().all(|&convergence| convergence == Convergence::Converging));
 }
 
 #[test]
 fn a_loop_that_reads_inputs_seems_unbounded_until_it_ends() {
     let proof = search(1, "", "int n = 0; while (n < 10 && any()) n++; if (n > 10) reach_error();");
     assert_eq!(proof.verdict, Verdict::True);
-    assert!(proof.outlooks.contains(&Outlook::Open));
-    assert_eq!(proof.outlooks.last(), Some(&Outlook::Converging));
+    assert!(proof.estimates.contains(&Convergence::Unknown));
+    assert_eq!(proof.estimates.last(), Some(&Convergence::Converging));
 }

@@ -189,13 +189,13 @@ impl Executor<'_> {
     /// Records that a loop or a recursion seems to have no bound.
     pub(crate) fn mark_unbounded(&mut self, node: NodeId) {
         self.unbounded.insert(node);
-        self.cx.report(&self.bounds.outlook(true));
+        self.cx.report(&self.bounds.convergence(true));
     }
 
     /// Records that a loop or a recursion has ended.
     pub(crate) fn mark_bounded(&mut self, node: NodeId) {
         if !self.unrolling.is_cut && self.unbounded.remove(&node) && self.unbounded.is_empty() {
-            self.cx.report(&self.bounds.outlook(false));
+            self.cx.report(&self.bounds.convergence(false));
         }
     }
 }
