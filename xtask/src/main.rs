@@ -42,6 +42,9 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
                                   compare the checks for undefined behaviour with ASan and
                                   UBSan on N random programs, half of them with a defect;
                                   --keep saves the failed, unknown and unconfirmed ones
+       cargo xtask fuzz-pointers VERIFIER N [FIRST]
+                                  compare verdicts with ASan and UBSan on N random programs
+                                  with pointer idioms, in ILP32 and LP64
        cargo xtask execute SET    compare the interpreter with gcc on the tasks of a set
        cargo xtask fuzz N [FIRST [PRESET..]]
                                   the same on N random programs; the verifier proves
@@ -75,6 +78,8 @@ fn main() -> ExitCode {
         ["fuzz-link", verifier, count, first] => fuzz_link(verifier, count, first),
         ["fuzz-loops", count, ref options @ ..] => fuzz_loops::run(&root(), count, options),
         ["fuzz-checks", count, ref options @ ..] => fuzz_checks::run(&root(), count, options),
+        ["fuzz-pointers", verifier, count] => fuzz_pointers(verifier, count, "0"),
+        ["fuzz-pointers", verifier, count, first] => fuzz_pointers(verifier, count, first),
         ["tidy"] => tidy(&root()),
         ["dist"] => dist::build(&root()),
         ["docs"] => docs::write(&root()),
@@ -102,6 +107,10 @@ fn number(text: &str) -> Result<u64, String> {
 
 fn fuzz_link(verifier: &str, count: &str, first: &str) -> Result<String, String> {
     linking::compare(Path::new(verifier), number(count)?, number(first)?)
+}
+
+fn fuzz_pointers(verifier: &str, count: &str, first: &str) -> Result<String, String> {
+    fuzz_checks::pointers::compare(Path::new(verifier), number(count)?, number(first)?)
 }
 
 fn fuzz(count: &str, first: &str, presets: &[&str]) -> Result<String, String> {

@@ -18,6 +18,8 @@ long __VERIFIER_nondet_long(void);
 unsigned long sink;
 ";
 
+const PARAMETERS: &str = "(int n, int k, long x, long y)";
+
 const MAIN: &str = "int main(void) {
   int n = __VERIFIER_nondet_int();
   int k = __VERIFIER_nondet_int();
@@ -36,20 +38,13 @@ pub(super) struct Program {
 
 /// The program of a seed; those of odd seeds have a defect.
 pub(super) fn program(seed: u64) -> Program {
-    let mut generator = Generator::new(seed);
+    let mut generator = Generator::new(include_str!("grammar.txt"), seed);
     let length = generator.pick(&[2, 3, 4, 5, 8, 17, 40, 100]);
     let mut text = PRELUDE.to_owned();
     let mut main = format!("{MAIN}  if (n < 1 || n > {length}) return 0;\n");
     for index in 0..generator.pick(&[1, 1, 1, 2]) {
         generator.bound = BTreeMap::from([("N", length.to_string())]);
-        let mut body = String::new();
-        for line in generator.expand("$scenario").replace('@', &index.to_string()).lines() {
-            match line.strip_prefix('^') {
-                Some(global) => text += &format!("{global}\n"),
-                None => body += &format!("  {line}\n"),
-            }
-        }
-        text += &format!("void scenario{index}(int n, int k, long x, long y) {{\n{body}}}\n");
+        text += &generator.scenario(&format!("void scenario{index}{PARAMETERS}"), index);
         main += &format!("  scenario{index}(n, k, x, y);\n");
     }
     let has_defect = seed % 2 == 1;
@@ -61,7 +56,8 @@ pub(super) fn program(seed: u64) -> Program {
     }
 }
 
-struct Generator {
+/// Expands the rules of a grammar, whose notation `grammar.txt` describes.
+pub(super) struct Generator {
     rng: Pcg64,
     rules: BTreeMap<&'static str, Vec<&'static str>>,
     /// The expansions of capitalised names in the current scenario.
@@ -69,8 +65,8 @@ struct Generator {
 }
 
 impl Generator {
-    fn new(seed: u64) -> Self {
-        let rules = include_str!("grammar.txt").split("\n== ").skip(1).map(|rule| {
+    pub(super) fn new(grammar: &'static str, seed: u64) -> Self {
+        let rules = grammar.split("\n== ").skip(1).map(|rule| {
             let (name, body) = rule.split_once('\n').expect("a rule has a body");
             (name, body.trim_end().split("\n--\n").flat_map(|part| part.split(" ¦ ")).collect())
         });
@@ -79,6 +75,18 @@ impl Generator {
 
     fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
         *choices.choose(&mut self.rng).expect("there is a choice")
+    }
+
+    /// A function with the given head, after its file-scope declarations. `@` becomes `number`.
+    pub(super) fn scenario(&mut self, head: &str, number: u64) -> String {
+        let (mut globals, mut body) = (String::new(), String::new());
+        for line in self.expand("$scenario").replace('@', &number.to_string()).lines() {
+            match line.strip_prefix('^') {
+                Some(global) => globals += &format!("{global}\n"),
+                None => body += &format!("  {line}\n"),
+            }
+        }
+        format!("{globals}{head} {{\n{body}}}\n")
     }
 
     fn expand(&mut self, production: &'static str) -> String {
@@ -100,7 +108,7 @@ impl Generator {
     }
 
     /// Chooses the safe variant at every site, or at all but one.
-    fn resolve_sites(&mut self, text: &str, has_defect: bool) -> String {
+    pub(super) fn resolve_sites(&mut self, text: &str, has_defect: bool) -> String {
         let parts: Vec<&str> = text.split(['«', '»']).collect();
         let faulty = has_defect.then(|| 2 * self.rng.random_range(0..parts.len() / 2) + 1);
         let resolved = parts.iter().enumerate().map(|(index, part)| {

@@ -6,11 +6,12 @@
 
 mod generator;
 mod oracle;
+pub(crate) mod pointers;
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Output};
 
 use serde_json::Value;
 
@@ -124,14 +125,11 @@ impl Fuzzer {
         if program.checks_leaks {
             command.args(["--checks", "assertions,memory,overflow,division,shift,leaks"]);
         }
-        let output = system::capture(&mut command)?;
-        let result: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
-        let log = format!("{} {}", result["reason"], String::from_utf8_lossy(&output.stderr));
-        let crashed =
-            !output.status.success() || log.contains("internal error") || log.contains("panicked");
-        let Some(verdict) = result["verdict"].as_str().filter(|_| !crashed) else {
-            return self.fail(preset, &format!("{}: {log}", output.status));
+        let result = match answer(&system::capture(&mut command)?) {
+            Ok(result) => result,
+            Err(crash) => return self.fail(preset, &crash),
         };
+        let verdict = result["verdict"].as_str().unwrap_or_default();
         let class = match (report, program.has_defect) {
             (Some(_), _) => "faulty",
             (None, true) => "not triggered",
@@ -200,6 +198,18 @@ impl Fuzzer {
         ));
         lines.join("\n")
     }
+}
+
+/// The result that the verifier has printed, or the log of its crash.
+fn answer(output: &Output) -> Result<Value, String> {
+    let result: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+    let log = format!("{} {}", result["reason"], String::from_utf8_lossy(&output.stderr));
+    let crashed =
+        !output.status.success() || log.contains("internal error") || log.contains("panicked");
+    if crashed || !result["verdict"].is_string() {
+        return Err(format!("{}: {log}", output.status));
+    }
+    Ok(result)
 }
 
 fn checks(result: &Value) -> impl Iterator<Item = &Value> {

@@ -23,7 +23,7 @@ pub(super) fn prepare(scratch: &Path) -> Result<(), String> {
     gcc(scratch, "-c driver.c")
 }
 
-fn gcc(scratch: &Path, arguments: &str) -> Result<(), String> {
+pub(super) fn gcc(scratch: &Path, arguments: &str) -> Result<(), String> {
     let output =
         system::capture(Command::new("gcc").args(arguments.split(' ')).current_dir(scratch))?;
     if output.status.success() {
