@@ -8,11 +8,11 @@ use std::rc::Rc;
 
 use cfa::liveness::DeadVars;
 use cfa::{EdgeId, ExprId, FuncId, Loop, NodeId, Op, Program, RegionId, VarId};
+use cfa_analysis::{Effects, ModRef};
 use cpa_core::{Cx, Invariants, Stop};
 use fixedbitset::FixedBitSet;
 use numeric::Interval;
 
-use crate::effects::Effects;
 use crate::memory::{Cell, Contents};
 use crate::state::{Context, State};
 use crate::widening::LoopHead;
@@ -121,7 +121,7 @@ fn analyse(
         detached,
         reentries,
         effects,
-        recursive: program.recursive(),
+        mod_ref: ModRef::new(program),
         exports,
         at_heads: Vec::new(),
     };
@@ -171,7 +171,7 @@ struct Analysis<'c> {
     exports: bool,
     /// The functions that must be analysed for arbitrary states.
     detached: BTreeSet<FuncId>,
-    recursive: BTreeSet<FuncId>,
+    mod_ref: ModRef,
     /// The states in which the active recursive functions are called again.
     reentries: BTreeMap<FuncId, Vec<State<'c>>>,
     effects: BTreeMap<FuncId, Effects>,
@@ -392,9 +392,9 @@ impl<'c> Analysis<'c> {
         {
             self.defer(callee, args, &states);
             let effects =
-                self.effects.entry(callee).or_insert_with(|| Effects::of(program, callee));
+                self.effects.entry(callee).or_insert_with(|| self.mod_ref.of_calls([callee]));
             for state in &mut states {
-                effects.apply(state);
+                state.forget_written(effects);
                 result.into_iter().for_each(|result| state.havoc(result));
             }
             return Ok(states);
@@ -408,7 +408,7 @@ impl<'c> Analysis<'c> {
                 );
             }
         }
-        if self.recursive.contains(&callee) {
+        if self.mod_ref.call_graph().is_recursive(callee) {
             states = self.recursion(callee, states)?;
         } else if !states.is_empty() {
             states = self.function(entry(program, callee), states)?;

@@ -25,13 +25,12 @@
 //! | `state`, `memory` | abstract states and their garbage collection |
 //! | `eval`, `assume`, `products` | machine arithmetic and conditions |
 //! | `join`, `widening` | anti-unification; loop invariants from templates |
-//! | `iterator`, `effects` | the iteration strategy, calls and trace partitioning |
+//! | `iterator` | the iteration strategy, calls and trace partitioning |
 //! | `invariants` | states as conditions, for witnesses |
 //! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |
 
 mod assume;
 mod constraints;
-mod effects;
 mod elimination;
 mod engine;
 mod eval;

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use cfa::{BinOp, IntTy, Program, RegionId, Scope, VarId};
+use cfa_analysis::Effects;
 use indexmap::IndexMap;
 use numeric::Interval;
 
@@ -174,5 +175,13 @@ impl<'c> State<'c> {
             operation.operands.iter().chain([&*result]).flat_map(Linear::symbols).all(&keep)
         });
         self.retain_cells(|_, cell| cell.address.symbols().chain(cell.value.symbols()).all(&keep));
+    }
+
+    /// Forgets the global variables and the memory that a call with these effects may write.
+    pub(crate) fn forget_written(&mut self, effects: &Effects) {
+        let is_global = |var| self.context.program.var(var).scope == Scope::Global;
+        let is_written = |var| effects.unsupported || effects.writes.contains(&var);
+        self.vars.retain(|&var, _| !(is_global(var) && is_written(var)));
+        self.memory.retain(|region, _| !(effects.unsupported || effects.stores.contains(region)));
     }
 }

@@ -9,7 +9,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use algo_bam::{Bam, Parts, RefinementMode, Settings};
-use cfa::{Blocks, NodeId, Options, Partitioning, Program, Property, Source};
+use cfa::{NodeId, Options, Program, Property, Source};
+use cfa_analysis::{Blocks, Partitioning};
 use cpa_core::{
     Arg, ArgId, CallstackCpa, Composite, Counterexample, Cx, Engine, LocationCpa, Reducers,
     Refinement, Refiner, Remerge, ReversePostOrder, Stop, Verdict,

@@ -4,7 +4,8 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::{Blocks, Program};
+use cfa::Program;
+use cfa_analysis::Blocks;
 use cfa_interp::replay;
 use cpa_core::{
     Composite, Cx, Engine, Outcome, Progress, Reducers, Refinement, Refiner, Remerge,

@@ -10,7 +10,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::bam::Bam;
 use crate::block_graph::{ExitLink, GraphId};
 use crate::explore::Found;
-use cfa::BlockKind;
+use cfa_analysis::BlockKind;
 
 /// One activation of a block graph on the path.
 #[derive(Clone, Debug)]

@@ -21,7 +21,7 @@
 //! #     }
 //! # }
 //! let reducers = Reducers::new(location, callstack, &program);
-//! let blocks = cfa::Blocks::find(&program, Default::default()).into();
+//! let blocks = cfa_analysis::Blocks::find(&program, Default::default()).into();
 //! let parts = algo_bam::Parts { composite, reducers, blocks, refiner: Box::new(NoRefiner) };
 //! let mut bam = algo_bam::Bam::new(parts, algo_bam::Settings {
 //!     waitlist: Box::new(|| Box::new(Dfs::default())),

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::BlockKind;
+use cfa_analysis::BlockKind;
 use cpa_core::{Arg, ArgId, Step};
 
 use crate::bam::Bam;

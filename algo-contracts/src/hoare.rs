@@ -5,8 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use cfa::Program;
 use cfa::ids::{FuncId, NodeId};
-use cfa::{Blocks, Partitioning, Program};
+use cfa_analysis::{Blocks, Partitioning};
 use cpa_core::{Cx, Stop};
 use cpa_predicate::Manager;
 use invgen::Signature;

@@ -8,9 +8,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cfa::Program;
 use cfa::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
 use cfa::ir::Op;
-use cfa::{Blocks, Program};
+use cfa_analysis::Blocks;
 use cpa_core::{Cx, Step, Stop};
 use cpa_predicate::Manager;
 use invgen::Signature;

@@ -7,6 +7,7 @@ use cfa::Program;
 use cfa::Step;
 use cfa::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{HavocOrigin, Op, Scope};
+use cfa_analysis::CallGraph;
 use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -564,7 +565,7 @@ fn destination(instr: &mut Instr) -> Option<&mut u32> {
 
 /// The recursive functions.
 fn recursive(program: &Program) -> FxHashSet<FuncId> {
-    let mut found: FxHashSet<FuncId> = program.recursive().into_iter().collect();
+    let mut found: FxHashSet<FuncId> = CallGraph::new(program).recursive().into_iter().collect();
     // `main` is active from the start.
     let calls_main = |op: &Op| matches!(op, Op::Call { callee, .. } if *callee == program.main);
     if program.edges.iter().any(|edge| calls_main(&edge.op)) {

@@ -12,12 +12,11 @@
 //!
 //! - IR: [`ir`], [`ids`], [`exprs`], `program`, `step`; [`verify`] checks its invariants.
 //! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`checks`], [`property`].
-//! - Analyses: [`loops`], [`liveness`], [`postdominators`], [`blocks`], `scc`, `relevance`.
+//! - Analyses: [`loops`], [`liveness`], [`postdominators`], `scc`, `relevance`.
 //! - Transformations: [`builder`], `rewrite`, `slice`, `path_program`, `summarized`.
 //! - Source mapping: [`location`], [`encoding`], [`names`], [`sites`], [`cexpr`], [`dump`].
 
 pub mod assertions;
-pub mod blocks;
 pub mod builder;
 pub mod cexpr;
 pub mod checks;
@@ -46,7 +45,6 @@ mod step;
 mod summarized;
 pub mod verify;
 
-pub use blocks::{Block, BlockKind, Blocks, Partitioning};
 pub use checks::{Category, Fault, Faults, Guard, Operands};
 pub use eval::{Undefined, eval};
 pub use exprs::Exprs;

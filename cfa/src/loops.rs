@@ -9,6 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use petgraph::unionfind::UnionFind;
 use rustc_hash::FxHashMap;
 
 use crate::ids::{EdgeId, LoopId, NodeId};
@@ -223,7 +224,9 @@ fn innermost_heads(lists: &[Vec<usize>], postorder: &[usize]) -> Heads {
     }
     // Everything below is in ranks.
     let by_rank: Vec<usize> = postorder.iter().rev().copied().collect();
-    let mut union: Vec<usize> = (0..count).collect();
+    let mut collapsed = UnionFind::new(count);
+    // The outermost head of each set, at the index of its representative.
+    let mut outermost: Vec<usize> = (0..count).collect();
     let mut header = vec![usize::MAX; count];
     let mut is_head = vec![false; count];
     for head in (0..count).rev() {
@@ -231,20 +234,20 @@ fn innermost_heads(lists: &[Vec<usize>], postorder: &[usize]) -> Heads {
         for from in &entering[by_rank[head]] {
             if rank[*from] >= head {
                 is_head[head] = true;
-                let root = find(&mut union, rank[*from]);
+                let root = outermost[collapsed.find_mut(rank[*from])];
                 if root != head {
                     todo.push(root);
                 }
             }
         }
         while let Some(node) = todo.pop() {
-            if union[node] != node || node == head {
+            if !collapsed.union(node, head) {
                 continue;
             }
-            union[node] = head;
+            outermost[collapsed.find_mut(head)] = head;
             header[node] = head;
             for from in &entering[by_rank[node]] {
-                let root = find(&mut union, rank[*from]);
+                let root = outermost[collapsed.find_mut(rank[*from])];
                 // Smaller ranks enter an irreducible loop from the side.
                 if root > head {
                     todo.push(root);
@@ -260,18 +263,6 @@ fn innermost_heads(lists: &[Vec<usize>], postorder: &[usize]) -> Heads {
         .collect();
     let parent = header.iter().map(|head| head.wrapping_add(1)).collect();
     Heads { of_node, parent }
-}
-
-fn find(union: &mut [usize], node: usize) -> usize {
-    let mut root = node;
-    while union[root] != root {
-        root = union[root];
-    }
-    let mut at = node;
-    while union[at] != root {
-        at = std::mem::replace(&mut union[at], root);
-    }
-    root
 }
 
 /// How many loops an edge leaves.

@@ -255,6 +255,11 @@ impl Program {
         (0..self.edges.len()).map(EdgeId::new)
     }
 
+    /// All operations, each with the function that it is in.
+    pub fn operations(&self) -> impl Iterator<Item = (FuncId, &Op)> {
+        self.edges.iter().map(|edge| (self.node(edge.src).func, &edge.op))
+    }
+
     /// What is assigned to variables and passed to parameters, anywhere in the program.
     pub fn assigned(&self) -> impl Iterator<Item = (VarId, ExprId)> {
         self.edges.iter().flat_map(|edge| {

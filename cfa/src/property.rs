@@ -9,7 +9,6 @@ use thiserror::Error;
 use crate::assertions::REPLACEABLE_HANDLERS;
 use crate::checks::{Category, Fault, Faults};
 use crate::ids::NodeId;
-use crate::ir::Op;
 use crate::program::Program;
 
 /// The SV-COMP formulas about faults. `valid-deref` bounds accesses by whole objects and permits any
@@ -172,35 +171,9 @@ fn property_name(ltl: &str) -> String {
 }
 
 impl Program {
-    /// A function and its transitive callees.
-    pub fn called_from(&self, func: crate::FuncId) -> BTreeSet<crate::FuncId> {
-        let mut callees = vec![Vec::new(); self.funcs.len()];
-        for edge in &self.edges {
-            if let Op::Call { callee, .. } = edge.op {
-                callees[self.node(edge.src).func.index()].push(callee);
-            }
-        }
-        let (mut reachable, mut todo) = (BTreeSet::new(), vec![func]);
-        while let Some(func) = todo.pop() {
-            reachable.insert(func);
-            todo.append(&mut callees[func.index()]);
-        }
-        reachable
-    }
-
     /// Whether the program was loaded with guards for more than assertions.
     pub fn checks_run_time_errors(&self) -> bool {
         self.options.faults.iter().any(|fault| fault.category() != Category::Assertions)
-    }
-
-    /// Whether the property holds vacuously: no function that the entry function may call contains
-    /// one of its calls, labels or guards. An assertion that constant folding has discharged counts.
-    pub fn is_vacuous(&self, property: &Property) -> bool {
-        let reachable = self.called_from(self.main);
-        let is_checked =
-            |name: &str| property.calls.iter().chain(&property.labels).any(|wanted| wanted == name);
-        !self.mentions.iter().any(|(name, func)| reachable.contains(func) && is_checked(name))
-            && !self.guards.iter().any(|guard| property.faults.contains(&guard.fault))
     }
 
     /// The nodes where the property is violated: call sites, labels and the targets of guards.

@@ -2,12 +2,6 @@
 //! Strongly connected components (Tarjan, 1972). Iterative, because CFAs are too deep for
 //! petgraph's recursive implementation.
 
-use std::collections::BTreeSet;
-
-use crate::ids::FuncId;
-use crate::ir::Op;
-use crate::program::Program;
-
 /// The number of the component of each of `count` nodes; `successor` gives the successors of a node
 /// by their position. Components that can be reached from another one have smaller numbers.
 pub fn components(count: usize, successor: impl Fn(usize, usize) -> Option<usize>) -> Vec<u32> {
@@ -64,24 +58,6 @@ pub fn on_cycles(successors: &[Vec<usize>]) -> Vec<bool> {
         found[node] = list.iter().any(|&to| component[to] == component[node]);
     }
     found
-}
-
-impl Program {
-    /// The directly or mutually recursive functions.
-    pub fn recursive(&self) -> BTreeSet<FuncId> {
-        let mut callees: Vec<Vec<usize>> = vec![Vec::new(); self.funcs.len()];
-        for edge in &self.edges {
-            if let Op::Call { callee, .. } = edge.op {
-                callees[self.node(edge.src).func.index()].push(callee.index());
-            }
-        }
-        for list in &mut callees {
-            list.sort_unstable();
-            list.dedup();
-        }
-        let on_cycle = on_cycles(&callees);
-        (0..self.funcs.len()).filter(|&index| on_cycle[index]).map(FuncId::new).collect()
-    }
 }
 
 #[cfg(test)]

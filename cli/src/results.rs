@@ -8,6 +8,7 @@ use std::time::SystemTime;
 
 use cfa::assertions::{self, AssertionFunction};
 use cfa::{Program, Property};
+use cfa_analysis::CallGraph;
 use cpa_core::{Counterexample, Verdict};
 use report::checks::Status;
 use report::html::{self, Extras};
@@ -75,7 +76,7 @@ impl Results<'_> {
     fn unchecked(&self) -> Vec<String> {
         let program = self.program;
         let mut warnings = Vec::new();
-        if program.is_vacuous(self.property) {
+        if is_vacuous(program, self.property) {
             let entry = &program.func(program.main).name;
             let missing = match self.args.input.spec {
                 Some(_) => "nothing that the property forbids",
@@ -234,4 +235,14 @@ impl Results<'_> {
             specification: self.property.to_string(),
         })
     }
+}
+
+/// Whether the property holds vacuously: no function that the entry function may call contains one
+/// of its calls, labels or guards. An assertion that constant folding has discharged counts.
+fn is_vacuous(program: &Program, property: &Property) -> bool {
+    let reachable = CallGraph::new(program).reachable([program.main]);
+    let is_checked =
+        |name: &str| property.calls.iter().chain(&property.labels).any(|wanted| wanted == name);
+    !program.mentions.iter().any(|(name, func)| reachable.contains(func) && is_checked(name))
+        && !program.guards.iter().any(|guard| property.faults.contains(&guard.fault))
 }

@@ -5,7 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use cfa::{Blocks, Program, Property, SummarizedCfa};
+use cfa::{Program, Property, SummarizedCfa};
+use cfa_analysis::Blocks;
 use cpa_core::{CancelToken, Check, Metric, Statistics, Until};
 use report::summary::Summary;
 use report::verdict::VerdictLine;

@@ -6,6 +6,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use cfa::{Category, Fault, NodeId, Op, Program, Property, Span};
+use cfa_analysis::CallGraph;
 
 /// Identifies a check among those of one program.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -70,7 +71,7 @@ pub struct Check {
 impl Check {
     /// The checks of a property in the functions that the entry function may call, in source order.
     pub fn all(program: &Program, property: &Property) -> Vec<Check> {
-        let called = program.called_from(program.main);
+        let called = CallGraph::new(program).reachable([program.main]);
         let mut sites: BTreeMap<_, [Vec<NodeId>; 2]> = BTreeMap::new();
         let mut add = |kind, span: Span, target: Option<NodeId>, tests: Vec<NodeId>| {
             if target.is_none_or(|node| called.contains(&program.node(node).func)) {

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::Program;
+use cfa_analysis::CallGraph;
 use cpa_core::{Cpa, Cx, Merge, Step, Stop};
 
 use crate::state::IntervalState;
@@ -41,7 +42,7 @@ impl Cpa for IntervalCpa {
     }
 
     fn initial(&mut self, _cx: &mut Cx) -> Result<(State, ()), Stop> {
-        if !self.transfer.program.recursive().is_empty() {
+        if !CallGraph::new(&self.transfer.program).recursive().is_empty() {
             return Err(Stop::GaveUp("intervals do not support recursion".into()));
         }
         // `leq` ignores affine forms, so the states must not have any.

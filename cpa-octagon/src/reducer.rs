@@ -4,7 +4,8 @@
 
 use std::rc::Rc;
 
-use cfa::{BlockId, Blocks, EdgeId, Op, Scope, VarId};
+use cfa::{BlockId, EdgeId, Op, Scope, VarId};
+use cfa_analysis::Blocks;
 use cpa_core::{Cx, Reducer, Site, Stop, Unfolding};
 
 use crate::cpa::OctagonCpa;

@@ -15,7 +15,8 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use cfa::ids::{FuncId, NodeId};
-use cfa::{Block, BlockId, Blocks, EdgeId, Op, Scope as VarScope};
+use cfa::{BlockId, EdgeId, Op, Scope as VarScope};
+use cfa_analysis::{Block, Blocks};
 use cpa_core::{Cx, Reducer, Site, Step, Stop, Unfolding};
 use rustc_hash::FxHashMap;
 use smt::SymId;

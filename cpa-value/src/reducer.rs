@@ -4,7 +4,8 @@
 
 use std::rc::Rc;
 
-use cfa::{Block, BlockId, Blocks, EdgeId, RegionId, VarId};
+use cfa::{BlockId, EdgeId, RegionId, VarId};
+use cfa_analysis::{Block, Blocks};
 use cpa_core::{Cx, Reducer, Site, Stop, Unfolding};
 
 use crate::cpa::ValueCpa;

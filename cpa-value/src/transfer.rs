@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use cfa::liveness::DeadVars;
 use cfa::{EdgeId, ExprId, FuncId, IntTy, Op, Program, RegionId, Scope, VarId};
+use cfa_analysis::CallGraph;
 use cpa_core::Step;
 use cpa_core::evaluator::{Evaluator, Intervals};
 use numeric::ValueInterval;
@@ -53,7 +54,7 @@ impl ValueTransfer {
             origins: Origins::new(&program),
             locals: program.locals(),
             objects,
-            recursive: program.recursive(),
+            recursive: CallGraph::new(&program).recursive(),
             program,
         }
     }

@@ -2,11 +2,12 @@
 //! The inputs and outputs of recursive functions: parameters, result, and the global variables that
 //! they or their callees read or write.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use cfa::Program;
 use cfa::ids::{FuncId, VarId};
-use cfa::ir::{IntTy, Op, Scope};
+use cfa::ir::{IntTy, Scope};
+use cfa_analysis::ModRef;
 use cpa_predicate::Manager;
 use smt::{Sort, SymId};
 
@@ -38,30 +39,11 @@ pub struct Signature {
 
 /// The signatures of all directly or mutually recursive functions.
 pub fn signatures(manager: &mut Manager, program: &Program) -> BTreeMap<FuncId, Signature> {
-    let (mut used, mut written) =
-        (vec![BTreeSet::new(); program.funcs.len()], vec![BTreeSet::new(); program.funcs.len()]);
-    let mut callees = vec![BTreeSet::new(); program.funcs.len()];
+    let mod_ref = ModRef::new(program);
     let is_global = |var: &VarId| program.var(*var).scope == Scope::Global;
-    for edge in &program.edges {
-        let func = program.node(edge.src).func.index();
-        used[func].extend(program.read_by(&edge.op).into_iter().filter(is_global));
-        written[func].extend(edge.op.written().filter(is_global));
-        if let Op::Call { callee, .. } = edge.op {
-            callees[func].insert(callee);
-        }
-    }
     let mut signatures = BTreeMap::new();
-    for func in program.recursive() {
-        let (mut reached, mut open) = (BTreeSet::from([func]), vec![func]);
-        while let Some(next) = open.pop() {
-            open.extend(
-                callees[next.index()].iter().copied().filter(|&callee| reached.insert(callee)),
-            );
-        }
-        let of_reached = |sets: &[BTreeSet<VarId>]| -> BTreeSet<VarId> {
-            reached.iter().flat_map(|func| sets[func.index()].iter().copied()).collect()
-        };
-        let (used, written) = (of_reached(&used), of_reached(&written));
+    for func in mod_ref.call_graph().recursive() {
+        let effects = mod_ref.of_calls([func]);
         let data = program.func(func);
         let mut formal = |var: VarId, after: bool| {
             let variable = program.var(var);
@@ -74,14 +56,14 @@ pub fn signatures(manager: &mut Manager, program: &Program) -> BTreeMap<FuncId, 
             let numeric = variable.float.is_none() && !variable.temporary;
             Formal { var, symbol, ty: variable.ty, numeric }
         };
-        let before =
-            data.params.iter().chain(used.union(&written)).map(|&var| formal(var, false)).collect();
+        let inputs = data.params.iter().copied().chain(effects.vars().filter(is_global));
+        let before = inputs.map(|var| formal(var, false)).collect();
         // The return variable is a temporary, but candidates may mention it.
         let result = data
             .ret
             .map(|ret| Formal { numeric: program.var(ret).float.is_none(), ..formal(ret, true) });
-        let after =
-            result.into_iter().chain(written.iter().map(|&var| formal(var, true))).collect();
+        let written = effects.writes.iter().copied().filter(is_global);
+        let after = result.into_iter().chain(written.map(|var| formal(var, true))).collect();
         let signature =
             Signature { before, after, params: data.params.len(), returns: data.ret.is_some() };
         signatures.insert(func, signature);

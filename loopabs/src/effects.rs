@@ -11,6 +11,7 @@ use cfa::{
     EdgeId, FuncId, HavocOrigin, LoopGraph, NodeId, Op, Program, Scope, Span, UndefinedFunctions,
     VarId,
 };
+use cfa_analysis::ModRef;
 
 use crate::emit::File;
 use crate::loops::Purpose;
@@ -28,7 +29,7 @@ const TERMINATORS: [&str; 8] = [
 ];
 
 /// What a loop may do, including the functions that it calls.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Effects {
     /// The assigned variables, without the locals of callees.
     pub(crate) vars: BTreeSet<VarId>,
@@ -67,10 +68,8 @@ pub(crate) struct Facts<'p> {
     pub(crate) pervasive: Option<String>,
     /// The locations at which each ghost variable is read.
     ghost_reads: BTreeMap<VarId, Vec<NodeId>>,
-    /// The locations of each function.
-    nodes: Vec<Vec<NodeId>>,
-    /// The direct callees of each function.
-    calls: Vec<BTreeSet<FuncId>>,
+    /// For emission, it includes dead stores.
+    mod_ref: ModRef,
 }
 
 impl<'p> Facts<'p> {
@@ -79,11 +78,6 @@ impl<'p> Facts<'p> {
         targets: &'p BTreeSet<NodeId>,
         purpose: Purpose,
     ) -> Self {
-        let mut nodes = vec![Vec::new(); program.funcs.len()];
-        for node in program.node_ids() {
-            nodes[program.node(node).func.index()].push(node);
-        }
-        let mut calls = vec![BTreeSet::new(); program.funcs.len()];
         let mut unknown = BTreeMap::new();
         let mut pervasive = None;
         let mut ghost_reads: BTreeMap<VarId, Vec<NodeId>> = BTreeMap::new();
@@ -91,9 +85,7 @@ impl<'p> Facts<'p> {
             for var in program.read_by(&edge.op).into_iter().filter(|var| program.var(*var).ghost) {
                 ghost_reads.entry(var).or_default().push(edge.src);
             }
-            if let Op::Call { callee, .. } = edge.op {
-                calls[program.node(edge.src).func.index()].insert(callee);
-            } else if let Op::Unsupported { construct } = &edge.op {
+            if let Op::Unsupported { construct } = &edge.op {
                 let what = format!(
                     "an unsupported construct at {}: {construct}",
                     program.location(edge.span)
@@ -108,6 +100,9 @@ impl<'p> Facts<'p> {
             .iter()
             .map(|source| File::new(&source.text))
             .collect();
+        let operations = program
+            .edge_ids()
+            .map(|id| (program.node(program.edge(id).src).func, operation(program, purpose, id)));
         let mut facts = Self {
             program,
             targets,
@@ -119,8 +114,7 @@ impl<'p> Facts<'p> {
             asynchronous: None,
             pervasive,
             ghost_reads,
-            nodes,
-            calls,
+            mod_ref: ModRef::from_operations(program.funcs.len(), &program.exprs, operations),
         };
         if purpose == Purpose::Emission {
             facts.add_source_effects();
@@ -212,25 +206,12 @@ impl<'p> Facts<'p> {
 
     /// The operation of an edge; for emission, as it was before dead-store elimination.
     pub(crate) fn op(&self, edge: EdgeId) -> &'p Op {
-        let dead = self
-            .program
-            .loop_sites
-            .dead_stores
-            .get(&edge)
-            .filter(|_| self.purpose == Purpose::Emission);
-        dead.unwrap_or(&self.program.edge(edge).op)
+        operation(self.program, self.purpose, edge)
     }
 
     /// The reflexive transitive closure of some functions in the call graph.
     pub(crate) fn reachable(&self, roots: impl IntoIterator<Item = FuncId>) -> BTreeSet<FuncId> {
-        let mut found = BTreeSet::new();
-        let mut worklist = Vec::from_iter(roots);
-        while let Some(func) = worklist.pop() {
-            if found.insert(func) {
-                worklist.extend(&self.calls[func.index()]);
-            }
-        }
-        found
+        self.mod_ref.call_graph().reachable(roots)
     }
 
     /// Whether a loop changes shadow state that a later iteration or the code after it may read.
@@ -259,41 +240,41 @@ impl<'p> Facts<'p> {
     }
 
     pub(crate) fn effects(&self, graph: &LoopGraph) -> Effects {
-        let mut effects = Effects::default();
-        for node in &graph.nodes {
-            self.visit(*node, true, &mut effects);
+        let program = self.program;
+        let mut direct = cfa_analysis::Effects::default();
+        for &edge in graph.nodes.iter().flat_map(|&node| &program.node(node).leaving) {
+            direct.add_operation(&program.exprs, self.op(edge));
         }
-        for callee in self.reachable(effects.callees.clone()) {
-            for node in &self.nodes[callee.index()] {
-                self.visit(*node, false, &mut effects);
-            }
+        let all = self.mod_ref.with_callees(&direct);
+        let mut nodes = Vec::from_iter(graph.nodes.iter().copied());
+        if !all.callees.is_empty() {
+            nodes.extend(
+                program.node_ids().filter(|&id| all.callees.contains(&program.node(id).func)),
+            );
         }
-        effects
+        let edges = || nodes.iter().flat_map(|&node| program.node(node).leaving.iter().copied());
+        let is_global = |var: &VarId| program.var(*var).scope == Scope::Global;
+        let is_input = |op: &Op| matches!(op, Op::Havoc { origin, .. } if *origin != HavocOrigin::Uninitialised);
+        let is_store = |op: &Op| op.accessed().is_some() && op.written().is_none();
+        // Callees, even recursive ones, write the locals of other activations.
+        let mut vars = direct.writes;
+        vars.extend(all.writes.iter().copied().filter(is_global));
+        Effects {
+            vars,
+            stores: edges().filter(|&edge| is_store(self.op(edge))).collect(),
+            callees: all.callees.clone(),
+            unknown: nodes.iter().find_map(|node| self.unknown.get(node)).cloned(),
+            violates: nodes.iter().any(|node| self.targets.contains(node)),
+            inputs: edges().any(|edge| is_input(self.op(edge))),
+            memory: all.frees || !all.regions().is_empty(),
+            globals: all.vars().any(|var| is_global(&var)),
+        }
     }
+}
 
-    /// Adds the effects at a location. `own_frame` is false in callees, even recursive ones.
-    fn visit(&self, node: NodeId, own_frame: bool, effects: &mut Effects) {
-        let is_global = |var: &VarId| self.program.var(*var).scope == Scope::Global;
-        effects.violates |= self.targets.contains(&node);
-        if effects.unknown.is_none() {
-            effects.unknown = self.unknown.get(&node).cloned();
-        }
-        for &edge in &self.program.node(node).leaving {
-            let op = self.op(edge);
-            effects.vars.extend(op.written().filter(|var| own_frame || is_global(var)));
-            effects.globals |= self.program.read_by(op).iter().chain(&op.written()).any(is_global);
-            match op {
-                Op::Skip | Op::Assume { .. } | Op::Assign { .. } | Op::Unsupported { .. } => {}
-                Op::Havoc { origin, .. } => effects.inputs |= *origin != HavocOrigin::Uninitialised,
-                Op::Load { .. } | Op::Alloc { .. } | Op::Free { .. } => effects.memory = true,
-                Op::Store { .. } | Op::Zero { .. } => {
-                    effects.memory = true;
-                    effects.stores.push(edge);
-                }
-                Op::Call { callee, .. } => {
-                    effects.callees.insert(*callee);
-                }
-            }
-        }
+fn operation(program: &Program, purpose: Purpose, edge: EdgeId) -> &Op {
+    match program.loop_sites.dead_stores.get(&edge) {
+        Some(dead) if purpose == Purpose::Emission => dead,
+        _ => &program.edge(edge).op,
     }
 }

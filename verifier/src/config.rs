@@ -4,7 +4,7 @@
 mod options;
 mod values;
 
-use cfa::Partitioning;
+use cfa_analysis::Partitioning;
 use toml::{Table, Value};
 
 pub use self::options::Config;

@@ -15,7 +15,8 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use cfa::{Blocks, ExprId, Exprs, VarId};
+use cfa::{ExprId, Exprs, VarId};
+use cfa_analysis::Blocks;
 use cpa_core::waitlist::{Bfs, Blockwise, Dfs, ReversePostOrder, Waitlist};
 use cpa_core::{
     Arg, CallstackCpa, Composite, ForcedCovering, Handle, LocationCpa, Reducers, Refiner, Remerge,

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cfa::ids::{FuncId, NodeId};
 use cfa::ir::{BinOp, ExprKind, HavocOrigin, Op};
 use cfa::{ExprId, Program};
+use cfa_analysis::CallGraph;
 
 use crate::config::choice;
 
@@ -51,7 +52,7 @@ pub fn features(program: &Program) -> BTreeSet<Feature> {
     if crate::foreign_memory::is_abstracted(program) {
         found.insert(Feature::Open);
     }
-    if !functions.is_disjoint(&program.recursive()) {
+    if !functions.is_disjoint(&CallGraph::new(program).recursive()) {
         found.extend([Feature::Recursion, Feature::Cyclic, Feature::Calls]);
     } else if grows_by_inlining(program, &functions) {
         found.insert(Feature::Calls);

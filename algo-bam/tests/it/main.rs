@@ -7,7 +7,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use algo_bam::{Bam, GraphId, Parts, RefinementMode, Settings};
-use cfa::{Blocks, Options, Partitioning, Program, Property, Source};
+use cfa::{Options, Program, Property, Source};
+use cfa_analysis::{Blocks, Partitioning};
 use cpa_core::waitlist::ReversePostOrder;
 use cpa_core::{
     Arg, ArgId, CallstackCpa, Composite, Cx, Engine, Handle, LocationCpa, Progress, Reducers,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use cfa::liveness::DeadVars;
 use cfa::{EdgeId, ExprId, FuncId, IntTy, NodeId, Op, Program, VarId};
+use cfa_analysis::CallGraph;
 use cpa_core::Stop;
 use numeric::Interval;
 
@@ -103,7 +104,7 @@ impl SymbolicExecutor {
             dying,
             sizes: program.exprs.tree_sizes(),
             locals: program.locals(),
-            recursive: program.recursive(),
+            recursive: CallGraph::new(&program).recursive(),
             program,
         };
         executor.set_targets(targets);

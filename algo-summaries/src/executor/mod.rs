@@ -8,9 +8,10 @@ mod simplify;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use cfa::ids::{EdgeId, FuncId, NodeId, RegionId, VarId};
+use cfa::ids::{EdgeId, NodeId, RegionId, VarId};
 use cfa::ir::{BinOp, ExprKind, Op};
 use cfa::{IntTy, Program};
+use cfa_analysis::ModRef;
 use cpa_core::{Cx, Stop};
 use itertools::Itertools;
 use numeric::Interval;
@@ -53,7 +54,7 @@ pub(crate) struct Executor<'a> {
     pub(crate) program: &'a Program,
     pub(crate) targets: &'a BTreeSet<NodeId>,
     relevant: BTreeSet<NodeId>,
-    recursive: BTreeSet<FuncId>,
+    pub(crate) mod_ref: ModRef,
     pub(crate) terms: TermStore,
     pub(crate) prover: Prover<'a>,
     pub(crate) names: Names,
@@ -85,7 +86,7 @@ impl<'a> Executor<'a> {
             program,
             targets,
             relevant: program.leading_to(targets),
-            recursive: program.recursive(),
+            mod_ref: ModRef::new(program),
             terms: TermStore::new(),
             prover: Prover::new(cx),
             names: Names::default(),
@@ -245,7 +246,7 @@ impl<'a> Executor<'a> {
             Op::Call { callee, args, .. } => {
                 let func = program.func(*callee);
                 let Some(body) = func.body else { return gave_up("a called function has no body") };
-                if self.recursive.contains(callee) || state.calls.len() >= CALLS {
+                if self.mod_ref.call_graph().is_recursive(*callee) || state.calls.len() >= CALLS {
                     return gave_up("recursion is not summarised");
                 }
                 let values: Vec<_> =

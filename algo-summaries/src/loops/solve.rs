@@ -5,12 +5,12 @@
 //! is a closed form or an uninterpreted function of `t`. Forms that are not inductive under exact
 //! arithmetic are dropped, so guessing need not be sound.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use cfa::ids::{FuncId, LoopId, NodeId, VarId};
-use cfa::ir::Op;
+use cfa::ids::{LoopId, NodeId, VarId};
 use cfa::{IntTy, Program};
+use cfa_analysis::{Effects, ModRef};
 use rustc_hash::FxHashSet;
 
 use crate::error::{Result, gave_up};
@@ -37,31 +37,12 @@ type Allocations = BTreeMap<ObjectId, Extent>;
 type Attempt<T> = std::result::Result<T, Allocations>;
 
 /// The mod set of a loop, including its callees.
-fn changes(program: &Program, body: &FxHashSet<NodeId>) -> ModSet {
-    let mut changes = ModSet::default();
-    let mut nodes: Vec<NodeId> = body.iter().copied().collect();
-    let mut called: BTreeSet<FuncId> = BTreeSet::new();
-    while let Some(node) = nodes.pop() {
-        for edge in &program.node(node).leaving {
-            let op = &program.edge(*edge).op;
-            changes.vars.extend(op.written());
-            match op {
-                Op::Alloc { region, .. } | Op::Store { region, .. } | Op::Zero { region, .. } => {
-                    changes.regions.insert(*region);
-                }
-                Op::Call { callee, .. } => {
-                    changes.vars.extend(program.func(*callee).params.iter().copied());
-                    if called.insert(*callee) {
-                        let ids = program.node_ids();
-                        nodes.extend(ids.filter(|node| program.node(*node).func == *callee));
-                    }
-                }
-                Op::Assign { .. } | Op::Havoc { .. } | Op::Load { .. } => {}
-                Op::Skip | Op::Assume { .. } | Op::Free { .. } | Op::Unsupported { .. } => {}
-            }
-        }
+fn changes(program: &Program, mod_ref: &ModRef, body: &FxHashSet<NodeId>) -> ModSet {
+    let effects = mod_ref.with_callees(&Effects::leaving(program, body.iter().copied()));
+    ModSet {
+        vars: effects.writes.iter().copied().chain(effects.parameters(program)).collect(),
+        regions: &effects.stores | &effects.allocations,
     }
-    changes
 }
 
 impl Executor<'_> {
@@ -95,7 +76,9 @@ impl Executor<'_> {
 
     fn iterate(&mut self, before: &State, scope: &LoopBody) -> Result<Exits> {
         let cached = self.changes.entry(scope.head);
-        let changes = cached.or_insert_with(|| Rc::new(changes(self.program, &scope.body))).clone();
+        let changes = cached
+            .or_insert_with(|| Rc::new(changes(self.program, &self.mod_ref, &scope.body)))
+            .clone();
         let name = self.names.name(Origin::Iteration(scope.head), before);
         let time = self.terms.atom(AtomKind::Iteration(name));
         let mut before = before.clone();

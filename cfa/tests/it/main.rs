@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Tests of the IR and the graph analyses.
 
-mod blocks;
 mod exprs;
 mod graph;
 mod liveness;

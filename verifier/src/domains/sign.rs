@@ -7,7 +7,8 @@ use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::{BlockId, Blocks, ExprId, IntTy, Op, Program, Scope, VarId};
+use cfa::{BlockId, ExprId, IntTy, Op, Program, Scope, VarId};
+use cfa_analysis::Blocks;
 use cpa_core::evaluator::{Evaluator, Intervals};
 use cpa_core::{Cpa, Cx, Reducer, Site, Step, Stop};
 use numeric::{Interval, ValueInterval};

@@ -12,7 +12,8 @@ use algo_bam::{
     Settings,
 };
 use algo_cegar::{Cegar, Chain};
-use cfa::{Blocks, Program};
+use cfa::Program;
+use cfa_analysis::Blocks;
 use cpa_core::{
     Arg, Cx, Engine, Exploration, Handle, Invariants, Outcome, Refiner, Statistics, Verdict,
 };

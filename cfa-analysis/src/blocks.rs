@@ -8,9 +8,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use crate::ids::{BlockId, EdgeId, FuncId, LoopId, NodeId, RegionId, VarId};
-use crate::ir::{Op, Scope};
-use crate::program::Program;
+use cfa::{BlockId, EdgeId, FuncId, LoopId, NodeId, Op, Program, RegionId, Scope, VarId};
+
+use crate::{Effects, ModRef};
 
 /// Which parts become blocks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -69,6 +69,38 @@ pub struct Block {
 }
 
 impl Block {
+    fn new(
+        program: &Program,
+        mod_ref: &ModRef,
+        kind: BlockKind,
+        own: BTreeSet<NodeId>,
+        entry: NodeId,
+        exits: BTreeSet<NodeId>,
+    ) -> Self {
+        let func = program.node(entry).func;
+        let recursive = mod_ref.call_graph().is_recursive(func);
+        let direct = Effects::leaving(program, own.iter().copied());
+        let effects = mod_ref.with_callees(&direct);
+        let mut functions = effects.callees.clone();
+        let mut cycle = functions.clone();
+        cycle.retain(|&callee| mod_ref.call_graph().same_component(func, callee));
+        let results = functions.iter().filter_map(|&callee| program.func(callee).ret);
+        let vars = effects.vars().chain(effects.parameters(program)).chain(results).collect();
+        // What callees on the cycle write to local variables, they write in other activations.
+        let mut writes = effects.writes.clone();
+        writes.extend(effects.parameters(program));
+        writes.retain(
+            |&var| !matches!(program.var(var).scope, Scope::Local(owner) if cycle.contains(&owner)),
+        );
+        writes.extend(direct.writes);
+        if let BlockKind::Function(func) = kind {
+            functions.insert(func);
+            writes.extend(program.func(func).ret);
+        }
+        let regions = effects.regions();
+        Block { kind, func, own, entry, exits, functions, recursive, cycle, vars, writes, regions }
+    }
+
     /// Whether a location ends the block.
     pub fn ends_at(&self, node: NodeId) -> bool {
         self.exits.contains(&node)
@@ -106,52 +138,6 @@ pub struct Blocks {
     main: BlockId,
 }
 
-/// What a set of edges does.
-#[derive(Clone, Default)]
-struct Effect {
-    vars: BTreeSet<VarId>,
-    writes: BTreeSet<VarId>,
-    /// Parameters of called functions.
-    passed: BTreeSet<VarId>,
-    regions: BTreeSet<RegionId>,
-    calls: BTreeSet<FuncId>,
-}
-
-impl Effect {
-    fn of(program: &Program, edges: impl Iterator<Item = EdgeId>) -> Self {
-        let mut effect = Self::default();
-        for id in edges {
-            let op = &program.edge(id).op;
-            effect.vars.extend(program.read_by(op).into_iter().chain(op.written()));
-            effect.writes.extend(op.written());
-            match op {
-                Op::Call { callee, .. } => {
-                    let function = program.func(*callee);
-                    effect.calls.insert(*callee);
-                    effect.vars.extend(function.params.iter().copied().chain(function.ret));
-                    effect.passed.extend(function.params.iter().copied());
-                }
-                Op::Load { region, .. }
-                | Op::Store { region, .. }
-                | Op::Alloc { region, .. }
-                | Op::Zero { region, .. } => {
-                    effect.regions.insert(*region);
-                }
-                Op::Skip | Op::Assume { .. } | Op::Assign { .. } | Op::Havoc { .. } => {}
-                Op::Free { .. } | Op::Unsupported { .. } => {}
-            }
-        }
-        effect
-    }
-
-    fn add(&mut self, other: &Effect) {
-        self.vars.extend(&other.vars);
-        self.writes.extend(&other.writes);
-        self.passed.extend(&other.passed);
-        self.regions.extend(&other.regions);
-    }
-}
-
 impl Blocks {
     /// Divides a program into blocks.
     pub fn find(program: &Program, partitioning: Partitioning) -> Self {
@@ -159,14 +145,9 @@ impl Blocks {
         for node in program.node_ids() {
             nodes[program.node(node).func.index()].insert(node);
         }
-        let leaving = |nodes: &BTreeSet<NodeId>| {
-            nodes.iter().flat_map(|&n| program.node(n).leaving.clone()).collect::<Vec<_>>()
-        };
-        let effects: Vec<Effect> =
-            nodes.iter().map(|nodes| Effect::of(program, leaving(nodes).into_iter())).collect();
-        let reachable: Vec<BTreeSet<FuncId>> =
-            effects.iter().map(|effect| called(&effects, effect.calls.iter().copied())).collect();
-        let survey = Survey { program, effects: &effects, reachable: &reachable };
+        let mod_ref = ModRef::new(program);
+        let block =
+            |kind, own, entry, exits| Block::new(program, &mod_ref, kind, own, entry, exits);
 
         let mut found = Self {
             blocks: Vec::new(),
@@ -177,18 +158,12 @@ impl Blocks {
         for (index, nodes) in nodes.iter().enumerate() {
             let func = FuncId::new(index);
             let Some(body) = program.func(func).body else { continue };
-            let recursive = reachable[index].contains(&func);
+            let recursive = mod_ref.call_graph().is_recursive(func);
             let wanted = partitioning.functions && nodes.len() >= partitioning.min_size;
             if func == program.main || recursive || wanted {
                 let entry = if func == program.main { program.entry } else { body.entry };
                 let exits = BTreeSet::from([body.exit]);
-                let id = found.push(survey.block(
-                    BlockKind::Function(func),
-                    func,
-                    nodes.clone(),
-                    entry,
-                    exits,
-                ));
+                let id = found.push(block(BlockKind::Function(func), nodes.clone(), entry, exits));
                 found.functions.insert(func, id);
                 if func == program.main {
                     found.main = id;
@@ -203,14 +178,8 @@ impl Blocks {
                     .map(|&edge| program.edge(edge).dst)
                     .filter(|node| !own.contains(node))
                     .collect();
-                let func = program.node(data.head).func;
-                let id = found.push(survey.block(
-                    BlockKind::Loop(LoopId::new(index)),
-                    func,
-                    own,
-                    data.head,
-                    exits,
-                ));
+                let id =
+                    found.push(block(BlockKind::Loop(LoopId::new(index)), own, data.head, exits));
                 found.heads.insert(data.head, id);
             }
         }
@@ -314,64 +283,5 @@ impl Blocks {
             );
         }
         text
-    }
-}
-
-/// The transitive closure of a set of callees.
-fn called(effects: &[Effect], calls: impl Iterator<Item = FuncId>) -> BTreeSet<FuncId> {
-    let mut found = BTreeSet::new();
-    let mut open: Vec<FuncId> = calls.collect();
-    while let Some(func) = open.pop() {
-        if found.insert(func) {
-            open.extend(&effects[func.index()].calls);
-        }
-    }
-    found
-}
-
-struct Survey<'a> {
-    program: &'a Program,
-    effects: &'a [Effect],
-    reachable: &'a [BTreeSet<FuncId>],
-}
-
-impl Survey<'_> {
-    fn block(
-        &self,
-        kind: BlockKind,
-        func: FuncId,
-        own: BTreeSet<NodeId>,
-        entry: NodeId,
-        exits: BTreeSet<NodeId>,
-    ) -> Block {
-        let program = self.program;
-        let recursive = self.reachable[func.index()].contains(&func);
-        let edges = own.iter().flat_map(|&node| program.node(node).leaving.clone());
-        let mut here = Effect::of(program, edges);
-        let mut functions = called(self.effects, here.calls.iter().copied());
-        let mut inside = Effect::default();
-        functions.iter().for_each(|func| inside.add(&self.effects[func.index()]));
-        // Functions on a cycle with this one: their local variables belong to other activations.
-        let cycle: BTreeSet<FuncId> = match recursive {
-            true => functions
-                .iter()
-                .copied()
-                .filter(|f| self.reachable[f.index()].contains(&func))
-                .collect(),
-            false => BTreeSet::new(),
-        };
-        let other = |scope: Scope| matches!(scope, Scope::Local(local) if cycle.contains(&local));
-        let called = here.passed.iter().chain(&inside.writes).chain(&inside.passed);
-        let mut writes: BTreeSet<VarId> =
-            called.copied().filter(|&var| !other(program.var(var).scope)).collect();
-        // Its edges write global variables and its own ones.
-        writes.extend(&here.writes);
-        if let BlockKind::Function(func) = kind {
-            functions.insert(func);
-            writes.extend(program.func(func).ret);
-        }
-        here.add(&inside);
-        let Effect { vars, regions, .. } = here;
-        Block { kind, func, own, entry, exits, functions, recursive, cycle, vars, writes, regions }
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use cfa::*;
 use cfa::{Options, Source};
+use cfa_analysis::{Blocks, Partitioning};
 use cfa_c::load;
 
 fn blocks(text: &str, min_size: usize) -> (Program, Blocks) {

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The call graph and its strongly connected components.
+
+use std::collections::BTreeSet;
+
+use cfa::{FuncId, Op, Program};
+
+/// Which functions each function calls, whether or not the call site is reachable.
+#[derive(Clone, Debug)]
+pub struct CallGraph {
+    /// Sorted, without duplicates.
+    callees: Vec<Vec<FuncId>>,
+    components: Vec<u32>,
+}
+
+impl CallGraph {
+    /// The call graph of a program.
+    pub fn new(program: &Program) -> Self {
+        Self::from_operations(program.funcs.len(), program.operations())
+    }
+
+    /// The call graph of a number of `functions`, from each operation with the function it is in.
+    pub fn from_operations<'a>(
+        functions: usize,
+        operations: impl IntoIterator<Item = (FuncId, &'a Op)>,
+    ) -> Self {
+        let calls = operations.into_iter().filter_map(|(caller, op)| match *op {
+            Op::Call { callee, .. } => Some((caller, callee)),
+            _ => None,
+        });
+        Self::from_calls(functions, calls)
+    }
+
+    /// The call graph of a number of `functions`, from pairs of caller and callee.
+    pub fn from_calls(functions: usize, calls: impl IntoIterator<Item = (FuncId, FuncId)>) -> Self {
+        let mut callees = vec![Vec::new(); functions];
+        for (caller, callee) in calls {
+            callees[caller.index()].push(callee);
+        }
+        for list in &mut callees {
+            list.sort_unstable();
+            list.dedup();
+        }
+        let successor = |func: usize, at: usize| callees[func].get(at).map(|callee| callee.index());
+        Self { components: cfa::components(functions, successor), callees }
+    }
+
+    /// The direct callees of a function, in ascending order.
+    pub fn callees(&self, func: FuncId) -> &[FuncId] {
+        &self.callees[func.index()]
+    }
+
+    /// The `roots` and their transitive callees.
+    pub fn reachable(&self, roots: impl IntoIterator<Item = FuncId>) -> BTreeSet<FuncId> {
+        let mut found = BTreeSet::new();
+        let mut worklist = Vec::from_iter(roots);
+        while let Some(func) = worklist.pop() {
+            if found.insert(func) {
+                worklist.extend(self.callees(func));
+            }
+        }
+        found
+    }
+
+    /// Whether two functions are the same or call each other, also through other functions.
+    pub fn same_component(&self, one: FuncId, other: FuncId) -> bool {
+        self.components[one.index()] == self.components[other.index()]
+    }
+
+    /// Whether a function is directly or mutually recursive.
+    pub fn is_recursive(&self, func: FuncId) -> bool {
+        self.callees(func).iter().any(|&callee| self.same_component(func, callee))
+    }
+
+    /// The directly or mutually recursive functions.
+    pub fn recursive(&self) -> BTreeSet<FuncId> {
+        (0..self.callees.len()).map(FuncId::new).filter(|&func| self.is_recursive(func)).collect()
+    }
+}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Interprocedural analyses of control-flow automata. They accept a finished [`cfa::Program`] or the
+//! operations of a graph under construction.
+//!
+//! ```
+//! let text = "int g; void set(void) { g = 1; } int main(void) { set(); return g; }".into();
+//! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text }], &Default::default())?;
+//! let mod_ref = cfa_analysis::ModRef::new(&program);
+//! let set = program.find_func("set").expect("it is defined");
+//! assert_eq!(mod_ref.call_graph().callees(program.main), [set]);
+//! assert!(mod_ref.of_calls([set]).writes.iter().any(|&var| &*program.var(var).name == "g"));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! - [`CallGraph`]: callees, reachable functions and recursion.
+//! - [`ModRef`], [`Effects`]: the variables and regions that code may read and write.
+//! - [`Blocks`]: the functions and loops that block-abstraction memoization summarises.
+
+mod blocks;
+mod call_graph;
+mod mod_ref;
+
+pub use blocks::{Block, BlockKind, Blocks, Partitioning};
+pub use call_graph::CallGraph;
+pub use mod_ref::{Effects, ModRef};
