@@ -64,7 +64,7 @@ fn main() {
         group.throughput(Throughput::Bytes(text.len() as u64));
         let sources = [Source { name: "bench.c".into(), text }];
         group.bench_function(BenchmarkId::new(format!("parsing {name}"), lines), |bench| {
-            bench.iter(|| black_box(cfa_c::syntax(&sources[0]).expect("it is a program")));
+            bench.iter(|| black_box(c_syntax::notation(&sources[0]).expect("it is a program")));
         });
         group.bench_function(BenchmarkId::new(format!("loading {name}"), lines), |bench| {
             bench.iter(|| {

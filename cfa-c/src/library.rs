@@ -208,6 +208,16 @@ pub(crate) fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
     }
 }
 
+/// Whether an assembler label turns a library function into another function, or vice versa.
+pub(crate) fn is_redirected(symbols: &Symbols<'_>, file: usize, name: &str) -> bool {
+    symbols.label(file, name).is_some_and(|label| {
+        // System headers redirect to reserved names and to large-file variants.
+        let is_variant = [name, label].iter().any(|name| name.starts_with("__"))
+            || label.replace("64", "") == name.replace("64", "");
+        !is_variant && [name, label].into_iter().any(crate::is_library_function)
+    })
+}
+
 /// The name by which a program refers to a model.
 pub(crate) fn called_name(name: &str) -> &str {
     match name {
@@ -223,7 +233,7 @@ pub(crate) fn source(asts: &[Ast<'_>], symbols: &Symbols<'_>) -> Option<Source> 
     let mut called: BTreeSet<&str> = BTreeSet::new();
     for (file, ast) in asts.iter().enumerate() {
         for name in referenced(ast).into_iter().filter(|name| {
-            symbols.definition(file, name).is_none() && !symbols.is_redirected(file, name)
+            symbols.definition(file, name).is_none() && !is_redirected(symbols, file, name)
         }) {
             called.insert(name);
             called.insert(plain_name(name));

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use c_syntax::substitution::Selector;
 use cfa::Category;
-use cfa_c::substitution::Selector;
 use clap::{Parser, ValueEnum};
 use cli_docs::SelfDescription;
 

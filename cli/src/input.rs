@@ -11,12 +11,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use c_syntax::substitution::Substitutions;
 use cfa::location::LineTable;
 use cfa::{
     Allocation, Category, Fault, NodeId, Options, Program, Property, Source, UndefinedFunctions,
 };
 use cfa_c::LoadError;
-use cfa_c::substitution::Substitutions;
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::Config;
@@ -124,7 +124,7 @@ impl Input {
     /// Applies the substitutions, then parses, links and lowers the program.
     pub(crate) fn load(&self, options: &Options, loader: Loader) -> Result<Arc<Program>, Failure> {
         let mut sources = self.sources.clone();
-        let entry = self.substitutions.apply(&mut sources, options)?;
+        let entry = self.substitutions.apply(&mut sources, options, cfa_c::is_library_function)?;
         let mut program = loader(&sources, &Options { entry, ..options.clone() })?;
         program.assumptions.extend(self.remarks.assumptions.iter().cloned());
         Ok(Arc::new(program))

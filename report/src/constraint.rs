@@ -2,8 +2,8 @@
 //! The expressions of a witness. They are inserted into the program, so one with a side effect could
 //! make a wrong claim true.
 
+use c_syntax::tokens::tokenize;
 use cfa::Program;
-use cfa_c::tokens::tokenize;
 
 /// The words that an opening parenthesis may follow without making a call.
 const OPERATORS: [&str; 5] = ["sizeof", "_Alignof", "__alignof__", "typeof", "__typeof__"];

@@ -6,9 +6,9 @@
 //! preserved. The result is safe iff the program is safe and the invariants hold, and the
 //! assertions strengthen the induction hypothesis of k-induction.
 
+use c_syntax::sites::{Site, SiteKind, sites};
 use cfa::names::LoopStatement;
 use cfa::{Program, Source};
-use cfa_c::sites::{Site, SiteKind, sites};
 
 use crate::constraint::pure_expression;
 use crate::lint::{Claim, WitnessLocation};

@@ -10,8 +10,8 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use c_syntax::sites::{Site, SiteKind, sites};
 use cfa::{Program, Source, Span};
-use cfa_c::sites::{Site, SiteKind, sites};
 use cpa_core::{Check, CheckKind, Counterexample};
 use itertools::Itertools;
 

@@ -18,7 +18,9 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cfa", &["numeric"]),
     ("cfa-analysis", &["cfa"]),
     ("cpa-core", &["numeric", "cfa", "cfa-analysis"]),
-    ("cfa-c", &["numeric", "cfa", "cfa-analysis"]),
+    ("c-syntax", &["cfa"]),
+    ("c-sema", &["cfa", "c-syntax"]),
+    ("cfa-c", &["numeric", "cfa", "cfa-analysis", "c-syntax", "c-sema"]),
     ("cfa-interp", &["cfa", "cfa-analysis", "cpa-core"]),
     ("cfa-smt", &["numeric", "smt", "smt-z3", "cfa", "cpa-core"]),
     (
@@ -82,7 +84,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("algo-exec", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
     ("algo-summaries", &["numeric", "smt", "smt-z3", "cfa", "cfa-analysis", "cpa-core"]),
     ("algo-bmc-sat", &["smt-sat", "cfa", "cpa-core", "cfa-interp"]),
-    ("loopabs", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-c"]),
+    ("loopabs", &["numeric", "cfa", "cfa-analysis", "cpa-core", "c-syntax", "cfa-c"]),
     (
         "verifier",
         &[
@@ -114,7 +116,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "loopabs",
         ],
     ),
-    ("report", &["cfa", "cpa-core", "cfa-c", "cfa-interp"]),
+    ("report", &["cfa", "cpa-core", "c-syntax", "cfa-c", "cfa-interp"]),
     ("cli-docs", &[]),
     (
         "cli",
@@ -124,6 +126,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cfa",
             "cfa-analysis",
             "cpa-core",
+            "c-syntax",
             "cfa-c",
             "cfa-interp",
             "loopabs",
@@ -137,9 +140,9 @@ const ALLOWED: &[(&str, &[&str])] = &[
 
 /// Foreign crates that only one crate may name, so that they can be replaced.
 const OWNED: &[(&str, &str)] = &[
-    ("tree-sitter", "cfa-c"),
-    ("lang-c", "cfa-c"),
-    ("tree-sitter-c", "cfa-c"),
+    ("tree-sitter", "c-syntax"),
+    ("lang-c", "c-syntax"),
+    ("tree-sitter-c", "c-syntax"),
     ("cadical", "smt-sat"),
     ("z3", "smt-z3"),
     ("z3-sys", "smt-z3"),

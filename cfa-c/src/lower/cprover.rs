@@ -75,7 +75,7 @@ impl<'a> Lower<'a> {
             .text
             .as_bytes()
             .get(between)
-            .is_some_and(|text| crate::text::without_comments(text).contains("==>"))
+            .is_some_and(|text| c_syntax::without_comments(text).contains("==>"))
     }
 
     pub(super) fn implication(&mut self, left: ExprRef, right: ExprRef, range: Range) -> Val {

@@ -594,15 +594,3 @@ impl<'a> Lower<'a> {
         FunctionType { ret, params: types, unspecified, variadic }
     }
 }
-
-/// The parameters of a function declarator, looking through the return type's declarators.
-pub(crate) fn params_of<'d, 'a>(declarator: &'d Declarator<'a>) -> Option<&'d [Param<'a>]> {
-    match declarator {
-        Declarator::Function(inner, params, _) => match inner.as_ref() {
-            Declarator::Name(..) => Some(params),
-            inner => params_of(inner),
-        },
-        Declarator::Pointer(inner, _) | Declarator::Array(inner, _) => params_of(inner),
-        Declarator::Name(..) | Declarator::Abstract => None,
-    }
-}

@@ -6,7 +6,7 @@ use cfa::ir::IntTy;
 
 use super::{Lower, Val};
 use crate::ast::{Ast, Expr, ExprRef};
-use crate::literals;
+use c_syntax::strings;
 
 /// Functions that take a format string, with its argument index.
 const FORMATTED: [(&str, usize); 16] = [
@@ -37,7 +37,7 @@ pub(super) fn format_of(name: &str) -> Option<usize> {
 /// The bytes of a format argument, if it is a literal.
 pub(super) fn literal_format(ast: &Ast<'_>, arg: ExprRef) -> Option<Vec<u8>> {
     let Expr::Str(text) = ast.expr(arg) else { return None };
-    let (units, IntTy { bits: 8, .. }) = literals::string(text)? else { return None };
+    let (units, IntTy { bits: 8, .. }) = strings::string(text)? else { return None };
     Some(units.into_iter().map(|unit| unit as u8).take_while(|unit| *unit != 0).collect())
 }
 
@@ -81,7 +81,7 @@ impl Lower<'_> {
     pub(super) fn may_use_percent_n(&self, at: usize, args: &[ExprRef], values: &[Val]) -> bool {
         let Some(format) = args.get(at) else { return false };
         if let Expr::Str(literal) = self.ast().expr(*format)
-            && let Some((units, _)) = literals::string(literal)
+            && let Some((units, _)) = strings::string(literal)
         {
             // Zeros are the upper halves of wide characters that are spelled as bytes.
             let text: String = units

@@ -4,8 +4,8 @@
 //! A [`Type`] gives the representation, and a [`Qualification`] the rest. The latter is partial, so
 //! compatibility is three-valued: `None` stands for unknown.
 
-use crate::ast::{Binary, Expr, ExprRef, TypeName, Unary};
-use crate::qualifiers::{Qualification, Qualifiers, Rank};
+use crate::ast::{Binary, Expr, ExprRef, Qualifiers, TypeName, Unary};
+use crate::qualifiers::{Qualification, Rank};
 use crate::types::Type;
 
 use super::{Binding, Lower};

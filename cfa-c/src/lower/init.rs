@@ -7,8 +7,8 @@ use rustc_hash::FxHashMap;
 
 use crate::ast::{Designator, Expr, ExprRef, InitItem, Range};
 use crate::layout::{leaves, size_align};
-use crate::literals::string;
 use crate::types::Type;
+use c_syntax::strings::string;
 
 use super::lvalue::{Lvalue, PARTS, Place};
 use super::unsequenced::{OperandBoundary, OperandStart};

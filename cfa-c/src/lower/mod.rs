@@ -21,7 +21,7 @@ mod context;
 mod control;
 mod copy;
 mod cprover;
-pub(crate) mod decl;
+mod decl;
 mod enums;
 mod expr;
 mod float;
@@ -89,7 +89,6 @@ use crate::symbols::{SymbolKey, Symbols};
 use crate::types::{FunctionType, Type};
 
 use context::{Alive, Cx, Feedback, Label, Switch};
-use decl::params_of;
 use linkage::Extents;
 use lvalue::{Place, Slot};
 use object::Memory;
@@ -554,7 +553,7 @@ impl<'a> Lower<'a> {
                         ));
                     };
                     let ty = self.declarator_type(base, declarator);
-                    let (Type::Function(ty), Some(params)) = (ty, params_of(declarator)) else {
+                    let (Type::Function(ty), Some(params)) = (ty, declarator.params()) else {
                         return Err(ParseError::new(
                             range.0,
                             format!("'{name}' is not a function"),

@@ -12,7 +12,6 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::ast::{Ast, Declarator, Expr, ExprRef, Item, LabelName, Range, Stmt, Unary};
 use crate::symbols::{SymbolKey, Symbols};
 
-use super::decl::params_of;
 use super::scanf;
 
 pub(super) struct Preanalysis<'a> {
@@ -244,7 +243,7 @@ fn locals_of<'a>(ast: &'a Ast<'a>, functions: &[(Range, &'a str)]) -> FxHashSet<
     for item in &ast.items {
         if let Item::Function { declarator, .. } = item {
             declarators
-                .extend(params_of(declarator).into_iter().flatten().map(|param| &param.declarator));
+                .extend(declarator.params().into_iter().flatten().map(|param| &param.declarator));
         }
     }
     for (stmt, _) in &ast.stmts {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The qualifiers of declarations and expressions, and accesses to volatile objects.
 
-use crate::ast::{Binary, Declarator, Expr, ExprRef, Stmt, TypeName, TypeSpec, Unary};
+use crate::ast::{Binary, Declarator, Expr, ExprRef, Qualifiers, Stmt, TypeName, TypeSpec, Unary};
 use crate::layout::{Member, alignment};
-use crate::qualifiers::{Qualification, Qualifiers, Rank};
+use crate::qualifiers::{Qualification, Rank};
 use crate::types::Type;
 
 use super::assumptions::Assumption;

@@ -30,7 +30,7 @@ impl Links<'_> {
                     symbol.is_some_and(|symbol| !symbol.is_function || symbol.definition.is_some());
                 let asserts = cfa::assertions::AssertionFunction::named(label).is_some();
                 has_state
-                    || self.0.is_redirected(file, name)
+                    || crate::library::is_redirected(self.0, file, name)
                     || asserts
                     || self.0.defines(name)
                     || NORETURN.contains(label)

@@ -12,7 +12,6 @@ use crate::types::Type;
 
 use super::assumptions::Assumption;
 use super::call::Call;
-use super::decl::params_of;
 use super::expr::opaque;
 use super::format::format_of;
 use super::lvalue::{PARTS, Place};
@@ -163,7 +162,7 @@ impl<'a> Lower<'a> {
         let is_read_only = |param: &Param<'a>| {
             self.spec_qualification(&param.spec).derive(&param.declarator).target().top().constant
         };
-        let found = Vec::from_iter(params_of(declarator).into_iter().flatten().map(is_read_only));
+        let found = Vec::from_iter(declarator.params().into_iter().flatten().map(is_read_only));
         if found.contains(&true) {
             self.environment.read_only.insert((self.file, name.to_owned()), found);
         }

@@ -24,17 +24,3 @@ fn no_op_assembly() {
         assert_eq!(unsupported(text), 1, "{text}");
     }
 }
-
-#[test]
-fn macros_of_the_compiler() {
-    for text in
-        ["int x = __LINE__;", "f(&x, __ATOMIC_SEQ_CST);", "#define N 1", "long m = __LONG_MAX__;"]
-    {
-        assert!(cfa_c::needs_preprocessor(text), "{text}");
-    }
-    for text in
-        ["# 1 \"a.c\"", "const char *f = __func__;", "#pragma pack(1)", "int __line__, LINE__;"]
-    {
-        assert!(!cfa_c::needs_preprocessor(text), "{text}");
-    }
-}

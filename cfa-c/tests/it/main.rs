@@ -4,7 +4,6 @@
 
 mod assembly;
 mod conversions;
-mod differential;
 mod errors;
 mod floats;
 mod functions;

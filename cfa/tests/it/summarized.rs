@@ -105,7 +105,7 @@ fn only_abstraction_locations_and_joins_remain() {
             let path = file.expect("a file").path();
             let text = std::fs::read_to_string(&path).unwrap_or_default();
             if path.extension().is_none_or(|ending| ending != "c")
-                || cfa_c::needs_preprocessor(&text)
+                || c_syntax::needs_preprocessor(&text)
             {
                 continue;
             }

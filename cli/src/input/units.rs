@@ -95,7 +95,7 @@ impl Unit {
         let has_options = !self.compiler.preprocessor.is_empty()
             && self.path.extension().is_none_or(|ending| ending != "i");
         let needed = match when {
-            Preprocess::Auto => has_options || cfa_c::needs_preprocessor(&text),
+            Preprocess::Auto => has_options || c_syntax::needs_preprocessor(&text),
             Preprocess::Always => true,
             Preprocess::Never if has_options => {
                 return Err("options such as -I and -D contradict --preprocess never".into());

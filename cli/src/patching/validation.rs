@@ -75,7 +75,10 @@ impl Unit<'_> {
             let Ok(read) = compiler(Mode::Preprocess, text) else { return false };
             let mut sources = self.input.sources.clone();
             sources[self.index] = cfa::Source { name: self.source.name.clone(), text: read };
-            self.input.substitutions.apply(&mut sources, &self.input.options).is_ok()
+            self.input
+                .substitutions
+                .apply(&mut sources, &self.input.options, cfa_c::is_library_function)
+                .is_ok()
                 && same_tokens(&sources[self.index].text, &preprocessed)
         };
         let obstacle = "macros or directives prevent an equivalent edit of the source file";

@@ -296,7 +296,7 @@ fn invariants_of_tasks_are_in_scope() {
         let [c, i] = ["c", "i"].map(|ending| definition.with_extension(ending));
         let program = if c.is_file() { c } else { i };
         if !program.is_file()
-            || cfa_c::needs_preprocessor(&std::fs::read_to_string(&program).unwrap_or_default())
+            || c_syntax::needs_preprocessor(&std::fs::read_to_string(&program).unwrap_or_default())
         {
             continue;
         }

@@ -80,9 +80,9 @@ impl<'a> Emitter<'a> {
         let clauses: Vec<Clauses> = self.plan.iter().map(locate).collect();
         let splicer = self.splice(self.file.text, &clauses, false);
         let loops: Vec<Range<usize>> = self.plan.iter().map(|(span, _)| bytes(*span)).collect();
-        let tree = cfa_c::syntax_around(&splicer.out, &splicer.replacements)
+        let tree = c_syntax::notation_around(&splicer.out, &splicer.replacements)
             .ok_or(EmitError::NotAStatement)?;
-        if Some(tree) != cfa_c::syntax_around(self.file.text, &loops) {
+        if Some(tree) != c_syntax::notation_around(self.file.text, &loops) {
             return Err(EmitError::ContextChanged);
         }
         Ok(self.prelude() + &splicer.out)

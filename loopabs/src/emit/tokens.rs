@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use cfa_c::tokens::{Token, tokenize};
+use c_syntax::tokens::{Token, tokenize};
 
 /// The byte ranges of the parts of a loop statement. A missing clause is an empty range.
 #[derive(Clone, Debug)]

@@ -4,11 +4,11 @@
 use cfa::{Fault, IntTy, Operands, plain_name};
 
 use crate::ast::Expr;
-use crate::literals;
 use crate::lower::call::Call;
 use crate::lower::format::format_of;
 use crate::lower::{Lower, Val};
 use crate::types::Type;
+use c_syntax::strings;
 
 /// How a format uses an argument.
 #[derive(Clone, Copy)]
@@ -98,7 +98,7 @@ impl<'a> Lower<'a> {
             return Some(());
         };
         // Wide characters may be spelled as bytes, whose upper halves are zeros.
-        let (units, ty) = literals::string(literal)?;
+        let (units, ty) = strings::string(literal)?;
         let units = units.into_iter().filter(|&unit| unit != 0 || !is_wide || ty.bits > 8);
         let text: String = (units.take_while(|&unit| unit != 0))
             .map(|unit| u8::try_from(unit).map_or('?', char::from))
@@ -118,7 +118,7 @@ impl<'a> Lower<'a> {
                 (Argument::String { wide: false, .. }, Some(Val::Void)) => {}
                 (Argument::String { .. }, Some(Val::Void)) => {
                     let Expr::Str(literal) = self.ast().expr(call.args[at]) else { return None };
-                    literals::string(literal).filter(|(_, ty)| ty.bits > 8)?;
+                    strings::string(literal).filter(|(_, ty)| ty.bits > 8)?;
                 }
                 (Argument::String { wide, precision }, Some(value)) => {
                     let word = self.machine.size_type();

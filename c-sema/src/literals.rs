@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Values and types of numeric, character and string literals (C11 6.4.4, 6.4.5).
 
+use c_syntax::strings::{characters, spliced, string};
 use cfa::MachineModel;
 use cfa::ir::{FloatTy, IntTy};
 use rustc_apfloat::Float;
@@ -10,13 +11,17 @@ use crate::types::{Type, int};
 
 /// A numeric literal: an integer, or the bits of a floating-point value.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) enum Number {
+pub enum Number {
+    /// An integer constant.
     Int(i128, IntTy),
+    /// The bits of a floating constant.
     Float(i128, Type),
+    /// GNU's imaginary constant, such as `2.0i`.
     Imaginary(Box<Number>),
 }
 
-pub(crate) fn number(text: &str, machine: MachineModel) -> Option<Number> {
+/// The value and type of a numeric literal; `None` if it is malformed or too large.
+pub fn number(text: &str, machine: MachineModel) -> Option<Number> {
     let lower = text.replace('\'', "").to_ascii_lowercase();
     if let Some((before, after)) = lower.split_once(['i', 'j']) {
         let is_suffix = after.chars().all(|c| matches!(c, 'f' | 'l' | 'u'));
@@ -89,7 +94,7 @@ fn float(text: &str, machine: MachineModel) -> Option<Number> {
 }
 
 /// The value and type of a character constant: `int`, unless it has an encoding prefix.
-pub(crate) fn character(text: &str, plain_char: IntTy) -> Option<(i128, Type)> {
+pub fn character(text: &str, plain_char: IntTy) -> Option<(i128, Type)> {
     let text = spliced(text);
     let open = text.find('\'')?;
     let body = text.get(open + 1..text.len().checked_sub(1)?)?;
@@ -122,143 +127,11 @@ pub(crate) fn character(text: &str, plain_char: IntTy) -> Option<(i128, Type)> {
     Some((value, ty))
 }
 
-/// Value and length of the escape sequence after a backslash.
-fn escape(text: &[u8]) -> Option<(i128, usize)> {
-    let simple = |value: i128| Some((value, 1));
-    match text.first()? {
-        b'n' => simple(10),
-        b't' => simple(9),
-        b'r' => simple(13),
-        b'a' => simple(7),
-        b'b' => simple(8),
-        b'f' => simple(12),
-        b'v' => simple(11),
-        b'e' | b'E' => simple(27),
-        c @ (b'\\' | b'\'' | b'"' | b'?') => simple(i128::from(*c)),
-        b'x' => {
-            let digits = text[1..].iter().take_while(|c| c.is_ascii_hexdigit()).count();
-            let value =
-                i128::from_str_radix(std::str::from_utf8(&text[1..=digits]).ok()?, 16).ok()?;
-            Some((value, digits + 1))
-        }
-        b'0'..=b'7' => {
-            let digits = text.iter().take(3).take_while(|c| (b'0'..=b'7').contains(c)).count();
-            let value = i128::from_str_radix(std::str::from_utf8(&text[..digits]).ok()?, 8).ok()?;
-            Some((value, digits))
-        }
-        _ => None,
-    }
-}
-
-/// The code units and element type of a possibly concatenated string literal, without the
-/// terminator. Returns `None` for mixed encodings and unknown escape sequences.
-pub(crate) fn string(text: &str) -> Option<(Vec<i128>, IntTy)> {
-    let text = spliced(text);
-    let mut parts = Vec::new();
-    let mut kind = "";
-    let mut rest = text.trim_start();
-    while !rest.is_empty() {
-        if let Some(comment) = rest.strip_prefix("/*") {
-            rest = comment.split_once("*/")?.1.trim_start();
-            continue;
-        }
-        // A comment or line marker between adjacent literals.
-        if rest.starts_with("//") || rest.starts_with('#') {
-            rest = rest.split_once('\n')?.1.trim_start();
-            continue;
-        }
-        let (prefix, body) = rest.split_once('"')?;
-        let length = end_of_string(body)?;
-        match prefix.trim_end() {
-            "" => {}
-            prefix @ ("u8" | "L" | "u" | "U") if kind.is_empty() || kind == prefix => kind = prefix,
-            _ => return None,
-        }
-        parts.push(&body[..length]);
-        rest = body[length + 1..].trim_start();
-    }
-    let ty = match kind {
-        "" | "u8" => IntTy { bits: 8, signed: true },
-        "L" => IntTy::INT,
-        "u" => IntTy { bits: 16, signed: false },
-        _ => IntTy { bits: 32, signed: false },
-    };
-    let mut units = Vec::new();
-    for part in parts {
-        units.extend(characters(part, ty.bits)?);
-    }
-    Some((units.into_iter().map(|unit| ty.wrap(unit)).collect(), ty))
-}
-
 /// Like [`string`], for a given representation of plain `char`.
-pub(crate) fn string_of(text: &str, plain_char: IntTy) -> Option<(Vec<i128>, IntTy)> {
+pub fn string_of(text: &str, plain_char: IntTy) -> Option<(Vec<i128>, IntTy)> {
     let (units, ty) = string(text)?;
     let ty = if ty.bits == 8 { plain_char } else { ty };
     Some((units.into_iter().map(|unit| ty.wrap(unit)).collect(), ty))
-}
-
-/// The text without line splices (C11 5.1.1.2).
-fn spliced(text: &str) -> std::borrow::Cow<'_, str> {
-    if text.contains("\\\n") || text.contains("\\\r\n") {
-        return text.replace("\\\r\n", "").replace("\\\n", "").into();
-    }
-    text.into()
-}
-
-/// The offset of the closing quote.
-pub(crate) fn end_of_string(text: &str) -> Option<usize> {
-    let mut escaped = false;
-    for (at, byte) in text.bytes().enumerate() {
-        match byte {
-            _ if escaped => escaped = false,
-            b'\\' => escaped = true,
-            b'"' => return Some(at),
-            _ => {}
-        }
-    }
-    None
-}
-
-/// Encodes the body of a literal as code units of width `bits`: UTF-8, UTF-16 or UTF-32.
-fn characters(text: &str, bits: u32) -> Option<Vec<i128>> {
-    let mut units = Vec::new();
-    let add = |units: &mut Vec<i128>, c: char| match bits {
-        8 => units.extend(c.encode_utf8(&mut [0; 4]).bytes().map(i128::from)),
-        16 => units.extend(c.encode_utf16(&mut [0; 2]).iter().copied().map(i128::from)),
-        _ => units.push(i128::from(u32::from(c))),
-    };
-    let mut at = 0;
-    while at < text.len() {
-        let plain = text[at..].split('\\').next()?;
-        if !plain.is_empty() {
-            let bytes = cfa::encoding::encode(plain);
-            match bits {
-                8 => units.extend(bytes.into_iter().map(i128::from)),
-                // gcc rejects wide literals that are not UTF-8.
-                _ => str::from_utf8(&bytes).ok()?.chars().for_each(|c| add(&mut units, c)),
-            }
-            at += plain.len();
-            continue;
-        }
-        let rest = text.as_bytes().get(at + 1..)?;
-        let (value, length) = match rest.first()? {
-            first @ (b'u' | b'U') => {
-                let digits = if *first == b'u' { 4 } else { 8 };
-                let digits = text.get(at + 2..at + 2 + digits)?;
-                add(&mut units, char::from_u32(u32::from_str_radix(digits, 16).ok()?)?);
-                at += 2 + digits.len();
-                continue;
-            }
-            _ => escape(rest)?,
-        };
-        // The escape must fit into one code unit.
-        if value >= 1 << bits {
-            return None;
-        }
-        units.push(value);
-        at += 1 + length;
-    }
-    Some(units)
 }
 
 #[cfg(test)]

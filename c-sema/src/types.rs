@@ -12,19 +12,25 @@ use cfa::ir::{FloatTy, IntTy};
 
 /// A C type after removal of typedefs and qualifiers; enumerations are integers.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) enum Type {
+pub enum Type {
+    /// `void`.
     Void,
+    /// `_Bool`.
     Bool,
+    /// An integer type of up to 64 bits.
     Int(IntTy),
     /// A floating-point type with its size and alignment.
     Float(u64, u64),
+    /// `__int128`.
     Int128 {
+        /// Whether it is signed.
         signed: bool,
     },
     /// A complex type, with the real type of its parts.
     Complex(Rc<Type>),
     /// A vector of GNU C, with the number of its elements.
     Vector(Rc<Type>, u64),
+    /// A pointer, with the type of its target.
     Pointer(Rc<Type>),
     /// An array, with its length if complete.
     Array(Rc<Type>, Option<u64>),
@@ -33,6 +39,7 @@ pub(crate) enum Type {
     Vla(Rc<Type>, ExprId),
     /// Index in the table of structures and unions.
     Record(usize),
+    /// A function.
     Function(Rc<FunctionType>),
     /// `va_list`: the address of the next variable argument in the array of its call.
     VaList,
@@ -40,24 +47,30 @@ pub(crate) enum Type {
     Unknown(&'static str),
 }
 
+/// The type of a function.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct FunctionType {
-    pub(crate) ret: Type,
-    pub(crate) params: Vec<Type>,
+pub struct FunctionType {
+    /// The result type.
+    pub ret: Type,
+    /// The parameter types, after the adjustment of arrays and functions.
+    pub params: Vec<Type>,
     /// Whether the function has no prototype: `f()`.
-    pub(crate) unspecified: bool,
-    pub(crate) variadic: bool,
+    pub unspecified: bool,
+    /// Whether the parameters end with `...`.
+    pub variadic: bool,
 }
 
-pub(crate) const fn int(bits: u32, signed: bool) -> Type {
+/// The integer type of this width and signedness.
+pub const fn int(bits: u32, signed: bool) -> Type {
     if bits == 128 { Type::Int128 { signed } } else { Type::Int(IntTy { bits, signed }) }
 }
 
 impl Type {
-    pub(crate) const INT: Type = Type::Int(IntTy::INT);
+    /// `int`.
+    pub const INT: Type = Type::Int(IntTy::INT);
 
     /// The type of the variable that holds such a value.
-    pub(crate) fn storage(&self, machine: MachineModel) -> Option<IntTy> {
+    pub fn storage(&self, machine: MachineModel) -> Option<IntTy> {
         match self {
             Type::Bool => Some(IntTy { bits: 8, signed: false }),
             Type::Int(ty) => Some(*ty),
@@ -69,7 +82,7 @@ impl Type {
     }
 
     /// The type after the conversion of arrays and functions to pointers (C11 6.3.2.1).
-    pub(crate) fn decayed(&self) -> Type {
+    pub fn decayed(&self) -> Type {
         match self {
             Type::Array(element, _) | Type::Vla(element, _) => Type::Pointer(element.clone()),
             Type::Function(_) => Type::Pointer(self.clone().into()),
@@ -78,19 +91,20 @@ impl Type {
     }
 
     /// The type without its outer array derivations.
-    pub(crate) fn innermost_element(&self) -> &Type {
+    pub fn innermost_element(&self) -> &Type {
         match self {
             Type::Array(element, _) | Type::Vla(element, _) => element.innermost_element(),
             ty => ty,
         }
     }
 
-    pub(crate) fn is_float(&self) -> bool {
+    /// Whether this is a real floating type.
+    pub fn is_float(&self) -> bool {
         matches!(self, Type::Float(..))
     }
 
     /// The width, of up to 128 bits, and the signedness of an integer type.
-    pub(crate) fn integer(&self) -> Option<IntTy> {
+    pub fn integer(&self) -> Option<IntTy> {
         match *self {
             Type::Bool => Some(IntTy { bits: 8, signed: false }),
             Type::Int(ty) => Some(ty),
@@ -99,17 +113,18 @@ impl Type {
         }
     }
 
-    pub(crate) fn is_signed(&self) -> bool {
+    /// Whether this is a signed integer type.
+    pub fn is_signed(&self) -> bool {
         self.integer().is_some_and(|ty| ty.signed)
     }
 
     /// Whether this is an integer type or a real floating type.
-    pub(crate) fn is_real(&self) -> bool {
+    pub fn is_real(&self) -> bool {
         self.is_float() || self.integer().is_some()
     }
 
     /// Whether this is an arithmetic or vector type that is stored like a structure of words.
-    pub(crate) fn is_multiword(&self) -> bool {
+    pub fn is_multiword(&self) -> bool {
         matches!(
             self,
             Type::Int128 { .. } | Type::Float(10.., _) | Type::Complex(_) | Type::Vector(..)
@@ -117,7 +132,7 @@ impl Type {
     }
 
     /// The type and number of the elements of a complex or vector type.
-    pub(crate) fn elements(&self) -> Option<(&Type, u64)> {
+    pub fn elements(&self) -> Option<(&Type, u64)> {
         match self {
             Type::Complex(element) => Some((element, 2)),
             Type::Vector(element, count) => Some((element, *count)),
@@ -125,7 +140,8 @@ impl Type {
         }
     }
 
-    pub(crate) fn long_double(machine: MachineModel) -> Type {
+    /// `long double`.
+    pub fn long_double(machine: MachineModel) -> Type {
         match machine {
             MachineModel::Ilp32 => Type::Float(12, 4),
             MachineModel::Lp64 => Type::Float(16, 16),
@@ -133,7 +149,7 @@ impl Type {
     }
 
     /// The format of `float` and `double`; the CFA has none for `long double`.
-    pub(crate) fn format(&self) -> Option<FloatTy> {
+    pub fn format(&self) -> Option<FloatTy> {
         match self {
             Type::Float(4, _) => Some(FloatTy::F32),
             Type::Float(8, _) => Some(FloatTy::F64),
@@ -142,7 +158,7 @@ impl Type {
     }
 
     /// The C type of a floating-point format.
-    pub(crate) fn of_format(format: FloatTy, machine: MachineModel) -> Type {
+    pub fn of_format(format: FloatTy, machine: MachineModel) -> Type {
         match (format, machine) {
             (FloatTy::F32, _) => Type::Float(4, 4),
             (FloatTy::F64, MachineModel::Ilp32) => Type::Float(8, 4),
@@ -151,7 +167,7 @@ impl Type {
     }
 
     /// Whether the type is derived from a variable-length array.
-    pub(crate) fn is_variably_modified(&self) -> bool {
+    pub fn is_variably_modified(&self) -> bool {
         match self {
             Type::Vla(..) => true,
             Type::Array(inner, _) | Type::Pointer(inner) => inner.is_variably_modified(),
@@ -159,12 +175,13 @@ impl Type {
         }
     }
 
-    pub(crate) fn is_pointer_like(&self) -> bool {
+    /// Whether this is a pointer or decays to one.
+    pub fn is_pointer_like(&self) -> bool {
         matches!(self, Type::Pointer(_) | Type::Array(..) | Type::Vla(..) | Type::Function(_))
     }
 
     /// Describes the type for diagnostics.
-    pub(crate) fn describe(&self) -> &'static str {
+    pub fn describe(&self) -> &'static str {
         match self {
             Type::Void => "void value",
             Type::Bool | Type::Int(_) => "integer value",
@@ -184,13 +201,13 @@ impl Type {
 }
 
 /// The integer promotions (C11 6.3.1.1).
-pub(crate) fn promote(ty: IntTy) -> IntTy {
+pub fn promote(ty: IntTy) -> IntTy {
     if ty.bits < 32 { IntTy::INT } else { ty }
 }
 
 /// The common type of the usual arithmetic conversions (C11 6.3.1.8). Types of equal width and
 /// signedness, such as `long` and `long long` on LP64, behave alike, so ranks are widths.
-pub(crate) fn common(left: IntTy, right: IntTy) -> IntTy {
+pub fn common(left: IntTy, right: IntTy) -> IntTy {
     let (left, right) = (promote(left), promote(right));
     if left.bits == right.bits {
         IntTy { bits: left.bits, signed: left.signed && right.signed }
@@ -203,7 +220,7 @@ pub(crate) fn common(left: IntTy, right: IntTy) -> IntTy {
 
 /// The usual arithmetic conversions for all arithmetic and vector types. Returns `None` for other
 /// types, and where GNU C does not document the result.
-pub(crate) fn common_arithmetic(left: &Type, right: &Type) -> Option<Type> {
+pub fn common_arithmetic(left: &Type, right: &Type) -> Option<Type> {
     Some(match (left, right) {
         _ if left == right && left.is_multiword() => left.clone(),
         (vector @ Type::Vector(..), other) | (other, vector @ Type::Vector(..)) => {
@@ -227,7 +244,7 @@ pub(crate) fn common_arithmetic(left: &Type, right: &Type) -> Option<Type> {
 }
 
 /// The type of an integer made of keywords such as `unsigned long`; `words` may come in any order.
-pub(crate) fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type> {
+pub fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type> {
     let count = |word: &str| words.iter().filter(|w| **w == word).count();
     let has = |word: &str| count(word) > 0;
     let signed = !has("unsigned");
@@ -268,7 +285,7 @@ pub(crate) fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type
 }
 
 /// Builtin type names, which a typedef may override.
-pub(crate) fn named_type(name: &str, machine: MachineModel) -> Option<Type> {
+pub fn named_type(name: &str, machine: MachineModel) -> Option<Type> {
     let long = machine.long_bits();
     Some(match name {
         "bool" => Type::Bool,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The tree of `lang-c` in the notation of [`cfa_c::syntax`].
+//! The tree of `lang-c` in the notation of [`c_syntax::notation`].
 
 use lang_c::ast::{
     ArraySize, BinaryOperator, BlockItem, Declaration, DeclarationSpecifier, Declarator,

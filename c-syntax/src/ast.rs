@@ -3,26 +3,27 @@
 //! literals are unsigned, else-if chains and comma lists are flattened, and identifiers borrow from
 //! the source.
 
+#![expect(missing_docs, reason = "the names are those of the C grammar")]
+
 use rustc_hash::FxHashMap;
 
 use crate::annotations::{Annotation, Hook};
 use crate::attributes::LayoutAttribute;
 use crate::error::ParseError;
-use crate::qualifiers::Qualifiers;
 
 /// Index of an expression in [`Ast::exprs`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct ExprRef(pub(crate) u32);
+pub struct ExprRef(pub u32);
 
 /// Index of a statement in [`Ast::stmts`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct StmtRef(pub(crate) u32);
+pub struct StmtRef(pub u32);
 
 /// A half-open range of byte offsets in the source.
-pub(crate) type Range = (u32, u32);
+pub type Range = (u32, u32);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Unary {
+pub enum Unary {
     Plus,
     Neg,
     BitNot,
@@ -32,7 +33,7 @@ pub(crate) enum Unary {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Binary {
+pub enum Binary {
     Add,
     Sub,
     Mul,
@@ -54,13 +55,13 @@ pub(crate) enum Binary {
 }
 
 impl Binary {
-    pub(crate) fn is_comparison(self) -> bool {
+    pub fn is_comparison(self) -> bool {
         matches!(self, Self::Lt | Self::Le | Self::Gt | Self::Ge | Self::Eq | Self::Ne)
     }
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum Expr<'a> {
+pub enum Expr<'a> {
     /// A numeric literal, without a sign.
     Number(&'a str),
     Char(&'a str),
@@ -108,44 +109,52 @@ pub(crate) enum Expr<'a> {
 
 /// GNU inline assembly without labels. Operands are paired with their constraints.
 #[derive(Clone, Debug)]
-pub(crate) struct Assembly<'a> {
-    pub(crate) template: String,
-    pub(crate) outputs: Vec<(&'a str, ExprRef)>,
-    pub(crate) inputs: Vec<(&'a str, ExprRef)>,
-    pub(crate) clobbers_memory: bool,
+pub struct Assembly<'a> {
+    pub template: String,
+    pub outputs: Vec<(&'a str, ExprRef)>,
+    pub inputs: Vec<(&'a str, ExprRef)>,
+    pub clobbers_memory: bool,
 }
 
 /// An item of an initialiser list, with its designators.
 #[derive(Clone, Debug)]
-pub(crate) struct InitItem<'a> {
-    pub(crate) path: Vec<Designator<'a>>,
-    pub(crate) value: ExprRef,
+pub struct InitItem<'a> {
+    pub path: Vec<Designator<'a>>,
+    pub value: ExprRef,
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Designator<'a> {
+pub enum Designator<'a> {
     Field(&'a str),
     /// `[a]`, or GNU's `[a ... b]`.
     Index(ExprRef, Option<ExprRef>),
 }
 
+/// The type qualifiers (C17 6.7.3) other than `restrict`.
+#[derive(Clone, Copy, PartialEq, Default, Debug)]
+pub struct Qualifiers {
+    pub constant: bool,
+    pub volatile: bool,
+    pub atomic: bool,
+}
+
 /// The alignment that `aligned` or `_Alignas` requests.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Alignment {
+pub enum Alignment {
     Bytes(u64),
     Operand(ExprRef),
 }
 
 /// A type name as in a cast.
 #[derive(Clone, Debug)]
-pub(crate) struct TypeName<'a> {
-    pub(crate) spec: TypeSpec<'a>,
-    pub(crate) declarator: Declarator<'a>,
-    pub(crate) range: Range,
+pub struct TypeName<'a> {
+    pub spec: TypeSpec<'a>,
+    pub declarator: Declarator<'a>,
+    pub range: Range,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum TypeSpec<'a> {
+pub enum TypeSpec<'a> {
     /// Keywords such as `unsigned long`, in source order.
     Words(Vec<&'a str>),
     /// A typedef name or a builtin type name.
@@ -180,34 +189,34 @@ pub(crate) enum TypeSpec<'a> {
 }
 
 impl TypeSpec<'_> {
-    pub(crate) fn unqualified(&self) -> &Self {
+    pub fn unqualified(&self) -> &Self {
         if let TypeSpec::Qualified(spec, _) = self { spec.unqualified() } else { self }
     }
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Field<'a> {
-    pub(crate) spec: TypeSpec<'a>,
+pub struct Field<'a> {
+    pub spec: TypeSpec<'a>,
     /// Declarators with the widths of bit-fields; a field without one is an anonymous record.
-    pub(crate) declarators: Vec<(Declarator<'a>, Option<ExprRef>)>,
+    pub declarators: Vec<(Declarator<'a>, Option<ExprRef>)>,
     /// The layout attributes of each declarator; a single entry if there is no declarator.
-    pub(crate) attributes: Vec<LayoutAttribute>,
+    pub attributes: Vec<LayoutAttribute>,
     /// The operands of `_Alignas`; a type `T` appears as `_Alignof(T)`.
-    pub(crate) alignas: Vec<ExprRef>,
+    pub alignas: Vec<ExprRef>,
     /// Whether no attribute changes its layout.
-    pub(crate) plain: bool,
+    pub plain: bool,
 }
 
 impl Field<'_> {
     /// Whether a member has an explicit alignment.
-    pub(crate) fn is_aligned(&self) -> bool {
+    pub fn is_aligned(&self) -> bool {
         !self.alignas.is_empty()
             || self.attributes.iter().any(|attribute| attribute.aligned.is_some())
     }
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum Declarator<'a> {
+pub enum Declarator<'a> {
     Name(&'a str, Range),
     Abstract,
     Pointer(Box<Declarator<'a>>, Qualifiers),
@@ -217,7 +226,7 @@ pub(crate) enum Declarator<'a> {
 
 impl<'a> Declarator<'a> {
     /// The declared name.
-    pub(crate) fn name(&self) -> Option<(&'a str, Range)> {
+    pub fn name(&self) -> Option<(&'a str, Range)> {
         match self {
             Declarator::Name(name, range) => Some((name, *range)),
             Declarator::Abstract => None,
@@ -227,8 +236,20 @@ impl<'a> Declarator<'a> {
         }
     }
 
+    /// The parameters of the declared function.
+    pub fn params(&self) -> Option<&[Param<'a>]> {
+        match self {
+            Declarator::Function(inner, params, _) => match inner.as_ref() {
+                Declarator::Name(..) => Some(params),
+                inner => inner.params(),
+            },
+            Declarator::Pointer(inner, _) | Declarator::Array(inner, _) => inner.params(),
+            Declarator::Name(..) | Declarator::Abstract => None,
+        }
+    }
+
     /// Whether some array in it has a length.
-    pub(crate) fn has_length(&self) -> bool {
+    pub fn has_length(&self) -> bool {
         match self {
             Declarator::Name(..) | Declarator::Abstract => false,
             Declarator::Array(_, Some(_)) => true,
@@ -239,7 +260,7 @@ impl<'a> Declarator<'a> {
     }
 
     /// Whether this declares a function, as opposed to a function pointer or an array.
-    pub(crate) fn is_function(&self) -> bool {
+    pub fn is_function(&self) -> bool {
         match self {
             Declarator::Name(..) | Declarator::Abstract => false,
             Declarator::Function(inner, ..) if matches!(**inner, Declarator::Name(..)) => true,
@@ -251,13 +272,13 @@ impl<'a> Declarator<'a> {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Param<'a> {
-    pub(crate) spec: TypeSpec<'a>,
-    pub(crate) declarator: Declarator<'a>,
+pub struct Param<'a> {
+    pub spec: TypeSpec<'a>,
+    pub declarator: Declarator<'a>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Storage {
+pub enum Storage {
     None,
     Static,
     Extern,
@@ -265,21 +286,21 @@ pub(crate) enum Storage {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Decl<'a> {
-    pub(crate) storage: Storage,
-    pub(crate) spec: TypeSpec<'a>,
+pub struct Decl<'a> {
+    pub storage: Storage,
+    pub spec: TypeSpec<'a>,
     /// Declarators with their initialisers.
-    pub(crate) items: Vec<(Declarator<'a>, Option<ExprRef>, Range)>,
+    pub items: Vec<(Declarator<'a>, Option<ExprRef>, Range)>,
 }
 
 /// The constant of a case label, or both bounds of a case range `a ... b`.
-pub(crate) type CaseLabel = (ExprRef, Option<ExprRef>);
+pub type CaseLabel = (ExprRef, Option<ExprRef>);
 
 /// A label and the offset of the block that it is local to; 0 for function scope.
-pub(crate) type LabelName<'a> = (&'a str, u32);
+pub type LabelName<'a> = (&'a str, u32);
 
 #[derive(Clone, Debug)]
-pub(crate) enum Stmt<'a> {
+pub enum Stmt<'a> {
     Empty,
     Expr(ExprRef),
     Decl(Box<Decl<'a>>),
@@ -308,7 +329,7 @@ pub(crate) enum Stmt<'a> {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum Item<'a> {
+pub enum Item<'a> {
     Decl(Decl<'a>),
     Function {
         storage: Storage,
@@ -320,33 +341,33 @@ pub(crate) enum Item<'a> {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Ast<'a> {
-    pub(crate) exprs: Vec<(Expr<'a>, Range)>,
+pub struct Ast<'a> {
+    pub exprs: Vec<(Expr<'a>, Range)>,
     /// The source ranges of static assertions.
-    pub(crate) static_asserts: Vec<Range>,
-    pub(crate) stmts: Vec<(Stmt<'a>, Range)>,
-    pub(crate) items: Vec<Item<'a>>,
+    pub static_asserts: Vec<Range>,
+    pub stmts: Vec<(Stmt<'a>, Range)>,
+    pub items: Vec<Item<'a>>,
     /// The symbol annotations, by offset.
-    pub(crate) links: Vec<(u32, Annotation)>,
+    pub links: Vec<(u32, Annotation)>,
     /// The annotations of declarators, by the offset of the declared name.
-    pub(crate) annotations: FxHashMap<u32, Vec<Annotation>>,
+    pub annotations: FxHashMap<u32, Vec<Annotation>>,
     /// The requested alignments of objects, by the offset of the declared name.
-    pub(crate) alignments: FxHashMap<u32, Vec<Alignment>>,
+    pub alignments: FxHashMap<u32, Vec<Alignment>>,
     /// The constructors and destructors.
-    pub(crate) hooks: Vec<(&'a str, Hook)>,
+    pub hooks: Vec<(&'a str, Hook)>,
     /// The call `f(&x)` of each `cleanup(f)`, by the offset of the declared name `x`.
-    pub(crate) cleanups: FxHashMap<u32, ExprRef>,
+    pub cleanups: FxHashMap<u32, ExprRef>,
     /// The syntax errors in function bodies, which have been left empty.
-    pub(crate) errors: Vec<ParseError>,
+    pub errors: Vec<ParseError>,
 }
 
 impl<'a> Ast<'a> {
-    pub(crate) fn expr(&self, at: ExprRef) -> &Expr<'a> {
+    pub fn expr(&self, at: ExprRef) -> &Expr<'a> {
         &self.exprs[at.0 as usize].0
     }
 
     /// The callee names and arguments of all direct calls.
-    pub(crate) fn calls_by_name(&self) -> impl Iterator<Item = (&'a str, &[ExprRef])> {
+    pub fn calls_by_name(&self) -> impl Iterator<Item = (&'a str, &[ExprRef])> {
         self.exprs.iter().filter_map(|(expr, _)| match expr {
             Expr::Call(callee, args) => match self.expr(*callee) {
                 Expr::Ident(name) => Some((*name, &args[..])),
@@ -356,15 +377,15 @@ impl<'a> Ast<'a> {
         })
     }
 
-    pub(crate) fn expr_range(&self, at: ExprRef) -> Range {
+    pub fn expr_range(&self, at: ExprRef) -> Range {
         self.exprs[at.0 as usize].1
     }
 
-    pub(crate) fn stmt(&self, at: StmtRef) -> &Stmt<'a> {
+    pub fn stmt(&self, at: StmtRef) -> &Stmt<'a> {
         &self.stmts[at.0 as usize].0
     }
 
-    pub(crate) fn stmt_range(&self, at: StmtRef) -> Range {
+    pub fn stmt_range(&self, at: StmtRef) -> Range {
         self.stmts[at.0 as usize].1
     }
 }

@@ -51,7 +51,7 @@ fn difference(source: &str) -> Result<Option<(String, String)>, String> {
     let parsed = lang_c::driver::parse_preprocessed(&config, text.clone())
         .map_err(|error| error.to_string())?;
     let other = notation::Writer { text: &text }.unit(&parsed.unit);
-    let own = cfa_c::syntax(&Source { name: "t.c".into(), text: text.clone() });
+    let own = c_syntax::notation(&Source { name: "t.c".into(), text: text.clone() });
     let own = own.unwrap_or_else(|error| panic!("only lang-c reads it: {error}\n{source}"));
     let mut pairs = own.iter().zip(&other);
     if let Some((a, b)) = pairs.find(|(a, b)| a != b) {
@@ -94,7 +94,7 @@ fn programs_of_the_repository() {
     for file in files.map(|file| file.expect("the folder is readable").path()) {
         if file.extension().is_some_and(|extension| extension == "c") {
             let text = std::fs::read_to_string(file).expect("examples are readable");
-            if !cfa_c::needs_preprocessor(&text) {
+            if !c_syntax::needs_preprocessor(&text) {
                 agree(&text);
             }
         }
@@ -117,7 +117,7 @@ fn programs_of_a_collection() {
         } else if path.extension().is_some_and(|extension| extension == "c" || extension == "i") {
             let text = String::from_utf8_lossy(&std::fs::read(&path).expect("files are readable"))
                 .into_owned();
-            if cfa_c::syntax(&Source { name: String::new(), text: text.clone() }).is_err() {
+            if c_syntax::notation(&Source { name: String::new(), text: text.clone() }).is_err() {
                 continue;
             }
             match difference(&text) {
@@ -184,7 +184,7 @@ proptest! {
         let statements: String = exprs.iter().map(|expr| format!("a = ({expr}); ")).collect();
         let text = format!("typedef int T; typedef char byte; int f(); int main(void) {{ int a, b, *p; {statements} }}");
         // Not all of them are C; the parsers need not be equally strict.
-        if cfa_c::syntax(&Source { name: String::new(), text: text.clone() }).is_ok() && let Ok(Some((own, other))) = difference(&text) {
+        if c_syntax::notation(&Source { name: String::new(), text: text.clone() }).is_ok() && let Ok(Some((own, other))) = difference(&text) {
             prop_assert!(false, "{text}\nown:    {own}\nlang-c: {other}");
         }
     }

@@ -17,8 +17,7 @@ use cfa::location::{LineTable, Location};
 use cfa::{Options, Source};
 
 use self::outline::{Bytes, Declaration, Occurrences, Outline, extent};
-use crate::LoadError;
-use crate::grammar::Grammar;
+use crate::error::LoadError;
 use crate::tokens::tokenize;
 
 const MANGLED: &str = "__CPROVER_file_local_";
@@ -58,12 +57,17 @@ pub struct Substitutions {
 
 impl Substitutions {
     /// Applies all changes simultaneously and resolves mangled names. Returns the name that the
-    /// entry function has afterwards.
+    /// entry function has afterwards. An exported function never gets a name that `is_reserved`.
     ///
     /// # Errors
     ///
     /// Syntax errors, unknown or ambiguous names, and edits that would capture a name.
-    pub fn apply(&self, sources: &mut [Source], options: &Options) -> Result<String, LoadError> {
+    pub fn apply(
+        &self,
+        sources: &mut [Source],
+        options: &Options,
+        is_reserved: fn(&str) -> bool,
+    ) -> Result<String, LoadError> {
         let texts = sources.iter().map(|source| &source.text).chain([&options.entry]);
         let tokens = texts.filter(|text| text.contains(MANGLED)).flat_map(|text| tokenize(text));
         let mangled: BTreeSet<&str> =
@@ -71,7 +75,7 @@ impl Substitutions {
         if mangled.is_empty() && self.removed.is_empty() && self.replaced.is_empty() {
             return Ok(options.entry.clone());
         }
-        let mut editor = Editor::new(sources, options)?;
+        let mut editor = Editor::new(sources, options, is_reserved)?;
         self.removed.iter().try_for_each(|function| editor.remove(function))?;
         mangled.iter().try_for_each(|name| editor.resolve(name))?;
         self.replaced.iter().try_for_each(|(old, new)| editor.replace(old, new))?;
@@ -187,13 +191,17 @@ struct Editor<'a> {
     units: Vec<Unit<'a>>,
     /// The external names of static functions, by mangled name.
     exported: BTreeMap<String, String>,
+    is_reserved: fn(&str) -> bool,
 }
 
 impl<'a> Editor<'a> {
-    fn new(sources: &'a [Source], options: &Options) -> Result<Self, LoadError> {
-        let grammar = Grammar::new();
+    fn new(
+        sources: &'a [Source],
+        options: &Options,
+        is_reserved: fn(&str) -> bool,
+    ) -> Result<Self, LoadError> {
         let unit = |source: &'a Source| {
-            let ast = crate::read(&source.text, &grammar)
+            let ast = crate::parse(&source.text)
                 .map_err(|error| error.locate(source, options.line_markers))?;
             Ok(Unit {
                 source,
@@ -204,7 +212,7 @@ impl<'a> Editor<'a> {
             })
         };
         let units = sources.iter().map(unit).collect::<Result<_, LoadError>>()?;
-        Ok(Self { units, exported: BTreeMap::new() })
+        Ok(Self { units, exported: BTreeMap::new(), is_reserved })
     }
 
     /// The units that spell a name.
@@ -299,8 +307,7 @@ impl<'a> Editor<'a> {
             copies.iter().all(|copy| copy.unit != index)
                 && unit.outline.within(&(0..usize::MAX)).iter().any(|token| token.text == name)
         };
-        let is_taken =
-            crate::is_library_function(name) || self.units.iter().enumerate().any(mentions);
+        let is_taken = (self.is_reserved)(name) || self.units.iter().enumerate().any(mentions);
         let name = if is_taken { &mangled } else { name }.clone();
         for Match { unit, found, .. } in copies {
             self.units[*unit].externalise(found)?;

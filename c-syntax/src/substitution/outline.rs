@@ -4,7 +4,6 @@
 use std::ops::Range;
 
 use crate::ast::{self, Ast, Declarator, Expr, Item, Stmt, Storage, TypeSpec};
-use crate::lower::decl::params_of;
 use crate::tokens::{Token, tokenize};
 
 pub(super) type Bytes = Range<usize>;
@@ -64,7 +63,7 @@ pub(super) fn extent(token: &Token<'_>) -> Bytes {
 }
 
 fn arity(declarator: &Declarator<'_>) -> Option<usize> {
-    params_of(declarator).map(<[_]>::len).filter(|count| *count > 0)
+    declarator.params().map(<[_]>::len).filter(|count| *count > 0)
 }
 
 impl<'a> Outline<'a> {
@@ -97,7 +96,7 @@ impl<'a> Outline<'a> {
                 }
                 Item::Function { storage, declarator, body, .. } => {
                     let body = bytes(self.ast.stmts[body.0 as usize].1);
-                    let params = params_of(declarator).into_iter().flatten();
+                    let params = declarator.params().into_iter().flatten();
                     let params = params.filter_map(|param| named(&param.declarator));
                     found.shadowed.extend(params.map(|name| name.start..body.end));
                     declare(declarator, *storage, false, Some(body));

@@ -18,37 +18,41 @@ use cfa::{Options, Source};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
-use crate::ast::{Ast, Expr, Range};
-use crate::error::LoadError;
+use c_syntax::ast::{Ast, Expr, Range};
+use c_syntax::error::LoadError;
 
 use unit::{Entry, Unit};
 
 /// The identity of an object or function with linkage.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct SymbolKey<'a> {
-    pub(crate) name: &'a str,
+pub struct SymbolKey<'a> {
+    /// The name in the object file.
+    pub name: &'a str,
     /// The unit that the symbol is local to; `None` for external linkage.
-    pub(crate) unit: Option<usize>,
+    pub unit: Option<usize>,
 }
 
 /// An object or function with linkage.
-pub(crate) struct Symbol<'a> {
-    pub(crate) is_function: bool,
+pub struct Symbol<'a> {
+    /// Whether it is a function rather than an object.
+    pub is_function: bool,
     /// The prevailing definition; `None` if the program does not define the symbol.
-    pub(crate) definition: Option<Definition<'a>>,
-    pub(crate) noreturn: bool,
+    pub definition: Option<Definition<'a>>,
+    /// Whether some unit declares that it does not return.
+    pub noreturn: bool,
     /// Whether some unit declares it weak.
-    pub(crate) weak: bool,
+    pub weak: bool,
 }
 
+/// A definition of an object or function.
 #[derive(Clone, Copy)]
-pub(crate) struct Definition<'a> {
+pub struct Definition<'a> {
     /// The name in the source, which an assembler label makes differ from that of the symbol.
-    pub(crate) identifier: &'a str,
+    pub identifier: &'a str,
     /// The location of the identifier.
-    pub(crate) span: Span,
+    pub span: Span,
     /// The target of an `alias` attribute.
-    pub(crate) alias: Option<&'a str>,
+    pub alias: Option<&'a str>,
     strength: Strength,
     /// The initialiser, or parameters and body; `None` for a tentative definition.
     body: Option<Range>,
@@ -79,7 +83,7 @@ enum ConflictKind {
 
 /// The resolved symbols of a program.
 #[derive(Default)]
-pub(crate) struct Symbols<'a> {
+pub struct Symbols<'a> {
     symbols: IndexMap<SymbolKey<'a>, Symbol<'a>, FxBuildHasher>,
     units: Vec<Unit<'a>>,
     /// The identifiers in the expressions of each unit, regardless of scope.
@@ -97,7 +101,7 @@ impl<'a> Symbols<'a> {
     /// # Errors
     ///
     /// Conflicting definitions or declarations, and a missing or ambiguous entry function.
-    pub(crate) fn resolve(
+    pub fn resolve(
         sources: &'a [Source],
         asts: &[Ast<'a>],
         options: &Options,
@@ -253,13 +257,13 @@ impl<'a> Symbols<'a> {
     }
 
     /// The identifier in the definition of the entry function.
-    pub(crate) fn entry(&self) -> Span {
+    pub fn entry(&self) -> Span {
         self.entry.expect("`resolve` requires an entry function")
     }
 
     /// The symbol that an identifier with linkage denotes in a unit. Undeclared identifiers and
     /// those of library models are external.
-    pub(crate) fn key<'n>(&self, file: usize, name: &'n str) -> SymbolKey<'n>
+    pub fn key<'n>(&self, file: usize, name: &'n str) -> SymbolKey<'n>
     where
         'a: 'n,
     {
@@ -267,18 +271,19 @@ impl<'a> Symbols<'a> {
         keys.get(&(file, name)).copied().unwrap_or(SymbolKey { name, unit: None })
     }
 
-    pub(crate) fn get<'s>(&'s self, key: SymbolKey<'s>) -> Option<&'s Symbol<'a>> {
+    /// The symbol with this identity, if the program declares it.
+    pub fn get<'s>(&'s self, key: SymbolKey<'s>) -> Option<&'s Symbol<'a>> {
         let symbols: &IndexMap<SymbolKey<'s>, _, _> = &self.symbols;
         symbols.get(&key)
     }
 
     /// The symbol with external linkage of this name, if the program declares it.
-    pub(crate) fn external<'s>(&'s self, name: &'s str) -> Option<&'s Symbol<'a>> {
+    pub fn external<'s>(&'s self, name: &'s str) -> Option<&'s Symbol<'a>> {
         self.get(SymbolKey { name, unit: None })
     }
 
     /// All symbols with external linkage, in a deterministic order.
-    pub(crate) fn externals(&self) -> impl Iterator<Item = (&'a str, &Symbol<'a>)> {
+    pub fn externals(&self) -> impl Iterator<Item = (&'a str, &Symbol<'a>)> {
         self.symbols
             .iter()
             .filter(|(key, _)| key.unit.is_none())
@@ -286,32 +291,22 @@ impl<'a> Symbols<'a> {
     }
 
     /// Whether the program defines the external symbol of this name.
-    pub(crate) fn defines(&self, name: &str) -> bool {
+    pub fn defines(&self, name: &str) -> bool {
         self.external(name).is_some_and(|symbol| symbol.definition.is_some())
     }
 
     /// The program's definition of what an identifier with linkage denotes in a unit.
-    pub(crate) fn definition(&self, file: usize, name: &str) -> Option<Definition<'a>> {
+    pub fn definition(&self, file: usize, name: &str) -> Option<Definition<'a>> {
         self.get(self.key(file, name))?.definition
     }
 
     /// The assembler label of an identifier in a unit.
-    pub(crate) fn label(&self, file: usize, name: &str) -> Option<&'a str> {
+    pub fn label(&self, file: usize, name: &str) -> Option<&'a str> {
         self.units.get(file)?.get(name)?.label
     }
 
-    /// Whether an assembler label turns a library function into another function, or vice versa.
-    pub(crate) fn is_redirected(&self, file: usize, name: &str) -> bool {
-        self.label(file, name).is_some_and(|label| {
-            // System headers redirect to reserved names and to large-file variants.
-            let is_variant = [name, label].iter().any(|name| name.starts_with("__"))
-                || label.replace("64", "") == name.replace("64", "");
-            !is_variant && [name, label].into_iter().any(crate::is_library_function)
-        })
-    }
-
     /// Whether every unit that may refer to an external symbol declares it weak.
-    pub(crate) fn has_only_weak_references(&self, name: &str) -> bool {
+    pub fn has_only_weak_references(&self, name: &str) -> bool {
         self.units.iter().zip(&self.used).all(|(unit, used)| {
             !used.contains(name)
                 || unit
@@ -322,7 +317,7 @@ impl<'a> Symbols<'a> {
 
     /// Whether a unit has an inline definition that may differ from the external one that is
     /// called.
-    pub(crate) fn has_divergent_inline(&self, file: usize, name: &str) -> bool {
+    pub fn has_divergent_inline(&self, file: usize, name: &str) -> bool {
         self.divergent.contains(&(file, name))
     }
 }

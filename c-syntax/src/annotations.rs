@@ -2,12 +2,13 @@
 //! Attributes, assembler labels and pragmas that affect symbols or run code without a call.
 
 use crate::ast::Range;
-use crate::literals::end_of_string;
+use crate::strings::end_of_string;
 use crate::text::{identifier_at, without_comments};
 
-/// An annotation. `syntax` attaches those of declarations to their declarators.
+/// An annotation. Those of declarations are attached to their declarators.
+#[expect(missing_docs, reason = "the names are those of the attributes")]
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Annotation {
+pub enum Annotation {
     /// `int f(void) __attribute__((alias("g")));`, with the location of `g`.
     Alias(Range),
     /// `int f(void) __asm__("g");`, with the location of `g`.
@@ -30,9 +31,11 @@ pub(crate) enum Annotation {
 
 /// The attribute `constructor` or `destructor`.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Hook {
-    pub(crate) at_exit: bool,
-    pub(crate) priority: u64,
+pub struct Hook {
+    /// Whether it is a destructor.
+    pub at_exit: bool,
+    /// Constructors run in ascending order of it, destructors in descending order.
+    pub priority: u64,
 }
 
 /// Unsupported attributes that implicitly change the program's behaviour.

@@ -5,10 +5,9 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::annotations::Annotation;
-use crate::ast::{Ast, Decl, Declarator, Expr, Item, Range, Stmt, Storage};
-use crate::library;
 use crate::symbols::{SymbolKey, Symbols};
+use c_syntax::annotations::Annotation;
+use c_syntax::ast::{Ast, Decl, Declarator, Expr, Item, Range, Stmt, Storage};
 
 /// A function body or the initialiser of an object.
 struct Section<'a> {
@@ -20,11 +19,12 @@ struct Section<'a> {
     is_entry: bool,
 }
 
-/// Reduces unreachable functions to declarations and removes unreachable initialised objects.
-pub(crate) fn prune<'a>(asts: &mut [Ast<'a>], symbols: &Symbols<'a>) {
+/// Reduces unreachable functions to declarations and removes unreachable initialised objects. The
+/// external symbols `roots` count as reachable.
+pub fn prune<'a>(asts: &mut [Ast<'a>], symbols: &Symbols<'a>, roots: &[&'a str]) {
     let mut all: Vec<_> =
         asts.iter().enumerate().map(|(file, ast)| sections(file, ast, symbols)).collect();
-    let live = live_symbols(asts, &all, symbols);
+    let live = live_symbols(asts, &all, symbols, roots);
     let objects: FxHashSet<_> = all
         .iter()
         .flatten()
@@ -99,9 +99,10 @@ fn live_symbols<'a>(
     asts: &[Ast<'a>],
     sections: &[Vec<Section<'a>>],
     symbols: &Symbols<'a>,
+    roots: &[&'a str],
 ) -> FxHashSet<SymbolKey<'a>> {
     let mut worklist: Vec<SymbolKey<'a>> =
-        library::imports().map(|name| SymbolKey { name, unit: None }).collect();
+        roots.iter().map(|name| SymbolKey { name, unit: None }).collect();
     let mut references: FxHashMap<_, Vec<_>> = FxHashMap::default();
     for (file, (ast, sections)) in asts.iter().zip(sections).enumerate() {
         worklist.extend(sections.iter().filter(|one| one.is_entry).map(|one| one.symbol));

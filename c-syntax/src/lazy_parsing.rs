@@ -7,7 +7,7 @@ use cfa::Source;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::Range;
-use crate::{library, prepass};
+use crate::prepass;
 
 fn words(text: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
     text.split(|&c| !c.is_ascii_alphanumeric() && c != b'_').filter(|word| !word.is_empty())
@@ -19,8 +19,8 @@ fn declared_name(text: &[u8]) -> &[u8] {
     words(&text[..end]).next_back().unwrap_or_default()
 }
 
-/// For each source, the bodies of the functions that no chain of names connects to the entry function.
-pub(crate) fn unused_bodies(sources: &[Source], entry: &str) -> Vec<Vec<Range>> {
+/// For each source, the bodies of the functions that no chain of names connects to one of `roots`.
+pub fn unused_bodies(sources: &[Source], roots: &[&str]) -> Vec<Vec<Range>> {
     let scans = Vec::from_iter(sources.iter().map(|source| prepass::scan(&source.text).ok()));
     let mut definitions: FxHashMap<&[u8], Vec<&[u8]>> = FxHashMap::default();
     let mut functions = vec![Vec::new(); sources.len()];
@@ -39,8 +39,8 @@ pub(crate) fn unused_bodies(sources: &[Source], entry: &str) -> Vec<Vec<Range>> 
             done = end as usize;
         }
     }
-    let mut open = Vec::from_iter(library::imports().map(str::as_bytes));
-    open.extend([entry.as_bytes(), b""]);
+    let mut open = Vec::from_iter(roots.iter().map(|name| name.as_bytes()));
+    open.push(b"");
     let mut used = FxHashSet::default();
     while let Some(name) = open.pop() {
         used.insert(name);
@@ -60,7 +60,7 @@ mod tests {
     fn calls_and_initialisers_are_followed() {
         let text = "int a(void) { return 1; } int b(void) { return 2; } void *table[] = { b };
             int main(void) { return !table[0]; } void *other = a;";
-        let unused = unused_bodies(&[Source { name: "a.c".into(), text: text.into() }], "main");
+        let unused = unused_bodies(&[Source { name: "a.c".into(), text: text.into() }], &["main"]);
         assert_eq!(unused, [[(12, 25)]]);
     }
 }

@@ -4,30 +4,26 @@
 
 use std::rc::Rc;
 
-use crate::ast::Declarator;
-
-#[derive(Clone, Copy, PartialEq, Default, Debug)]
-pub(crate) struct Qualifiers {
-    pub(crate) constant: bool,
-    pub(crate) volatile: bool,
-    pub(crate) atomic: bool,
-}
+use c_syntax::ast::{Declarator, Qualifiers};
 
 /// What distinguishes basic types that have the same representation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Rank {
+pub enum Rank {
     /// `void`, a standard floating type, a structure or a union.
     NonInteger,
     /// `char` without `signed` or `unsigned`.
     PlainChar,
     /// Any other integer type up to `int`.
     Int,
+    /// `long`.
     Long,
+    /// `long long`.
     LongLong,
 }
 
 impl Rank {
-    pub(crate) fn of_keywords(words: &[&str]) -> Self {
+    /// The rank of the type that the keywords spell.
+    pub fn of_keywords(words: &[&str]) -> Self {
         match words.iter().filter(|word| **word == "long").count() {
             _ if words.iter().any(|word| matches!(*word, "void" | "float" | "double")) => {
                 Self::NonInteger
@@ -42,11 +38,14 @@ impl Rank {
 
 /// The qualifiers of a type and of the types from which it is derived.
 #[derive(Clone, Debug)]
-pub(crate) enum Qualification {
+pub enum Qualification {
     /// The rank is absent for enumerations and for types that no declaration spells.
     Basic(Qualifiers, Option<Rank>),
+    /// A pointer, with its own qualifiers and its target.
     Pointer(Qualifiers, Rc<Qualification>),
+    /// An array, with its elements.
     Array(Rc<Qualification>),
+    /// A function, with its result.
     Function(Rc<Qualification>),
 }
 
@@ -58,7 +57,7 @@ impl Default for Qualification {
 
 impl Qualification {
     /// The top-level qualifiers; an array has those of its elements.
-    pub(crate) fn top(&self) -> Qualifiers {
+    pub fn top(&self) -> Qualifiers {
         match self {
             Self::Basic(own, _) | Self::Pointer(own, _) => *own,
             Self::Array(element) => element.top(),
@@ -67,7 +66,7 @@ impl Qualification {
     }
 
     /// Adds top-level qualifiers.
-    pub(crate) fn with(&self, more: Qualifiers) -> Self {
+    pub fn with(&self, more: Qualifiers) -> Self {
         let own = self.top();
         let all = Qualifiers {
             constant: own.constant || more.constant,
@@ -78,7 +77,7 @@ impl Qualification {
     }
 
     /// Replaces the top-level qualifiers.
-    pub(crate) fn with_only(&self, all: Qualifiers) -> Self {
+    pub fn with_only(&self, all: Qualifiers) -> Self {
         match self {
             Self::Basic(_, rank) => Self::Basic(all, *rank),
             Self::Pointer(_, target) => Self::Pointer(all, target.clone()),
@@ -88,7 +87,7 @@ impl Qualification {
     }
 
     /// Applies the derivations of a declarator.
-    pub(crate) fn derive(self, declarator: &Declarator<'_>) -> Self {
+    pub fn derive(self, declarator: &Declarator<'_>) -> Self {
         match declarator {
             Declarator::Name(..) | Declarator::Abstract => self,
             Declarator::Pointer(inner, own) => Self::Pointer(*own, self.into()).derive(inner),
@@ -97,12 +96,13 @@ impl Qualification {
         }
     }
 
-    pub(crate) fn pointer(self) -> Self {
+    /// An unqualified pointer to this type.
+    pub fn pointer(self) -> Self {
         Self::Pointer(Qualifiers::default(), self.into())
     }
 
     /// The result of a dereference.
-    pub(crate) fn target(&self) -> Self {
+    pub fn target(&self) -> Self {
         match self {
             Self::Basic(..) => Self::default(),
             Self::Pointer(_, target) | Self::Array(target) => (**target).clone(),
@@ -111,7 +111,7 @@ impl Qualification {
     }
 
     /// The result of lvalue conversion and decay (C17 6.3.2.1).
-    pub(crate) fn rvalue(&self) -> Self {
+    pub fn rvalue(&self) -> Self {
         if matches!(self, Self::Basic(..)) {
             self.with_only(Qualifiers::default())
         } else {
@@ -120,7 +120,7 @@ impl Qualification {
     }
 
     /// The result of pointer arithmetic or `?:` with two operands.
-    pub(crate) fn join(&self, other: &Self) -> Self {
+    pub fn join(&self, other: &Self) -> Self {
         match (self.target(), other.target()) {
             _ if matches!((self, other), (Self::Basic(..), Self::Basic(..))) => Self::default(),
             _ if matches!(self, Self::Basic(..)) => other.rvalue(),

@@ -3,7 +3,7 @@
 
 use crate::ast::{Assembly, Expr, ExprRef};
 use crate::error::ParseError;
-use crate::literals;
+use crate::strings;
 use crate::tree::Node;
 
 use super::{Builder, children};
@@ -15,7 +15,7 @@ impl<'a> Builder<'a, '_> {
             return Ok(Expr::Other("inline assembly that jumps to labels"));
         }
         let code = self.source_of(self.required(node, "assembly_code")?);
-        let Some((units, _)) = literals::string(code) else {
+        let Some((units, _)) = strings::string(code) else {
             return Ok(Expr::Other("inline assembly with unknown characters"));
         };
         let character = |unit| u8::try_from(unit).map_or('?', char::from);

@@ -11,34 +11,41 @@ use crate::types::Type;
 
 /// A structure or union.
 #[derive(Clone, Debug)]
-pub(crate) struct Record {
-    pub(crate) union: bool,
+pub struct Record {
+    /// Whether it is a union.
+    pub union: bool,
     /// `None` while the type is incomplete.
-    pub(crate) members: Option<Vec<Member>>,
+    pub members: Option<Vec<Member>>,
     /// `None` while the type is incomplete, and if the layout is unknown.
-    pub(crate) layout: Option<Layout>,
+    pub layout: Option<Layout>,
 }
 
 /// A member; an anonymous structure or union and an unnamed bit-field have no name.
 #[derive(Clone, Debug)]
-pub(crate) struct Member {
-    pub(crate) name: Option<String>,
-    pub(crate) ty: Type,
-    pub(crate) qualification: Qualification,
+pub struct Member {
+    /// The identifier.
+    pub name: Option<String>,
+    /// The declared type.
+    pub ty: Type,
+    /// The qualifiers of the type.
+    pub qualification: Qualification,
     /// The width of a bit-field.
-    pub(crate) width: Option<u32>,
+    pub width: Option<u32>,
     /// The offset in bits from the start of the record; 0 if the layout is unknown.
-    pub(crate) bit: u64,
+    pub bit: u64,
     /// Whether the member has the `packed` attribute.
-    pub(crate) packed: bool,
+    pub packed: bool,
     /// The minimum alignment in bytes, as set by an attribute.
-    pub(crate) aligned: Option<u64>,
+    pub aligned: Option<u64>,
 }
 
+/// The size and alignments of a complete record.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub(crate) struct Layout {
-    pub(crate) size: u64,
-    pub(crate) align: u64,
+pub struct Layout {
+    /// The size in bytes, with padding.
+    pub size: u64,
+    /// The alignment as a member, in bytes.
+    pub align: u64,
     preferred: u64,
     /// Whether `aligned` or `_Alignas` applies to the record or something within it.
     user_aligned: bool,
@@ -47,15 +54,15 @@ pub(crate) struct Layout {
 /// The alignments of a type in bytes. They differ on i386, which aligns 8-byte scalars to 4 bytes
 /// within structures.
 #[derive(Clone, Copy)]
-pub(crate) struct Alignment {
+pub struct Alignment {
     /// The alignment as a member: `_Alignof`.
-    pub(crate) required: u64,
+    pub required: u64,
     /// The alignment as a complete object: `__alignof__`.
-    pub(crate) preferred: u64,
+    pub preferred: u64,
 }
 
 /// The alignments of a type as in gcc 11 and later; `atomic` refers to the elements of an array.
-pub(crate) fn alignment(
+pub fn alignment(
     ty: &Type,
     atomic: bool,
     records: &[Record],
@@ -89,19 +96,21 @@ fn has_scalar_mode(ty: &Type, records: &[Record]) -> bool {
 
 /// A scalar part of a type: a member, an array element, or the bytes of a small union.
 #[derive(Clone, Debug)]
-pub(crate) struct Leaf {
+pub struct Leaf {
     /// The offset in bytes.
-    pub(crate) offset: u64,
-    pub(crate) ty: IntTy,
-    pub(crate) float: Option<FloatTy>,
+    pub offset: u64,
+    /// The type of its storage.
+    pub ty: IntTy,
+    /// Its format, if it is a floating-point value.
+    pub float: Option<FloatTy>,
     /// The access path relative to the object: `.next`, `[2]`.
-    pub(crate) path: String,
+    pub path: String,
 }
 
 /// Assigns member offsets and returns the layout of a record, if known. `pack` caps the alignment
 /// of members without an explicit one; `least` is the record's minimum alignment. Both are in
 /// bytes.
-pub(crate) fn lay_out(
+pub fn lay_out(
     members: &mut [Member],
     union: bool,
     (pack, least): (Option<u64>, Option<u64>),
@@ -175,11 +184,7 @@ pub(crate) fn lay_out(
 }
 
 /// Size and alignment in bytes; `None` if unknown or not constant.
-pub(crate) fn size_align(
-    ty: &Type,
-    records: &[Record],
-    machine: MachineModel,
-) -> Option<(u64, u64)> {
+pub fn size_align(ty: &Type, records: &[Record], machine: MachineModel) -> Option<(u64, u64)> {
     Some(match ty {
         // GNU C: the size of void and of functions is 1.
         Type::Void | Type::Function(_) | Type::Bool => (1, 1),
@@ -237,7 +242,7 @@ fn has_array(ty: &Type, records: &[Record]) -> bool {
 
 /// The scalar leaves of a type in address order, covering everything but padding. Returns `None` if
 /// there are more than `limit` or one is opaque.
-pub(crate) fn leaves(
+pub fn leaves(
     ty: &Type,
     records: &[Record],
     machine: MachineModel,
@@ -250,7 +255,7 @@ pub(crate) fn leaves(
 
 /// The leaves of a record that is eligible for scalar replacement: it has no arrays and only small
 /// unions.
-pub(crate) fn split(ty: &Type, records: &[Record], machine: MachineModel) -> Option<Vec<Leaf>> {
+pub fn split(ty: &Type, records: &[Record], machine: MachineModel) -> Option<Vec<Leaf>> {
     if !(matches!(ty, Type::Record(_)) || ty.is_multiword())
         || has_array(ty, records)
         || !small_blobs(ty, records)

@@ -6,8 +6,8 @@ use cfa::ir::{Linkage, Span};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
-use crate::annotations::Annotation;
-use crate::ast::{Ast, Declarator, Expr, Item, Range, Stmt, Storage, TypeSpec, Unary};
+use c_syntax::annotations::Annotation;
+use c_syntax::ast::{Ast, Declarator, Expr, Item, Range, Stmt, Storage, TypeSpec, Unary};
 
 use super::{Conflict, ConflictKind, Definition, Strength};
 

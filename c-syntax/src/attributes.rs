@@ -3,24 +3,27 @@
 
 /// The layout attributes of a type, member or object.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub(crate) struct LayoutAttribute {
-    pub(crate) packed: bool,
+pub struct LayoutAttribute {
+    /// Whether `packed` is present.
+    pub packed: bool,
     /// The minimum alignment in bytes.
-    pub(crate) aligned: Option<u64>,
+    pub aligned: Option<u64>,
     /// The offset of an `aligned` whose operand must be parsed and evaluated as an expression.
-    pub(crate) operand: Option<u32>,
+    pub operand: Option<u32>,
     /// The machine mode of an integer.
-    pub(crate) mode: Option<Mode>,
+    pub mode: Option<Mode>,
     /// Whether an unsupported layout attribute is present.
-    pub(crate) other: bool,
+    pub other: bool,
 }
 
 /// The width of an integer, or the derivation of a complex or vector type.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Mode {
+pub enum Mode {
+    /// An integer of this many bits.
     Bits(u32),
     /// As wide as a pointer.
     Word,
+    /// `_Complex`.
     Complex,
     /// A vector of this many bytes.
     Vector(u64),
@@ -85,7 +88,7 @@ impl LayoutAttribute {
     }
 
     /// Combines two attributes.
-    pub(crate) fn and(self, other: LayoutAttribute) -> LayoutAttribute {
+    pub fn and(self, other: LayoutAttribute) -> LayoutAttribute {
         // Compilers take the last one.
         let contradict = (self.mode.is_some() && other.mode.is_some())
             || (self.operand.is_some() && other.operand.is_some())
@@ -200,12 +203,14 @@ fn operand(text: &[u8], at: &mut usize) -> Option<u64> {
             .count();
     let number = std::str::from_utf8(&text[*at..end]).ok()?;
     *at = end;
-    match crate::literals::number(number, cfa::MachineModel::Ilp32)? {
-        crate::literals::Number::Int(value, ty) if ty.bits == 32 && ty.signed => {
-            u64::try_from(value).ok()
-        }
-        _ => None,
-    }
+    let (digits, radix) = match number.as_bytes() {
+        [b'0', b'x' | b'X', ..] => (&number[2..], 16),
+        [b'0', b'b' | b'B', ..] => (&number[2..], 2),
+        [b'0', ..] => (number, 8),
+        _ => (number, 10),
+    };
+    // Only constants of type `int` are accepted.
+    u64::try_from(i32::from_str_radix(digits, radix).ok()?).ok()
 }
 
 #[cfg(test)]

@@ -41,19 +41,22 @@ pub enum LoadError {
 
 /// A syntax error whose byte offset is not yet resolved to a source location.
 #[derive(Clone, Debug)]
-pub(crate) struct ParseError {
-    pub(crate) at: u32,
-    pub(crate) construct: String,
+pub struct ParseError {
+    /// The byte offset.
+    pub at: u32,
+    /// The offending construct.
+    pub construct: String,
     advice: String,
 }
 
 impl ParseError {
-    pub(crate) fn new(at: u32, construct: impl Into<String>, advice: impl Into<String>) -> Self {
+    /// An error at a byte offset, with the offending construct and a suggested fix.
+    pub fn new(at: u32, construct: impl Into<String>, advice: impl Into<String>) -> Self {
         Self { at, construct: construct.into(), advice: advice.into() }
     }
 
     /// Resolves the offset in `source`, optionally honouring line markers.
-    pub(crate) fn locate(self, source: &Source, line_markers: bool) -> LoadError {
+    pub fn locate(self, source: &Source, line_markers: bool) -> LoadError {
         let at = LineTable::new(&source.text, line_markers).location(&source.name, self.at);
         LoadError::Syntax { at, construct: self.construct, advice: self.advice }
     }

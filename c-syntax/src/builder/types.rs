@@ -2,13 +2,13 @@
 //! AST construction for declarations, types, declarators and initialisers.
 
 use crate::annotations::{self, Annotation};
+use crate::ast::Qualifiers;
 use crate::ast::{
     Alignment, Decl, Declarator, Designator, Expr, ExprRef, Field, InitItem, Param, Storage,
     TypeName, TypeSpec,
 };
 use crate::attributes::{LayoutAttribute, Mode};
 use crate::error::ParseError;
-use crate::qualifiers::Qualifiers;
 use crate::tree::Node;
 
 use super::{Builder, children};

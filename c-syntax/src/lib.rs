@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Parsing of preprocessed GNU C, with all workarounds for the grammar of tree-sitter-c.
+//!
+//! ```
+//! use c_syntax::ast::Item;
+//!
+//! let ast = c_syntax::parse("typedef int T; T twice(T x) { return (T)+x * 2; }").unwrap();
+//! assert!(matches!(ast.items[..], [Item::Decl(_), Item::Function { .. }]));
+//! ```
+//!
+//! # Modules
+//!
+//! | Modules | Role |
+//! |---|---|
+//! | `prepass`, `text` | rewriting of GNU and legacy syntax, with an offset map |
+//! | [`attributes`], [`annotations`] | attributes and pragmas that affect layout or symbols |
+//! | `parse`, `grammar`, `tree` | tree-sitter driver and a compact copy of its tree |
+//! | `repair` | resolution of the typedef-name ambiguity |
+//! | `builder`, [`ast`], `prefix_notation` | AST construction, definition and printing |
+//! | [`strings`] | escape sequences and encodings |
+//! | [`lazy_parsing`] | function bodies that need not be parsed |
+//! | [`substitution`], [`tokens`] | removal and replacement of functions, source to source |
+//! | [`sites`] | statements, branches and calls, for instrumentation |
+//! | [`error`] | diagnostics of the whole front end |
+
+pub mod annotations;
+pub mod ast;
+pub mod attributes;
+mod builder;
+pub mod error;
+mod grammar;
+pub mod lazy_parsing;
+mod parse;
+mod prefix_notation;
+mod prepass;
+mod repair;
+pub mod sites;
+pub mod strings;
+pub mod substitution;
+mod text;
+pub mod tokens;
+mod tree;
+
+use cfa::Source;
+
+use ast::{Ast, Range};
+use error::{LoadError, ParseError};
+use grammar::Grammar;
+
+pub use text::without_comments;
+
+/// Whether `text` contains directives or predefined macros that require preprocessing.
+pub fn needs_preprocessor(text: &str) -> bool {
+    let directive = |line: &str| {
+        line.trim_start()
+            .strip_prefix('#')
+            .map(|rest| prepass::is_passive_directive(rest.trim_start()))
+    };
+    text.lines().any(|line| directive(line) == Some(false)) || has_predefined_macro(text)
+}
+
+/// Whether `text` may use a predefined macro such as `__LINE__`.
+fn has_predefined_macro(text: &str) -> bool {
+    const PARTS: [&str; 12] = [
+        "_Pragma",
+        "__LINE__",
+        "__FILE__",
+        "__COUNTER__",
+        "__STDC_",
+        "__ATOMIC_",
+        "__BYTE_ORDER__",
+        "__ORDER_",
+        "__SIZEOF_",
+        "_MAX__",
+        "_TYPE__",
+        "__CHAR_BIT__",
+    ];
+    PARTS.iter().any(|part| text.contains(part))
+}
+
+/// Prints the syntax tree of a file in prefix notation, such as `Mul(a, Cast(int, b))`, with one
+/// line per top-level item.
+///
+/// # Errors
+///
+/// [`LoadError::Syntax`] if the file does not parse.
+pub fn notation(source: &Source) -> Result<Vec<String>, LoadError> {
+    let ast = parse(&source.text);
+    Ok(prefix_notation::write(&ast.map_err(|error| error.locate(source, false))?))
+}
+
+/// Like [`notation`], with a placeholder for each statement in `holes` (byte ranges). Returns `None`
+/// if the file does not parse or if a range is not exactly one statement.
+pub fn notation_around(text: &str, holes: &[std::ops::Range<usize>]) -> Option<Vec<String>> {
+    let mut ast = parse(text).ok()?;
+    for hole in holes {
+        let (stmt, _) = ast
+            .stmts
+            .iter_mut()
+            .find(|(_, (start, end))| *hole == (*start as usize..*end as usize))?;
+        *stmt = ast::Stmt::Unsupported("<hole>");
+    }
+    Some(prefix_notation::write(&ast))
+}
+
+/// Parses a preprocessed translation unit.
+///
+/// # Errors
+///
+/// The first syntax error.
+pub fn parse(text: &str) -> Result<Ast<'_>, ParseError> {
+    parse_without(text, &[], &Grammar::new())
+}
+
+/// Parses a file as if the function bodies `skipped` were empty.
+fn parse_without<'a>(
+    text: &'a str,
+    skipped: &[Range],
+    grammar: &Grammar,
+) -> Result<Ast<'a>, ParseError> {
+    builder::build(&parse::parse(text, skipped, grammar)?, text)
+}
+
+/// Parses a file, deferring the syntax errors in function bodies. A skipped body counts as one.
+///
+/// # Errors
+///
+/// A syntax error outside function bodies, or too many within them.
+pub fn parse_with_recovery(text: &str, mut skipped: Vec<Range>) -> Result<Ast<'_>, ParseError> {
+    /// Each error costs another parse of the file.
+    const MAX_ERRORS: usize = 64;
+    let mut errors = Vec::from_iter(
+        skipped.iter().map(|body| ParseError::new(body.0, "a skipped body", "parse it")),
+    );
+    let grammar = Grammar::new();
+    let most = errors.len() + MAX_ERRORS;
+    loop {
+        let error = match parse_without(text, &skipped, &grammar) {
+            Ok(ast) => return Ok(Ast { errors, ..ast }),
+            Err(error) => error,
+        };
+        let bodies = prepass::scan(text)?.bodies;
+        match bodies.into_iter().find(|body| (body.0..body.1).contains(&error.at)) {
+            Some(body) if errors.len() < most && !skipped.contains(&body) => skipped.push(body),
+            _ => return Err(error),
+        }
+        errors.push(error);
+    }
+}
