@@ -457,10 +457,6 @@ pub struct Function {
     pub span: Span,
 }
 
-/// The message for conflicting unsequenced operands, which the following edges evaluate.
-pub const ORDER_MATTERS: &str =
-    "operands that change what others use, in an unspecified order of evaluation";
-
 /// The suffix of the message for an unsupported call of the C library.
 pub const NO_MODEL: &str = " of the C library, which is not modelled";
 

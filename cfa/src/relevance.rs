@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use crate::ids::NodeId;
-use crate::ir::{NO_MODEL, ORDER_MATTERS, Op};
+use crate::ir::{NO_MODEL, Op};
 use crate::program::Program;
 
 impl Program {
@@ -56,6 +56,6 @@ impl Program {
 /// Whether an unsupported construct may execute code of the program that is on no edge.
 /// `indirect` says whether the address of some function is taken.
 fn may_call(construct: &str, indirect: bool) -> bool {
-    // The C library calls the program only through pointers; unsequenced calls have their edges.
-    if construct.ends_with(NO_MODEL) { indirect } else { construct != ORDER_MATTERS }
+    // The C library calls the program only through pointers.
+    indirect || !construct.ends_with(NO_MODEL)
 }

@@ -122,10 +122,10 @@ impl<'a> Lower<'a> {
             None => self.saved_as(pointer, &Type::Pointer(Type::Void.into()), range),
         };
         let callee = Val::Int(pointer, Type::Pointer(Type::Void.into()));
-        let middle = self.graph.edges.len();
-        let between = OperandBoundary { left_end: self.cur, right_start: self.cur, right: None };
+        let (middle, node) = (self.graph.edges.len(), self.cur);
         let values = self.arguments(args, &ty.params, range);
-        self.unsequenced(begin, middle, (&[callee], &values), &between, range);
+        let between = OperandBoundary { node, right: middle..self.graph.edges.len(), saves: 0..0 };
+        self.unsequenced(begin, (&[callee], &values), between, range);
         let result = match &ty.ret {
             Type::Record(_) => Some(self.value_place(&ty.ret, range)),
             ret if ret.is_multiword() => Some(self.temporary_place(ret)),

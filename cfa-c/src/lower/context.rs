@@ -120,9 +120,6 @@ impl Cx<'_> {
 pub(super) struct Feedback {
     /// The types of the enumerations that are used before their definitions and are not `unsigned`.
     pub(super) forward_enums: FxHashMap<*const u8, Type>,
-    /// The operands, by file and expression, that are read into temporaries where they are
-    /// evaluated, because the order of evaluation matters.
-    pub(super) early: rustc_hash::FxHashSet<(usize, u32)>,
     /// Whether all objects with external linkage lie in memory, because the program dereferences a
     /// pointer from the environment, which may point to any of them.
     pub(super) externals_in_memory: bool,
@@ -139,8 +136,6 @@ impl Feedback {
         }
         if wanted.externals_in_memory && !self.externals_in_memory {
             self.externals_in_memory = true;
-        } else if self.early.is_empty() && !wanted.early.is_empty() {
-            self.early = wanted.early;
         } else if !wanted.escaping.is_subset(&self.escaping) {
             self.escaping.extend(wanted.escaping);
         } else {

@@ -498,40 +498,35 @@ impl<'a> Lower<'a> {
         right: ExprRef,
         range: Range,
     ) -> Val {
-        let early = self.reads_early(right);
-        if early {
-            self.read_early(pending, range);
-        }
-        let mark = self.graph.edges.len();
-        let before = self.cur;
-        if !early
-            && matches!(self.ast().expr(right), Expr::Number(_) | Expr::Char(_) | Expr::Ident(_))
-        {
-            let value = self.value(right);
-            let between =
-                OperandBoundary { left_end: before, right_start: before, right: Some(right) };
-            self.unsequenced(begin, mark, (pending, std::slice::from_ref(&value)), &between, range);
-            return value;
-        }
-        let start = self.fresh();
+        let (mark, before) = (self.graph.edges.len(), self.cur);
+        let is_simple =
+            matches!(self.ast().expr(right), Expr::Number(_) | Expr::Char(_) | Expr::Ident(_));
+        let start = if is_simple { before } else { self.fresh() };
         self.cur = start;
         let mut value = self.value(right);
-        if early {
-            self.read_early(std::slice::from_mut(&mut value), range);
-        }
-        if self.cur == start {
-            self.cur = before;
-        }
-        let right_start = if self.cur == before { before } else { start };
-        let between = OperandBoundary { left_end: before, right_start, right: Some(right) };
-        self.unsequenced(begin, mark, (pending, std::slice::from_ref(&value)), &between, range);
-        if right_start == before {
-            return value;
-        }
-        let end = std::mem::replace(&mut self.cur, before);
+        self.read_early(begin, mark, &mut value, range);
         let edges = mark..self.graph.edges.len();
-        for left in pending {
-            let (Val::Int(expr, _) | Val::Aggregate(Place::Memory(expr), _)) = &left else {
+        let end = std::mem::replace(&mut self.cur, before);
+        let node = if is_simple || end == start { before } else { start };
+        if node != before {
+            self.save_changed(pending, edges.clone(), range);
+            self.flow_to(start, range);
+        }
+        self.cur = if end == start { before } else { end };
+        let saves = edges.end..self.graph.edges.len();
+        self.unsequenced(
+            begin,
+            (pending, std::slice::from_ref(&value)),
+            OperandBoundary { node, right: edges, saves },
+            range,
+        );
+        value
+    }
+
+    /// Saves the values that the edges may change.
+    fn save_changed(&mut self, values: &mut [Val], edges: std::ops::Range<usize>, range: Range) {
+        for value in values {
+            let (Val::Int(expr, _) | Val::Aggregate(Place::Memory(expr), _)) = &value else {
                 continue;
             };
             if !self.changed_by(*expr, edges.clone()) {
@@ -541,15 +536,12 @@ impl<'a> Lower<'a> {
             if self.evaluation_order.is_none() && !self.graph.has_call(edges.clone()) {
                 self.evaluation_order = Some(self.span(range));
             }
-            match left {
+            match value {
                 Val::Int(expr, ty) => *expr = self.saved_as(*expr, ty, range),
                 Val::Aggregate(Place::Memory(expr), _) => *expr = self.saved(*expr, range),
                 _ => {}
             }
         }
-        self.flow_to(start, range);
-        self.cur = end;
-        value
     }
 
     /// Whether the edges may change the value of the expression.

@@ -194,23 +194,12 @@ impl<'a> Lower<'a> {
                 }
             },
             _ => {
-                let middle = self.graph.edges.len();
-                let between = OperandBoundary {
-                    left_end: self.cur,
-                    right_start: self.cur,
-                    right: Some(init),
-                };
+                let (middle, node) = (self.graph.edges.len(), self.cur);
                 let mut value = self.value(init);
-                if self.reads_early(init) {
-                    self.read_early(std::slice::from_mut(&mut value), range);
-                }
-                self.unsequenced(
-                    filled.begin,
-                    middle,
-                    (&[], std::slice::from_ref(&value)),
-                    &between,
-                    range,
-                );
+                self.read_early(filled.begin, middle, &mut value, range);
+                let between =
+                    OperandBoundary { node, right: middle..self.graph.edges.len(), saves: 0..0 };
+                self.unsequenced(filled.begin, (&[], std::slice::from_ref(&value)), between, range);
                 if ty.is_multiword() {
                     self.write_multiword(&target.lvalue, value, range);
                     return self.note(target, filled);

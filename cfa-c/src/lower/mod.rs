@@ -471,7 +471,8 @@ impl<'a> Lower<'a> {
         );
         if let Some(first) = self.evaluation_order.map(location) {
             assumptions.push(format!(
-                "operands with side effects are evaluated from left to right (first at {first})"
+                "operands that change what others use are evaluated from left to right; C allows \
+                 other orders (first at {first})"
             ));
         }
         let named =

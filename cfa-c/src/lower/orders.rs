@@ -38,13 +38,6 @@ struct OperandGraph {
     late: Effects,
 }
 
-/// The reason why the orders cannot be enumerated.
-pub(super) enum Obstacle {
-    /// Deferred reads must first be made eager.
-    Late,
-    Other,
-}
-
 /// Adjacency lists.
 struct Neighbours {
     leaving: Vec<Vec<usize>>,
@@ -53,18 +46,18 @@ struct Neighbours {
 
 impl Lower<'_> {
     /// Emits all permutations of an operand group. The outgoing edges of its start node must have
-    /// been moved to `first`.
+    /// been moved to `first`. Returns `None`, and emits nothing, if they do not cover all orders or
+    /// are too many.
     pub(super) fn explore_orders(
         &mut self,
         group: &[Unsequenced],
         first: NodeId,
         known: &mut ProgramEffects<'_>,
-    ) -> Result<(), Obstacle> {
-        let other = Obstacle::Other;
-        let begin = group.first().ok_or(Obstacle::Other)?.node;
+    ) -> Option<()> {
+        let begin = group.first()?.node;
         let func = self.graph.func(begin);
         if self.sites.wanted() {
-            return Err(other);
+            return None;
         }
         let neighbours = self.neighbours();
         let exit = self.funcs[func.index()].body.map(|body| body.exit);
@@ -73,25 +66,14 @@ impl Lower<'_> {
             |from: NodeId, to: NodeId| self.piece(&neighbours, moved(from), moved(to), exit);
         let mut atoms = Vec::new();
         let mut glue: Vec<Subgraph> = Vec::new();
-        for (at, note) in group.iter().enumerate() {
-            let Some((left_end, right_start)) = note.ends else { return Err(other) };
-            let from = match at.checked_sub(1) {
-                None => {
-                    let left = piece(begin, left_end).ok_or(Obstacle::Other)?;
-                    let late = self.late_effects(&note.left);
-                    atoms.push(self.atom(left, late, known));
-                    left_end
-                }
-                Some(before) => group[before].right_end,
-            };
-            glue.push(
-                piece(from, right_start)
-                    .filter(|glue| self.is_straight(glue))
-                    .ok_or(Obstacle::Other)?,
-            );
-            let right = piece(right_start, note.right_end).ok_or(Obstacle::Other)?;
-            let late = self.late_effects(&note.right);
-            atoms.push(self.atom(right, late, known));
+        let mut from = group[0].left.end;
+        let late = self.late_effects(&group[0].left);
+        atoms.push(self.atom(piece(begin, from)?, late, known));
+        for Unsequenced { left, right, .. } in group {
+            glue.push(piece(from, left.end).filter(|glue| self.is_straight(glue))?);
+            let late = self.late_effects(right);
+            atoms.push(self.atom(piece(left.end, right.end)?, late, known));
+            from = right.end;
         }
         let conflicts = |a: &OperandGraph, b: &OperandGraph| {
             self.conflict((&a.own, &a.called), (&b.own, &b.called), known)
@@ -103,7 +85,7 @@ impl Lower<'_> {
         for (at, a) in atoms.iter().enumerate() {
             for (to, b) in atoms.iter().enumerate().filter(|(to, _)| *to != at) {
                 if late(a, b) {
-                    return Err(Obstacle::Late);
+                    return None;
                 }
                 if conflicts(a, b) {
                     involved.extend([at, to]);
@@ -121,7 +103,7 @@ impl Lower<'_> {
             || !single
             || !self.may_move(&atoms, &glue, &involved, known)
         {
-            return Err(other);
+            return None;
         }
         let orders = permutations(&involved);
         let size: usize = atoms
@@ -131,10 +113,10 @@ impl Lower<'_> {
             .map(|piece| piece.edges.len() + 1)
             .sum();
         if size * (orders.len() - 1) > MAX_COPIED {
-            return Err(other);
+            return None;
         }
         let span = group[group.len() - 1].span;
-        let end = moved(group[group.len() - 1].right_end);
+        let end = moved(from);
         let mut choice = begin;
         let pieces: Vec<Subgraph> = atoms.into_iter().map(|atom| atom.piece).collect();
         for order in orders.into_iter().skip(1) {
@@ -155,7 +137,7 @@ impl Lower<'_> {
             choice = no;
         }
         self.graph.edge(choice, first, Op::Skip, span);
-        Ok(())
+        Some(())
     }
 
     fn neighbours(&self) -> Neighbours {
@@ -235,6 +217,8 @@ impl Lower<'_> {
         known: &mut ProgramEffects<'_>,
     ) -> bool {
         let nothing = Effects::default();
+        let mut called_by_others = Effects::default();
+        others.iter().for_each(|other| called_by_others.add(&other.called));
         let mut events = BTreeSet::new();
         for &at in &piece.edges {
             let (own, called) = self.effects_of(&[at], known);
@@ -244,7 +228,9 @@ impl Lower<'_> {
                     .any(|other| self.conflict((own, called), (&other.own, &other.called), known))
             };
             let (own, called) = (matter(&own, &nothing), matter(&nothing, &called));
-            if own && called {
+            // A call may come between two reads of one edge, as in `g + g`.
+            let op = &self.graph.edges[at].op;
+            if own && (called || self.conflicting_reads(op, &called_by_others) > 1) {
                 return false;
             }
             if own || called {

@@ -2,8 +2,8 @@
 //! Detects conflicts between operands with unspecified evaluation order (C11 6.5).
 //!
 //! Operands, call arguments and initialiser lists are lowered left to right. If a call in one
-//! operand writes something that another accesses, all orders are encoded (`orders`) or the
-//! expression is marked unsupported.
+//! operand writes something that another accesses, all orders are encoded (`orders`). Where that
+//! fails, the lowered order is kept and reported as an assumption.
 //!
 //! Calls are summarised by transitive mod/ref sets over globals and memory regions. Inputs and
 //! allocations commute, being nondeterministic in either order. A function's accesses to its own
@@ -13,14 +13,12 @@ use std::collections::BTreeSet;
 use std::ops::Range as Edges;
 
 use cfa::ids::{FuncId, NodeId, RegionId, VarId};
-use cfa::ir::ORDER_MATTERS;
 use cfa::ir::{ExprKind, Op, Region, Scope as VarScope, Span};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::ast::{ExprRef, Range};
+use crate::ast::Range;
 
 use super::lvalue::Place;
-use super::orders::Obstacle;
 use super::{Lower, Val};
 
 /// The diagnostic for a choice between evaluation orders.
@@ -46,27 +44,36 @@ pub(super) struct Unsequenced {
     group: usize,
     pub(super) left: Operand,
     pub(super) right: Operand,
-    /// The end of the first evaluation and the start of the second, if known.
-    pub(super) ends: Option<(NodeId, NodeId)>,
-    pub(super) right_end: NodeId,
-    /// The file and expression of the second operand.
-    key: Option<(usize, u32)>,
     pub(super) span: Span,
 }
 
-/// The boundary between two operands, and the expression of the second.
-pub(super) struct OperandBoundary {
-    pub(super) left_end: NodeId,
-    pub(super) right_start: NodeId,
-    pub(super) right: Option<ExprRef>,
-}
-
+/// The evaluation of one operand, or of all that precede another.
 pub(super) struct Operand {
     edges: Edges<usize>,
-    /// The variables that are read when its value is used.
-    vars: Vec<VarId>,
+    /// The node at which it ends.
+    pub(super) end: NodeId,
+    /// The edges that save its value before a later operand overwrites it.
+    saves: Edges<usize>,
+    /// The global variables that are read when its value is used.
+    globals: Vec<VarId>,
     /// Whether its value is read from memory when it is used.
     in_memory: bool,
+}
+
+impl Operand {
+    fn edges(&self) -> Vec<usize> {
+        self.edges.clone().chain(self.saves.clone()).collect()
+    }
+}
+
+/// The boundary between two operands.
+pub(super) struct OperandBoundary {
+    /// The node at which the first ends and the second starts.
+    pub(super) node: NodeId,
+    /// The edges of the second.
+    pub(super) right: Edges<usize>,
+    /// The edges that save the value of the first.
+    pub(super) saves: Edges<usize>,
 }
 
 /// The mod/ref sets of a program fragment.
@@ -134,64 +141,67 @@ impl Lower<'_> {
         OperandStart { node: self.cur, edge: self.graph.edges.len(), group: self.groups }
     }
 
-    /// Whether an operand conflicts with earlier ones and must therefore be read eagerly.
-    pub(super) fn reads_early(&self, right: ExprRef) -> bool {
-        !self.feedback.early.is_empty() && self.feedback.early.contains(&(self.file, right.0))
-    }
-
-    /// Reads operand values into temporaries.
-    pub(super) fn read_early(&mut self, values: &mut [Val], range: Range) {
-        for value in values {
-            if let Val::Int(expr, ty) = value
-                && self.exprs.vars(*expr).into_iter().any(|var| self.is_shared(var))
-            {
-                *expr = self.saved_as(*expr, ty, range);
-            }
-        }
-    }
-
-    /// Records that the evaluation of `left`, from `begin` to edge `middle`, and the subsequent
-    /// evaluation of `right` are unsequenced.
-    pub(super) fn unsequenced(
+    /// Reads the value of an operand into a temporary if a call in an earlier one, before the edge
+    /// `middle`, may change it.
+    pub(super) fn read_early(
         &mut self,
         begin: OperandStart,
         middle: usize,
-        (left, right): (&[Val], &[Val]),
-        between: &OperandBoundary,
+        value: &mut Val,
         range: Range,
     ) {
-        let end = self.graph.edges.len();
-        self.reject_builtin_conflicts(begin.edge..end, middle, (left, right), range);
-        if self.before_start || self.at_file_scope() || !self.graph.has_call(begin.edge..end) {
-            return;
+        if self.follows_call(begin, middle)
+            && let Val::Int(expr, ty) = value
+            && self.exprs.vars(*expr).into_iter().any(|var| self.is_shared(var))
+        {
+            *expr = self.saved_as(*expr, ty, range);
         }
-        let left = self.operand(begin.edge..middle, left);
-        let right = self.operand(middle..end, right);
-        let key = between.right.map(|right| (self.file, right.0));
-        // An unsupported builtin may have moved the current node.
-        let known = end == self.graph.edges.len();
-        self.unsequenced.push(Unsequenced {
-            node: begin.node,
-            group: begin.group,
-            left,
-            right,
-            ends: known.then_some((between.left_end, between.right_start)),
-            right_end: self.cur,
-            key,
-            span: self.span(range),
-        });
     }
 
-    /// Marks conflicts of inlined builtins as unsupported: two uses of `va_arg`, an atomic and
-    /// another memory access, or a `scanf` and a use of its destination.
-    fn reject_builtin_conflicts(
+    /// Whether the operands of a group before the edge `end` contain a call.
+    fn follows_call(&self, begin: OperandStart, end: usize) -> bool {
+        !self.before_start && !self.at_file_scope() && self.graph.has_call(begin.edge..end)
+    }
+
+    /// Records that only one of the evaluation orders of an expression is analysed. Returns the
+    /// operation that must precede it for loop abstraction, whose output must hold for all orders.
+    pub(super) fn assume_one_order(&mut self, span: Span) -> Option<Op> {
+        self.evaluation_order.get_or_insert(span);
+        self.sites.wanted().then(|| Op::Unsupported { construct: UNSPECIFIED_ORDER.into() })
+    }
+
+    /// Records that the operands since `begin`, with the values `left`, and those that have
+    /// just been evaluated to `right` are unsequenced.
+    pub(super) fn unsequenced(
         &mut self,
-        edges: Edges<usize>,
-        middle: usize,
-        (left_values, right_values): (&[Val], &[Val]),
+        begin: OperandStart,
+        (left, right): (&[Val], &[Val]),
+        between: OperandBoundary,
         range: Range,
     ) {
-        let (left, right) = (edges.start..middle, middle..edges.end);
+        let left_edges = begin.edge..between.right.start;
+        if (self.builtins_conflict((&left_edges, left), (&between.right, right))
+            || self.builtins_conflict((&between.saves, &[]), (&between.right, &[])))
+            && let Some(op) = self.assume_one_order(self.span(range))
+        {
+            self.emit(op, range);
+        }
+        if !self.follows_call(begin, between.right.end) {
+            return;
+        }
+        let left = Operand { saves: between.saves, ..self.operand(left_edges, between.node, left) };
+        let right = self.operand(between.right, self.cur, right);
+        let (node, group, span) = (begin.node, begin.group, self.span(range));
+        self.unsequenced.push(Unsequenced { node, group, left, right, span });
+    }
+
+    /// Whether inlined builtins conflict: two uses of `va_arg`, an atomic and another memory
+    /// access, or a `scanf` and a use of its destination.
+    fn builtins_conflict(
+        &self,
+        (left, left_values): (&Edges<usize>, &[Val]),
+        (right, right_values): (&Edges<usize>, &[Val]),
+    ) -> bool {
         let among = |found: &[usize], part: &Edges<usize>| {
             found.iter().any(|at| part.start < *at && *at <= part.end)
         };
@@ -211,7 +221,7 @@ impl Lower<'_> {
         // Whether one operand uses a `scanf` destination of the other.
         let uses = |part: &Edges<usize>, values: &[Val], vars: &BTreeSet<VarId>| {
             let is_read = |expr| self.exprs.vars(expr).iter().any(|var| vars.contains(var));
-            self.operand(part.clone(), values).vars.iter().any(|var| vars.contains(var))
+            self.variables_of(values).iter().any(|var| vars.contains(var))
                 || self.graph.edges[part.clone()].iter().any(|edge| {
                     edge.op.written().is_some_and(|var| vars.contains(&var))
                         || edge.op.operands().into_iter().any(is_read)
@@ -228,36 +238,41 @@ impl Lower<'_> {
                 touches(scan) && touches(other) || uses(other, values, &vars)
             })
         };
-        let open = (among(&self.lists_read, &left) && among(&self.lists_read, &right))
-            || atomic(&left, &right)
-            || atomic(&right, &left)
-            || scanned(&left, &right, right_values)
-            || scanned(&right, &left, left_values);
-        if open {
-            self.unsupported(ORDER_MATTERS, range);
-        }
+        (among(&self.lists_read, left) && among(&self.lists_read, right))
+            || atomic(left, right)
+            || atomic(right, left)
+            || scanned(left, right, right_values)
+            || scanned(right, left, left_values)
     }
 
-    fn operand(&self, edges: Edges<usize>, values: &[Val]) -> Operand {
-        let mut operand = Operand { edges, vars: Vec::new(), in_memory: false };
+    fn operand(&self, edges: Edges<usize>, end: NodeId, values: &[Val]) -> Operand {
+        // Temporaries must not be kept: the newest may be removed, and its id used again.
+        let mut globals = self.variables_of(values);
+        globals.retain(|var| self.is_shared(*var));
+        let in_memory =
+            values.iter().any(|value| matches!(value, Val::Aggregate(Place::Memory(_), _)));
+        Operand { edges, end, saves: 0..0, globals, in_memory }
+    }
+
+    /// The variables that are read when the values are used.
+    fn variables_of(&self, values: &[Val]) -> Vec<VarId> {
+        let mut vars = Vec::new();
         for value in values {
             match value {
-                Val::Int(expr, _) => operand.vars.extend(self.exprs.vars(*expr)),
-                Val::Aggregate(Place::Memory(expr), _) => {
-                    operand.vars.extend(self.exprs.vars(*expr));
-                    operand.in_memory = true;
+                Val::Int(expr, _) | Val::Aggregate(Place::Memory(expr), _) => {
+                    vars.extend(self.exprs.vars(*expr))
                 }
                 Val::Aggregate(Place::Vars(slots, _), _) => {
-                    operand.vars.extend(slots.iter().map(|slot| slot.var))
+                    vars.extend(slots.iter().map(|slot| slot.var))
                 }
                 Val::Aggregate(Place::Unmodelled(_), _) | Val::Opaque(..) | Val::Void => {}
             }
         }
-        operand
+        vars
     }
 
-    /// Encodes all orders of conflicting operands or marks them unsupported. Requires memory
-    /// regions. `fresh` holds the accesses of functions to their own allocations.
+    /// Encodes all orders of conflicting operands where possible. Requires memory regions.
+    /// `fresh` holds the accesses of functions to their own allocations.
     pub(super) fn resolve_evaluation_order(
         &mut self,
         regions: &[Region],
@@ -292,7 +307,6 @@ impl Lower<'_> {
             positions.insert(group, groups.len() - 1);
         }
         self.reject_impure_comparators(&mut known);
-        let mut unsupported_value: BTreeSet<NodeId> = BTreeSet::new();
         for (_, group) in groups {
             let matters: Vec<bool> = group
                 .iter()
@@ -303,9 +317,6 @@ impl Lower<'_> {
                 .collect();
             let Some(last) = matters.iter().rposition(|matters| *matters) else { continue };
             let begin = group[0].node;
-            if unsupported_value.contains(&begin) {
-                continue;
-            }
             let next = self.graph.node(self.graph.func(begin), false);
             for edge in &mut self.graph.edges {
                 if edge.src == begin {
@@ -313,12 +324,8 @@ impl Lower<'_> {
                 }
             }
             let span = group[matters.iter().position(|matters| *matters).unwrap_or(last)].span;
-            if let Err(obstacle) = self.explore_orders(&group[..=last], next, &mut known) {
-                if let Obstacle::Late = obstacle {
-                    self.wanted.early.extend(group[..=last].iter().filter_map(|found| found.key));
-                }
-                unsupported_value.insert(begin);
-                let op = Op::Unsupported { construct: ORDER_MATTERS.into() };
+            if self.explore_orders(&group[..=last], next, &mut known).is_none() {
+                let op = self.assume_one_order(span).unwrap_or(Op::Skip);
                 self.graph.edge(begin, next, op, span);
             }
         }
@@ -327,7 +334,7 @@ impl Lower<'_> {
     /// Reports the operands that may end the execution before a later operand is checked.
     fn assume_exits_come_first(&mut self, pairs: &[Unsequenced], known: &mut ProgramEffects<'_>) {
         for pair in pairs.iter().filter(|pair| !pair.right.edges.is_empty()) {
-            let (_, called) = self.effects_of(&Vec::from_iter(pair.left.edges.clone()), known);
+            let (_, called) = self.effects_of(&pair.left.edges(), known);
             if !called.callees.is_disjoint(&self.checks.exiting) {
                 return self.assumptions.push(
                     "an operand that ends the process is evaluated before those to its right; \
@@ -386,15 +393,14 @@ impl Lower<'_> {
     /// The reads that are deferred until an operand's value is used.
     pub(super) fn late_effects(&self, operand: &Operand) -> Effects {
         let mut late = Effects::default();
-        late.reads.extend(operand.vars.iter().copied().filter(|var| self.is_shared(*var)));
+        late.reads.extend(&operand.globals);
         late.loads_any = operand.in_memory;
         late
     }
 
     fn order_matters(&self, found: &Unsequenced, known: &mut ProgramEffects<'_>) -> bool {
         let mut effects = |operand: &Operand| {
-            let edges: Vec<usize> = operand.edges.clone().collect();
-            let (mut own, called) = self.effects_of(&edges, known);
+            let (mut own, called) = self.effects_of(&operand.edges(), known);
             own.add(&self.late_effects(operand));
             (own, called)
         };
@@ -444,6 +450,24 @@ impl Lower<'_> {
         var.scope == VarScope::Global && !var.temporary
     }
 
+    /// How often an operation reads variables that `effects` writes; at most 2 is reported.
+    pub(super) fn conflicting_reads(&self, op: &Op, effects: &Effects) -> usize {
+        let is_written = |var| effects.writes.contains(&var) || effects.clobbers.contains(&var);
+        let (mut todo, mut count) = (op.operands(), 0);
+        while count < 2
+            && let Some(expr) = todo.pop()
+        {
+            match self.exprs.get(expr).kind {
+                ExprKind::Var(var) => count += usize::from(is_written(var)),
+                _ if self.exprs.vars(expr).into_iter().any(is_written) => {
+                    todo.extend(self.exprs.operands(expr))
+                }
+                _ => {}
+            }
+        }
+        count
+    }
+
     fn add_effects(&self, effects: &mut Effects, edge: usize, fresh: bool) {
         let op = &self.graph.edges[edge].op;
         let counts =
@@ -456,7 +480,7 @@ impl Lower<'_> {
         }
         effects.writes.extend(op.written().filter(counts));
         match op {
-            Op::Load { .. } | Op::Store { .. } | Op::Zero { .. } if fresh => {}
+            Op::Load { .. } | Op::Store { .. } | Op::Zero { .. } | Op::Free { .. } if fresh => {}
             Op::Load { region, .. } => {
                 effects.loads.insert(*region);
             }

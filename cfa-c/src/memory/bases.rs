@@ -161,7 +161,10 @@ impl Bases {
     ) -> FxHashSet<usize> {
         let mut fresh = FxHashSet::default();
         for (at, edge) in edges {
-            let (Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Zero { addr, .. }) = &edge.op
+            let (Op::Load { addr, .. }
+            | Op::Store { addr, .. }
+            | Op::Zero { addr, .. }
+            | Op::Free { addr }) = &edge.op
             else {
                 continue;
             };

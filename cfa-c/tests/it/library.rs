@@ -205,14 +205,11 @@ fn variables_that_are_read_by_formats() {
 /// A call of `scanf` may be unsequenced with a use of the variable it writes.
 #[test]
 fn orders_of_reading_by_formats() {
-    let refused = |main: &str| {
+    let assumed = |main: &str| {
         let text = format!(
             "int scanf(const char *, ...); int *p, a[3], k; int main(void) {{ int x = 5, y; {main} }}"
         );
-        unsupported(&load(&text))
-            .iter()
-            .filter(|what| what.starts_with("operands that change"))
-            .count()
+        crate::unsequenced::places(&load(&text)).0
     };
     for main in [
         "return (x > 7) & (scanf(\"%d\", &x) == 1);",
@@ -222,7 +219,7 @@ fn orders_of_reading_by_formats() {
         "return scanf(\"%d\", &x) + scanf(\"%d\", &x);",
         "a[x] = scanf(\"%d\", &x);",
     ] {
-        assert!(refused(main) > 0, "{main}");
+        assert!(assumed(main) > 0, "{main}");
     }
     for main in [
         "return scanf(\"%d\", &x) == 1 && x > 7;",
@@ -232,7 +229,7 @@ fn orders_of_reading_by_formats() {
         "return scanf(\"%d\", &x) != k, x;",
         "while (scanf(\"%d\", &a[k++]) == 1) x += k; return x;",
     ] {
-        assert_eq!(refused(main), 0, "{main}");
+        assert_eq!(assumed(main), 0, "{main}");
     }
 }
 

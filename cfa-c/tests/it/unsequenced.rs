@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Unspecified evaluation orders are either all explored or reported as unsupported.
+//! Unspecified evaluation orders are either all explored, or one is taken and reported.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -19,6 +19,7 @@ const GLOBALS: &str = "typedef unsigned long U; int nondet_int(void); void *mall
     struct node pair(int x) { struct node n = {0, x}; return n; } int sum(struct node n, int x) { return n.data + x; }
     struct node *leaf(int x) { struct node *n = malloc(16), *m = n; m->data = x; n->next = 0; return m; }
     struct node *over(struct node *n) { struct node *m = leaf(1); m->next = n; return m; }
+    int scratch(void) { int *b = malloc(4); *b = 1; int r = *b; free(b); return r; }
     int length(struct node *a, struct node *b) { return a->data + b->data; }\n";
 
 pub(super) fn program(statement: &str, machine: MachineModel) -> Program {
@@ -38,11 +39,10 @@ fn is_choice(op: &Op) -> bool {
     }
 }
 
-/// The numbers of unsupported expressions and of order choices.
+/// The numbers of assumptions about the order and of order choices.
 pub(super) fn places(program: &Program) -> (usize, usize) {
-    let refused = |op: &Op| matches!(op, Op::Unsupported { construct } if construct.contains("order of evaluation"));
-    let count = |is: &dyn Fn(&Op) -> bool| program.edges.iter().filter(|edge| is(&edge.op)).count();
-    (count(&refused), count(&is_choice))
+    let assumed = program.assumptions.iter().filter(|text| text.contains("left to right"));
+    (assumed.count(), program.edges.iter().filter(|edge| is_choice(&edge.op)).count())
 }
 
 /// Turns the unmodelled order choices into inputs.
@@ -142,11 +142,12 @@ fn all_orders_are_explored() {
 }
 
 #[test]
-fn orders_that_are_refused() {
+fn orders_that_are_assumed() {
     for statement in [
         // Several conflicts.
         "x = next() + two(next(), g)",
         "x = two(next(), g++)",
+        "x = g + g + next()",
         "x = set(g) + set(g + 1)",
         "x = (i ? next() + 1 : next()) + (next(), next())",
         "while (i < 3 && ({ while (get() < i) next(); 1; }) + get()) i++",
@@ -212,37 +213,11 @@ fn orders_that_do_not_matter() {
             "x = sum(pair(1), fib(3))",
             "x = length(leaf(1), leaf(2))",
             "x = length(leaf(1), over(leaf(2)))",
+            "struct { int a, b; } m = {pure(pure(1)), pure(pure(2))}",
+            "x = scratch() + scratch()",
             "x = sizeof(next() + next())",
             "return next(); x = next() + next()",
         ],
         (0, 0),
-    );
-}
-
-/// The unsupported edge precedes all operands and leaves earlier code intact.
-#[test]
-fn position_of_the_unsupported_edge() {
-    crate::check(
-        "int g; int f(void) { return ++g; } int main(void) { int x = 1; if (x) return f() + (f(), f()); return 2; }",
-        expect_test::expect![[r#"
-            entry n3
-            f(): n0 .. n2
-              n0 -> n1: g = g + 1
-              n1 -> n2: f::__ret = g
-            main(): n4 .. n12
-              n3 -> n4: g = 0
-              n4 -> n5: main::x = 1
-              n5 -> n6: [main::x != 0]
-              n5 -> n11: [main::x == 0]
-              n6 -> n7: unsupported: operands that change what others use, in an unspecified order of evaluation
-              n7: call f
-              n7 -> n8: main::__tmp1 = call f()
-              n8: call f
-              n8 -> n9: call f()
-              n9: call f
-              n9 -> n10: main::__tmp2 = call f()
-              n10 -> n12: main::__ret = main::__tmp1 + main::__tmp2
-              n11 -> n12: main::__ret = 2
-        "#]],
     );
 }

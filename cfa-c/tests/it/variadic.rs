@@ -12,7 +12,6 @@ fn run(body: &str) -> String {
         "typedef __builtin_va_list va_list; int vprintf(const char *, va_list); int unknown(int, va_list);
          #define START va_list ap; __builtin_va_start(ap, n)
          int sum(int n, ...) {{ START; int s = 0; while (n--) s += __builtin_va_arg(ap, int); __builtin_va_end(ap); return s; }}
-         int both(int n, ...) {{ START; return __builtin_va_arg(ap, int) - __builtin_va_arg(ap, int); }}
          int one(int n, va_list ap) {{ return __builtin_va_arg(ap, int); }}
          int again(int n, ...) {{ START; n = one(1, ap); return n + __builtin_va_arg(ap, int); }}
          int ended(int n, ...) {{ START; __builtin_va_end(ap); return __builtin_va_arg(ap, int); }}
@@ -82,8 +81,6 @@ fn mismatched_arguments() {
     ] {
         assert_eq!(run(body), "uninitialised variable argument list", "{body}");
     }
-    let order = "operands that change what others use, in an unspecified order of evaluation";
-    assert_eq!(run("return both(2, 1, 2)"), order);
     assert_eq!(run("return narrow(1, 1)"), "variable argument of an unsupported type");
     let counts = "call of 'vprintf' with a format that may contain %n";
     for body in ["return print(\"x\", &k)", "return print(\"x\", 1, text)"] {

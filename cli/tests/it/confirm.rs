@@ -107,7 +107,6 @@ fn verdicts_hold_for_all_orders_of_evaluation() {
         ("both", "if (next() - next() == -1) reach_error();"),
         ("other", "if (next() - next() == 1) reach_error();"),
         ("beside", "if (g + next() == 1) reach_error();"),
-        ("many", "if (next() - (next(), last()) == 1) reach_error();"),
     ] {
         let lines = given(name, statements, &["--preset", "bmc-incremental"]);
         assert!(lines.contains("Verification result: UNKNOWN"), "{name}: {lines}");
@@ -122,6 +121,9 @@ fn verdicts_hold_for_all_orders_of_evaluation() {
         let lines = with(name, statements);
         assert!(lines.contains("Verification result: TRUE"), "{name}: {lines}");
     }
+    let lines = with("many", "if (next() - (next(), last()) == 1) reach_error();");
+    assert!(lines.contains("Verification result: TRUE"), "{lines}");
+    assert!(lines.contains("evaluated from left to right"), "{lines}");
     let lines = with("inputs", "if (any() - any() == 7) reach_error();");
     assert!(lines.contains("\nConfirmed: "), "{lines}");
     let lines = with("before", "if (any() == 7) reach_error(); g = next() + next();");
