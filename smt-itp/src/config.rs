@@ -8,18 +8,12 @@ use smt_z3::{Z3Config, Z3Logic};
 /// The engines.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum EngineKind {
-    /// Weakest preconditions of the violated assertion.
-    Assertion,
     /// IC3/PDR along the path.
     Ic3,
     /// Weakest preconditions of a slice.
     Newton,
-    /// Weakest preconditions of single blocks, generalised at every cut.
-    Stepwise,
     /// Invariants of the path program.
     Invariants,
-    /// Z3's Horn solver on the sliced path.
-    Spacer,
     /// Conjunctions and Boolean combinations of candidate atoms.
     Candidates,
     /// Constants and equalities from the symbolic store.
@@ -27,13 +21,10 @@ pub enum EngineKind {
 }
 
 impl EngineKind {
-    /// All engines in their default order. [`EngineKind::Ic3`] is disabled by default.
-    pub const ALL: [EngineKind; 8] = [
-        EngineKind::Assertion,
-        EngineKind::Ic3,
-        EngineKind::Stepwise,
+    /// All engines in their default order.
+    pub const ALL: [EngineKind; 5] = [
         EngineKind::Invariants,
-        EngineKind::Spacer,
+        EngineKind::Ic3,
         EngineKind::Newton,
         EngineKind::Candidates,
         EngineKind::Strongest,
@@ -42,12 +33,9 @@ impl EngineKind {
     /// The name in statistics and configurations.
     pub fn name(self) -> &'static str {
         match self {
-            EngineKind::Assertion => "assertion",
             EngineKind::Ic3 => "ic3",
             EngineKind::Newton => "newton",
-            EngineKind::Stepwise => "stepwise",
             EngineKind::Invariants => "invariants",
-            EngineKind::Spacer => "spacer",
             EngineKind::Candidates => "candidates",
             EngineKind::Strongest => "sp",
         }
@@ -76,8 +64,6 @@ pub struct PortfolioConfig {
     pub logic: Option<Z3Logic>,
     /// CPU time per solver call that an engine depends on.
     pub engine_timeout: Duration,
-    /// CPU time per call of Spacer.
-    pub spacer_timeout: Duration,
     /// CPU time per solver call that only improves a result.
     pub attempt_timeout: Duration,
 }
@@ -85,14 +71,13 @@ pub struct PortfolioConfig {
 impl Default for PortfolioConfig {
     fn default() -> Self {
         PortfolioConfig {
-            engines: EngineKind::ALL.into_iter().filter(|&kind| kind != EngineKind::Ic3).collect(),
+            engines: EngineKind::ALL.to_vec(),
             core_attempts: 8,
             simplify_attempts: 12,
             family: 3,
             alternatives: 3,
             logic: None,
             engine_timeout: Duration::from_secs(10),
-            spacer_timeout: Duration::from_secs(3),
             attempt_timeout: Duration::from_millis(500),
         }
     }

@@ -229,11 +229,6 @@ impl<'q> Path<'q> {
         })
     }
 
-    /// Whether floating-point operations occur in the statements.
-    pub(crate) fn has_floats(&self, terms: &Terms) -> bool {
-        self.edges().filter_map(|(_, _, stmt)| stmt.term()).any(|t| terms.has_float(t))
-    }
-
     /// All program variables that occur in the statements, sorted.
     pub(crate) fn symbols(&self, terms: &Terms) -> Vec<SymId> {
         let (mut written, mut read) = (Vec::new(), Vec::new());

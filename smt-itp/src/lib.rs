@@ -22,10 +22,9 @@
 //! ```
 //!
 //! * Driver: `portfolio`, `feasibility`, `checker`, `simplify`, `divergence`, `backoff`.
-//! * Engines: `path_invariants`, `ic3`, `newton`, `stepwise`, `spacer`, `candidates`,
-//!   `strongest_post`.
+//! * Engines: `path_invariants`, `ic3`, `newton`, `candidates`, `strongest_post`.
 //! * Slicing: `graph`, `ssa`, `unsat_core`, `slice`.
-//! * Preconditions: `weakest_pre`, `quantifier_elimination`, `wraparound`.
+//! * Preconditions: `weakest_pre`, `quantifier_elimination`.
 //! * Abstraction: `hoare`, `cartesian`, `boolean_abstraction`, `generalise`.
 //! * Candidate generation: `templates`, `path_program`, `samples`, `affine_equalities`.
 //!
@@ -53,9 +52,7 @@ mod query;
 mod samples;
 mod simplify;
 mod slice;
-mod spacer;
 mod ssa;
-mod stepwise;
 mod strongest_post;
 mod task;
 mod templates;
@@ -63,7 +60,6 @@ mod templates;
 mod tests;
 mod unsat_core;
 mod weakest_pre;
-mod wraparound;
 
 pub use config::{EngineKind, PortfolioConfig};
 pub use portfolio::{EngineStats, Portfolio};

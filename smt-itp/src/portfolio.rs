@@ -21,7 +21,7 @@ use crate::path_invariants::PathInvariants;
 use crate::query::{Hints, PathQuery, PathResult, Sequence, Witness};
 use crate::simplify::simplify;
 use crate::task::{Proposal, Task};
-use crate::{candidates, newton, spacer, stepwise, strongest_post};
+use crate::{candidates, newton, strongest_post};
 
 /// Statistics of one engine.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -52,8 +52,6 @@ pub struct Portfolio {
     stats: Vec<EngineStats>,
     /// Paths so far.
     paths: u64,
-    /// Wall time spent in Z3 outside `solver`.
-    outside: Duration,
 }
 
 /// The engines that learn from earlier paths.
@@ -85,7 +83,7 @@ impl Portfolio {
         let stats = config.engines.iter().map(named).collect();
         let (engines, backoffs) =
             (Engines::default(), vec![Backoff::default(); config.engines.len()]);
-        Portfolio { config, solver, engines, backoffs, stats, paths: 0, outside: Duration::ZERO }
+        Portfolio { config, solver, engines, backoffs, stats, paths: 0 }
     }
 
     /// Statistics per engine, in configuration order.
@@ -95,7 +93,7 @@ impl Portfolio {
 
     /// The wall time spent in Z3 so far.
     pub fn solver_time(&self) -> Duration {
-        self.solver.stats().time + self.outside
+        self.solver.stats().time
     }
 
     /// A witness of a path, or `None` if it is infeasible.
@@ -137,13 +135,6 @@ impl Portfolio {
             alternatives: 0,
             failures: Vec::new(),
         };
-        // This needs no feasibility check, so it runs first.
-        let quick = self.config.engines.iter().position(|&kind| kind == EngineKind::Assertion);
-        if let Some(engine) = quick
-            && let Some(proposal) = newton::syntactic_assertion(&mut task)
-        {
-            selection.consider(&mut task, engine, Ok(proposal));
-        }
         self.paths += 1;
         let mut order = Vec::from_iter(0..self.config.engines.len());
         if self.paths > IC3_LEADING_PATHS && !self.paths.is_multiple_of(2) {
@@ -159,8 +150,7 @@ impl Portfolio {
             }
             None
         };
-        if selection.best.is_none()
-            && let Some(witness) = check(&mut task, &mut undecided)
+        if let Some(witness) = check(&mut task, &mut undecided)
         {
             return PathResult::Feasible(witness);
         }
@@ -174,9 +164,7 @@ impl Portfolio {
                     return PathResult::Feasible(witness);
                 }
                 // The other engines need a core of the whole path.
-                if undecided.is_some()
-                    && !matches!(kind, EngineKind::Assertion | EngineKind::Stepwise)
-                {
+                if undecided.is_some() {
                     continue;
                 }
             }
@@ -192,7 +180,6 @@ impl Portfolio {
                     .record(selection.best.as_ref().is_some_and(|best| best.engine == i));
             }
         }
-        self.outside += task.found.outside;
         match (selection.best, undecided) {
             (Some(best), _) => {
                 self.stats[best.engine].taken += 1;
@@ -305,13 +292,10 @@ fn refined(
 
 fn interpolate(kind: EngineKind, engines: &mut Engines, task: &mut Task<'_>) -> Proposal {
     match kind {
-        EngineKind::Assertion => newton::assertion(task),
         EngineKind::Ic3 => engines.ic3.interpolate(task),
         EngineKind::Newton => newton::interpolate(task),
-        EngineKind::Stepwise => stepwise::interpolate(task),
         EngineKind::Invariants => engines.invariants.interpolate(task),
         EngineKind::Candidates => candidates::interpolate(task),
-        EngineKind::Spacer => spacer::interpolate(task),
         EngineKind::Strongest => strongest_post::interpolate(task),
     }
 }

@@ -7,12 +7,9 @@ use crate::config::PortfolioConfig;
 use crate::hoare::HoareChecker;
 use smt::PathFormula;
 use std::collections::BTreeSet;
-use std::rc::Rc;
-use std::time::Duration;
 
 use crate::graph::Path;
 use crate::query::Hints;
-use crate::samples::Samples;
 use crate::slice::Slice;
 use crate::templates::Facts;
 use smt::solver::{Limits, Solver};
@@ -90,10 +87,6 @@ pub(crate) struct SharedResults {
     pub(crate) preconditions: Option<Vec<TermId>>,
     /// Invariants of the path program.
     pub(crate) invariants: Facts,
-    /// Executions of a prefix of the path.
-    pub(crate) samples: Option<Rc<Samples>>,
-    /// Wall time spent in Z3 outside the shared solver.
-    pub(crate) outside: Duration,
 }
 
 /// An engine's unchecked sequence, one term per cut, or the reason why it has none.

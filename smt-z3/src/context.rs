@@ -219,22 +219,3 @@ impl Context {
         }
     }
 }
-
-/// Runs `call` with `context` as the implicit context of the `z3` crate.
-pub(crate) fn enter<T>(
-    context: &z3::Context,
-    call: impl FnOnce() -> Result<T, Error>,
-) -> Result<T, Error> {
-    struct Local<T>(T);
-    // SAFETY: `with_z3_context` calls back on this thread. Its bounds only serve to keep the
-    // objects of different contexts separate, and callers use a single context.
-    unsafe impl<T> Send for Local<T> {}
-    // SAFETY: as above.
-    unsafe impl<T> Sync for Local<T> {}
-    let call = Local(call);
-    let callback = move || {
-        let call = call;
-        Local(catching(call.0))
-    };
-    z3::with_z3_context(context, callback).0
-}

@@ -18,14 +18,13 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `solver`, `stack`, `model` | the incremental solver and its recovery from failures |
-//! | `translate`, `import` | terms to Z3 (Ackermann's reduction, floating point) and back |
+//! | `translate` | terms to Z3 (Ackermann's reduction, floating point) |
 //! | `tactic` | tactics under resource limits |
-//! | [`spacer`] | linear chains of constrained Horn clauses |
 //! | `context`, `watchdog` | errors, reference counting, timeouts and interrupts |
 //!
 //! # `z3` and `z3-sys`
 //!
-//! The `z3` crate owns contexts and terms, builds and inspects terms, and drives Spacer. `z3-sys`
+//! The `z3` crate owns contexts and terms, and builds and inspects terms. `z3-sys`
 //! is called where version 0.22 does not suffice:
 //!
 //! * **Errors.** It does not expose Z3's error code, so a failed assertion would go unnoticed.
@@ -61,10 +60,8 @@
 
 mod config;
 mod context;
-mod import;
 mod model;
 mod solver;
-pub mod spacer;
 mod stack;
 mod tactic;
 #[cfg(test)]

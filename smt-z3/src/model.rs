@@ -6,8 +6,7 @@ use smt::{ArrayValue, Error, Sort, SymId, Terms, Value};
 use z3::ast::{Ast, Dynamic};
 use z3_sys::*;
 
-use crate::context::Owned;
-use crate::import::{constant, numeral};
+use crate::context::{Owned, text};
 use crate::translate::Translator;
 
 pub(crate) struct Z3Model<'s> {
@@ -99,3 +98,32 @@ impl Z3Model<'_> {
         }
     }
 }
+
+/// The value of a numeral or Boolean constant.
+fn constant(ast: &Dynamic) -> Result<Value, Error> {
+    let value = match ast.sort_kind() {
+        SortKind::Bool => ast.as_bool().and_then(|b| b.as_bool()).map(Value::Bool),
+        SortKind::Int => Some(Value::Int(numeral(ast)?)),
+        _ => {
+            let width = ast.as_bv().ok_or(Error::Inexpressible)?.get_size();
+            Some(Value::Bv { width, bits: numeral(ast)? })
+        }
+    };
+    value.ok_or(Error::Inexpressible)
+}
+
+/// The value of a numeral. The `z3` crate only reads bit-vectors of up to 64 bits.
+fn numeral<N: From<u64> + std::str::FromStr>(ast: &Dynamic) -> Result<N, Error> {
+    if ast.kind() != AstKind::Numeral {
+        return Err(Error::Inexpressible);
+    }
+    let (c, ast, mut small) = (ast.get_ctx().get_z3_context(), ast.get_z3_ast(), 0);
+    // SAFETY: the term is alive, and the out-parameter is valid.
+    unsafe {
+        if Z3_get_numeral_uint64(c, ast, &raw mut small) {
+            return Ok(small.into());
+        }
+        text(Z3_get_numeral_string(c, ast)).parse().map_err(|_| Error::Inexpressible)
+    }
+}
+

@@ -79,10 +79,7 @@ fn most_known_problems_are_interpolated() {
     let problems = all(Mode::Signed(32));
     let count = problems.len();
     for mut problem in problems {
-        // Spacer needs a timeout on some of these.
-        let mut engines = untimed().engines;
-        engines.retain(|&kind| kind != EngineKind::Spacer);
-        match solve(&mut problem, engines).0 {
+        match solve(&mut problem, untimed().engines).0 {
             PathResult::Infeasible(_) => explained += 1,
             PathResult::Unknown(_) => {}
             PathResult::Feasible(witness) => {

@@ -237,10 +237,9 @@ pub(super) fn replay(terms: &Terms, query: &PathQuery, witness: &Witness) {
 
 /// The default configuration without timeouts.
 pub(super) fn untimed() -> PortfolioConfig {
-    let [engine_timeout, spacer_timeout, attempt_timeout] = [Duration::MAX; 3];
+    let [engine_timeout, attempt_timeout] = [Duration::MAX; 2];
     PortfolioConfig {
         engine_timeout,
-        spacer_timeout,
         attempt_timeout,
         ..PortfolioConfig::default()
     }

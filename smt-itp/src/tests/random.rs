@@ -164,7 +164,7 @@ fn engines() -> Vec<Vec<EngineKind>> {
     let mut all = vec![untimed().engines];
     all.push(vec![Ic3, Newton]);
     all.extend(
-        [Assertion, Ic3, Newton, Stepwise, Invariants, Spacer, Candidates, Strongest]
+        EngineKind::ALL
             .map(|kind| vec![kind]),
     );
     all

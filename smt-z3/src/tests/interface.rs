@@ -7,7 +7,6 @@ use smt::solver::{CheckResult, Limits, Recorded, Solver, Timed};
 use smt::testing::reference::{Decoder, Env, VARS, env_value};
 use smt::{BvCmp, Sort, TermId, Terms};
 
-use crate::translate::Translator;
 use crate::{Z3Config, Z3Solver};
 
 #[test]
@@ -151,33 +150,4 @@ proptest! {
             }
         }
     }
-
-    #[test]
-    fn import_preserves_semantics(
-        bytes in prop::collection::vec(any::<u8>(), 1..120),
-        envs in prop::collection::vec(env(), 6),
-    ) {
-        let expr = Decoder::new(&bytes, true).expr(Sort::Bool, 5);
-        let mut terms = Terms::new();
-        let t = expr.build(&mut terms);
-        for tactics in [&[c"skip"][..], &[c"simplify"], &[c"simplify", c"propagate-values", c"solver-subsumption"]] {
-            let Some(back) = round_trip(&mut terms, tactics, t) else { continue };
-            for env in &envs {
-                let value = terms.eval(back, &mut |sym, _| env_value(&terms, env, sym));
-                prop_assert_eq!(value, expr.eval(env), "{} to {}", terms.display(t), terms.display(back));
-            }
-        }
-    }
-}
-
-/// Translates a formula, applies tactics and imports the result, if its operators are supported.
-fn round_trip(terms: &mut Terms, tactics: &[&std::ffi::CStr], t: TermId) -> Option<TermId> {
-    let mut translator = Translator::new(&Z3Config::default()).unwrap();
-    let formula = translator.formula(terms, t).unwrap();
-    let context = &translator.context;
-    let goal = context.apply(tactics, &[formula], &Limits::none()).unwrap();
-    let result = context.nary(z3_sys::Z3_mk_and, &context.formulas(&goal).unwrap()).unwrap();
-    let imported = translator.import(terms, &result.into(), &[]);
-    assert!(imported.is_ok() || tactics != [c"skip"], "{imported:?}");
-    imported.ok()
 }

@@ -10,7 +10,6 @@ use std::time::Duration;
 use proptest::prelude::*;
 
 use super::context::{Context, c_string, text};
-use super::spacer::{ChainResult, ChainStep, solve_chain};
 use super::{Z3Config, Z3Logic, Z3Solver};
 use smt::solver::{CheckResult, Limits, Solver, TimeLeft};
 use smt::term::{BvBin, BvCmp, FpBin, FpUn, Sort, TermId, Terms, Value};
@@ -257,73 +256,6 @@ fn limits_end_a_call_and_the_solver_stays_usable() {
         };
         assert_eq!(model.eval(&terms, x), Some(Value::Bv { width: 128, bits: 17 }));
     }
-}
-
-/// `x = y = 0`, then `steps` increments of both, then `x != y`.
-fn counters(terms: &mut Terms, sort: Sort, steps: usize) -> (Vec<ChainStep>, [TermId; 2]) {
-    let (sx, sy) = (terms.symbol("x", sort), terms.symbol("y", sort));
-    let (x, y) = (terms.var(sx, 0), terms.var(sy, 0));
-    let (zero, one) = match sort {
-        Sort::Bv(width) => (terms.bv(width, 0), terms.bv(width, 1)),
-        Sort::Int | Sort::Bool | Sort::Array { .. } => (terms.int(0), terms.int(1)),
-    };
-    let mut plus = |t: TermId| {
-        if sort == Sort::Int { terms.int_add(t, one) } else { terms.bv_bin(BvBin::Add, t, one) }
-    };
-    let (next_x, next_y) = (plus(x), plus(y));
-    let mut chain =
-        vec![ChainStep { pre: vec![], relation: TermId::TRUE, post: vec![(sx, zero), (sy, zero)] }];
-    for _ in 0..steps {
-        let post = vec![(sx, next_x), (sy, next_y)];
-        chain.push(ChainStep { pre: vec![sx, sy], relation: TermId::TRUE, post });
-    }
-    let differ = terms.ne(x, y);
-    chain.push(ChainStep { pre: vec![sx, sy], relation: differ, post: vec![] });
-    (chain, [x, y])
-}
-
-#[test]
-fn spacer_finds_the_invariant_of_a_chain() {
-    for sort in [Sort::Int, Sort::Bv(32)] {
-        let mut terms = Terms::new();
-        let (chain, [x, y]) = counters(&mut terms, sort, 6);
-        let result = solve_chain(&mut terms, &chain, &Limits::none());
-        let ChainResult::Unreachable(cuts) = result else { panic!("{result:?}") };
-        assert_eq!(cuts.len(), 7);
-        let equal = terms.eq(x, y);
-        let mut solver = Z3Solver::new(&Z3Config::default());
-        for cut in cuts {
-            let wrong = terms.ne(cut, equal);
-            assert!(
-                solver.check(&mut terms, &[wrong], &Limits::none()).is_unsat(),
-                "{}",
-                terms.display(cut)
-            );
-        }
-        let (mut chain, _) = counters(&mut terms, sort, 3);
-        chain[2].post.pop();
-        chain[2].post.push((terms.as_var(y).unwrap().0, x));
-        let result = solve_chain(&mut terms, &chain, &Limits::none());
-        assert_eq!(result, ChainResult::Reachable);
-    }
-}
-
-#[test]
-fn spacer_knows_bounds_and_choices() {
-    let mut terms = Terms::new();
-    let sym = terms.bounded_symbol("n", 0, 10);
-    let input = terms.symbol("in", Sort::Bool);
-    let (n, choice, ten) = (terms.var(sym, 0), terms.var(input, 1), terms.int(10));
-    let one = terms.int(1);
-    let (more, most) = (terms.int_add(n, one), terms.int_gt(n, ten));
-    let next = terms.ite(choice, n, more);
-    let chain = [
-        ChainStep { pre: vec![], relation: TermId::TRUE, post: vec![(sym, ten)] },
-        ChainStep { pre: vec![sym], relation: TermId::TRUE, post: vec![(sym, next)] },
-        ChainStep { pre: vec![sym], relation: most, post: vec![] },
-    ];
-    let result = solve_chain(&mut terms, &chain, &Limits::none());
-    assert!(matches!(result, ChainResult::Unreachable(_)), "{result:?}");
 }
 
 #[test]

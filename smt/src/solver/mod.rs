@@ -20,7 +20,6 @@ pub use model::{Assignment, Model};
 pub use recorded::Recorded;
 pub use stats::SolverStats;
 pub use timed::Timed;
-pub use timed::measured;
 
 use crate::term::{TermId, Terms};
 

@@ -7,7 +7,7 @@ use super::{CheckResult, Limits, Solver, SolverStats};
 use crate::term::{TermId, Terms};
 
 /// Runs `work` and adds its wall time to `total`.
-pub fn measured<R>(total: &mut Duration, work: impl FnOnce() -> R) -> R {
+fn measured<R>(total: &mut Duration, work: impl FnOnce() -> R) -> R {
     let start = Instant::now();
     let result = work();
     *total += start.elapsed();
