@@ -150,8 +150,7 @@ impl Portfolio {
             }
             None
         };
-        if let Some(witness) = check(&mut task, &mut undecided)
-        {
+        if let Some(witness) = check(&mut task, &mut undecided) {
             return PathResult::Feasible(witness);
         }
         for i in order {

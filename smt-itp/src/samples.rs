@@ -36,7 +36,9 @@ pub(crate) fn states_after_first_block(task: &mut Task<'_>) -> Vec<State> {
         for step in run.steps {
             let written = match dag.edges[step.edge].stmt {
                 Stmt::Skip | Stmt::Assume(_) => None,
-                Stmt::Assign(sym, t) => Some((sym, terms.eval(t, &mut |sym, _| state[&sym].clone()))),
+                Stmt::Assign(sym, t) => {
+                    Some((sym, terms.eval(t, &mut |sym, _| state[&sym].clone())))
+                }
                 Stmt::Havoc(sym) => step.input.map(|value| (sym, value)),
             };
             state.extend(written);

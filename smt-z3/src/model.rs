@@ -126,4 +126,3 @@ fn numeral<N: From<u64> + std::str::FromStr>(ast: &Dynamic) -> Result<N, Error> 
         text(Z3_get_numeral_string(c, ast)).parse().map_err(|_| Error::Inexpressible)
     }
 }
-

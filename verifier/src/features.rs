@@ -33,8 +33,6 @@ choice! {
         Nonlinear = "nonlinear",
         /// Is checked for run-time errors.
         Guards = "guards",
-        /// Depends on memory that is shared with the environment and has been abstracted.
-        Open = "open",
     }
 }
 
@@ -48,9 +46,6 @@ pub fn features(program: &Program) -> BTreeSet<Feature> {
     let functions = Scanner { program, found: &mut found, seen }.reachable();
     if program.checks_run_time_errors() {
         found.insert(Feature::Guards);
-    }
-    if crate::foreign_memory::is_abstracted(program) {
-        found.insert(Feature::Open);
     }
     if !functions.is_disjoint(&CallGraph::new(program).recursive()) {
         found.extend([Feature::Recursion, Feature::Cyclic, Feature::Calls]);

@@ -45,7 +45,6 @@ pub mod domains;
 pub mod engines;
 mod error;
 pub mod features;
-mod foreign_memory;
 mod observer;
 mod portfolio;
 pub mod resources;

@@ -13,13 +13,10 @@ use crate::features::features;
 use crate::portfolio::{Portfolio, Problem};
 use crate::resources::Meter;
 use crate::schedule::Schedule;
-use crate::{Config, Error, Observer, SearchReport, Verification, discharge, foreign_memory};
+use crate::{Config, Error, Observer, SearchReport, Verification, discharge};
 
 /// Default timeout for reproducing a slice's counterexample on the original program.
 const CONCRETISATION_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// Default timeout for a search that can only find counterexamples.
-const BUG_SEARCH_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Timeout for finding invariants after a proof.
 const INVARIANT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -178,31 +175,18 @@ impl Algorithm for Run<'_> {
             Portfolio::new(self.verifier, &self.meter, problem, stages, log).run(cx)
         };
         let event = |text: &str| (self.meter.start.elapsed(), text.to_owned());
-        // The slices to try in turn, each with whether it has all executions of the program.
-        let mut slices = Vec::new();
         // Loop abstraction works on the unsliced program.
         let slices_help = self.schedule.stages.iter().any(|stage| !stage.config.loop_abstraction);
-        if let Some(coarse) = foreign_memory::abstracted(program).filter(|_| slices_help) {
-            let replayable = foreign_memory::without_foreign_accesses(coarse.clone());
-            slices.extend([(replayable.slice(targets), false), (coarse.slice(targets), true)]);
-        }
-        let abstractions = slices.len();
         let slice = slices_help.then(|| self.verifier.slice(program, targets)).flatten();
-        slices.extend(slice.map(|slice| (slice, true)));
         let (mut log, mut decisive) = (Vec::new(), None);
-        for (at, (slice, is_complete)) in slices.iter().enumerate() {
+        if let Some(slice) = &slice {
             let Slice { branches, steps, .. } = slice;
-            log.push(event(&format!(
-                "The slice leaves out {branches} branches and {steps} other steps"
-            )));
-            let share = (!is_complete)
-                .then(|| cx.share(cx.remaining().map_or(BUG_SEARCH_TIMEOUT, |t| t / 3)));
-            let mut report =
-                portfolio(share.as_ref().unwrap_or(cx), &slice.program, std::mem::take(&mut log))?;
+            let left_out =
+                event(&format!("The slice leaves out {branches} branches and {steps} other steps"));
+            let mut report = portfolio(cx, &slice.program, vec![left_out])?;
             report.invariants = report.invariants.about(|node, var| slice.agrees(node, var));
             let is_final = match report.outcome.verdict() {
-                Verdict::True => *is_complete,
-                Verdict::Unknown(_) => at >= abstractions || cx.check().is_err(),
+                Verdict::True | Verdict::Unknown(_) => true,
                 Verdict::False(run) => {
                     let share = cx.share(cx.remaining().map_or(CONCRETISATION_TIMEOUT, |t| t / 4));
                     let found = Concretisation { from: &slice.program, run, to: program, targets };
@@ -219,13 +203,10 @@ impl Algorithm for Run<'_> {
             };
             if is_final {
                 decisive = Some(report);
-                break;
+            } else {
+                log = report.log;
+                log.push(event("Counterexample not reproduced; restarting unsliced"));
             }
-            log = report.log;
-            log.push(event(match at < abstractions {
-                true => "Inconclusive without the memory of the environment; restarting",
-                false => "Counterexample not reproduced; restarting unsliced",
-            }));
         }
         let mut report = decisive.map_or_else(|| portfolio(cx, program, log), Ok)?;
         // The assumptions of the front end apply whichever engine has answered.

@@ -80,7 +80,6 @@ impl<'a> Lower<'a> {
         if let Some(value) = self.sorting(func, call).or_else(|| self.printing(call)) {
             return value;
         }
-        self.note_bytewise(call.args);
         let values = self.values(call, &params);
         // The position of the format differs between systems; it is the last named parameter.
         if format_of(&name).is_some()

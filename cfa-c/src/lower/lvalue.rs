@@ -74,9 +74,6 @@ impl<'a> Lower<'a> {
     pub(super) fn lvalue(&mut self, at: ExprRef) -> Lvalue {
         let lvalue = self.designated_object(at);
         self.note_lvalue(at, &lvalue);
-        if self.unevaluated_at.is_none() {
-            self.note_whole(&lvalue.ty);
-        }
         lvalue
     }
 
@@ -150,10 +147,7 @@ impl<'a> Lower<'a> {
                 };
                 self.qualify_member(at, &record.ty);
                 match self.member_of(&record, field) {
-                    Some(member) => {
-                        self.note_member(&record.ty, field, &member);
-                        member
-                    }
+                    Some(member) => member,
                     None => {
                         self.unsupported(format!("the member '{field}'"), range);
                         Lvalue::unmodelled("member", Type::INT)

@@ -25,7 +25,6 @@ mod decl;
 mod enums;
 mod expr;
 mod float;
-mod foreign_members;
 mod format;
 mod function;
 mod generic;

@@ -29,7 +29,7 @@ impl Lower<'_> {
             self.resolve_evaluation_order(&[], &FxHashSet::default(), &live);
             return Vec::new();
         }
-        let mut found = divide(&Input {
+        let found = divide(&Input {
             exprs: &self.exprs,
             vars: &self.vars,
             funcs: &self.funcs,
@@ -60,7 +60,6 @@ impl Lower<'_> {
         for (at, regions) in found.of_edges {
             self.set_regions(at, &regions);
         }
-        self.separate_flags(&found.unknown, &live, &mut found.regions);
         for access in &found.unknown {
             self.guard_unknown_access(access);
             self.wanted.externals_in_memory = true;

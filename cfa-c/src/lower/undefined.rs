@@ -30,7 +30,6 @@ pub(super) struct Environment {
     /// Which parameters point to `const`, by file and function.
     read_only: FxHashMap<(usize, String), Vec<bool>>,
     pub(super) stubs: Vec<Stub>,
-    pub(super) members: super::foreign_members::Members,
 }
 
 impl<'a> Lower<'a> {

@@ -163,10 +163,7 @@ fn engines() -> Vec<Vec<EngineKind>> {
     use EngineKind::*;
     let mut all = vec![untimed().engines];
     all.push(vec![Ic3, Newton]);
-    all.extend(
-        EngineKind::ALL
-            .map(|kind| vec![kind]),
-    );
+    all.extend(EngineKind::ALL.map(|kind| vec![kind]));
     all
 }
 

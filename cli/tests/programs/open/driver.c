@@ -1,7 +1,6 @@
 // expect: TRUE
 // run: --spec ../unreach-call.prp
 // run: --spec ../unreach-call.prp --preset predicate-bam
-// output: accessed only by name: 'done'
 // output: modifies no program state
 void reach_error(void);
 struct device { char *buffer; char done; } *__find_device(void);
@@ -13,8 +12,8 @@ int main(void) {
     locked = 1;
     struct device *device = __find_device();
     if (device) {
-      device->done = 0;
       *device->buffer = 1;
+      device->done = 0;
       if (device->done) continue;
     }
     locked = 0;
