@@ -10,18 +10,16 @@
 //! ```
 //!
 //! The resulting [`Program`] satisfies the invariants of [`cfa::ir`], which debug builds check.
-//! Parsing is in [`c_syntax`], semantic analysis in [`c_sema`].
+//! Parsing is in [`c_syntax`], semantic analysis in [`c_sema`], the library in [`c_libc`].
 //!
 //! # Modules
 //!
 //! | Modules | Role |
 //! |---|---|
 //! | `static_assertions` | static assertions about the data model |
-//! | `library` | libc models written in C |
 //! | `lower` | translation to CFA edges, builtins, evaluation order, tail recursion |
 //! | `memory` | points-to analysis, memory regions, dependence on object placement |
 
-mod library;
 mod lower;
 mod memory;
 mod static_assertions;
@@ -31,8 +29,8 @@ use c_syntax::{annotations, ast, attributes, error, lazy_parsing};
 use cfa::{Options, Program, Source, verify};
 
 pub use error::LoadError;
-pub use library::{modelled_functions, reading_functions};
 pub use lower::call::NO_FUNCTION;
+pub use lower::libc::modelled_functions;
 pub use lower::unsequenced::GHOST_STATE;
 
 /// Parses, links and lowers preprocessed translation units, given in link order.
@@ -54,14 +52,14 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
 /// Those of [`load`], except for syntax errors in the bodies of unreachable functions.
 pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
     check_lengths(sources)?;
-    let mut roots: Vec<&str> = library::imports().collect();
+    let mut roots: Vec<&str> = c_libc::imports().collect();
     roots.push(&options.entry);
     let unused = lazy_parsing::unused_bodies(sources, &roots);
     link(sources, options, &unused, prune).or_else(|_| link(sources, options, &[], prune))
 }
 
 fn prune<'a>(asts: &mut [ast::Ast<'a>], symbols: &symbols::Symbols<'a>) {
-    reachability::prune(asts, symbols, &Vec::from_iter(library::imports()));
+    reachability::prune(asts, symbols, &Vec::from_iter(c_libc::imports()));
 }
 
 fn check_lengths(sources: &[Source]) -> Result<(), LoadError> {
@@ -83,7 +81,7 @@ fn link(
             skipped.get(file).cloned().unwrap_or_default(),
         )
         .map_err(|error| error.locate(source, options.line_markers))?;
-        library::forget_inline_copies(&mut ast, &source.text);
+        c_libc::forget_inline_copies(&mut ast, &source.text);
         ast.static_asserts
             .iter()
             .try_for_each(|range| static_assertions::check(source, *range, options))?;
@@ -97,7 +95,7 @@ fn link(
         }
     }
     let symbols = symbols?;
-    let library = library::source(&parsed, &symbols);
+    let library = c_libc::source(&parsed, &symbols);
     let mut all = sources.to_vec();
     all.extend(library);
     if let Some(library) = all.get(sources.len()) {
@@ -110,9 +108,4 @@ fn link(
         panic!("the lowering broke an invariant: {problem}");
     }
     Ok(program)
-}
-
-/// Whether `name` is a function of the C library, with or without a model.
-pub fn is_library_function(name: &str) -> bool {
-    library::names::is_function(name.strip_prefix("__builtin_").unwrap_or(name))
 }

@@ -124,7 +124,7 @@ impl Input {
     /// Applies the substitutions, then parses, links and lowers the program.
     pub(crate) fn load(&self, options: &Options, loader: Loader) -> Result<Arc<Program>, Failure> {
         let mut sources = self.sources.clone();
-        let entry = self.substitutions.apply(&mut sources, options, cfa_c::is_library_function)?;
+        let entry = self.substitutions.apply(&mut sources, options, c_libc::names::is_function)?;
         let mut program = loader(&sources, &Options { entry, ..options.clone() })?;
         program.assumptions.extend(self.remarks.assumptions.iter().cloned());
         Ok(Arc::new(program))

@@ -179,7 +179,7 @@ impl<'p> Facts<'p> {
             return;
         };
         for (name, node, _) in &program.calls {
-            if cfa_c::is_library_function(name)
+            if c_libc::names::is_function(name)
                 && !own.contains(&**name)
                 && !program.node(*node).leaving.is_empty()
             {

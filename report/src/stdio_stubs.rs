@@ -80,7 +80,7 @@ const STORED: [(&str, &str, i32); 13] = [
 
 /// Appends the stubs that the program needs.
 pub(crate) fn functions(program: &Program, text: &mut String) {
-    let own = cfa_c::reading_functions(program);
+    let own = c_libc::reading_functions(program);
     if !own.is_empty() {
         let _ = write!(text, "{HEAD}\n{own}");
     }

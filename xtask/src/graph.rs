@@ -20,7 +20,22 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cpa-core", &["numeric", "cfa", "cfa-analysis"]),
     ("c-syntax", &["cfa"]),
     ("c-sema", &["cfa", "c-syntax"]),
-    ("cfa-c", &["numeric", "cfa", "cfa-analysis", "c-syntax", "c-sema"]),
+    ("c-emit", &["cfa", "c-syntax", "c-sema"]),
+    ("c-multiword", &["cfa", "c-syntax", "c-sema", "c-emit"]),
+    ("c-libc", &["cfa", "c-syntax", "c-sema", "c-emit", "c-multiword"]),
+    (
+        "cfa-c",
+        &[
+            "numeric",
+            "cfa",
+            "cfa-analysis",
+            "c-syntax",
+            "c-sema",
+            "c-emit",
+            "c-multiword",
+            "c-libc",
+        ],
+    ),
     ("cfa-interp", &["cfa", "cfa-analysis", "cpa-core"]),
     ("cfa-smt", &["numeric", "smt", "smt-z3", "cfa", "cpa-core"]),
     (
@@ -84,7 +99,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("algo-exec", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
     ("algo-summaries", &["numeric", "smt", "smt-z3", "cfa", "cfa-analysis", "cpa-core"]),
     ("algo-bmc-sat", &["smt-sat", "cfa", "cpa-core", "cfa-interp"]),
-    ("loopabs", &["numeric", "cfa", "cfa-analysis", "cpa-core", "c-syntax", "cfa-c"]),
+    ("loopabs", &["numeric", "cfa", "cfa-analysis", "cpa-core", "c-syntax", "c-libc", "cfa-c"]),
     (
         "verifier",
         &[
@@ -116,7 +131,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "loopabs",
         ],
     ),
-    ("report", &["cfa", "cpa-core", "c-syntax", "cfa-c", "cfa-interp"]),
+    ("report", &["cfa", "cpa-core", "c-syntax", "c-libc", "cfa-c", "cfa-interp"]),
     ("cli-docs", &[]),
     (
         "cli",
@@ -127,6 +142,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cfa-analysis",
             "cpa-core",
             "c-syntax",
+            "c-libc",
             "cfa-c",
             "cfa-interp",
             "loopabs",

@@ -24,7 +24,7 @@ pub(super) enum Assumption {
     EnumeratorIsInt,
     UndefinedWeak(String),
     ExternalDefinition(String),
-    /// One of [`crate::library::names::assumption`].
+    /// One of [`c_libc::names::assumption`].
     Library(&'static str),
     NoModel(String),
     ValidArguments,

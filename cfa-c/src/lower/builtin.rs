@@ -30,6 +30,18 @@ impl<'a> Lower<'a> {
             ("__builtin_types_compatible_p", [left, right]) => {
                 self.compatible(*left, *right, range)
             }
+            // The values of GCC's `enum type_class`, after the default argument promotions.
+            ("__builtin_classify_type", [arg]) => {
+                let class = match self.type_of(*arg).decayed() {
+                    Type::Bool | Type::Int(_) | Type::Int128 { .. } => 1,
+                    Type::Pointer(_) => 5,
+                    Type::Float(..) => 8,
+                    Type::Complex(_) => 9,
+                    Type::Record(index) => 12 + i128::from(self.records[index].union),
+                    _ => return Some(self.unsupported_value(format!("call of '{name}'"), range)),
+                };
+                self.constant(class, Type::INT)
+            }
             // The result depends on the optimisation level.
             ("__builtin_object_size" | "__builtin_dynamic_object_size", [_, _]) => {
                 let ty = Type::Int(self.machine.size_type());

@@ -4,39 +4,20 @@
 
 use std::sync::Arc;
 
-use cfa::MachineModel;
+use c_libc::Usage;
+use c_libc::names::{self, is_side_effect_free, nondet_type};
 use cfa::assertions::AssertionFunction;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
-use cfa::ir::{CmpOp, FloatTy, HavocOrigin, IntTy, Op};
+use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op};
 use cfa::{Fault, Operands, Roots};
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
-use crate::library::Usage;
-use crate::library::names::{self, is_side_effect_free};
 use crate::types::{FunctionType, Type, int};
 
 use super::expr::opaque;
 use super::lvalue::{Lvalue, Place, Slot};
 use super::unsequenced::{OperandBoundary, OperandStart};
 use super::{Binding, Lower, Val};
-
-/// Bodyless functions that terminate the execution.
-pub(super) const NORETURN: [&str; 14] = [
-    "abort",
-    "exit",
-    "_exit",
-    "_Exit",
-    "quick_exit",
-    "__assert_fail",
-    "__assert_rtn",
-    "__assert_perror_fail",
-    "__builtin_unreachable",
-    "__builtin_trap",
-    "__builtin_abort",
-    "__builtin_exit",
-    "__VERIFIER_error",
-    "reach_error",
-];
 
 /// A call whose callee is known.
 #[derive(Clone, Copy)]
@@ -399,11 +380,6 @@ impl<'a> Lower<'a> {
             }
             return self.unsupported_value(format!("call of '{name}'"), range);
         }
-        if let Some(value) =
-            self.overflow(name, args, range).or_else(|| self.atomic(name, args, range))
-        {
-            return value;
-        }
         if let Some(value) = self.lowered_model(call) {
             return value;
         }
@@ -548,28 +524,4 @@ impl<'a> Lower<'a> {
         self.only_if(cond, range);
         Val::Void
     }
-}
-
-/// The type of an input function that is not declared.
-pub(super) fn nondet_type(suffix: &str, machine: MachineModel) -> Option<Type> {
-    let long = machine.long_bits();
-    Some(match suffix {
-        "bool" | "_Bool" => Type::Bool,
-        "char" | "schar" | "s8" => int(8, true),
-        "uchar" | "unsigned_char" | "u8" => int(8, false),
-        "short" | "s16" => int(16, true),
-        "ushort" | "unsigned_short" | "u16" => int(16, false),
-        "int" | "s32" => int(32, true),
-        "uint" | "unsigned" | "unsigned_int" | "u32" => int(32, false),
-        "long" => int(long, true),
-        "ulong" | "unsigned_long" | "size_t" => int(long, false),
-        "longlong" | "s64" | "loff_t" => int(64, true),
-        "ulonglong" | "u64" => int(64, false),
-        "int128" => int(128, true),
-        "uint128" => int(128, false),
-        "float" => Type::of_format(FloatTy::F32, machine),
-        "double" => Type::of_format(FloatTy::F64, machine),
-        "pointer" | "pchar" | "charp" | "const_char_pointer" => Type::Pointer(Type::Void.into()),
-        _ => return None,
-    })
 }

@@ -111,13 +111,13 @@ impl<'a> Lower<'a> {
         match number {
             Number::Int(value, ty) => self.constant(value, Type::Int(ty)),
             Number::Float(bits, ty) if ty.is_multiword() => {
-                self.extended_constant(bits.cast_unsigned(), range)
+                c_multiword::extended_constant(&mut self.emitter(range), bits.cast_unsigned())
             }
             Number::Float(bits, ty) => self.constant(bits, ty),
             Number::Imaginary(number) => {
                 let parts = vec![self.constant(0, Type::INT), self.numeric_literal(*number, range)];
                 let ty = Type::Complex(parts[1].ty().into());
-                self.value_of_elements(parts, &ty, range)
+                c_multiword::value_of_elements(&mut self.emitter(range), parts, &ty)
             }
         }
     }
@@ -321,21 +321,21 @@ impl<'a> Lower<'a> {
         match value {
             Val::Int(_, Type::VaList) => {
                 self.unsupported("variable argument list as a value", range);
-                self.arbitrary(&Type::INT).expect_int()
+                expect_int(self.arbitrary(&Type::INT))
             }
             Val::Int(expr, ty) => (expr, ty),
             Val::Opaque(ty, why) => {
                 self.unsupported(&*why, range);
                 let ty = if ty.storage(self.machine).is_some() { ty } else { Type::INT };
-                self.arbitrary(&ty).expect_int()
+                expect_int(self.arbitrary(&ty))
             }
             Val::Aggregate(_, ty) => {
                 self.unsupported(ty.describe(), range);
-                self.arbitrary(&Type::INT).expect_int()
+                expect_int(self.arbitrary(&Type::INT))
             }
             Val::Void => {
                 self.unsupported("void value", range);
-                self.arbitrary(&Type::INT).expect_int()
+                expect_int(self.arbitrary(&Type::INT))
             }
         }
     }
@@ -364,7 +364,7 @@ impl<'a> Lower<'a> {
                 if to.is_multiword()
                     || (value.is_multiword() && to.storage(self.machine).is_some()) =>
             {
-                self.convert_multiword(value, to, range)
+                c_multiword::convert(&mut self.emitter(range), value, to)
             }
             (Type::Float(..), value @ Val::Int(..)) if to.format().is_some() => {
                 let format = to.format().expect("checked by the guard");
@@ -574,7 +574,7 @@ impl<'a> Lower<'a> {
             Unary::Plus | Unary::Neg | Unary::BitNot => {
                 let value = self.value(arg);
                 if value.is_multiword() {
-                    return self.multiword_unary(op, value, range);
+                    return c_multiword::unary(&mut self.emitter(range), op, value);
                 }
                 if let Val::Opaque(ty, why) = &value
                     && ty.is_float()
@@ -611,13 +611,9 @@ impl<'a> Lower<'a> {
     }
 }
 
-impl Val {
-    fn expect_int(self) -> (ExprId, Type) {
-        match self {
-            Val::Int(expr, ty) => (expr, ty),
-            Val::Aggregate(..) | Val::Opaque(..) | Val::Void => unreachable!("made as an integer"),
-        }
-    }
+fn expect_int(value: Val) -> (ExprId, Type) {
+    let Val::Int(expr, ty) = value else { unreachable!("made as an integer") };
+    (expr, ty)
 }
 
 /// An opaque value, described by its type.

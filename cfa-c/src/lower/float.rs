@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Floating-point values: `float` and `double` as the bits of IEEE 754 numbers, evaluated in the
 //! format of their type (`FLT_EVAL_METHOD` is 0). Directed rounding and `long double` are in
-//! `multiword`.
+//! [`c_multiword`].
 
 use cfa::ids::ExprId;
-use cfa::ir::{BinOp, CmpOp, FloatOp, FloatTy, IntTy};
+use cfa::ir::{BinOp, CmpOp, FloatTy, IntTy};
 
 use crate::ast::{Binary, Range};
 use crate::types::Type;
@@ -37,8 +37,13 @@ impl Lower<'_> {
         let (expr, ty) = self.integer(value, range);
         match ty.format() {
             Some(from) if from == to => expr,
-            None | Some(FloatTy::F64) if ty.is_real() && self.rounds_dynamically(&[expr]) => {
-                let rounded = self.convert_real(Val::Int(expr, ty), &self.float_type(to), range);
+            None | Some(FloatTy::F64)
+                if ty.is_real()
+                    && c_multiword::rounds_dynamically(&mut self.emitter(range), &[expr]) =>
+            {
+                let to = self.float_type(to);
+                let rounded =
+                    c_multiword::convert_real(&mut self.emitter(range), Val::Int(expr, ty), &to);
                 self.integer(rounded, range).0
             }
             Some(from) => self.exprs.float_to_float(from, expr),
@@ -57,16 +62,14 @@ impl Lower<'_> {
     ) -> Option<Val> {
         let left = self.in_format(left, format, range);
         let right = self.in_format(right, format, range);
-        if !op.is_comparison() && self.rounds_dynamically(&[left, right]) {
+        if !op.is_comparison()
+            && c_multiword::rounds_dynamically(&mut self.emitter(range), &[left, right])
+        {
             let ty = self.float_type(format);
-            return self.soft_arithmetic(
-                op,
-                [left, right].map(|bits| Val::Int(bits, ty.clone())),
-                &ty,
-                range,
-            );
+            let operands = [left, right].map(|bits| Val::Int(bits, ty.clone()));
+            return c_multiword::soft_arithmetic(&mut self.emitter(range), op, operands, &ty);
         }
-        if let Some(op) = float_operator(op) {
+        if let Some(op) = c_multiword::float_operator(op) {
             let expr = self.exprs.float(op, format, left, right);
             return Some(Val::Int(self.bounded(expr, range), self.float_type(format)));
         }
@@ -100,7 +103,7 @@ impl Lower<'_> {
     pub(super) fn condition(&mut self, mut value: Val, range: Range) -> ExprId {
         if value.is_multiword() {
             let zero = self.constant(0, Type::INT);
-            value = self.multiword_arithmetic(Binary::Ne, value, zero, range);
+            value = c_multiword::arithmetic(&mut self.emitter(range), Binary::Ne, value, zero);
         }
         let (expr, ty) = self.integer(value, range);
         match ty.format() {
@@ -129,16 +132,5 @@ impl Lower<'_> {
             return self.exprs.cast(truth, storage);
         }
         self.exprs.float_to_int(from, expr, storage)
-    }
-}
-
-/// The floating-point operation of an arithmetic operator.
-pub(super) fn float_operator(op: Binary) -> Option<FloatOp> {
-    match op {
-        Binary::Add => Some(FloatOp::Add),
-        Binary::Sub => Some(FloatOp::Sub),
-        Binary::Mul => Some(FloatOp::Mul),
-        Binary::Div => Some(FloatOp::Div),
-        _ => None,
     }
 }

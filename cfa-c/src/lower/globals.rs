@@ -9,8 +9,8 @@ use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
 
 use crate::ast::{Ast, Expr, ExprRef, Range, Unary};
 use crate::layout::leaves;
-use crate::library::names::{GLOBALS, Initial};
 use crate::types::Type;
+use c_libc::names::{GLOBALS, Initial};
 
 use super::lvalue::{Lvalue, PARTS, Place, Slot};
 use super::{Binding, Init, Lower, Rank, Val};

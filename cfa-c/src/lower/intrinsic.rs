@@ -8,18 +8,19 @@
 //! | `__set_errno(v)`, `__clobber_errno()` | writes `errno`, if the program uses it |
 //! | `__set_global("x", v)`, `__clobber_global("x")` | the same for a variable of the library |
 //! | `__rounding_mode()`, `__set_rounding_mode(v)` | the floating-point rounding mode |
+//! | `__has_checks()` | whether any run-time error is checked |
 //! | `__new_stream()` | a pointer to a new `FILE` |
 //! | `__unsupported("what")` | an unsupported edge |
 
+use c_libc::literal_format;
+use c_libc::names::nondet_type;
 use cfa::ir::{AllocKind, HavocOrigin, Op};
 use cfa::{Choice, Scope, VarId};
 
 use crate::ast::Range;
-use crate::library;
 use crate::types::Type;
 
-use super::call::{Call, nondet_type};
-use super::format::literal_format;
+use super::call::Call;
 use super::globals::STREAM_SIZE;
 use super::lvalue::Place;
 use super::{Init, Lower, Rank, Val};
@@ -36,7 +37,7 @@ impl<'a> Lower<'a> {
         }
         if let Some(suffix) = name.strip_prefix("__unmodelled_") {
             let caller = self.cx.name.clone();
-            return Some(match library::called_name(&caller) {
+            return Some(match c_libc::called_name(&caller) {
                 "qsort" | "bsearch" => self.choice_of_sorting(range),
                 function => self.unmodelled(function, &nondet_type(suffix, self.machine)?, range),
             });
@@ -62,6 +63,7 @@ impl<'a> Lower<'a> {
                 let value = self.convert_int(mode, &Type::INT, range);
                 self.emit(Op::Assign { var, value }, range);
             }
+            "__has_checks" => return Some(self.constant(self.checks.has_any().into(), Type::INT)),
             "__unsupported" => self.unsupported(text?, range),
             "__new_stream" => {
                 let pointer = Type::Pointer(Type::Void.into());

@@ -2,6 +2,10 @@
 //! Calls of the C library: dispatch to the models, results that C specifies only in part, `div`,
 //! the tables of `<ctype.h>`, and exit handlers.
 
+use std::collections::BTreeSet;
+
+use c_libc::names::{self, NORETURN};
+use c_libc::{Usage, format_of};
 use cfa::Choice;
 use cfa::ids::{ExprId, FuncId, NodeId};
 use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op, Scope as VarScope};
@@ -9,32 +13,20 @@ use cfa::{Allocation, Options};
 use rustc_hash::FxHashMap;
 
 use crate::ast::{Ast, Binary, Expr, ExprRef, Range, Unary};
-use crate::library::{self, Usage, names};
 use crate::types::{FunctionType, Type};
 
 use super::assumptions::Assumption;
-use super::call::{Call, NORETURN};
-use super::format::format_of;
+use super::call::Call;
 use super::globals::ERRNO_LOCATION;
 use super::lvalue::{Lvalue, Place};
-use super::{Binding, Init, Lower, Rank, Val, heap, math, printf, scanf};
+use super::{Binding, Init, Lower, Rank, Val, heap};
 
 const DIVISIONS: [&str; 4] = ["div", "ldiv", "lldiv", "imaxdiv"];
-
-/// Functions of whose result C specifies only the sign.
-const COMPARISONS: [&str; 7] =
-    ["memcmp", "bcmp", "strcmp", "strncmp", "strcasecmp", "strncasecmp", "strcoll"];
-
-/// The classes of `<ctype.h>`, whose predicates return an unspecified non-zero value for true.
-const CLASSES: [&str; 12] = [
-    "alnum", "alpha", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space",
-    "upper", "xdigit",
-];
 
 /// The state of the lowering that concerns the C library.
 pub(super) struct Libc {
     pub(super) allocation: Allocation,
-    /// The result of [`library::usages`] for each file.
+    /// The result of [`c_libc::usages`] for each file.
     pub(super) usages: Vec<Vec<Usage>>,
     /// Where `errno` is, if the program uses it.
     pub(super) errno: Option<Place>,
@@ -48,20 +40,25 @@ impl Libc {
     pub(super) fn new(asts: &[Ast<'_>], options: &Options) -> Self {
         Libc {
             allocation: options.allocation,
-            usages: asts.iter().map(library::usages).collect(),
+            usages: asts.iter().map(c_libc::usages).collect(),
             errno: None,
-            characters_restricted: scanf::restricts_characters(asts),
+            characters_restricted: c_libc::restricts_characters(asts),
             choices: FxHashMap::default(),
         }
     }
 }
 
-/// The functions of the C library that are modelled by the lowering.
-pub(crate) fn lowered_models() -> impl Iterator<Item = String> {
-    let names = (DIVISIONS.into_iter().chain(printf::PRINTING).chain([ERRNO_LOCATION]))
-        .chain(heap::FUNCTIONS.into_iter().chain(scanf::SCANNING).map(|(name, _)| name))
-        .chain(NORETURN.into_iter().filter(|name| names::is_function(name)));
-    names.map(str::to_owned).chain(math::functions())
+/// The names of all functions of the C library that have a model. Helpers are left out.
+pub fn modelled_functions() -> BTreeSet<String> {
+    let names = (DIVISIONS.into_iter().chain([ERRNO_LOCATION]))
+        .chain(heap::FUNCTIONS.map(|(name, _)| name))
+        .chain(
+            NORETURN
+                .iter()
+                .copied()
+                .filter(|name| !name.starts_with("__") && names::is_function(name)),
+        );
+    names.map(str::to_owned).chain(c_libc::modelled_functions()).collect()
 }
 
 impl<'a> Lower<'a> {
@@ -77,13 +74,25 @@ impl<'a> Lower<'a> {
         {
             return self.call_external(call);
         }
-        if let Some(value) = self.sorting(func, call).or_else(|| self.printing(call)) {
+        names::assumption(&name)
+            .into_iter()
+            .for_each(|text| self.rely_on(Assumption::Library(text), call.range));
+        let (mut out, description) = self.library_call(call);
+        if let Some(value) =
+            c_libc::printing(&mut out, &description).or_else(|| self.sorting(func, call))
+        {
             return value;
         }
         let values = self.values(call, &params);
         // The position of the format differs between systems; it is the last named parameter.
         if format_of(&name).is_some()
-            && self.may_use_percent_n(params.len() - 1, call.args, &values)
+            && c_libc::may_use_percent_n(
+                self.ast(),
+                &self.exprs,
+                params.len() - 1,
+                call.args,
+                &values,
+            )
         {
             return self.unsupported_value(
                 format!("call of '{name}' with a format that may contain %n"),
@@ -91,9 +100,7 @@ impl<'a> Lower<'a> {
             );
         }
         self.check_preconditions(call, &values);
-        names::assumption(&name)
-            .into_iter()
-            .for_each(|text| self.rely_on(Assumption::Library(text), call.range));
+        c_libc::check_extent(&mut self.library_call(call).0, &description, &values);
         match self.call_values(func, values, call.range) {
             Val::Int(result, ty) if self.file < self.library => {
                 Val::Int(self.unspecified_result(call, result), ty)
@@ -108,16 +115,23 @@ impl<'a> Lower<'a> {
             self.call_site(call.name, call.range);
             return Some(Val::Int(addr, Type::Pointer(Type::INT.into())));
         }
-        let models = [
-            Self::intrinsic,
-            Self::allocation,
-            Self::division,
-            Self::math,
-            Self::multiword_builtin,
-            Self::scanning,
-            Self::printing,
-        ];
-        models.into_iter().find_map(|model| model(self, call))
+        let models = [Self::intrinsic, Self::allocation, Self::division];
+        if let Some(value) = models.into_iter().find_map(|model| model(self, call)) {
+            return Some(value);
+        }
+        let (mut out, call) = self.library_call(call);
+        let Some(value) = c_libc::atomic(&mut out, &call) else {
+            return c_libc::expand(&mut out, &call);
+        };
+        self.atomic_writes.push(self.graph.edges.len());
+        Some(value)
+    }
+
+    /// Whether a library model reads characters that a `scanf` format may have constrained.
+    pub(super) fn reads_restricted(&self) -> bool {
+        self.file >= self.library
+            && self.libc.characters_restricted
+            && c_libc::reads_characters(&self.cx.name)
     }
 
     /// The effects of a library function without a model that is given nothing to write to.
@@ -157,18 +171,11 @@ impl<'a> Lower<'a> {
     /// sign.
     fn unspecified_result(&mut self, call: &Call<'_, 'a>, glibc: ExprId) -> ExprId {
         let name = call.name;
-        let is_class = name.strip_prefix("is").is_some_and(|class| CLASSES.contains(&class));
-        let specified = match name {
-            _ if is_class => Usage::Truth,
-            _ if COMPARISONS.contains(&name) => Usage::Sign,
-            "puts" | "fputs" => Usage::Sign,
-            _ => Usage::Value,
-        };
-        if call.usage <= specified {
+        if call.usage <= names::specified_result(name) {
             return glibc;
         }
         self.rely_on(Assumption::GlibcResult(name.into()), call.range);
-        if call.usage < Usage::Value || !(name == "isdigit" || COMPARISONS.contains(&name)) {
+        if call.usage < Usage::Value || !names::may_return_sign(name) {
             return glibc;
         }
         let [zero, minus_one] = [0, -1].map(|value| self.exprs.constant(IntTy::INT, value));
@@ -206,10 +213,14 @@ impl<'a> Lower<'a> {
     }
 
     /// Calls a helper of the library, which is linked only if the program can observe its effect.
-    pub(super) fn call_if_linked(&mut self, helper: &str, values: Vec<Val>, range: Range) {
-        if let Some(func) = self.library_function(helper).filter(|_| !self.at_file_scope()) {
-            self.call_values(func, values, range);
-        }
+    pub(super) fn call_if_linked(
+        &mut self,
+        helper: &str,
+        values: Vec<Val>,
+        range: Range,
+    ) -> Option<Val> {
+        let func = self.library_function(helper).filter(|_| !self.at_file_scope())?;
+        Some(self.call_values(func, values, range))
     }
 
     /// Lowers `then` on the branch where `cond` holds.
@@ -265,7 +276,7 @@ impl<'a> Lower<'a> {
         let Expr::Unary(Unary::Deref, call) = self.ast().expr(table) else { return None };
         let Expr::Call(callee, args) = self.ast().expr(*call) else { return None };
         let Expr::Ident(name) = self.ast().expr(*callee) else { return None };
-        let function = library::tables().find(|(table, _)| table == name)?.1;
+        let function = c_libc::tables().find(|(table, _)| table == name)?.1;
         let is_declared = matches!(self.lookup(name), Some(Binding::Func(func)) if self.funcs[func.index()].body.is_none());
         if args.is_empty() && is_declared { self.library_function(function) } else { None }
     }
@@ -299,8 +310,8 @@ impl<'a> Lower<'a> {
                 self.call_if_linked(RUNNERS[0], Vec::new(), range);
                 self.run_hooks(true, range);
             }
-            "quick_exit" => self.call_if_linked(RUNNERS[1], Vec::new(), range),
-            _ if NORETURN.contains(&name) => {}
+            "quick_exit" => drop(self.call_if_linked(RUNNERS[1], Vec::new(), range)),
+            _ if NORETURN.contains(name) => {}
             // It may end the process by either function, or by neither.
             _ => {
                 if self.has_destructors() {

@@ -8,6 +8,7 @@
 
 use std::rc::Rc;
 
+pub(super) use c_emit::{Place, Slot};
 use cfa::ids::{ExprId, RegionId, VarId};
 use cfa::ir::{BinOp, FloatTy, IntTy, Op};
 
@@ -21,24 +22,6 @@ use super::{Binding, Lower, Val};
 pub(super) const PARTS: usize = 256;
 
 const BYTE: IntTy = IntTy { bits: 8, signed: false };
-
-/// A variable that holds a part of an object.
-#[derive(Clone, Debug)]
-pub(super) struct Slot {
-    /// The byte offset within the object.
-    pub(super) offset: u64,
-    pub(super) var: VarId,
-}
-
-#[derive(Clone, Debug)]
-pub(super) enum Place {
-    /// A byte offset into an object that is split into variables.
-    Vars(Rc<[Slot]>, u64),
-    /// A memory address.
-    Memory(ExprId),
-    /// Unmodelled storage, with the diagnostic for an access.
-    Unmodelled(Rc<str>),
-}
 
 /// The bits of a bit-field.
 #[derive(Clone, Copy, Debug)]
@@ -108,7 +91,7 @@ impl<'a> Lower<'a> {
                 let mut pending = [self.subscripted(first, self.expr_range(*array))];
                 let (length, second) = (self.array_length(*array), *index);
                 let index = self.sequence(begin, &mut pending, second, range);
-                let index = self.saturated(index, range);
+                let index = c_multiword::saturated(&mut self.emitter(range), index);
                 let length = length.or_else(|| self.array_length(second));
                 let [array] = pending;
                 let (array, index) =
@@ -619,16 +602,6 @@ impl<'a> Lower<'a> {
                 "string literal with unknown characters",
                 Type::Array(int(8, true).into(), None),
             ),
-        }
-    }
-}
-
-impl Val {
-    /// The target type of a pointer.
-    pub(super) fn pointee(&self) -> Option<&Type> {
-        match self {
-            Val::Int(_, Type::Pointer(inner)) | Val::Opaque(Type::Pointer(inner), _) => Some(inner),
-            _ => None,
         }
     }
 }

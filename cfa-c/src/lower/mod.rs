@@ -13,19 +13,19 @@ mod assembly;
 mod assertion;
 mod assign;
 mod assumptions;
-mod atomic;
 mod builtin;
 pub(crate) mod call;
+mod caller;
 mod checks;
 mod context;
 mod control;
 mod copy;
 mod cprover;
 mod decl;
+mod emitter;
 mod enums;
 mod expr;
 mod float;
-mod format;
 mod function;
 mod generic;
 mod globals;
@@ -39,19 +39,15 @@ pub(crate) mod libc;
 mod linkage;
 mod loop_sites;
 mod lvalue;
-mod math;
 mod multiword;
 mod nans;
 mod object;
 mod ops;
 mod orders;
-mod overflow;
 mod placement;
 mod preanalysis;
-mod printf;
 mod qualifiers;
 mod regions;
-mod scanf;
 mod scope;
 mod side_effects;
 mod sorting;
@@ -69,6 +65,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use c_emit::Val;
 use cfa::MachineModel;
 use cfa::builder::RawGraph;
 use cfa::exprs::Exprs;
@@ -119,19 +116,6 @@ enum Tag {
     Enum(Type),
     /// An enumeration that is used before its definition, with the address of its first tag token.
     ForwardEnum(*const u8),
-}
-
-/// The result of lowering an expression.
-#[derive(Clone, Debug)]
-enum Val {
-    /// A value of scalar type: an integer, `bool`, pointer or floating-point number; the expression
-    /// has the type's storage.
-    Int(ExprId, Type),
-    /// A structure, union or `multiword` value, represented by its storage.
-    Aggregate(Place, Type),
-    /// An unmodelled value, with the diagnostic for a use of it.
-    Opaque(Type, Rc<str>),
-    Void,
 }
 
 /// The C-level information that supplements a [`Function`].

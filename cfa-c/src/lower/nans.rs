@@ -12,7 +12,7 @@ use rustc_hash::FxHashSet;
 
 use super::Lower;
 use super::havoc::Arbitrary;
-use super::math::{infinity, quiet_nan};
+use c_libc::{infinity, quiet_nan};
 
 /// The variables and regions whose bit patterns may be observed.
 struct Observed {

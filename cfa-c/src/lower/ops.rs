@@ -458,12 +458,6 @@ impl<'a> Lower<'a> {
     }
 }
 
-impl Val {
-    fn is_pointer_like(&self) -> bool {
-        matches!(self, Val::Int(_, ty) | Val::Opaque(ty, _) if ty.is_pointer_like())
-    }
-}
-
 /// The result of an operator on an opaque operand, if that result is also opaque.
 fn opaque_result(op: Binary, left: &Val, right: &Val) -> Option<Val> {
     let (l, r) = (left.ty(), right.ty());

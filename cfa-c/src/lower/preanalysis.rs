@@ -12,8 +12,6 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::ast::{Ast, Declarator, Expr, ExprRef, Item, LabelName, Range, Stmt, Unary};
 use crate::symbols::{SymbolKey, Symbols};
 
-use super::scanf;
-
 pub(super) struct Preanalysis<'a> {
     symbols: &'a Symbols<'a>,
     /// The address-taken names, by file and function offset.
@@ -106,7 +104,7 @@ impl<'a> Preanalysis<'a> {
                 })
                 .find(|key| calls.contains_key(key));
             if let (Some(name), None) = (direct, known) {
-                for place in scanf::places_read(ast, name, args) {
+                for place in c_libc::places_read(ast, name, args) {
                     places[place.0 as usize] = true;
                 }
             }

@@ -6,8 +6,8 @@ use cfa::ids::{FuncId, NodeId};
 use cfa::ir::{HavocOrigin, IntTy, Op};
 
 use crate::ast::Range;
-use crate::library::called_name;
 use crate::types::Type;
+use c_libc::called_name;
 
 use super::call::Call;
 use super::unsequenced::ProgramEffects;

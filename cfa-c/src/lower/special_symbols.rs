@@ -2,15 +2,14 @@
 //! References to symbols that need more than a binding: aliases and assembler labels, which are
 //! unsupported, undefined weak symbols, `noreturn`, and code that runs without a call.
 
+use c_libc::names::{self, NORETURN};
 use cfa::ir::{Op, Span};
 
 use crate::annotations::Annotation;
 use crate::ast::Range;
-use crate::library;
 use crate::symbols::Symbols;
 
 use super::assumptions::Assumption;
-use super::call::NORETURN;
 use super::lvalue::Place;
 use super::{Binding, Lower};
 
@@ -30,7 +29,7 @@ impl Links<'_> {
                     symbol.is_some_and(|symbol| !symbol.is_function || symbol.definition.is_some());
                 let asserts = cfa::assertions::AssertionFunction::named(label).is_some();
                 has_state
-                    || crate::library::is_redirected(self.0, file, name)
+                    || c_libc::is_redirected(self.0, file, name)
                     || asserts
                     || self.0.defines(name)
                     || NORETURN.contains(label)
@@ -42,7 +41,7 @@ impl Links<'_> {
 
     /// Whether an external function without a body never returns.
     pub(super) fn is_noreturn(&self, name: &str) -> bool {
-        NORETURN.contains(&name) || self.0.external(name).is_some_and(|symbol| symbol.noreturn)
+        NORETURN.contains(name) || self.0.external(name).is_some_and(|symbol| symbol.noreturn)
     }
 }
 
@@ -104,5 +103,5 @@ impl Lower<'_> {
 
 /// Whether a name is reserved for the implementation or known as that of a library function.
 fn may_be_in_libc(name: &str) -> bool {
-    NORETURN.contains(&name) || library::names::is_function(name) || name.starts_with('_')
+    NORETURN.contains(name) || names::is_function(name) || name.starts_with('_')
 }

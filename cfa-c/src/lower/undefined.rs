@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Calls of functions that have neither a body nor a model, and what is assumed about them.
 
+use c_libc::names::{self, is_side_effect_free};
+use c_libc::{format_of, may_be_written, may_use_percent_n};
 use cfa::UndefinedFunctions;
 use cfa::ir::{FOREIGN_TARGET, HavocOrigin, NO_BODY, NO_MODEL, OUTPUT, Op};
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
 use crate::ast::{Declarator, Expr, ExprRef, Param, Range};
-use crate::library::names::{self, is_side_effect_free};
 use crate::types::Type;
 
 use super::assumptions::Assumption;
 use super::call::Call;
 use super::expr::opaque;
-use super::format::format_of;
 use super::lvalue::{PARTS, Place};
 use super::side_effects::{Agent, Stub};
 use super::{Lower, Val};
@@ -49,13 +49,17 @@ impl<'a> Lower<'a> {
         });
         let side_effect_free = list.is_some()
             || (is_side_effect_free(name)
-                && !format_of(name).is_some_and(|at| self.may_use_percent_n(at, args, values)));
+                && !format_of(name).is_some_and(|at| {
+                    may_use_percent_n(self.ast(), &self.exprs, at, args, values)
+                }));
         if let Some(list) = list {
             self.printed_list(name, list, range);
         }
         self.forget_lists(values, range);
-        let mut may_write =
-            args.iter().zip(values).any(|(arg, value)| self.may_be_written(*arg, value));
+        let mut may_write = args
+            .iter()
+            .zip(values)
+            .any(|(arg, value)| may_be_written(self.ast(), &self.exprs, *arg, value));
         may_write |= args.iter().any(|arg| self.is_address(*arg));
         let is_special = names::has_global_effects(name) || self.is_reserved(name, values);
         let meaning =
@@ -127,18 +131,6 @@ impl<'a> Lower<'a> {
         }
         let literal = matches!(self.ast().expr(inner), Expr::Str(_) | Expr::Number(_));
         inner != arg && !literal && matches!(self.type_of(inner).decayed(), Type::Pointer(_))
-    }
-
-    /// Whether an argument may give the callee access to writable memory.
-    pub(super) fn may_be_written(&self, arg: ExprRef, value: &Val) -> bool {
-        match value {
-            _ if matches!(self.ast().expr(arg), Expr::Str(_)) => false,
-            Val::Int(expr, Type::Pointer(_)) => self.exprs.as_const(*expr) != Some(0),
-            Val::Int(_, Type::VaList) => true,
-            Val::Int(..) | Val::Void => false,
-            Val::Aggregate(_, ty) => !ty.is_multiword(),
-            Val::Opaque(ty, _) => !ty.is_float(),
-        }
     }
 
     /// Whether a function may have a meaning that the implementation defines. The competition's

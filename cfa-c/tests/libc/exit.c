@@ -5,7 +5,7 @@
 #include <error.h>
 #include <stdarg.h>
 
-void _exit(int);
+void _exit(int), pthread_exit(void *), thrd_exit(int);
 
 static void late(void) { see(1); }
 static void first(void) { see(2); }
@@ -24,6 +24,8 @@ static void cases(void) {
   CASE CALL(_exit, 0);
   CASE CALL(_Exit, 0);
   CASE CALL(quick_exit, 0);
+  CASE CALL(pthread_exit, 0);
+  CASE CALL(thrd_exit, 0);
   CASE CALL(err, 0, "stop");
   CASE CALL(errx, 0, "stop");
   CASE CALL(abort);

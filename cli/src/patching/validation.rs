@@ -77,7 +77,7 @@ impl Unit<'_> {
             sources[self.index] = cfa::Source { name: self.source.name.clone(), text: read };
             self.input
                 .substitutions
-                .apply(&mut sources, &self.input.options, cfa_c::is_library_function)
+                .apply(&mut sources, &self.input.options, c_libc::names::is_function)
                 .is_ok()
                 && same_tokens(&sources[self.index].text, &preprocessed)
         };

@@ -21,7 +21,7 @@ impl Lower<'_> {
         range: Range,
     ) -> Val {
         if left.is_multiword() || right.is_multiword() {
-            return self.multiword_arithmetic(op, left, right, range);
+            return c_multiword::arithmetic(&mut self.emitter(range), op, left, right);
         }
         if !self.checks.faults.is_empty() && self.file < self.library {
             match (&left, &right) {
@@ -45,7 +45,7 @@ impl Lower<'_> {
     }
 
     /// Emits a guard unless its condition is constantly false.
-    pub(super) fn guard_if_possible(
+    pub(in crate::lower) fn guard_if_possible(
         &mut self,
         fault: Fault,
         cond: ExprId,
@@ -220,7 +220,7 @@ impl Lower<'_> {
 
     /// Guards an implicit conversion.
     pub(in crate::lower) fn check_conversion(&mut self, value: &Val, to: &Type, range: Range) {
-        self.check_int128_conversion(value, to, range);
+        c_multiword::check_int128_conversion(&mut self.emitter(range), value, to);
         if let (Val::Int(value, Type::Int(_)), Type::Int(to)) = (value, to) {
             self.check_narrowing(*value, *to, range);
         }

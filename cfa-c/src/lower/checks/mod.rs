@@ -9,7 +9,6 @@
 mod arithmetic;
 mod definedness;
 mod expansion;
-mod formats;
 mod instrumenter;
 mod leaks;
 mod lifetimes;
@@ -75,8 +74,6 @@ pub(super) struct Checks {
     uses: FxHashMap<Span, Use>,
     /// The array that was last converted to a pointer, and its length.
     decayed: Option<(Range, ExprId)>,
-    /// The addresses and sizes of the array members that the current library call is given.
-    member_arrays: Vec<(ExprId, ExprId)>,
     /// The variables of inner blocks, with their blocks.
     block_variables: Vec<(VarId, Span)>,
     /// The addresses of `*stdin`, `*stdout` and `*stderr`.
@@ -111,6 +108,10 @@ impl Checks {
 
     pub(super) fn has(&self, fault: Fault) -> bool {
         self.faults.contains(&fault)
+    }
+
+    pub(super) fn has_any(&self) -> bool {
+        !self.faults.is_empty()
     }
 
     /// Whether accesses are checked.
@@ -186,18 +187,6 @@ impl Lower<'_> {
             let bytes =
                 if self.exprs.as_const(bytes).is_some() { bytes } else { self.saved(bytes, range) };
             self.emit_marker(Marker::Access { bytes, write }, address, range);
-            if let Some(&(_, length)) =
-                self.checks.member_arrays.iter().find(|array| array.0 == address)
-            {
-                let cond = self.exprs.cmp(cfa::CmpOp::Lt, length, bytes);
-                let fault = if write { Use::Write } else { Use::Read }.fault();
-                self.guard_if_possible(
-                    fault,
-                    cond,
-                    Operands::Index { index: length, length },
-                    range,
-                );
-            }
         }
     }
 

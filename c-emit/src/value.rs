@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Typed C values and the places that hold them.
+
+use std::rc::Rc;
+
+use c_sema::types::Type;
+use cfa::{ExprId, VarId};
+
+/// The result of lowering an expression.
+#[derive(Clone, Debug)]
+pub enum Val {
+    /// A value of scalar type: an integer, `bool`, pointer or floating-point number; the expression
+    /// has the type's storage.
+    Int(ExprId, Type),
+    /// A structure, union or multiword value, represented by its storage.
+    Aggregate(Place, Type),
+    /// An unmodelled value, with the diagnostic for a use of it.
+    Opaque(Type, Rc<str>),
+    /// No value.
+    Void,
+}
+
+impl Val {
+    /// The C type.
+    pub fn ty(&self) -> Type {
+        match self {
+            Val::Int(_, ty) | Val::Aggregate(_, ty) | Val::Opaque(ty, _) => ty.clone(),
+            Val::Void => Type::Void,
+        }
+    }
+
+    /// Whether the type is an arithmetic or vector type of several words.
+    pub fn is_multiword(&self) -> bool {
+        matches!(self, Val::Aggregate(_, ty) | Val::Opaque(ty, _) if ty.is_multiword())
+    }
+
+    /// Whether this is a pointer, or an array or function that converts to one.
+    pub fn is_pointer_like(&self) -> bool {
+        matches!(self, Val::Int(_, ty) | Val::Opaque(ty, _) if ty.is_pointer_like())
+    }
+
+    /// The target type of a pointer.
+    pub fn pointee(&self) -> Option<&Type> {
+        match self {
+            Val::Int(_, Type::Pointer(inner)) | Val::Opaque(Type::Pointer(inner), _) => Some(inner),
+            _ => None,
+        }
+    }
+}
+
+/// The storage of an object.
+#[derive(Clone, Debug)]
+pub enum Place {
+    /// A byte offset into an object that is split into variables.
+    Vars(Rc<[Slot]>, u64),
+    /// A memory address.
+    Memory(ExprId),
+    /// Unmodelled storage, with the diagnostic for an access.
+    Unmodelled(Rc<str>),
+}
+
+/// A variable that holds a part of an object.
+#[derive(Clone, Debug)]
+pub struct Slot {
+    /// The byte offset within the object.
+    pub offset: u64,
+    /// The variable.
+    pub var: VarId,
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The C library and GCC's builtins: models, preconditions, and what is known about other functions.
+//!
+//! Most models are written in C, and [`source`] selects those that a program needs. Calls that depend
+//! on a format or on the types of their arguments, or that must fold to constants, are expanded in
+//! place through the trait [`Caller`], which the lowering implements.
+//!
+//! ```
+//! assert!(c_libc::names::is_function("strtok"));
+//! assert!(c_libc::modelled_functions().contains("strtok"));
+//! assert!(c_libc::names::is_side_effect_free("puts"));
+//! ```
+//!
+//! # Modules
+//!
+//! | Modules | Role |
+//! |---|---|
+//! | `selection`, `models/*.c` | the models in C, and their selection for a program |
+//! | [`names`], `usage` | facts about functions and variables; how a program uses results |
+//! | `caller` | the interface to the lowering |
+//! | `printf`, `scanf`, `format` | formatted output and input |
+//! | `math`, `builtins`, `overflow`, `atomic` | `<math.h>` and type-generic builtins |
+//! | `preconditions`, `format_checks`, `members` | checks of arguments |
+
+mod atomic;
+mod builtins;
+mod caller;
+mod format;
+mod format_checks;
+mod math;
+mod members;
+pub mod names;
+mod overflow;
+mod preconditions;
+mod printf;
+mod scanf;
+mod selection;
+mod usage;
+
+use c_emit::Val;
+
+pub use atomic::atomic;
+pub use caller::{Call, Caller, MemoryCheck};
+pub use format::{format_of, literal_format, may_be_written, may_use_percent_n};
+pub use math::{infinity, quiet_nan};
+pub use members::{check_extent, member_in};
+pub use preconditions::{check_preconditions, covers_accesses, has_preconditions, reads_argument};
+pub use printf::printing;
+pub use scanf::{places_read, reads_characters, restricts_characters};
+pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source, tables};
+pub use selection::{modelled_functions, reading_functions};
+pub use usage::{Usage, usages};
+
+/// Expands a call of a function without a body; `None`, and no code, if it has no such model.
+pub fn expand(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
+    let models = [overflow::overflow, math::math, builtins::builtin, scanf::scanning, printing];
+    models.into_iter().find_map(|model| model(out, call))
+}

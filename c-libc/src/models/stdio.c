@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+// Models of <stdio.h>. Streams have no state: what is read is an input, and any operation may fail.
+// A failure may be transient, so data can follow EOF.
+
+void *fopen(const char *path, const char *mode) {
+  __clobber_errno();
+  if (__choose_open_failure()) return 0;
+  return __new_stream();
+}
+
+// The result of an output function that returns `success` unless it fails.
+int __output(int success) {
+  __clobber_errno();
+  return __choose_output_failure() ? -1 : success;
+}
+
+int fclose(void *stream) { return __output(0); }
+
+int fflush(void *stream) { return __output(0); }
+
+int putchar(int c) { return __output((unsigned char)c); }
+
+int putc(int c, void *stream) { return __output((unsigned char)c); }
+
+int fputc(int c, void *stream) { return __output((unsigned char)c); }
+
+int puts(const char *text) { return __output(strlen(text) + 1); }
+
+int fputs(const char *text, void *stream) { return __output(1); }
+
+size_t fwrite(const void *buffer, size_t size, size_t count, void *stream) {
+  if (size == 0 || count == 0) return 0;
+  if (__output(0) == 0) return count;
+  size_t done = __choose_partial_output();
+  return done < count ? done : 0;
+}
+
+int getchar(void) {
+  __clobber_errno();
+  int c = __VERIFIER_nondet_uchar();
+  return __VERIFIER_nondet_bool() ? c : -1;
+}
+
+int getc(void *stream) { return getchar(); }
+
+int fgetc(void *stream) { return getchar(); }
+
+// A read error within a line leaves its beginning in the buffer, unterminated (C17 7.21.7.2).
+char *fgets(char *line, int size, void *stream) {
+  if (size <= 0) return 0;
+  __clobber_errno();
+  int i = 0;
+  while (i < size - 1) {
+    if (!__VERIFIER_nondet_bool()) {
+      if (i == 0 || __VERIFIER_nondet_bool()) return 0;
+      break;
+    }
+    char c = __VERIFIER_nondet_char();
+    line[i++] = c;
+    if (c == '\n') break;
+  }
+  line[i] = 0;
+  return line;
+}
+
+// glibc allocates 120 bytes before it reads. A buffer that is too small at least doubles; its new
+// size depends on the portions in which the line arrives.
+ssize_t getdelim(char **line, size_t *room, int delimiter, void *stream) {
+  __clobber_errno();
+  if (!line || !room) return -1;
+  if (!*line || !*room) {
+    *room = 120;
+    *line = malloc(120);
+    if (!*line) return -1;
+  }
+  size_t length = __VERIFIER_nondet_size_t();
+  if (length == 0 || length >= ~(size_t)0 / 2) return -1;
+  if (*room <= length) {
+    size_t least = length < 2 * *room ? 2 * *room : length + 1;
+    size_t size = __VERIFIER_nondet_size_t();
+    if (size < least || size > 2 * length || length < 2 * *room) size = least;
+    char *larger = malloc(size);
+    if (!larger) return -1;
+    free(*line);
+    *line = larger;
+    *room = size;
+  }
+  for (size_t i = 0; i < length; i++) {
+    char c = __VERIFIER_nondet_char();
+    __VERIFIER_assume(c != (char)delimiter || i + 1 == length);
+    (*line)[i] = c;
+  }
+  (*line)[length] = 0;
+  return length;
+}
+
+ssize_t getline(char **line, size_t *room, void *stream) { return getdelim(line, room, '\n', stream); }
+
+// The bytes of an incomplete last element are stored, too.
+size_t fread(void *buffer, size_t size, size_t count, void *stream) {
+  if (size == 0) return 0;
+  __clobber_errno();
+  size_t bytes = __VERIFIER_nondet_size_t();
+  if (bytes > size * count) bytes = size * count;
+  for (size_t i = 0; i < bytes; i++) ((char *)buffer)[i] = __VERIFIER_nondet_char();
+  return bytes / size;
+}
+
+// What `%s` reads: one or more characters other than white space. Returns the bytes stored.
+size_t __scan_word(char *text, size_t most) {
+  size_t i = 0;
+  do {
+    char c = __VERIFIER_nondet_char();
+    __VERIFIER_assume(!isspace((unsigned char)c));
+    text[i++] = c;
+  } while (i < most && __VERIFIER_nondet_bool());
+  text[i] = 0;
+  return i + 1;
+}
+
+// Over-approximates a conversion that stores a non-empty string.
+size_t __scan_text(char *text, size_t most) {
+  size_t i = 0;
+  do text[i++] = __unmodelled_char();
+  while (i < most && __unmodelled_int());
+  text[i] = 0;
+  return i + 1;
+}
+
+// The `__print` functions append to a buffer of `size` bytes at offset `at`, truncating as
+// `snprintf` does, and return the new offset.
+size_t __print_character(char *text, size_t size, size_t at, char c) {
+  if (at + 1 < size) text[at] = c;
+  return at + 1;
+}
+
+// Pads a field of `length` characters to `width`.
+size_t __print_blanks(char *text, size_t size, size_t at, size_t width, size_t length) {
+  for (; length < width; length++) at = __print_character(text, size, at, ' ');
+  return at;
+}
+
+size_t __print_text(char *text, size_t size, size_t at, const char *from, size_t most, size_t width) {
+  if (width > 0) at = __print_blanks(text, size, at, width, strnlen(from, most));
+  for (size_t i = 0; i < most && from[i]; i++) at = __print_character(text, size, at, from[i]);
+  return at;
+}
+
+size_t __print_decimal_BYTES(char *text, size_t size, size_t at, uintBITS_t amount, _Bool negative, size_t width, char fill) {
+  char digits[20];
+  size_t count = 0;
+  do {
+    digits[count++] = '0' + amount % 10;
+    amount /= 10;
+  } while (amount > 0);
+  if (fill == ' ') at = __print_blanks(text, size, at, width, count + negative);
+  if (negative) at = __print_character(text, size, at, '-');
+  if (fill == '0')
+    for (size_t i = count + negative; i < width; i++) at = __print_character(text, size, at, '0');
+  while (count > 0) at = __print_character(text, size, at, digits[--count]);
+  return at;
+}
+
+size_t __print_hexadecimal_BYTES(char *text, size_t size, size_t at, uintBITS_t amount, _Bool negative, size_t width, char fill) {
+  size_t count = 1;
+  while (count < 2 * sizeof(amount) && amount >> 4 * count > 0) count++;
+  for (size_t i = count; i < width; i++) at = __print_character(text, size, at, fill);
+  while (count > 0) {
+    int digit = amount >> 4 * --count & 15;
+    at = __print_character(text, size, at, digit < 10 ? '0' + digit : 'a' + digit - 10);
+  }
+  return at;
+}
+
+// Over-approximates a conversion.
+size_t __print_any(char *text, size_t size, size_t at) {
+  __clobber_errno();
+  while (__unmodelled_int()) at = __print_character(text, size, at, __unmodelled_char());
+  return at;
+}
+
+size_t __print_end(char *text, size_t size, size_t at) {
+  if (size > 0) text[at < size ? at : size - 1] = 0;
+  return at;
+}
+
+// Over-approximations for formats that the lowering does not interpret.
+int sprintf(char *text, const char *format, ...) {
+  __clobber_errno();
+  int i = 0;
+  for (; __unmodelled_int(); i++) text[i] = __unmodelled_char();
+  text[i] = 0;
+  return i;
+}
+
+int snprintf(char *text, size_t size, const char *format, ...) {
+  __clobber_errno();
+  if (size) {
+    size_t i = 0;
+    for (; i < size - 1 && __unmodelled_int(); i++) text[i] = __unmodelled_char();
+    text[i] = 0;
+  }
+  return __unmodelled_int();
+}

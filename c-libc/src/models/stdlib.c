@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+// Models of <stdlib.h> and <inttypes.h>. Allocation, `div` and `exit` are in the lowering.
+
+int abs(int x) { return x < 0 ? -x : x; }
+
+long labs(long x) { return x < 0 ? -x : x; }
+
+long long llabs(long long x) { return x < 0 ? -x : x; }
+
+int64_t imaxabs(int64_t x) { return x < 0 ? -x : x; }
+
+int rand(void) { return __VERIFIER_nondet_int() & 0x7fffffff; }
+
+long random(void) { return __VERIFIER_nondet_int() & 0x7fffffff; }
+
+void *reallocarray(void *old, size_t count, size_t size) {
+  return realloc(old, size && count > ~(size_t)0 / size ? ~(size_t)0 : count * size);
+}
+
+int posix_memalign(void **result, size_t alignment, size_t size) {
+  if (alignment < sizeof(void *) || (alignment & (alignment - 1))) return 22; // EINVAL
+  void *object = memalign(alignment, size);
+  if (!object) return 12; // ENOMEM
+  *result = object;
+  return 0;
+}
+
+int atoi(const char *text) { return strtol(text, 0, 10); }
+
+long atol(const char *text) { return strtol(text, 0, 10); }
+
+long long atoll(const char *text) { return strtoll(text, 0, 10); }
+
+long strtol(const char *text, char **end, int base) {
+  unsigned long most = ~0ul >> 1;
+  return __number(text, end, base, most, most + 1ull);
+}
+
+long long strtoll(const char *text, char **end, int base) {
+  unsigned long long most = ~0ull >> 1;
+  return __number(text, end, base, most, most + 1);
+}
+
+unsigned long strtoul(const char *text, char **end, int base) { return __number(text, end, base, ~0ul, ~0ul); }
+
+unsigned long long strtoull(const char *text, char **end, int base) { return __number(text, end, base, ~0ull, ~0ull); }
+
+int64_t strtoimax(const char *text, char **end, int base) { return strtoll(text, end, base); }
+
+uint64_t strtoumax(const char *text, char **end, int base) { return strtoull(text, end, base); }
+
+// Parses an integer. `most` and `least` are the largest magnitudes of a positive and of a negative
+// result. They are equal for unsigned types, which saturate at their maximum for either sign.
+static unsigned long long __number(const char *text, char **end, int base, unsigned long long most, unsigned long long least) {
+  const char *at = text;
+  while (isspace((unsigned char)*at)) at++;
+  _Bool negative = *at == '-';
+  if (*at == '-' || *at == '+') at++;
+  if (*at == '0' && (at[1] == 'x' || at[1] == 'X') && (base == 0 || base == 16) && __digit(at[2]) < 16) {
+    at += 2;
+    base = 16;
+  }
+  if (base == 0) base = *at == '0' ? 8 : 10;
+  if (base < 2 || base > 36) {
+    __set_errno(22); // EINVAL
+    return 0;
+  }
+  unsigned long long limit = negative ? least : most, value = 0;
+  _Bool found = 0, large = 0;
+  for (; __digit(*at) < base; at++) {
+    unsigned digit = __digit(*at);
+    found = 1;
+    if (value > limit / base || (value == limit / base && digit > limit % base)) large = 1;
+    else value = value * base + digit;
+  }
+  if (end) *end = (char *)(found ? at : text);
+  if (large) __set_errno(34); // ERANGE
+  if (large) return negative && most != least ? -limit : limit;
+  return negative ? -value : value;
+}
+
+static int __digit(char c) {
+  if (c >= '0' && c <= '9') return c - '0';
+  if (c >= 'a' && c <= 'z') return c - 'a' + 10;
+  if (c >= 'A' && c <= 'Z') return c - 'A' + 10;
+  return 36;
+}
+
+// Parsing of floating-point numbers is over-approximated.
+double strtod(const char *text, char **end) {
+  __clobber_errno();
+  const char *at = text;
+  while (end && *at && __unmodelled_bool()) at++;
+  if (end) *end = (char *)at;
+  return __unmodelled_double();
+}
+
+float strtof(const char *text, char **end) { return strtod(text, end); }
+
+double atof(const char *text) { return strtod(text, 0); }
+
+// Registers a handler, or runs the handlers in reverse order of registration.
+static void __at_exit(int run, void (*handler)(void)) {
+  static void (*handlers[32])(void);
+  static int count;
+  if (run) {
+    while (count > 0) {
+      count--;
+      handlers[count]();
+    }
+  } else if (count == 32) {
+    __unsupported("more than 32 exit handlers");
+  } else {
+    handlers[count] = handler;
+    count++;
+  }
+}
+
+int atexit(void (*handler)(void)) {
+  __at_exit(0, handler);
+  return 0;
+}
+
+void __run_exit_handlers(void) { __at_exit(1, 0); }
+
+static void __at_quick_exit(int run, void (*handler)(void)) {
+  static void (*handlers[32])(void);
+  static int count;
+  if (run) {
+    while (count > 0) {
+      count--;
+      handlers[count]();
+    }
+  } else if (count == 32) {
+    __unsupported("more than 32 exit handlers");
+  } else {
+    handlers[count] = handler;
+    count++;
+  }
+}
+
+int at_quick_exit(void (*handler)(void)) {
+  __at_quick_exit(0, handler);
+  return 0;
+}
+
+void __run_quick_exit_handlers(void) { __at_quick_exit(1, 0); }
+
+// Insertion sort. The order of elements that compare equal is unspecified; it cannot be observed
+// if they are bytewise equal. Another algorithm may compare any two elements, so the checks in the
+// comparator see all pairs.
+void qsort(void *base, size_t count, size_t size, int (*compare)(const void *, const void *)) {
+  char *first = base;
+  if (__has_checks())
+    for (size_t i = 0; i < count; i++)
+      for (size_t j = 0; j < count; j++)
+        if (i != j) compare(first + i * size, first + j * size);
+  for (size_t i = 1; i < count; i++) {
+    for (size_t j = i; j > 0; j--) {
+      char *left = first + (j - 1) * size;
+      char *right = left + size;
+      int order = compare(left, right);
+      if (order < 0) break;
+      if (order == 0 && (!memcmp(left, right, size) || !__unmodelled_bool())) break;
+      for (size_t k = 0; k < size; k++) {
+        char byte = left[k];
+        left[k] = right[k];
+        right[k] = byte;
+      }
+    }
+  }
+}
+
+// The same for elements of the size of an integer type.
+void __qsort_BYTES(void *base, size_t count, int (*compare)(const void *, const void *)) {
+  uintBITS_t *a = base;
+  if (__has_checks())
+    for (size_t i = 0; i < count; i++)
+      for (size_t j = 0; j < count; j++)
+        if (i != j) compare(a + i, a + j);
+  for (size_t i = 1; i < count; i++) {
+    for (size_t j = i; j > 0; j--) {
+      int order = compare(a + j - 1, a + j);
+      if (order < 0) break;
+      if (order == 0 && (a[j - 1] == a[j] || !__unmodelled_bool())) break;
+      uintBITS_t element = a[j];
+      a[j] = a[j - 1];
+      a[j - 1] = element;
+    }
+  }
+}
+
+// Finds any one of the elements that equal the key.
+void *bsearch(const void *key, const void *base, size_t count, size_t size, int (*compare)(const void *, const void *)) {
+  const char *first = base;
+  size_t low = 0, high = count;
+  while (low < high) {
+    size_t middle = low + (high - low) / 2;
+    int order = compare(key, first + middle * size);
+    if (order < 0) {
+      high = middle;
+    } else if (order > 0) {
+      low = middle + 1;
+    } else {
+      while (middle > low && compare(key, first + (middle - 1) * size) == 0 && __unmodelled_bool()) middle--;
+      while (middle + 1 < high && compare(key, first + (middle + 1) * size) == 0 && __unmodelled_bool()) middle++;
+      return (void *)(first + middle * size);
+    }
+  }
+  return 0;
+}

@@ -1,0 +1,359 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Models of the C library that are written in C, and their selection for a program.
+//!
+//! There is one file per header. Definitions are separated by blank lines and contain none; `BYTES`
+//! and `BITS` instantiate a definition for each size of integers. Models follow glibc on x86 and
+//! may call the intrinsics of `cfa-c/src/lower/intrinsic.rs`. Each one needs a differential test in
+//! `cfa-c/tests/libc`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
+use c_sema::symbols::Symbols;
+use c_syntax::ast::{Ast, Decl, Expr, Item, Stmt, Storage};
+use cfa::{Program, Source, plain_name};
+use rustc_hash::FxHashSet;
+
+use crate::usage::{Usage, usages};
+use crate::{math, member_in, names, printf, scanf};
+
+/// The name of the source file that holds the definitions.
+const FILE: &str = "<library>";
+
+/// The prefix of a model that other models need although the program defines its name.
+const HIDDEN: &str = "__hidden_";
+
+/// The prefix of the helpers in `models/extents.c`.
+pub(crate) const EXTENT: &str = "__extent_";
+
+const TEXTS: [&str; 16] = [
+    include_str!("models/builtins.c"),
+    include_str!("models/complex.c"),
+    include_str!("models/ctype.c"),
+    include_str!("models/errno.c"),
+    include_str!("models/error.c"),
+    include_str!("models/extents.c"),
+    include_str!("models/fenv.c"),
+    include_str!("models/inet.c"),
+    include_str!("models/math.c"),
+    include_str!("models/stdio.c"),
+    include_str!("models/stdlib.c"),
+    include_str!("models/string.c"),
+    include_str!("models/strings.c"),
+    include_str!("models/time.c"),
+    include_str!("models/unistd.c"),
+    include_str!("models/wchar.c"),
+];
+
+/// The helpers that the lowering calls in a program that uses a function.
+const NEEDS: &[(&str, &[&str])] = &[
+    ("printf", &PRINTING),
+    ("printf", &["__output"]),
+    ("fprintf", &PRINTING),
+    ("fprintf", &["__output"]),
+    ("dprintf", &PRINTING),
+    ("dprintf", &["__output"]),
+    ("at_quick_exit", &["__run_quick_exit_handlers"]),
+    ("scanf", &["__scan_word", "__scan_text"]),
+    ("fscanf", &["__scan_word", "__scan_text"]),
+    ("sscanf", &["__scan_text"]),
+    ("sprintf", &PRINTING),
+    ("snprintf", &PRINTING),
+    ("__errno_location", &["__errno_any", "__errno_set"]),
+    ("atexit", &["__run_exit_handlers"]),
+    ("qsort", &["__qsort_1", "__qsort_2", "__qsort_4", "__qsort_8"]),
+    ("__ctype_b_loc", &["__ctype_b_of"]),
+    ("__ctype_tolower_loc", &["__ctype_tolower_of"]),
+    ("__ctype_toupper_loc", &["__ctype_toupper_of"]),
+];
+
+/// The helpers that implement `printf` conversions.
+const PRINTING: [&str; 9] = [
+    "__print_character",
+    "__print_blanks",
+    "__print_text",
+    "__print_any",
+    "__print_end",
+    "__print_decimal_4",
+    "__print_decimal_8",
+    "__print_hexadecimal_4",
+    "__print_hexadecimal_8",
+];
+
+/// glibc's `<ctype.h>` table accessors, each with the model that computes an entry.
+pub fn tables() -> impl Iterator<Item = (&'static str, &'static str)> {
+    NEEDS
+        .iter()
+        .copied()
+        .filter(|(name, _)| name.starts_with("__ctype"))
+        .map(|(name, needed)| (name, needed[0]))
+}
+
+/// All definitions, with generic ones instantiated for each integer size.
+static CHUNKS: LazyLock<Vec<String>> = LazyLock::new(|| {
+    let chunks = TEXTS.iter().flat_map(|text| text.split("\n\n")).map(str::trim);
+    let of_size = |chunk: &str, bytes: u32| {
+        chunk.replace("BYTES", &bytes.to_string()).replace("BITS", &(8 * bytes).to_string())
+    };
+    chunks
+        .flat_map(|chunk| match chunk.contains("BYTES") {
+            true => [1, 2, 4, 8].iter().map(|bytes| of_size(chunk, *bytes)).collect(),
+            false => vec![chunk.to_owned()],
+        })
+        .collect()
+});
+
+/// The definitions by name. A system-dependent function has several; the first whose type matches
+/// the declaration is used.
+fn definitions() -> BTreeMap<&'static str, Vec<&'static str>> {
+    let mut found: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for chunk in CHUNKS.iter() {
+        if let Some(name) = defined_name(chunk) {
+            found.entry(name).or_default().push(chunk);
+        }
+    }
+    found
+}
+
+/// The name of the function that `chunk` defines.
+fn defined_name(chunk: &str) -> Option<&str> {
+    let head = chunk.lines().find(|line| !line.starts_with("//"))?.split_once('(')?.0;
+    head.rsplit(is_separator).next().filter(|name| !name.is_empty())
+}
+
+/// The names that a definition calls or defines.
+fn callees(text: &str) -> impl Iterator<Item = &str> {
+    let code = text.lines().filter_map(|line| line.split("//").next());
+    code.flat_map(|line| {
+        line.match_indices('(').filter_map(|(at, _)| line[..at].rsplit(is_separator).next())
+    })
+}
+
+/// The symbols that models use and that a program may define, such as `malloc`.
+pub fn imports() -> impl Iterator<Item = &'static str> {
+    let known = definitions();
+    let called = CHUNKS.iter().flat_map(|text| callees(text));
+    called.filter(move |name| !known.contains_key(name)).chain(names::GLOBALS.map(|(name, _)| name))
+}
+
+fn is_separator(c: char) -> bool {
+    !c.is_ascii_alphanumeric() && c != '_'
+}
+
+/// The names of the functions that are modelled in C or expanded in place. Helpers are left out.
+pub fn modelled_functions() -> BTreeSet<String> {
+    let in_c = definitions().into_keys().filter(|name| !plain_name(name).starts_with("__"));
+    let formatted = printf::PRINTING.into_iter().chain(scanf::SCANNING.map(|(name, _)| name));
+    let others = formatted.chain(tables().map(|(table, _)| table));
+    in_c.chain(others).map(str::to_owned).chain(math::functions()).collect()
+}
+
+/// The external functions whose models a file may need: those that it calls or takes the address
+/// of, except where a call has no effect and its result is discarded.
+fn referenced<'a>(ast: &Ast<'a>) -> Vec<&'a str> {
+    let global = ast
+        .items
+        .iter()
+        .filter_map(|item| if let Item::Decl(decl) = item { Some(decl) } else { None });
+    let local = ast
+        .stmts
+        .iter()
+        .filter_map(|(stmt, _)| if let Stmt::Decl(decl) = stmt { Some(&**decl) } else { None });
+    let declarators =
+        global.chain(local).flat_map(|decl| &decl.items).map(|(declarator, ..)| declarator);
+    let declared = declarators
+        .filter(|declarator| declarator.is_function())
+        .filter_map(|function| function.name());
+    let functions: FxHashSet<&str> =
+        declared.map(|(name, _)| name).chain(ast.calls_by_name().map(|(name, _)| name)).collect();
+    let is_global = |name| {
+        names::GLOBALS
+            .iter()
+            .any(|(known, initial)| *known == name && *initial != names::Initial::Stream)
+    };
+    let needed = ast.exprs.iter().zip(usages(ast)).filter_map(|((expr, _), usage)| match *expr {
+        Expr::Ident(name) if usage == Usage::Discarded && names::is_side_effect_free(name) => None,
+        Expr::Ident(name) if functions.contains(name) => Some(name),
+        Expr::Ident(name) if is_global(name) => Some("__globals_any"),
+        _ => None,
+    });
+    needed.collect()
+}
+
+/// Reduces the inline-only header definitions of modelled functions to declarations.
+pub fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
+    if !source.contains("gnu_inline") {
+        return;
+    }
+    let known = definitions();
+    for item in &mut ast.items {
+        let Item::Function { storage, spec, declarator, body, range } = item else { continue };
+        let Some((name, name_range)) = declarator.name() else { continue };
+        let body = ast.stmts[body.0 as usize].1;
+        // Attributes may lie between the previous item and the range of the definition.
+        let from = source[..name_range.0 as usize].rfind([';', '}']).map_or(0, |at| at + 1);
+        let head = &source[from..name_range.0 as usize];
+        let copy = *storage == Storage::Extern && head.contains("gnu_inline");
+        let forwards = source[body.0 as usize..body.1 as usize].contains("__builtin_va_arg_pack");
+        if copy
+            && (forwards && names::is_function(name)
+                || known.contains_key(name)
+                || names::is_side_effect_free(name))
+        {
+            let items = vec![(declarator.clone(), None, *range)];
+            *item = Item::Decl(Decl { storage: Storage::Extern, spec: spec.clone(), items });
+        }
+    }
+}
+
+/// Whether an assembler label turns a library function into another function, or vice versa.
+pub fn is_redirected(symbols: &Symbols<'_>, file: usize, name: &str) -> bool {
+    symbols.label(file, name).is_some_and(|label| {
+        // System headers redirect to reserved names and to large-file variants.
+        let is_variant = [name, label].iter().any(|name| name.starts_with("__"))
+            || label.replace("64", "") == name.replace("64", "");
+        !is_variant && [name, label].into_iter().any(names::is_function)
+    })
+}
+
+/// The name by which a program refers to a model.
+pub fn called_name(name: &str) -> &str {
+    match name {
+        "__print_any" => "sprintf",
+        "__scan_text" => "scanf",
+        _ if name.starts_with("__qsort_") => "qsort",
+        _ => name.strip_prefix(HIDDEN).or(name.strip_prefix(EXTENT)).unwrap_or(name),
+    }
+}
+
+/// Whether some call may be given a member array.
+fn passes_member(ast: &Ast<'_>) -> bool {
+    ast.exprs.iter().any(|(expr, _)| match expr {
+        Expr::Call(_, args) => args.iter().any(|&arg| member_in(ast, arg).is_some()),
+        _ => false,
+    })
+}
+
+/// A translation unit with the models that the program needs, if any.
+pub fn source(asts: &[Ast<'_>], symbols: &Symbols<'_>) -> Option<Source> {
+    let mut called: BTreeSet<&str> = BTreeSet::new();
+    for (file, ast) in asts.iter().enumerate() {
+        for name in referenced(ast).into_iter().filter(|name| {
+            symbols.definition(file, name).is_none() && !is_redirected(symbols, file, name)
+        }) {
+            called.insert(name);
+            called.insert(plain_name(name));
+        }
+    }
+    for &(name, needed) in NEEDS {
+        if called.contains(name) && !symbols.defines(name) {
+            called.extend(needed);
+        }
+    }
+    let known = definitions();
+    let mut todo: Vec<&str> = called.into_iter().filter(|name| !symbols.defines(name)).collect();
+    if asts.iter().any(passes_member) {
+        let extents = known.keys().filter(|helper| {
+            helper.strip_prefix(EXTENT).is_some_and(|function| todo.contains(&function))
+        });
+        todo.extend(Vec::from_iter(extents));
+    }
+    let mut chosen: BTreeMap<&str, &[&str]> = BTreeMap::new();
+    while let Some(name) = todo.pop() {
+        if let Some((name, texts)) = known.get_key_value(name)
+            && chosen.insert(name, texts).is_none()
+        {
+            todo.extend(texts.iter().flat_map(|text| callees(text)));
+        }
+    }
+    if chosen.is_empty() {
+        return None;
+    }
+    // Calls within glibc are bound to its own functions; only the allocator can be interposed.
+    let text = declared_first(&chosen.values().copied().flatten().copied().collect::<Vec<_>>());
+    let is_hidden = |name: &str| {
+        (chosen.contains_key(name) || ["exit", "abort"].contains(&name)) && symbols.defines(name)
+    };
+    let renamed = text.split_inclusive(is_separator).flat_map(|token| {
+        [if token.strip_suffix('(').is_some_and(is_hidden) { HIDDEN } else { "" }, token]
+    });
+    Some(Source { name: FILE.to_owned(), text: renamed.collect() })
+}
+
+/// The prototype of a definition.
+fn declaration(text: &str) -> String {
+    let text = &text
+        [text.lines().take_while(|line| line.starts_with("//")).map(|line| line.len() + 1).sum()..];
+    format!("{};\n", text.split_once('{').map_or(text, |(head, _)| head).trim_end())
+}
+
+/// Prepends prototypes to the definitions, so that their order does not matter.
+fn declared_first(texts: &[&str]) -> String {
+    texts
+        .iter()
+        .map(|text| declaration(text))
+        .chain(texts.iter().map(|text| format!("\n{text}\n")))
+        .collect()
+}
+
+/// The C text of the linked models that deliver inputs, directly or not, and of their helpers. In
+/// place of the system's functions they make an execution read the inputs of a counterexample.
+pub fn reading_functions(program: &Program) -> String {
+    let own =
+        program.funcs.iter().filter(|func| func.body.is_some() && !program.is_users(func.span));
+    let names: BTreeSet<&str> = own.map(|func| &*func.name).collect();
+    let linked = program.sources.iter().filter(|source| source.name == FILE);
+    let chunks = linked.flat_map(|source| source.text.split("\n\n").skip(1));
+    let used = chunks.filter_map(|text| {
+        Some((defined_name(text).filter(|name| names.contains(name))?, text.trim()))
+    });
+    // Over-approximations are not executable.
+    let used: BTreeMap<&str, &str> =
+        used.filter(|(_, text)| !text.contains("__unmodelled")).collect();
+    let mut found: BTreeSet<&str> = used
+        .iter()
+        .filter(|(_, text)| text.contains("__VERIFIER_nondet"))
+        .map(|(name, _)| *name)
+        .collect();
+    loop {
+        let reads = |text: &str| callees(text).any(|word| found.contains(word));
+        let is_needed = |name: &str| {
+            name.starts_with("__")
+                && found.iter().any(|other| callees(used[other]).any(|word| word == name))
+        };
+        let more: Vec<&str> = (used.iter())
+            .filter(|(name, text)| !found.contains(**name) && (reads(text) || is_needed(name)))
+            .map(|(name, _)| *name)
+            .collect();
+        if more.is_empty() {
+            break;
+        }
+        found.extend(more);
+    }
+    let texts: Vec<&str> = found.iter().map(|name| used[name]).collect();
+    let others = used.iter().filter(|(name, _)| !found.contains(**name));
+    let others = others
+        .filter(|(name, _)| texts.iter().any(|text| callees(text).any(|word| word == **name)));
+    others.map(|(_, text)| declaration(text)).chain([declared_first(&texts)]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_definition_is_found_by_its_name() {
+        let known = definitions();
+        let heads = CHUNKS.iter().flat_map(|text| text.lines());
+        let count = heads
+            .filter(|line| line.ends_with('{') && !line.starts_with(' ') || line.ends_with("; }"))
+            .count();
+        assert_eq!(known.values().map(Vec::len).sum::<usize>(), count);
+        assert!(known.contains_key("__qsort_1") && known.contains_key("__qsort_8"));
+        assert!(
+            known.contains_key("memcpy")
+                && known.contains_key("__number")
+                && known.contains_key("fmod")
+        );
+    }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The lowering as a [`Caller`], for the expansion of library calls.
+
+use c_libc::{Caller, MemoryCheck};
+use c_sema::types::Type;
+use c_syntax::ast::ExprRef;
+use cfa::{BinOp, ExprId, Fault};
+
+use super::call::Call;
+use super::emitter::{Construct, forward};
+use super::lvalue::{Lvalue, Place};
+use super::{Lower, Val};
+
+impl<'a> Lower<'a> {
+    /// The arguments with which [`c_libc`] expands or checks a call.
+    pub(super) fn library_call<'c>(
+        &mut self,
+        call: &Call<'c, 'a>,
+    ) -> (Construct<'_, 'a, Call<'c, 'a>>, c_libc::Call<'c>)
+    where
+        'a: 'c,
+    {
+        let description = c_libc::Call {
+            name: call.name,
+            declared: call.func.map(|func| self.signatures[func.index()].function_type()),
+            ast: self.ast(),
+            args: call.args,
+            is_indirect: call.evaluated.is_some(),
+            usage: call.usage,
+            characters_restricted: self.libc.characters_restricted,
+        };
+        (Construct { lower: self, range: call.range, syntax: *call }, description)
+    }
+}
+
+impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
+    forward! {
+        fn implementation_choice(subject: &str, ty: &Type) -> ExprId = implementation_choice;
+        fn call_model(model: &str, values: Vec<Val>) -> Option<Val> = call_if_linked;
+        fn check(check: MemoryCheck) = check_for_library;
+        fn close(stream: ExprId) = close_stream;
+        fn room_in_member(arg: ExprRef, pointer: ExprId) -> Option<ExprId> = room_in_member;
+    }
+
+    fn values(&mut self, params: &[Type]) -> Vec<Val> {
+        self.lower.values(&self.syntax, params)
+    }
+
+    fn values_except(&mut self, skipped: &[usize]) -> Vec<Val> {
+        self.lower.values_except(&self.syntax, |at| skipped.contains(&at))
+    }
+
+    fn type_of(&mut self, at: ExprRef) -> Type {
+        self.lower.type_of(at)
+    }
+
+    fn bit_width(&mut self, member: ExprRef) -> Option<u32> {
+        Some(self.lower.unevaluated(|lower| lower.lvalue(member)).bits?.width)
+    }
+
+    fn call_site(&mut self, name: &str) {
+        self.lower.call_site(name, self.range);
+    }
+
+    fn is_linked(&self, model: &str) -> bool {
+        self.lower.library_function(model).is_some()
+    }
+
+    fn input(&mut self, suffix: &str) -> Val {
+        self.lower.nondet(&format!("__VERIFIER_nondet_{suffix}"), suffix, None, self.range)
+    }
+
+    fn read(&mut self, address: ExprId, ty: &Type) -> Val {
+        self.lower.rvalue(Lvalue::new(Place::Memory(address), ty.clone()), self.range)
+    }
+
+    fn write(&mut self, address: ExprId, ty: &Type, value: Val) {
+        let target = Lvalue::new(Place::Memory(address), ty.clone());
+        match self.lower.convert(value, ty, self.range) {
+            value if ty.is_multiword() => self.lower.write_multiword(&target, value, self.range),
+            value => {
+                let (value, _) = self.lower.integer(value, self.range);
+                self.lower.write(&target, value, self.range)
+            }
+        };
+    }
+
+    fn assign(&mut self, lvalue: ExprRef, value: Val) {
+        let target = self.lower.lvalue(lvalue);
+        let value = self.lower.convert_int(value, &target.ty, self.range);
+        self.lower.write(&target, value, self.range);
+    }
+
+    fn displace(&mut self, address: ExprId, bytes: ExprId) -> ExprId {
+        self.lower.displace(BinOp::Add, address, bytes)
+    }
+
+    fn unsequenced_writes(&mut self, emit: impl FnOnce(&mut Self)) {
+        let begin = self.lower.graph.edges.len();
+        emit(self);
+        self.lower.scans.push(begin..self.lower.graph.edges.len());
+    }
+
+    fn literal_length(&self, address: ExprId, bits: u32) -> Option<usize> {
+        let address = self.lower.exprs.as_const(address)?;
+        let mut texts = self.lower.memory.texts.iter();
+        let (_, units, _) =
+            texts.find(|(start, _, ty)| i128::from(*start) == address && ty.bits == bits)?;
+        units.iter().position(|&unit| unit == 0)
+    }
+
+    fn is_selected(&self, fault: Fault) -> bool {
+        self.lower.checks.has(fault) && self.lower.checks_call(self.syntax.name)
+    }
+
+    fn overflows(&mut self, op: BinOp, a: ExprId, b: ExprId) -> ExprId {
+        self.lower.overflows(op, a, b)
+    }
+
+    fn outside(&mut self, value: ExprId, low: i128, high: i128) -> ExprId {
+        self.lower.outside(value, low, high)
+    }
+}
