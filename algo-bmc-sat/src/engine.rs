@@ -193,8 +193,7 @@ impl SatBmc {
                 let place = program.location(program.edge(edge).span).to_string();
                 return Ok(Verdict::Unknown(match &program.edge(edge).op {
                     Op::Unsupported { construct } => {
-                        let reason =
-                            Reason::Unsupported { construct: construct.to_string(), place };
+                        let reason = Reason::Unsupported { construct: construct.clone(), place };
                         if unrolling.is_approximate { reason.not_excluded() } else { reason }
                     }
                     _ => Reason::NotSound(format!("{place}: the size of the object is unbounded")),

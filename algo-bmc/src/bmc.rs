@@ -322,7 +322,7 @@ impl Bmc {
         let program = self.unrolling.program();
         match self.unrolling.arg().target(target) {
             Some(Target::Unsupported { edge, construct }) => Reason::Unsupported {
-                construct: construct.to_string(),
+                construct: construct.clone(),
                 place: program.location(program.edges[edge.index()].span).to_string(),
             },
             _ => {

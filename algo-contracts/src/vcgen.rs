@@ -43,7 +43,7 @@ pub(crate) enum Failure {
     /// A target is reached.
     Error,
     /// An unsupported construct is reached.
-    Unsupported(EdgeId, String),
+    Unsupported(EdgeId, cfa::Construct),
 }
 
 /// The verification conditions of a body.
@@ -181,9 +181,7 @@ impl VcGenerator<'_> {
         let op = &program.edge(edge).op;
         match op {
             Op::Unsupported { construct } => {
-                self.body
-                    .failures
-                    .push((Failure::Unsupported(edge, construct.to_string()), path.pc));
+                self.body.failures.push((Failure::Unsupported(edge, construct.clone()), path.pc));
                 Ok(None)
             }
             // Memory is not modelled.

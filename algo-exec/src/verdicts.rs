@@ -80,8 +80,8 @@ impl Problem {
             }
             End::Unsupported(edge) => {
                 let construct = match &program.edge(*edge).op {
-                    Op::Unsupported { construct } => construct.to_string(),
-                    _ => "recursion of a function with objects at fixed addresses".to_string(),
+                    Op::Unsupported { construct } => construct.clone(),
+                    _ => "recursion of a function with objects at fixed addresses".into(),
                 };
                 return Verdict::Unknown(Reason::Unsupported { construct, place: location(edge) });
             }

@@ -138,9 +138,7 @@ fn unsupported(program: &Program) -> Vec<String> {
             let edge = program.edge(*edge);
             match &edge.op {
                 // The default case of an indirect call, unreachable without undefined behaviour.
-                Op::Unsupported { construct }
-                    if &**construct
-                        == "call through an invalid or incompatible function pointer" => {}
+                Op::Unsupported { construct: cfa::Construct::InvalidCallee } => {}
                 Op::Unsupported { construct } => {
                     found.push(format!("{} at {}", construct, program.location(edge.span)))
                 }

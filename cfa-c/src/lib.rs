@@ -29,9 +29,7 @@ use c_syntax::{annotations, ast, attributes, error, lazy_parsing};
 use cfa::{Options, Program, Source, verify};
 
 pub use error::LoadError;
-pub use lower::call::NO_FUNCTION;
 pub use lower::libc::modelled_functions;
-pub use lower::unsequenced::GHOST_STATE;
 
 /// Parses, links and lowers preprocessed translation units, given in link order.
 ///

@@ -132,6 +132,8 @@ faults! {
     ArrayLength: Memory, "array-length", 131, "invalid length of a variable-length array";
     OverlappingCopy: Memory, "overlapping-copy", 475, "copy between overlapping objects";
     Precondition: Memory, "precondition", 628, "invalid argument of a library function";
+    IncompatibleCall: Memory, "incompatible-call", 686, "call of a function through an incompatible type";
+    IncompatibleObject: Memory, "incompatible-object", 843, "use of an object declared with an incompatible type";
     SignedOverflow: Overflow, "signed-overflow", 190, "signed integer overflow";
     FloatToInteger: Overflow, "float-to-integer", 681, "floating-point value out of integer range";
     DivisionByZero: Division, "division-by-zero", 369, "division by zero";

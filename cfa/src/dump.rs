@@ -34,6 +34,9 @@ impl Program {
             Op::Havoc { var, origin: HavocOrigin::Nondet { function } } => {
                 format!("{} = {function}()", self.var(*var).name)
             }
+            Op::Havoc { var, origin: HavocOrigin::Output { function } } => {
+                format!("{} = output of {function}()", self.var(*var).name)
+            }
             Op::Havoc { var, origin } => {
                 let what = origin.unmodelled().map_or(String::new(), |what| format!(" ({what})"));
                 format!("{} = ?{what}", self.var(*var).name)

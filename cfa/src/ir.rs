@@ -90,6 +90,11 @@ pub enum HavocOrigin {
         /// The name of the called function.
         function: Arc<str>,
     },
+    /// An input that code without a body writes to memory or returns in a structure.
+    Output {
+        /// The name of the called function, or `asm`.
+        function: Arc<str>,
+    },
     /// A variable without initialiser, or a function that ends without returning a value.
     Uninitialised,
     /// A value that is not modelled (a sine) or unspecified (an evaluation order). The havoc
@@ -98,6 +103,9 @@ pub enum HavocOrigin {
         /// What the value is: "result of 'sin'".
         what: Arc<str>,
     },
+    /// The unmodelled value that is tested before an access through a pointer from the environment.
+    /// The test can always succeed; it only invalidates counterexamples.
+    ForeignTarget,
     /// The unspecified bits of a NaN result. Counterexamples must hold for both default NaNs.
     NanBits,
     /// The bits in which an address differs between the real placement of objects and the reference
@@ -124,7 +132,12 @@ impl HavocOrigin {
     /// A description of the value, if it is unmodelled.
     pub fn unmodelled(&self) -> Option<&str> {
         match self {
-            HavocOrigin::Nondet { .. } | HavocOrigin::Uninitialised => None,
+            HavocOrigin::Nondet { .. }
+            | HavocOrigin::Output { .. }
+            | HavocOrigin::Uninitialised => None,
+            HavocOrigin::ForeignTarget => {
+                Some("which object a pointer from outside the program points to")
+            }
             HavocOrigin::Unmodelled { what } => Some(what),
             HavocOrigin::NanBits => Some("bits of a NaN result"),
             HavocOrigin::Placement => Some("bits of an address"),
@@ -290,9 +303,8 @@ pub enum Op {
     },
     /// An unsupported construct, whose effect is unknown.
     Unsupported {
-        /// The construct, for a message: "floating-point arithmetic", "call of 'malloc', which has
-        /// no body".
-        construct: Arc<str>,
+        /// What it is.
+        construct: crate::Construct,
     },
 }
 
@@ -456,17 +468,3 @@ pub struct Function {
     /// Where it is defined or declared.
     pub span: Span,
 }
-
-/// The suffix of the message for an unsupported call of the C library.
-pub const NO_MODEL: &str = " of the C library, which is not modelled";
-
-/// The suffix of the message for an unsupported call of an undefined function.
-pub const NO_BODY: &str = ", which has no body";
-
-/// The suffix of the input function for what an undefined function writes to memory or returns in a
-/// structure.
-pub const OUTPUT: &str = " (output)";
-
-/// The unmodelled value that is tested before an access through a pointer from the environment.
-/// The test can always succeed; it only invalidates counterexamples.
-pub const FOREIGN_TARGET: &str = "which object a pointer from outside the program points to";

@@ -20,10 +20,12 @@ pub mod assertions;
 pub mod builder;
 pub mod cexpr;
 pub mod checks;
+mod construct;
 pub mod dump;
 pub mod encoding;
 pub mod eval;
 pub mod exprs;
+mod function_key;
 pub mod ids;
 pub mod ir;
 mod libc;
@@ -46,8 +48,10 @@ mod summarized;
 pub mod verify;
 
 pub use checks::{Category, Fault, Faults, Guard, Operands};
+pub use construct::Construct;
 pub use eval::{Undefined, eval};
 pub use exprs::Exprs;
+pub use function_key::FunctionKey;
 pub use ids::{BlockId, EdgeId, ExprId, FuncId, LoopId, NodeId, RegionId, VarId};
 pub use ir::{
     AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function,

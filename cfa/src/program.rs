@@ -78,6 +78,12 @@ pub struct Options {
     /// Whether [`Program::loop_sites`] is filled. Skip edges are then not contracted, so that
     /// every loop statement keeps locations of its own.
     pub loop_sites: bool,
+    /// Whether an expression is unsupported if not all its evaluation orders can be covered.
+    /// Otherwise one order is assumed. Implied by `loop_sites`.
+    pub require_all_orders: bool,
+    /// The global variables of instrumentation. Accesses to them cause no conflict between
+    /// operands, so they take place from left to right unless the program's own accesses conflict.
+    pub ghost_variables: Vec<String>,
     /// The faults that get guards; usually [`crate::Property::faults`].
     pub faults: Faults,
     /// The bounds of loops.
@@ -94,6 +100,8 @@ impl Default for Options {
             allocation: Allocation::default(),
             line_markers: false,
             loop_sites: false,
+            require_all_orders: false,
+            ghost_variables: Vec::new(),
             faults: Faults::new(),
             unwinding: Unwinding::default(),
         }

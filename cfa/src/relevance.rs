@@ -3,8 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use crate::Construct;
 use crate::ids::NodeId;
-use crate::ir::{NO_MODEL, Op};
+use crate::ir::Op;
 use crate::program::Program;
 
 impl Program {
@@ -55,7 +56,7 @@ impl Program {
 
 /// Whether an unsupported construct may execute code of the program that is on no edge.
 /// `indirect` says whether the address of some function is taken.
-fn may_call(construct: &str, indirect: bool) -> bool {
+fn may_call(construct: &Construct, indirect: bool) -> bool {
     // The C library calls the program only through pointers.
-    indirect || !construct.ends_with(NO_MODEL)
+    indirect || !matches!(construct, Construct::UnmodelledCall(_))
 }

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ids::{EdgeId, FuncId, NodeId, RegionId, VarId};
-use crate::ir::{Edge, FOREIGN_TARGET, Op, Scope};
+use crate::ir::{Edge, HavocOrigin, Op, Scope};
 use crate::liveness::reached;
 use crate::loops::Loops;
 use crate::postdominators::Postdominators;
@@ -121,11 +121,11 @@ impl Program {
         program
     }
 
-    /// Lets every test of [`FOREIGN_TARGET`] succeed, so that nothing depends on it.
+    /// Lets every test of [`HavocOrigin::ForeignTarget`] succeed, so that nothing depends on it.
     fn bypass_foreign_tests(&mut self) {
         for id in self.edge_ids().collect::<Vec<_>>() {
             if let Edge { op: Op::Havoc { origin, .. }, dst, .. } = self.edge(id)
-                && origin.unmodelled() == Some(FOREIGN_TARGET)
+                && *origin == HavocOrigin::ForeignTarget
                 && let [yes, no] = self.node(*dst).leaving[..]
                 && self.node(self.edge(no).dst).leaving.is_empty()
             {

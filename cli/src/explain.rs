@@ -48,7 +48,10 @@ fn advice(reason: &Reason) -> &'static [&'static str] {
         Reason::Stopped(Stop::Cancelled) => &["running it to completion"],
         Reason::Stopped(Stop::GaveUp(_)) => &["another analysis, see --print-presets"],
         Reason::Stopped(Stop::Internal(_)) => &["reporting this bug in cpa-verify"],
-        Reason::Unsupported { construct, .. } if construct.contains("no body") => &[
+        Reason::Unsupported {
+            construct: cfa::Construct::UndefinedCall(_) | cfa::Construct::Callback { .. },
+            ..
+        } => &[
             "a definition of the function",
             "--undefined-functions skip: assumes that such calls have no side effects",
         ],

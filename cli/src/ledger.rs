@@ -58,6 +58,7 @@ impl Ledger {
             id: check.id,
             kind: check.kind.clone(),
             source: sources.excerpt(check.span),
+            function: program.function_at(check.span).map(|func| program.function_key(func)),
             status: match self.verdict(check.id) {
                 Some(Verdict::True) if self.unreachable.contains(&check.id) => Status::Unreachable,
                 Some(Verdict::True) => Status::Proved,

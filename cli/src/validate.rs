@@ -175,7 +175,7 @@ impl Validator<'_> {
     ) -> Result<(Product, Arc<Program>), String> {
         let product =
             Product::new(self.program, &self.conclusive(self.program), waypoints, orders)?;
-        let program = load(&product.sources, &self.program.options)
+        let program = load(&product.sources, &product.options)
             .map_err(|error| format!("a constraint is not C: {error}"))?;
         Ok((product, program))
     }

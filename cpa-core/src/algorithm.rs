@@ -114,8 +114,7 @@ pub trait Algorithm {
                         group.iter().partition(|check| check.targets.contains(&run.end(program)));
                     let first = group.first().expect("a counterexample ends at a target");
                     if let Some(construct) = first.kind.limitation() {
-                        let (construct, place) =
-                            (construct.into(), program.location(first.span).to_string());
+                        let place = program.location(first.span).to_string();
                         outcome = Outcome::unknown(match first.kind {
                             crate::CheckKind::Fault(cfa::Fault::UnwindingBound) => {
                                 Reason::Bounded(place)

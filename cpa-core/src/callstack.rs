@@ -33,7 +33,7 @@ struct Frame {
 #[derive(Clone)]
 pub struct Callstack {
     top: Option<Rc<Frame>>,
-    recursion: Option<(EdgeId, Arc<str>)>,
+    recursion: Option<(EdgeId, cfa::Construct)>,
 }
 
 impl Callstack {
@@ -198,7 +198,7 @@ impl Cpa for CallstackCpa {
 
     fn target(&self, state: &Callstack) -> Option<Target> {
         let (edge, construct) = state.recursion.as_ref()?;
-        Some(Target::Unsupported { edge: *edge, construct: Arc::clone(construct) })
+        Some(Target::Unsupported { edge: *edge, construct: construct.clone() })
     }
 
     fn rank(&self, state: &Callstack) -> Rank {

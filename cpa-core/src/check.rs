@@ -28,7 +28,7 @@ pub enum CheckKind {
     /// A run-time error.
     Fault(Fault),
     /// Reaching the described construct, which cannot be checked for run-time errors.
-    Unsupported(Arc<str>),
+    Unsupported(cfa::Construct),
 }
 
 impl CheckKind {
@@ -42,10 +42,10 @@ impl CheckKind {
     }
 
     /// What is not supported, if reaching the target makes the check unknown instead of violated.
-    pub fn limitation(&self) -> Option<&str> {
+    pub fn limitation(&self) -> Option<cfa::Construct> {
         match self {
-            CheckKind::Fault(fault) if !fault.is_conclusive() => Some(fault.description()),
-            CheckKind::Unsupported(construct) => Some(construct),
+            CheckKind::Fault(fault) if !fault.is_conclusive() => Some(fault.description().into()),
+            CheckKind::Unsupported(construct) => Some(construct.clone()),
             _ => None,
         }
     }

@@ -4,7 +4,6 @@
 
 use std::fmt::{Debug, Display};
 use std::rc::Rc;
-use std::sync::Arc;
 
 use cfa::ids::{EdgeId, NodeId};
 
@@ -53,8 +52,8 @@ pub enum Target {
     Unsupported {
         /// The edge with the construct.
         edge: EdgeId,
-        /// The construct, for a message.
-        construct: Arc<str>,
+        /// The construct.
+        construct: cfa::Construct,
     },
 }
 

@@ -23,7 +23,7 @@ pub struct LocationState {
     /// The location.
     pub node: NodeId,
     /// The edge with an unsupported construct that led here, and the construct.
-    pub unsupported: Option<(EdgeId, Arc<str>)>,
+    pub unsupported: Option<(EdgeId, cfa::Construct)>,
 }
 
 impl fmt::Display for LocationState {
@@ -115,9 +115,7 @@ impl Cpa for LocationCpa {
             return Ok(Vec::new());
         }
         let unsupported = match (step, &self.program.edges[step.edge().index()].op) {
-            (Step::Edge(edge), Op::Unsupported { construct }) => {
-                Some((edge, Arc::clone(construct)))
-            }
+            (Step::Edge(edge), Op::Unsupported { construct }) => Some((edge, construct.clone())),
             _ => None,
         };
         Ok(vec![LocationState { node: step.destination(&self.program), unsupported }])
@@ -145,7 +143,7 @@ impl Cpa for LocationCpa {
     fn target(&self, state: &LocationState) -> Option<Target> {
         match &state.unsupported {
             Some((edge, construct)) => {
-                Some(Target::Unsupported { edge: *edge, construct: Arc::clone(construct) })
+                Some(Target::Unsupported { edge: *edge, construct: construct.clone() })
             }
             None => self.targets.contains(&state.node).then_some(Target::Violation(state.node)),
         }

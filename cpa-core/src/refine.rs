@@ -134,7 +134,7 @@ impl Target {
     ) -> Verdict {
         match self {
             Target::Unsupported { edge, construct } => Verdict::Unknown(Reason::Unsupported {
-                construct: construct.to_string(),
+                construct: construct.clone(),
                 place: program.location(program.edge(*edge).span).to_string(),
             }),
             Target::Violation(node) => match replay(program, &cex, *node) {

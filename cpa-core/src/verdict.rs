@@ -14,7 +14,7 @@ pub enum Reason {
     /// A run reaches a construct that is not supported.
     Unsupported {
         /// The construct.
-        construct: String,
+        construct: cfa::Construct,
         /// Where it is: file, line and column.
         place: String,
     },

@@ -46,6 +46,8 @@ pub struct CheckResult {
     pub kind: CheckKind,
     /// The checked operation.
     pub source: Excerpt,
+    /// The function that contains it.
+    pub function: Option<cfa::FunctionKey>,
     /// What is known.
     pub status: Status,
 }

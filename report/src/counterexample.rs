@@ -69,7 +69,9 @@ fn line(sources: &SourceMap<'_>, input: &Input) -> Option<String> {
     let place = &source.location;
     let value = shown(var, input.value);
     match &input.origin {
-        Origin::Function(function) if input.called(program).is_none() => {
+        Origin::Function(function) | Origin::Output(function)
+            if input.called(program).is_none() =>
+        {
             let edge = program.edge(input.edge);
             let reader = if program.is_users(edge.span) {
                 format!("{place}: {}", source.text())
@@ -81,7 +83,7 @@ fn line(sources: &SourceMap<'_>, input: &Input) -> Option<String> {
             // Truth values only select a behaviour of the model.
             (!function.ends_with("_bool")).then(|| format!("{reader} obtains {name}{value}"))
         }
-        Origin::Function(function) => {
+        Origin::Function(function) | Origin::Output(function) => {
             Some(match (!var.temporary).then(|| short(&var.name)).or_else(|| receiver(&source)) {
                 Some(name) => format!("{place}: {name} = {function}() = {value}"),
                 None => format!("{place}: {function}() = {value}"),

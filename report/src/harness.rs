@@ -51,7 +51,7 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
         caveats.push("memory that was never written holds values other than 0".to_string());
     }
     let writers = BTreeSet::from_iter(inputs.iter().filter_map(|input| match &input.origin {
-        Origin::Function(function) => function.strip_suffix(cfa::ir::OUTPUT),
+        Origin::Output(function) => Some(function),
         _ => None,
     }));
     caveats

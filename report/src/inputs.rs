@@ -14,6 +14,8 @@ use cpa_core::Counterexample;
 pub enum Origin {
     /// The value that a function without body returns.
     Function(Arc<str>),
+    /// What the named function without body writes to memory or returns in a structure.
+    Output(Arc<str>),
     /// A choice of the environment inside the C library.
     Library(Choice),
     /// The value of a variable that the program has not initialised.
@@ -63,8 +65,10 @@ fn input(program: &Program, edge: EdgeId, step: Option<usize>, value: i128) -> O
     let origin = match origin {
         HavocOrigin::Nondet { function } => Choice::of(function)
             .map_or_else(|| Origin::Function(Arc::clone(function)), Origin::Library),
+        HavocOrigin::Output { function } => Origin::Output(Arc::clone(function)),
         HavocOrigin::Uninitialised => Origin::Uninitialised,
         HavocOrigin::Unmodelled { .. }
+        | HavocOrigin::ForeignTarget
         | HavocOrigin::NanBits
         | HavocOrigin::Placement
         | HavocOrigin::LeakedObject(_) => {
@@ -96,7 +100,6 @@ pub(crate) fn nondet_functions(program: &Program) -> BTreeMap<&str, VarId> {
     for edge in &program.edges {
         if let Op::Havoc { var, origin: HavocOrigin::Nondet { function } } = &edge.op
             && cfa::Choice::of(function).is_none()
-            && !function.ends_with(cfa::ir::OUTPUT)
         {
             functions.entry(&**function).or_insert(*var);
         }

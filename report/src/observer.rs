@@ -43,12 +43,12 @@ pub enum Orders {
 pub struct Product {
     /// The instrumented sources. Line numbers are preserved.
     pub sources: Vec<Source>,
+    /// The options with which they must be loaded.
+    pub options: cfa::Options,
     /// By source, the offset of each insertion in the original text and its range in the new one.
     insertions: Vec<Vec<(usize, Range<usize>)>>,
     /// The checks of the original program that the target names.
     targets: Vec<(CheckKind, Span)>,
-    /// The name of the global variable with the number of the current segment.
-    state: &'static str,
     last_segment: usize,
 }
 
@@ -124,13 +124,17 @@ impl Product {
         }
         let edits = Vec::from_iter(wrappers.into_iter().map(nested));
         let insertions = edits.iter().map(|edits| insertions(edits)).collect();
-        let state = if orders == Orders::All { STATE } else { cfa_c::GHOST_STATE };
+        let mut options = program.options.clone();
+        match orders {
+            Orders::LeftToRight => options.ghost_variables.push(STATE.into()),
+            Orders::All => options.require_all_orders = true,
+        }
         let automaton = format!(
-            "int {state}; int {SEGMENT}() {{ return {state}; }} \
-             int {ADVANCE}() {{ {state} = (int)({state} + 1u); return 0; }}"
+            "int {STATE}; int {SEGMENT}() {{ return {STATE}; }} \
+             int {ADVANCE}() {{ {STATE} = (int)({STATE} + 1u); return 0; }}"
         );
         let sources = edited_sources(program, edits, &automaton);
-        Ok(Self { sources, insertions, targets, state, last_segment: segment })
+        Ok(Self { sources, insertions, options, targets, last_segment: segment })
     }
 
     /// Whether a check of the loaded product is one that the target names.
@@ -152,7 +156,7 @@ impl Product {
         // The product admits a call only in the last segment, but cannot anticipate other faults.
         self.last_segment == 0 || matches!(check.kind, CheckKind::Call(_)) || {
             let mut written = product.edges.iter().filter_map(|edge| edge.op.written());
-            let state = written.find(|&var| &*product.var(var).name == self.state);
+            let state = written.find(|&var| &*product.var(var).name == STATE);
             let value = state.and_then(|var| final_state(product, run)?.variable(product, var));
             value == Some(self.last_segment as i128)
         }

@@ -416,6 +416,13 @@ impl<'a> Tracer<'a> {
                     return !function.ends_with("_bool");
                 }
             }
+            (_, Op::Havoc { var, origin: HavocOrigin::Output { .. } }) => {
+                let seen = self.inputs.get(&index).copied().unwrap_or(0);
+                shown.kind = StepKind::Input;
+                shown.values = self.values([*var]);
+                self.source_texts.remove(var);
+                shown.text = format!("{} obtains {}", shown.text, decimal(program.var(*var), seen));
+            }
             (_, Op::Havoc { var, origin }) => {
                 let name = short(&program.var(*var).name);
                 shown.values = self.values([*var]);

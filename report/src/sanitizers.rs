@@ -44,6 +44,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         Fault::NullDereference => &["null pointer", "address points to the zero page"],
         Fault::InvalidPointer => &["SEGV"],
         Fault::UnknownPointer | Fault::UncheckedCall | Fault::UnwindingBound => &[],
+        Fault::IncompatibleCall | Fault::IncompatibleObject => &[],
         Fault::UseAfterFree => &["heap-use-after-free"],
         Fault::UseAfterScope => &["stack-use-after-"],
         Fault::OutOfBoundsRead | Fault::OutOfBoundsWrite | Fault::OutOfBoundsPointer => &[

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The result of a run in the Static Analysis Results Interchange Format, version 2.1.0.
 
+use std::collections::HashMap;
+
 use cfa::Location;
 use itertools::Itertools;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -22,6 +24,12 @@ impl Summary {
         let notifications = self.warnings.iter().chain(&self.reason);
         let notifications =
             notifications.map(|text| json!({"level": "warning", "message": {"text": text}}));
+        let mut counts = HashMap::new();
+        let results = self.checks.iter().map(|check| {
+            let count = counts.entry((&check.function, check.rule())).or_insert(0);
+            *count += 1;
+            result(check, *count)
+        });
         json!({
             "$schema": "https://json.schemastore.org/sarif-2.1.0.json",
             "version": "2.1.0",
@@ -35,7 +43,7 @@ impl Summary {
                     "executionSuccessful": self.reason.is_none() || !self.checks.is_empty(),
                     "toolExecutionNotifications": Value::from_iter(notifications),
                 }],
-                "results": Value::from_iter(self.checks.iter().map(result)),
+                "results": Value::from_iter(results),
                 "properties": {
                     "verdict": self.verdict.to_string(),
                     "checked": self.checked,
@@ -61,7 +69,8 @@ fn rule(check: &CheckResult) -> Value {
     rule
 }
 
-fn result(check: &CheckResult) -> Value {
+/// `ordinal` numbers the checks of one rule in one function.
+fn result(check: &CheckResult, ordinal: usize) -> Value {
     let (kind, level) = match check.status {
         Status::Proved => ("pass", "none"),
         Status::Violated(_) => ("fail", "error"),
@@ -76,6 +85,13 @@ fn result(check: &CheckResult) -> Value {
         "locations": [{"physicalLocation": range(&check.source)}],
         "properties": {"id": check.id.to_string(), "cwe": check.cwe()},
     });
+    if let Some(function) = &check.function {
+        let (name, key) = (&*function.name, function.to_string());
+        result["partialFingerprints"] =
+            json!({"check/v1": format!("{key}/{}/{ordinal}", check.rule())});
+        result["locations"][0]["logicalLocations"] =
+            json!([{"kind": "function", "name": name, "fullyQualifiedName": key}]);
+    }
     if let Some(violation) = check.violation() {
         let related = violation.related.iter().enumerate().map(|(id, (at, role))| {
             json!({"id": id, "physicalLocation": range(at), "message": {"text": role}})

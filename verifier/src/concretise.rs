@@ -101,9 +101,10 @@ impl Concretisation<'_> {
 /// The source of an input: a function or an uninitialised variable.
 fn source(program: &Program, edge: EdgeId) -> Option<(bool, String)> {
     match &program.edge(edge).op {
-        Op::Havoc { origin: HavocOrigin::Nondet { function }, .. } => {
-            Some((true, function.to_string()))
-        }
+        Op::Havoc {
+            origin: HavocOrigin::Nondet { function } | HavocOrigin::Output { function },
+            ..
+        } => Some((true, function.to_string())),
         Op::Havoc { var, origin: HavocOrigin::Uninitialised } => {
             Some((false, base_name(&program.var(*var).name)))
         }

@@ -120,7 +120,9 @@ impl Scanner<'_> {
             | Op::Assume { .. }
             | Op::Assign { .. }
             | Op::Call { .. } => None,
-            Op::Havoc { origin: HavocOrigin::Nondet { .. }, .. } => Some(Feature::Inputs),
+            Op::Havoc {
+                origin: HavocOrigin::Nondet { .. } | HavocOrigin::Output { .. }, ..
+            } => Some(Feature::Inputs),
             Op::Havoc { .. } => None,
             Op::Alloc { .. } => {
                 self.found.insert(Feature::Allocation);

@@ -355,7 +355,7 @@ impl<'a> Portfolio<'a> {
         // What only some stages lack, such as recursion, does not explain why the others failed.
         let unsupported = reasons.clone().find(|reason| {
             let Reason::Unsupported { construct, .. } = reason else { return false };
-            let op = cfa::Op::Unsupported { construct: construct.as_str().into() };
+            let op = cfa::Op::Unsupported { construct: construct.clone() };
             self.runners.len() == 1 || program.edges.iter().any(|edge| edge.op == op)
         });
         let expired = (cx.remaining() == Some(Duration::ZERO)).then_some(Stop::Timeout);
@@ -374,7 +374,8 @@ impl<'a> Portfolio<'a> {
         let obstacle = expired.filter(|_| cx.left_of_share().is_none()).and_then(|limit| {
             let (edge, construct) = first_unsupported(program)?;
             Some(Reason::Unsupported {
-                construct: format!("{construct}; {limit} before it was shown to be unreachable"),
+                construct: format!("{construct}; {limit} before it was shown to be unreachable")
+                    .into(),
                 place: program.location(edge.span).to_string(),
             })
         });
@@ -386,13 +387,14 @@ impl<'a> Portfolio<'a> {
 }
 
 /// The unsupported construct of the user's code that is nearest to the entry.
-fn first_unsupported(program: &Program) -> Option<(&cfa::Edge, &str)> {
+fn first_unsupported(program: &Program) -> Option<(&cfa::Edge, &cfa::Construct)> {
     let (mut open, mut seen) = (VecDeque::from([program.entry]), BTreeSet::new());
     while let Some(node) = open.pop_front() {
         for edge in program.node(node).leaving.iter().map(|&id| program.edge(id)) {
             let entry = match &edge.op {
                 cfa::Op::Unsupported { construct }
-                    if program.is_users(edge.span) && **construct != *cfa_c::NO_FUNCTION =>
+                    if program.is_users(edge.span)
+                        && *construct != cfa::Construct::InvalidCallee =>
                 {
                     return Some((edge, construct));
                 }

@@ -51,7 +51,7 @@ impl<'a> Lower<'a> {
         };
         match bytes.filter(|bytes| Some(*bytes) >= natural) {
             Some(bytes) => self.constant(bytes.into(), Type::Int(self.machine.size_type())),
-            None => self.unsupported_value("alignment of this expression".into(), range),
+            None => self.unsupported_value("alignment of this expression", range),
         }
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Inline assembly, over-approximated by what its constraints and clobbers allow.
 
-use cfa::ir::OUTPUT;
 use cfa::{HavocOrigin, Roots, UndefinedFunctions};
 
 use crate::ast::{Assembly, Range};
@@ -77,7 +76,7 @@ impl<'a> Lower<'a> {
             self.side_effects(Agent::Assembly, &exposed, &[], range);
         }
         let origin = if !is_barrier && only(&INPUTS) {
-            HavocOrigin::Nondet { function: format!("asm{OUTPUT}").into() }
+            HavocOrigin::Output { function: "asm".into() }
         } else {
             HavocOrigin::Unmodelled { what: "result of inline assembly".into() }
         };

@@ -38,10 +38,8 @@ impl Lower<'_> {
         range: Range,
     ) -> Val {
         if self.wide_fields && op.is_some_and(|op| self.updates_with_wide_field(op, left, right)) {
-            return self.unsupported_value(
-                "arithmetic with a bit-field that is wider than an int".into(),
-                range,
-            );
+            return self
+                .unsupported_value("arithmetic with a bit-field that is wider than an int", range);
         }
         let Some((var, ty)) = self.target(left) else {
             return self.assign_to(op, left, right, range);

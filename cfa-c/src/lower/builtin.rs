@@ -78,7 +78,7 @@ impl<'a> Lower<'a> {
         });
         match answer {
             Some(answer) => self.constant(i128::from(answer), Type::INT),
-            None => self.unsupported_value("call of '__builtin_types_compatible_p'".into(), range),
+            None => self.unsupported_value("call of '__builtin_types_compatible_p'", range),
         }
     }
 }

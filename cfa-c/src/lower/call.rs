@@ -9,7 +9,7 @@ use c_libc::names::{self, is_side_effect_free, nondet_type};
 use cfa::assertions::AssertionFunction;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op};
-use cfa::{Fault, Operands, Roots};
+use cfa::{Construct, Fault, Operands, Roots};
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
 use crate::types::{FunctionType, Type, int};
@@ -31,9 +31,6 @@ pub(super) struct Call<'c, 'a> {
     pub(super) usage: Usage,
     pub(super) range: Range,
 }
-
-/// The unsupported construct reported when an indirect call matches no candidate.
-pub const NO_FUNCTION: &str = "call through an invalid or incompatible function pointer";
 
 impl<'a> Lower<'a> {
     pub(super) fn call(&mut self, callee: ExprRef, args: &'a [ExprRef], range: Range) -> Val {
@@ -78,11 +75,11 @@ impl<'a> Lower<'a> {
         match self.value(callee) {
             Val::Int(pointer, Type::Pointer(inner)) => match &*inner {
                 Type::Function(ty) => self.call_pointer(begin, pointer, ty, args, usage, range),
-                _ => self.unsupported_value("call of a non-function".into(), range),
+                _ => self.unsupported_value("call of a non-function", range),
             },
             _ => {
                 self.arguments(args, &[], range);
-                self.unsupported_value("call of a non-function".into(), range)
+                self.unsupported_value("call of a non-function", range)
             }
         }
     }
@@ -157,7 +154,7 @@ impl<'a> Lower<'a> {
         if self.calls_foreign_pointers() {
             self.foreign_call(result.as_ref(), &ty.ret, range);
         } else {
-            self.unsupported(NO_FUNCTION, range);
+            self.unsupported(Construct::InvalidCallee, range);
         }
         self.edge(self.cur, after, Op::Skip, range);
         self.cur = after;
@@ -202,7 +199,7 @@ impl<'a> Lower<'a> {
         }
         self.call_site(name, range);
         if name.starts_with("__VERIFIER_") {
-            return self.unsupported_value(format!("call of '{name}'{}", cfa::ir::NO_BODY), range);
+            return self.unsupported_value(Construct::UndefinedCall(name.into()), range);
         }
         self.undefined(call, call.evaluated.unwrap_or_default())
     }
@@ -321,7 +318,7 @@ impl<'a> Lower<'a> {
         match large {
             Some(Place::Memory(address)) => passed.push(address),
             Some(_) => {
-                return self.unsupported_value("object exceeding the address space".into(), range);
+                return self.unsupported_value("object exceeding the address space", range);
             }
             None => {}
         }

@@ -28,7 +28,7 @@ impl<'a> Lower<'a> {
                 self.scopes.truncate(depth);
                 Some(value.unwrap_or_else(|| {
                     self.unsupported_value(
-                        "quantifier that does not start with bounds for its variable".into(),
+                        "quantifier that does not start with bounds for its variable",
                         call.range,
                     )
                 }))
@@ -82,7 +82,7 @@ impl<'a> Lower<'a> {
         if matches!(self.ast().expr(right), Expr::Cond(_, Some(_), _))
             && self.expr_range(right).1 == range.1
         {
-            return self.unsupported_value("'==>' before '?' without parentheses".into(), range);
+            return self.unsupported_value("'==>' before '?' without parentheses", range);
         }
         let premise = self.value(left);
         let premise = self.condition(premise, range);

@@ -83,7 +83,7 @@ impl<'a> Lower<'a> {
             }
             Expr::Generic(..) => match self.selected(at) {
                 Some(value) => self.value(value),
-                None => self.unsupported_value("_Generic with these types".into(), range),
+                None => self.unsupported_value("_Generic with these types", range),
             },
             Expr::AlignofValue(operand) => self.align_of_value(*operand, range),
             Expr::AlignofType(name) => self.align_of(at, name),
@@ -101,7 +101,7 @@ impl<'a> Lower<'a> {
             }
             Expr::LabelAddress(name) => self.label_address(*name, range),
             Expr::Block(stmts) => self.statement_expression(stmts),
-            Expr::Init(_) => self.unsupported_value("initialiser in braces".into(), range),
+            Expr::Init(_) => self.unsupported_value("initialiser in braces", range),
             Expr::Assembly(assembly) => self.assembly(assembly, range),
             Expr::Other(what) => self.unsupported_value((*what).to_owned(), range),
         }
@@ -235,7 +235,11 @@ impl<'a> Lower<'a> {
     }
 
     /// Emits an unsupported edge and returns a placeholder value.
-    pub(super) fn unsupported_value(&mut self, construct: String, range: Range) -> Val {
+    pub(super) fn unsupported_value(
+        &mut self,
+        construct: impl Into<cfa::Construct>,
+        range: Range,
+    ) -> Val {
         self.unsupported(construct, range);
         self.arbitrary(&Type::INT)
     }
@@ -307,12 +311,12 @@ impl<'a> Lower<'a> {
             };
             match found {
                 Some(found) => at = found,
-                None => return self.unsupported_value("offsetof".into(), range),
+                None => return self.unsupported_value("offsetof", range),
             }
         }
         match at.place {
             Place::Memory(addr) if at.bits.is_none() => Val::Int(addr, Type::Int(size_type)),
-            _ => self.unsupported_value("offsetof".into(), range),
+            _ => self.unsupported_value("offsetof", range),
         }
     }
 
@@ -356,7 +360,7 @@ impl<'a> Lower<'a> {
             (Type::Void, _) => Val::Void,
             (Type::VaList, value @ Val::Int(_, Type::VaList)) => value,
             (Type::VaList, _) | (_, Val::Int(_, Type::VaList)) => {
-                self.unsupported_value("conversion of a variable argument list".into(), range);
+                self.unsupported_value("conversion of a variable argument list", range);
                 self.arbitrary(to)
             }
             (Type::Record(_), Val::Aggregate(place, ty)) if ty == *to => Val::Aggregate(place, ty),
@@ -454,7 +458,7 @@ impl<'a> Lower<'a> {
         });
         // The type of a call through a pointer does not depend on the callee.
         let unknown = self.graph.edges[mark..].iter().any(
-            |edge| matches!(&edge.op, Op::Unsupported { construct } if **construct != *crate::NO_FUNCTION),
+            |edge| matches!(&edge.op, Op::Unsupported { construct } if *construct != cfa::Construct::InvalidCallee),
         );
         if unknown { Type::Unknown("value of an unknown type") } else { ty }
     }
@@ -567,10 +571,8 @@ impl<'a> Lower<'a> {
                 let not = self.exprs.not(expr);
                 Val::Int(self.bounded(not, range), Type::INT)
             }
-            Unary::Neg | Unary::BitNot if self.is_wide_field(arg) => self.unsupported_value(
-                "arithmetic with a bit-field that is wider than an int".into(),
-                range,
-            ),
+            Unary::Neg | Unary::BitNot if self.is_wide_field(arg) => self
+                .unsupported_value("arithmetic with a bit-field that is wider than an int", range),
             Unary::Plus | Unary::Neg | Unary::BitNot => {
                 let value = self.value(arg);
                 if value.is_multiword() {

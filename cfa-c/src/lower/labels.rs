@@ -67,7 +67,7 @@ impl<'a> Lower<'a> {
                 self.cx.label_addresses.push((name, addr));
                 Val::Int(addr, ty)
             }
-            _ => self.unsupported_value("the address of a label".into(), range),
+            _ => self.unsupported_value("the address of a label", range),
         }
     }
 

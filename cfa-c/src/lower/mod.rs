@@ -14,7 +14,7 @@ mod assertion;
 mod assign;
 mod assumptions;
 mod builtin;
-pub(crate) mod call;
+mod call;
 mod caller;
 mod checks;
 mod context;
@@ -56,7 +56,7 @@ mod startup;
 mod stmt;
 mod tail_recursion;
 mod undefined;
-pub(crate) mod unsequenced;
+mod unsequenced;
 mod unwinding;
 mod variables;
 mod variadic;
@@ -252,7 +252,7 @@ struct Lower<'a> {
     unwinding: cfa::Unwinding,
     libc: libc::Libc,
     undefined_functions: UndefinedFunctions,
-    line_markers: bool,
+    options: &'a Options,
     /// The representation of plain `char`.
     plain_char: cfa::ir::IntTy,
     sites: loop_sites::Sites,
@@ -274,7 +274,7 @@ pub(crate) fn lower<'a>(
     asts: &'a [Ast<'a>],
     symbols: &'a Symbols<'a>,
     library: usize,
-    options: &Options,
+    options: &'a Options,
 ) -> Result<Program, LoadError> {
     let new = || lowering(sources, asts, symbols, library, options);
     // An object is allocated at its first declaration, but a later unit may determine its size.
@@ -301,7 +301,7 @@ fn lowering<'a>(
     asts: &'a [Ast<'a>],
     symbols: &'a Symbols<'a>,
     library: usize,
-    options: &Options,
+    options: &'a Options,
 ) -> Lower<'a> {
     let mut graph = RawGraph::default();
     // An unreachable node for file-scope expressions: array sizes and initialisers.
@@ -364,7 +364,7 @@ fn lowering<'a>(
         unwinding: options.unwinding.clone(),
         libc: libc::Libc::new(asts, options),
         undefined_functions: options.undefined_functions,
-        line_markers: options.line_markers,
+        options,
         plain_char: cfa::ir::IntTy { bits: 8, signed: !options.unsigned_char },
         sites: loop_sites::Sites::new(options.loop_sites),
         undefined: BTreeSet::new(),
@@ -417,7 +417,7 @@ impl<'a> Lower<'a> {
     }
 
     fn locate(&self, error: ParseError) -> LoadError {
-        error.locate(&self.sources[self.file], self.line_markers)
+        error.locate(&self.sources[self.file], self.options.line_markers)
     }
 
     fn finish(mut self, start: NodeId, main: FuncId, options: &Options) -> (Program, Feedback) {
@@ -444,8 +444,10 @@ impl<'a> Lower<'a> {
             sites,
             ..
         } = self;
-        let lines: Vec<LineTable> =
-            sources.iter().map(|source| LineTable::new(&source.text, self.line_markers)).collect();
+        let lines: Vec<LineTable> = sources
+            .iter()
+            .map(|source| LineTable::new(&source.text, self.options.line_markers))
+            .collect();
         let location = |span: Span| {
             lines[span.file as usize].location(&sources[span.file as usize].name, span.start)
         };
@@ -601,7 +603,7 @@ impl<'a> Lower<'a> {
         self.cur = self.fresh();
     }
 
-    fn unsupported(&mut self, construct: impl Into<Arc<str>>, range: Range) {
+    fn unsupported(&mut self, construct: impl Into<cfa::Construct>, range: Range) {
         self.emit(Op::Unsupported { construct: construct.into() }, range);
     }
 

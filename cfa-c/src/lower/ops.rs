@@ -14,7 +14,7 @@ impl<'a> Lower<'a> {
     pub(super) fn binary_chain(&mut self, at: ExprRef) -> Val {
         if self.wide_fields && self.computes_with_wide_field(at) {
             return self.unsupported_value(
-                "arithmetic with a bit-field that is wider than an int".into(),
+                "arithmetic with a bit-field that is wider than an int",
                 self.expr_range(at),
             );
         }
@@ -138,10 +138,9 @@ impl<'a> Lower<'a> {
             if let Some(format) = self.common_format(&left, &right) {
                 return match self.float_arithmetic(op, format, left, right, range) {
                     Some(value) => value,
-                    None => self.unsupported_value(
-                        "floating-point value in place of an integer".into(),
-                        range,
-                    ),
+                    None => {
+                        self.unsupported_value("floating-point value in place of an integer", range)
+                    }
                 };
             }
             let left = self.promoted(left, range);
@@ -390,8 +389,9 @@ impl<'a> Lower<'a> {
         self.edge(no_end, after, Op::Skip, range);
         self.cur = after;
         match (yes_value, no_value) {
-            (Val::Aggregate(..), _) | (_, Val::Aggregate(..)) => self
-                .unsupported_value("conditional expression of different structures".into(), range),
+            (Val::Aggregate(..), _) | (_, Val::Aggregate(..)) => {
+                self.unsupported_value("conditional expression of different structures", range)
+            }
             (Val::Void, _) | (_, Val::Void) => Val::Void,
             (Val::Opaque(a, _), Val::Opaque(b, other)) if b.is_float() && !a.is_float() => {
                 Val::Opaque(b, other)

@@ -24,7 +24,7 @@ impl Lower<'_> {
         for (assumption, span) in &dependences.assumptions {
             let source = &self.sources[span.file as usize];
             self.assumptions.push(if (span.file as usize) < self.library {
-                let first = LineTable::new(&source.text, self.line_markers)
+                let first = LineTable::new(&source.text, self.options.line_markers)
                     .location(&source.name, span.start);
                 format!("{assumption} (first at {first})")
             } else {
@@ -205,8 +205,7 @@ impl Lower<'_> {
         }
         let (branch, next) = (self.graph.node(func, false), self.graph.node(func, false));
         let dead_end = self.graph.node(func, false);
-        let what = cfa::ir::FOREIGN_TARGET.into();
-        let havoc = Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } };
+        let havoc = Op::Havoc { var, origin: HavocOrigin::ForeignTarget };
         let assume = |truth| Op::Assume { cond, truth };
         for (from, to, op) in
             [(src, branch, havoc), (branch, next, assume(true)), (branch, dead_end, assume(false))]

@@ -8,8 +8,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use cfa::ir::{Body, Function, Linkage, NO_BODY, OUTPUT, Offsets};
-use cfa::{BinOp, CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Op, Region, RegionId, Scope};
+use cfa::ir::{Body, Function, Linkage, Offsets};
+use cfa::{
+    BinOp, CmpOp, Construct, ExprId, FuncId, HavocOrigin, IntTy, Op, Region, RegionId, Scope,
+};
 
 use crate::ast::Range;
 use crate::layout::leaves;
@@ -65,7 +67,7 @@ impl Agent {
     }
 
     fn input(&self) -> HavocOrigin {
-        HavocOrigin::Nondet { function: format!("{}{OUTPUT}", self.name()).into() }
+        HavocOrigin::Output { function: self.name().into() }
     }
 
     fn unmodelled(&self) -> HavocOrigin {
@@ -91,7 +93,7 @@ impl Lower<'_> {
             match self.possible_addresses(value, writable, range) {
                 Some(found) => arguments.extend(found),
                 None => {
-                    return self.unsupported(format!("call of '{}'{NO_BODY}", agent.name()), range);
+                    return self.unsupported(Construct::UndefinedCall(agent.name().into()), range);
                 }
             }
         }
@@ -237,9 +239,8 @@ impl Lower<'_> {
         if is_function
             && let Some(callback) = fixed.find(|object| object.size == 0 && object.constant)
         {
-            let text =
-                format!("call of '{}'{NO_BODY} and may call '{}'", agent.name(), callback.name);
-            return self.unsupported(text, range);
+            let (function, callback) = (agent.name().into(), callback.name.clone());
+            return self.unsupported(Construct::Callback { function, callback }, range);
         }
         if reached.clone().any(|(_, reach)| reach.foreign) {
             self.overwrite_region(agent, RegionId::new(0), regions, range);

@@ -3,8 +3,8 @@
 
 use c_libc::names::{self, is_side_effect_free};
 use c_libc::{format_of, may_be_written, may_use_percent_n};
-use cfa::UndefinedFunctions;
-use cfa::ir::{FOREIGN_TARGET, HavocOrigin, NO_BODY, NO_MODEL, OUTPUT, Op};
+use cfa::ir::{HavocOrigin, Op};
+use cfa::{Construct, UndefinedFunctions};
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
@@ -75,10 +75,9 @@ impl<'a> Lower<'a> {
             self.check_skipped_call(call, values);
         }
         if !supported {
-            self.unsupported(
-                format!("call of '{name}'{}", if in_library { NO_MODEL } else { NO_BODY }),
-                range,
-            );
+            let call =
+                if in_library { Construct::UnmodelledCall } else { Construct::UndefinedCall };
+            self.unsupported(call(name.into()), range);
         } else if in_library {
             self.unmodelled_effects(name, side_effect_free, range);
         } else if !side_effect_free {
@@ -103,7 +102,7 @@ impl<'a> Lower<'a> {
             let origin = if in_library {
                 HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() }
             } else {
-                HavocOrigin::Nondet { function: format!("{name}{OUTPUT}").into() }
+                HavocOrigin::Output { function: name.into() }
             };
             return self.any_value(origin, &ret, range);
         }
@@ -215,7 +214,7 @@ impl<'a> Lower<'a> {
     /// A call through a pointer from the environment, which no counterexample may execute.
     pub(super) fn foreign_call(&mut self, result: Option<&Place>, ty: &Type, range: Range) {
         self.rely_on(Assumption::ForeignCallee, range);
-        let origin = HavocOrigin::Unmodelled { what: FOREIGN_TARGET.into() };
+        let origin = HavocOrigin::ForeignTarget;
         let target = self.any_integer(origin, cfa::IntTy::INT, range);
         let zero = self.exprs.constant(cfa::IntTy::INT, 0);
         let (cond, dead_end) = (self.exprs.cmp(cfa::CmpOp::Eq, target, zero), self.fresh());

@@ -24,10 +24,6 @@ use super::{Lower, Val};
 /// The diagnostic for a choice between evaluation orders.
 pub(super) const UNSPECIFIED_ORDER: &str = "unspecified order of evaluation";
 
-/// The name of a global variable for instrumentation. Accesses to it cause no conflict, so they take
-/// place from left to right unless the program's own accesses make the order matter.
-pub const GHOST_STATE: &str = "__cpa_ghost_state";
-
 /// The node and first edge of an operand's evaluation.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct OperandStart {
@@ -164,10 +160,11 @@ impl Lower<'_> {
     }
 
     /// Records that only one of the evaluation orders of an expression is analysed. Returns the
-    /// operation that must precede it for loop abstraction, whose output must hold for all orders.
+    /// operation that must precede it if the options require all orders.
     pub(super) fn assume_one_order(&mut self, span: Span) -> Option<Op> {
         self.evaluation_order.get_or_insert(span);
-        self.sites.wanted().then(|| Op::Unsupported { construct: UNSPECIFIED_ORDER.into() })
+        (self.options.require_all_orders || self.options.loop_sites)
+            .then(|| Op::Unsupported { construct: UNSPECIFIED_ORDER.into() })
     }
 
     /// Records that the operands since `begin`, with the values `left`, and those that have
@@ -470,8 +467,10 @@ impl Lower<'_> {
 
     fn add_effects(&self, effects: &mut Effects, edge: usize, fresh: bool) {
         let op = &self.graph.edges[edge].op;
-        let counts =
-            |var: &VarId| self.is_shared(*var) && &*self.vars[var.index()].name != GHOST_STATE;
+        let counts = |var: &VarId| {
+            let name = &*self.vars[var.index()].name;
+            self.is_shared(*var) && self.options.ghost_variables.iter().all(|ghost| ghost != name)
+        };
         for operand in op.operands() {
             match self.exprs.get(operand).kind {
                 ExprKind::Const(_) => {}

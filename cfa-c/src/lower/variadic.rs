@@ -264,8 +264,7 @@ impl<'a> Lower<'a> {
             Type::Float(8, _) => DOUBLE,
             // This includes types subject to promotion, which no argument can have.
             _ => {
-                return self
-                    .unsupported_value("variable argument of an unsupported type".into(), range);
+                return self.unsupported_value("variable argument of an unsupported type", range);
             }
         };
         let size_type = self.machine.size_type();

@@ -170,7 +170,7 @@ fn initialisers_and_sizes_that_are_refused() {
         ),
     ] {
         let program = load(text);
-        let refused = |edge: &cfa::Edge| matches!(&edge.op, Op::Unsupported { construct: found } if **found == *construct);
+        let refused = |edge: &cfa::Edge| matches!(&edge.op, Op::Unsupported { construct: found } if found.to_string() == construct);
         assert!(program.edges.iter().any(refused), "{text}");
     }
     let text = "int f(int n, int a[n], int b[n][n + 1]) { return sizeof b[0]; } int main(void) { int a[9]; return f(3, a, 0); }";

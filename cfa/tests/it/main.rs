@@ -2,6 +2,7 @@
 //! Tests of the IR and the graph analyses.
 
 mod exprs;
+mod function_key;
 mod graph;
 mod liveness;
 mod names;

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The constructs that the IR cannot express.
+
+use std::fmt;
+use std::sync::Arc;
+
+/// The construct of an [`Unsupported`](crate::Op::Unsupported) edge. It displays as a noun phrase.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum Construct {
+    /// A call of the named function, which has no body and is not part of the C library.
+    UndefinedCall(Arc<str>),
+    /// A call of a function without a body that is given the address of a function.
+    Callback {
+        /// The called function.
+        function: Arc<str>,
+        /// The function that it may call.
+        callback: Arc<str>,
+    },
+    /// A call of the named function of the C library, which has no model. It executes code of the
+    /// program only through function pointers.
+    UnmodelledCall(Arc<str>),
+    /// The last case of a call through a pointer, in which it equals no function of a suitable
+    /// type. Only undefined behaviour or a pointer from the environment leads there.
+    InvalidCallee,
+    /// Any other construct. The text is only ever shown.
+    Other(Arc<str>),
+}
+
+impl fmt::Display for Construct {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::UndefinedCall(name) => write!(f, "call of '{name}', which has no body"),
+            Self::Callback { function, callback } => {
+                write!(f, "call of '{function}', which has no body and may call '{callback}'")
+            }
+            Self::UnmodelledCall(name) => {
+                write!(f, "call of '{name}' of the C library, which is not modelled")
+            }
+            Self::InvalidCallee => {
+                f.write_str("call through an invalid or incompatible function pointer")
+            }
+            Self::Other(text) => f.write_str(text),
+        }
+    }
+}
+
+impl<T: Into<Arc<str>>> From<T> for Construct {
+    fn from(text: T) -> Self {
+        Self::Other(text.into())
+    }
+}

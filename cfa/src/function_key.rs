@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Identities of functions that do not depend on the rest of the program.
+
+use std::fmt;
+use std::sync::Arc;
+
+use crate::ids::FuncId;
+use crate::ir::{Function, Linkage, Span};
+use crate::program::Program;
+
+/// Identifies a function across versions of a program. Unlike a [`FuncId`], it is unchanged by
+/// edits of other functions and by the addition, removal or reordering of translation units.
+///
+/// It displays as `NAME`, or as `FILE:NAME` for internal linkage.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct FunctionKey {
+    /// The name of the translation unit if the linkage is internal; `None` if it is external.
+    pub unit: Option<Arc<str>>,
+    /// The name in the source.
+    pub name: Arc<str>,
+}
+
+impl fmt::Display for FunctionKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.unit {
+            Some(unit) => write!(f, "{unit}:{}", self.name),
+            None => f.write_str(&self.name),
+        }
+    }
+}
+
+impl Program {
+    /// The stable identity of a function.
+    pub fn function_key(&self, func: FuncId) -> FunctionKey {
+        let Function { name, linkage, span, .. } = self.func(func);
+        let unit = match linkage {
+            Linkage::Internal => Some(self.sources[span.file as usize].name.as_str().into()),
+            Linkage::External => None,
+        };
+        FunctionKey { unit, name: name.clone() }
+    }
+
+    /// The function in whose definition a span starts.
+    pub fn function_at(&self, at: Span) -> Option<FuncId> {
+        let contains = |Function { span, body, .. }: &Function| {
+            body.is_some() && span.file == at.file && (span.start..span.end).contains(&at.start)
+        };
+        self.funcs.iter().position(contains).map(FuncId::new)
+    }
+}
