@@ -5,42 +5,51 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::{NodeId, Op, Program};
-use cpa_core::{Assurance, Cx, Engine, Outcome, Reason, Statistics, Stop, Verdict};
+use cpa_core::{Assurance, Cx, Engine, Facts, Outcome, Reason, Statistics, Stop, Verdict};
 
 use crate::{PRECISIONS, feasible_edges};
 
 /// Proves targets unreachable by abstract interpretation. It never reports a violation.
 pub struct AbstractInterpreter {
     program: Arc<Program>,
-    /// The targets and unsupported constructs that no precision has excluded.
-    open: BTreeSet<NodeId>,
+    facts: Facts,
+    /// The targets and the unsupported constructs that no precision has excluded.
+    alarms: BTreeSet<NodeId>,
+    unsupported: BTreeSet<NodeId>,
     /// The index of the next precision.
     next: usize,
 }
 
 impl AbstractInterpreter {
     /// A prover that starts at an index into [`PRECISIONS`].
-    pub fn new(program: Arc<Program>, mut targets: BTreeSet<NodeId>, first: usize) -> Self {
+    pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, first: usize) -> Self {
         let unsupported =
             program.edges.iter().filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
-        targets.extend(unsupported.map(|edge| edge.src));
-        Self { program, open: targets, next: first }
+        let unsupported = unsupported.map(|edge| edge.src).collect();
+        let facts = Facts::new(targets.iter().copied());
+        Self { program, facts, alarms: targets, unsupported, next: first }
     }
 
     fn prove(&mut self, cx: &Cx) -> Result<Verdict, Stop> {
-        while let Some(&first) = self.open.first() {
-            let alarm = || {
-                Stop::GaveUp(format!(
-                    "linear invariants do not exclude {}",
-                    self.program.place(first)
-                ))
+        loop {
+            let mut open = self.facts.open();
+            let Some(&first) = open.intersection(&self.alarms).chain(&self.unsupported).min()
+            else {
+                return Ok(Verdict::True);
             };
-            let feasible =
-                feasible_edges(cx, &self.program, *PRECISIONS.get(self.next).ok_or_else(alarm)?)?;
-            self.open.retain(|&node| feasible.reaches(&self.program, node));
+            if self.unsupported.is_empty() {
+                open.retain(|target| !self.alarms.contains(target));
+                self.facts.prove(open);
+            }
+            let Some(&precision) = PRECISIONS.get(self.next) else {
+                let place = self.program.place(first);
+                return Err(Stop::GaveUp(format!("linear invariants do not exclude {place}")));
+            };
+            let feasible = feasible_edges(cx, &self.program, precision)?;
+            self.alarms.retain(|&node| feasible.reaches(&self.program, node));
+            self.unsupported.retain(|&node| feasible.reaches(&self.program, node));
             self.next += 1;
         }
-        Ok(Verdict::True)
     }
 }
 
@@ -50,7 +59,15 @@ impl Engine for AbstractInterpreter {
         Outcome::conclude(verdict, Assurance::full(), self.program.assumptions.clone())
     }
 
+    fn share(&mut self, facts: &Facts) {
+        self.facts = facts.clone();
+    }
+
+    fn is_incremental(&self) -> bool {
+        true
+    }
+
     fn statistics(&self) -> Statistics {
-        Statistics::default().with("Number of alarms", self.open.len())
+        Statistics::default().with("Number of alarms", self.alarms.union(&self.unsupported).count())
     }
 }

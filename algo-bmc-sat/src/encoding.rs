@@ -29,6 +29,8 @@ const GROWTH: usize = 4;
 pub(crate) struct Problem {
     pub(crate) program: Arc<Program>,
     pub(crate) targets: BTreeSet<NodeId>,
+    /// Whether paths continue through targets. Until one is reached, it is cheaper to end them.
+    pub(crate) passes_targets: bool,
     pub(crate) dead: DeadVars,
     pub(crate) cursors: Cursors,
 }
@@ -59,6 +61,12 @@ impl Encoding {
         self.oracle.check(&self.circuit, bits, conflicts)
     }
 
+    /// Lets the solver give up when `cx` stops.
+    pub(crate) fn stop_with(&mut self, cx: &Cx) {
+        let polled = cx.share(Duration::MAX / 2);
+        self.oracle.solver.sat().stop_when(move || polled.check().is_err());
+    }
+
     /// Unrolls the program. The first costly unrolling that partitions states competes with one
     /// that does not, which replaces this encoding if it costs no more.
     pub(crate) fn unroll(
@@ -78,9 +86,9 @@ impl Encoding {
             };
             let mut candidate = merged.take().unwrap_or_else(|| Self::new(1));
             let most = own.as_ref().map_or(limit, |own| own.cost);
-            let is_complete = own.as_ref().is_some_and(|own| !own.is_cut);
+            let is_complete = own.as_ref().is_some_and(|own| own.cuts.is_empty());
             let other = candidate.unroll_within(cx, problem, bounds, most)?;
-            if let Some(other) = other.filter(|other| !(other.is_cut && is_complete)) {
+            if let Some(other) = other.filter(|other| other.cuts.is_empty() || !is_complete) {
                 *self = Self { is_chosen: true, ..candidate };
                 return Ok(other);
             }
@@ -100,8 +108,7 @@ impl Encoding {
         bounds: &Bounds,
         limit: usize,
     ) -> Result<Option<Unrolling>, Stop> {
-        let polled = cx.share(Duration::MAX / 2);
-        self.oracle.solver.sat().stop_when(move || polled.check().is_err());
+        self.stop_with(cx);
         let mut executor = Executor::new(cx, problem, bounds, self, limit);
         match executor.function(problem.program.entry, State::default()) {
             Ok(_) => Ok(executor.finish()),

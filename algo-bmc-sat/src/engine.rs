@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The search: unroll, ask for a target, and raise the bounds that were reached.
+//!
+//! After a violation the same unrolling and the same solver are asked for the next one.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -8,7 +10,7 @@ use std::time::Duration;
 use cfa::liveness::DeadVars;
 use cfa::{NodeId, Op, Program};
 use cpa_core::{
-    Assurance, Convergence, Cx, Engine, Outcome, Progress, Reason, Statistics, Stop, Verdict,
+    Assurance, Convergence, Cx, Engine, Facts, Outcome, Progress, Reason, Statistics, Stop, Verdict,
 };
 use smt_sat::{Answer, Model, Word};
 
@@ -66,8 +68,13 @@ impl Bounds {
 /// Bounded model checking with bounds that grow until they cover all executions.
 pub struct SatBmc {
     problem: Problem,
+    facts: Facts,
     encoding: Encoding,
     bounds: Bounds,
+    /// The unrolling for the current bounds, without the ends that are dealt with.
+    current: Option<Unrolling>,
+    /// The first reason why there is no proof.
+    obstacle: Option<Reason>,
     unrollings: u64,
     unrolling_time: Duration,
     spurious: u64,
@@ -76,64 +83,111 @@ pub struct SatBmc {
 impl SatBmc {
     /// Prepares a search for an execution that reaches one of `targets`.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
-        let (encoding, unrollings, unrolling_time, spurious) = Default::default();
         let bounds =
             Bounds { is_finite: program.options.unwinding.default.is_some(), ..Bounds::default() };
         let (dead, cursors) = (DeadVars::new(&program), Cursors::new(&program));
-        let problem = Problem { program, targets, dead, cursors };
-        Self { problem, encoding, bounds, unrollings, unrolling_time, spurious }
+        Self {
+            facts: Facts::new(targets.iter().copied()),
+            problem: Problem { program, targets, passes_targets: false, dead, cursors },
+            encoding: Encoding::default(),
+            bounds,
+            current: None,
+            obstacle: None,
+            unrollings: 0,
+            unrolling_time: Duration::ZERO,
+            spurious: 0,
+        }
     }
 
     fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
-        let mut obstacle = None;
-        cx.report(&self.bounds.convergence(false));
-        'unroll: loop {
-            let start = cx.elapsed();
-            let unrolling = self.encoding.unroll(cx, &self.problem, &self.bounds);
-            self.unrollings += 1;
-            self.unrolling_time += cx.elapsed().saturating_sub(start);
-            let mut unrolling = unrolling?;
-            let cuts =
-                Vec::from_iter(unrolling.ends.extract_if(.., |end| matches!(end.0, End::Bound(_))));
-            cx.report(&self.bounds.convergence(!cuts.is_empty()));
-            // An incomplete unrolling is searched for shallow errors only.
-            let conflicts =
-                (!cuts.is_empty()).then(|| FEW_CONFLICTS << (2 * self.unrollings).min(18));
-            while let Some((end, mut model)) = self.reach(cx, &unrolling, conflicts)? {
-                if end == End::OutOfObject {
-                    self.bounds.crosses_objects = true;
-                    continue 'unroll;
-                }
-                match self.conclude(cx, end, &unrolling, &mut model)? {
-                    Verdict::Unknown(reason) if self.spurious < MAX_SPURIOUS => {
-                        _ = obstacle.get_or_insert(reason)
-                    }
-                    verdict => return Ok(verdict),
-                }
-                unrolling.ends.retain(|other| other.0 != end && matches!(other.0, End::Target(_)));
-            }
-            if cuts.is_empty() {
-                return Ok(obstacle.map_or(Verdict::True, Verdict::Unknown));
-            }
-            for end in BTreeSet::from_iter(cuts.into_iter().map(|cut| cut.0)) {
-                if let End::Bound(node) = end {
-                    if self.bounds.get(node) > Bounds::MAX {
-                        return Err(Stop::GaveUp(format!(
-                            "{}: no bound suffices",
-                            self.problem.program.place(node)
-                        )));
-                    }
-                    self.bounds.weights.insert(node, self.bounds.get(node).saturating_mul(3));
-                }
+        self.encoding.stop_with(cx);
+        loop {
+            let mut unrolling = match self.current.take() {
+                Some(unrolling) => unrolling,
+                None => self.unroll(cx)?,
+            };
+            if let Some(verdict) = self.decide(cx, &mut unrolling)? {
+                self.current = Some(unrolling);
+                return Ok(verdict);
             }
         }
+    }
+
+    fn unroll(&mut self, cx: &mut Cx) -> Result<Unrolling, Stop> {
+        if self.unrollings == 0 {
+            cx.report(&self.bounds.convergence(false));
+        }
+        let start = cx.elapsed();
+        let unrolling = self.encoding.unroll(cx, &self.problem, &self.bounds);
+        self.unrollings += 1;
+        self.unrolling_time += cx.elapsed().saturating_sub(start);
+        let unrolling = unrolling?;
+        cx.report(&self.bounds.convergence(!unrolling.cuts.is_empty()));
+        Ok(unrolling)
+    }
+
+    /// Searches an unrolling. `None` if it does not suffice, and the next one will cover more.
+    fn decide(&mut self, cx: &Cx, unrolling: &mut Unrolling) -> Result<Option<Verdict>, Stop> {
+        // An incomplete unrolling is searched for shallow errors only.
+        let is_complete = unrolling.cuts.is_empty();
+        let conflicts = (!is_complete).then(|| FEW_CONFLICTS << (2 * self.unrollings).min(18));
+        loop {
+            unrolling.ends.retain(|&(end, _)| self.matters(end));
+            if unrolling.ends.iter().any(|&(end, _)| self.is_dropped(end) && self.hides_paths(end))
+            {
+                self.problem.passes_targets = true;
+                return Ok(None);
+            }
+            let Some((end, mut model)) = self.reach(cx, unrolling, conflicts)? else { break };
+            if end == End::OutOfObject {
+                self.bounds.crosses_objects = true;
+                return Ok(None);
+            }
+            match self.conclude(cx, end, unrolling, &mut model)? {
+                Verdict::Unknown(reason) if self.spurious < MAX_SPURIOUS => {
+                    self.obstacle.get_or_insert(reason);
+                }
+                verdict => return Ok(Some(verdict)),
+            }
+            unrolling.ends.retain(|other| other.0 != end && matches!(other.0, End::Target(_)));
+        }
+        if is_complete {
+            return Ok(Some(self.obstacle.clone().map_or(Verdict::True, Verdict::Unknown)));
+        }
+        for &node in &unrolling.cuts {
+            if self.bounds.get(node) > Bounds::MAX {
+                let place = self.problem.program.place(node);
+                return Err(Stop::GaveUp(format!("{place}: no bound suffices")));
+            }
+            self.bounds.weights.insert(node, self.bounds.get(node).saturating_mul(3));
+        }
+        Ok(None)
+    }
+
+    /// Whether executions may continue where the unrolling ends, and so reach other targets.
+    fn hides_paths(&self, end: End) -> bool {
+        let End::Target(node) = end else { return true };
+        let Problem { program, passes_targets, .. } = &self.problem;
+        let data = program.node(node);
+        let is_exit = program.func(data.func).body.is_some_and(|body| body.exit == node);
+        let is_final = data.leaving.is_empty() && !is_exit;
+        !passes_targets && !is_final && !self.facts.is_unreachable(node)
+    }
+
+    fn is_dropped(&self, end: End) -> bool {
+        matches!(end, End::Target(node) if !self.facts.is_open(node))
+    }
+
+    /// Whether a proof of the open targets must refute an end.
+    fn matters(&self, end: End) -> bool {
+        !self.is_dropped(end) || self.hides_paths(end)
     }
 
     /// An end that some execution reaches; `None` if there is none or the conflicts are exhausted.
     fn reach(
         &mut self,
         cx: &Cx,
-        unrolling: &Unrolling,
+        unrolling: &mut Unrolling,
         conflicts: Option<i32>,
     ) -> Result<Option<(End, Model)>, Stop> {
         let any = unrolling
@@ -162,18 +216,33 @@ impl SatBmc {
 
     /// Asks for the ends one by one, with growing budgets. The whole path condition of each is then
     /// propagated, and each refutation is a lemma for the later ones.
-    fn reach_each(&mut self, cx: &Cx, unrolling: &Unrolling) -> Result<Option<Model>, Stop> {
-        let mut open =
-            VecDeque::from_iter(unrolling.ends.iter().map(|end| (end.1, 8 * FEW_CONFLICTS)));
-        while let Some((bit, conflicts)) = open.pop_front() {
+    fn reach_each(&mut self, cx: &Cx, unrolling: &mut Unrolling) -> Result<Option<Model>, Stop> {
+        let mut open = VecDeque::from_iter(unrolling.ends.iter().map(|&e| (e, 8 * FEW_CONFLICTS)));
+        while let Some(((end, bit), conflicts)) = open.pop_front() {
             cx.check()?;
+            if !self.matters(end) {
+                continue;
+            }
             match self.encoding.check(&[bit], (!open.is_empty()).then_some(conflicts)) {
                 Answer::Sat(model) => return Ok(Some(model)),
-                Answer::Unsat => {}
-                Answer::Unknown => open.push_back((bit, conflicts.saturating_mul(4))),
+                Answer::Unsat => unrolling.ends.retain(|&other| other != (end, bit)),
+                Answer::Unknown => {
+                    open.push_back(((end, bit), conflicts.saturating_mul(4)));
+                    self.publish_proofs(unrolling);
+                }
             }
         }
         Ok(None)
+    }
+
+    /// Shares the targets at which a complete unrolling no longer ends, unless it hides paths.
+    fn publish_proofs(&self, unrolling: &Unrolling) {
+        if self.obstacle.is_some() || unrolling.ends.iter().any(|&(end, _)| self.hides_paths(end)) {
+            return;
+        }
+        let ends = BTreeSet::from_iter(unrolling.ends.iter().map(|&(end, _)| end));
+        let open = self.facts.open().into_iter();
+        self.facts.prove(open.filter(|&target| !ends.contains(&End::Target(target))));
     }
 
     /// FALSE if the model reaches a target also in the interpreter; else why there is no proof.
@@ -188,7 +257,7 @@ impl SatBmc {
             (&*self.problem.program, |word| model.value(&self.encoding.circuit, word));
         let target = match end {
             End::Target(node) => node,
-            End::Bound(_) | End::OutOfObject => unreachable!("they lead to another unrolling"),
+            End::OutOfObject => unreachable!("it leads to another unrolling"),
             End::Unsupported(edge) | End::TooLarge(edge) => {
                 let place = program.location(program.edge(edge).span).to_string();
                 return Ok(Verdict::Unknown(match &program.edge(edge).op {
@@ -204,7 +273,9 @@ impl SatBmc {
         for &(path, edge, word) in &unrolling.choices {
             let ty =
                 program.var(program.edge(edge).op.written().expect("a choice has a result")).ty;
-            inputs.extend((value(path) == 1).then(|| (edge, ty.wrap(value(word).into()))));
+            if value(path) == 1 {
+                inputs.push((edge, ty.wrap(value(word).into())));
+            }
         }
         for (location, reads) in &unrolling.arrays.initial {
             for &(offset, input) in reads {
@@ -221,7 +292,6 @@ impl SatBmc {
                 }
             }
         }
-        self.spurious += 1;
         let run = cfa_interp::counterexample(
             cx,
             program,
@@ -233,10 +303,13 @@ impl SatBmc {
         )?;
         Ok(match run.filter(|run| cfa_interp::replay(program, run, target).is_ok()) {
             Some(run) => Verdict::False(run),
-            None => Verdict::Unknown(Reason::Imprecise(format!(
-                "the path to {} cannot be executed",
-                program.place(target)
-            ))),
+            None => {
+                self.spurious += 1;
+                let place = program.place(target);
+                Verdict::Unknown(Reason::Imprecise(format!(
+                    "the path to {place} cannot be executed"
+                )))
+            }
         })
     }
 }
@@ -246,6 +319,14 @@ impl Engine for SatBmc {
         let verdict =
             self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
         Outcome::conclude(verdict, Assurance::full(), self.problem.program.assumptions.clone())
+    }
+
+    fn share(&mut self, facts: &Facts) {
+        self.facts = facts.clone();
+    }
+
+    fn is_incremental(&self) -> bool {
+        true
     }
 
     fn statistics(&self) -> Statistics {

@@ -39,8 +39,6 @@ pub(crate) enum End {
     TooLarge(EdgeId),
     /// An access lies outside the object that its address is derived from.
     OutOfObject,
-    /// The bound of a loop head or of the entry of a recursive function.
-    Bound(NodeId),
 }
 
 /// The unrolled program.
@@ -53,8 +51,10 @@ pub(crate) struct Unrolling {
     /// Bits that are set in counterexamples that are easy to replay.
     pub(crate) preferences: Vec<Word>,
     pub(crate) arrays: Arrays,
-    /// Whether a path has reached a bound.
-    pub(crate) is_cut: bool,
+    /// The loop heads and entries of recursive functions at which a path has reached its bound.
+    pub(crate) cuts: BTreeSet<NodeId>,
+    /// The conditions of those paths.
+    cut_paths: Vec<Word>,
     /// Whether the result of a floating-point operation was left arbitrary.
     pub(crate) is_approximate: bool,
     /// Whether states were partitioned at some location.
@@ -70,6 +70,7 @@ pub(crate) struct Executor<'e> {
     pub(crate) cx: &'e mut Cx,
     pub(crate) dead: &'e DeadVars,
     pub(crate) goals: &'e BTreeSet<NodeId>,
+    passes_goals: bool,
     pub(crate) cursors: &'e Cursors,
     pub(crate) cursor_cells: CursorCells,
     /// The most states at one location.
@@ -103,13 +104,11 @@ pub(crate) struct Executor<'e> {
 impl<'e> Executor<'e> {
     pub(crate) fn new(
         cx: &'e mut Cx,
-        Problem { program, targets: goals, dead, cursors }: &'e Problem,
+        Problem { program, targets: goals, passes_targets, dead, cursors }: &'e Problem,
         bounds: &'e Bounds,
         Encoding { circuit, oracle, breadth, .. }: &'e mut Encoding,
         limit: usize,
     ) -> Self {
-        let (unrolling, targets, indeterminate, memo, block_loops, inputs, heads, calls) =
-            Default::default();
         let object = |object: &cfa::Object| {
             let size = circuit.constant(object.size, program.machine.long_bits());
             (
@@ -135,6 +134,7 @@ impl<'e> Executor<'e> {
             cx,
             dead,
             goals,
+            passes_goals: *passes_targets,
             cursors,
             cursor_cells: CursorCells::default(),
             breadth: *breadth,
@@ -142,18 +142,18 @@ impl<'e> Executor<'e> {
             unbounded: bounds.raised().collect(),
             bounds,
             accesses_are_checked,
-            unrolling,
+            unrolling: Unrolling::default(),
             objects,
-            targets,
-            indeterminate,
-            memo,
-            block_loops,
-            inputs,
+            targets: FxHashMap::default(),
+            indeterminate: FxHashSet::default(),
+            memo: FxHashMap::default(),
+            block_loops: FxHashMap::default(),
+            inputs: 0,
             blocks: 0,
             limit,
             merges_all: *breadth == 1,
-            heads,
-            calls,
+            heads: Vec::new(),
+            calls: Vec::new(),
         }
     }
 
@@ -173,7 +173,8 @@ impl<'e> Executor<'e> {
     /// The result; `None` if it merges all states and the gates of the final query exceed the limit.
     pub(crate) fn finish(self) -> Option<Unrolling> {
         if self.is_compared() {
-            for &(_, path) in &self.unrolling.ends {
+            let Unrolling { ends, cut_paths, .. } = &self.unrolling;
+            for &path in ends.iter().map(|(_, path)| path).chain(cut_paths) {
                 // If the solver is stopped, so is the search that follows.
                 _ = self.oracle.solver.blast(self.circuit, path);
             }
@@ -233,9 +234,9 @@ impl<'e> Executor<'e> {
     pub(crate) fn may_repeat(&mut self, node: NodeId, weight: u64, path: Word) -> bool {
         let is_feasible = self.oracle.may_hold(self.circuit, path);
         let is_cut = is_feasible && weight > self.bounds.get(node);
-        self.unrolling.ends.extend(is_cut.then_some((End::Bound(node), path)));
         if is_cut {
-            self.unrolling.is_cut = true;
+            self.unrolling.cuts.insert(node);
+            self.unrolling.cut_paths.push(path);
             self.mark_unbounded(node);
         }
         is_feasible && !is_cut
@@ -255,7 +256,11 @@ impl<'e> Executor<'e> {
                 self.unrolling
                     .ends
                     .extend(states.iter().map(|state| (End::Target(node), state.path.word())));
-            } else if data.leaving.is_empty() && !is_exit {
+                if !self.passes_goals {
+                    continue;
+                }
+            }
+            if data.leaving.is_empty() && !is_exit {
                 continue;
             } else if is_exit
                 || self.heads.contains(&node)

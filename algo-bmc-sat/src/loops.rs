@@ -194,7 +194,10 @@ impl Executor<'_> {
 
     /// Records that a loop or a recursion has ended.
     pub(crate) fn mark_bounded(&mut self, node: NodeId) {
-        if !self.unrolling.is_cut && self.unbounded.remove(&node) && self.unbounded.is_empty() {
+        if self.unrolling.cuts.is_empty()
+            && self.unbounded.remove(&node)
+            && self.unbounded.is_empty()
+        {
             self.cx.report(&self.bounds.convergence(false));
         }
     }

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use cfa::{EdgeId, NodeId, Program};
 use cfa_interp::{End, Interpreter, NoInputs, Storage};
-use cpa_core::{Convergence, Cx, Engine, Outcome, Progress, Statistics, Stop, Verdict};
+use cpa_core::{Convergence, Cx, Engine, Facts, Outcome, Progress, Statistics, Stop, Verdict};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
@@ -122,9 +122,20 @@ pub struct Fuzzer {
 
 impl Engine for Fuzzer {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let result = self.verdict.take().map_or_else(|| self.search(cx), Ok);
+        let result = match self.verdict.take() {
+            Some(verdict) if self.problem.is_current(&verdict) => Ok(verdict),
+            _ => self.search(cx),
+        };
         self.verdict = result.as_ref().ok().cloned();
         self.problem.outcome(result)
+    }
+
+    fn share(&mut self, facts: &Facts) {
+        self.problem.facts = facts.clone();
+    }
+
+    fn is_incremental(&self) -> bool {
+        true
     }
 
     fn statistics(&self) -> Statistics {
@@ -140,7 +151,7 @@ impl Engine for Fuzzer {
 impl Fuzzer {
     /// Prepares a search for an execution that reaches one of `targets`.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, options: FuzzerOptions) -> Self {
-        let problem = Problem { program, targets, max_bytes: options.max_bytes };
+        let problem = Problem { program, facts: Facts::new(targets), max_bytes: options.max_bytes };
         let counters = FuzzerCounters::default();
         Self { problem, options, deterministic: None, campaign: None, counters, verdict: None }
     }
@@ -157,6 +168,8 @@ impl Fuzzer {
             None => match self.run_without_inputs(cx)? {
                 End::Returned | End::Halted(_) | End::Diverges => return Ok(Verdict::True),
                 End::Target(node) => {
+                    // An execution beyond the target needs another interpreter.
+                    self.deterministic = None;
                     return self.problem.confirm(cx, node, &[], BTreeMap::new(), u64::MAX);
                 }
                 End::NeedsInput(_) | End::NeedsValue(..) if self.options.random => {
@@ -277,6 +290,12 @@ impl Campaign {
         }
         let values = &run.inputs.values[..];
         match &run.end {
+            Some(End::Target(node)) if !problem.facts.is_open(*node) => {
+                // The interpreter stops there, which matters unless executions end there anyway.
+                if !problem.program.node(*node).leaving.is_empty() || !run.inputs.read_input() {
+                    self.machine = problem.interpreter(Storage::Inputs, true)?;
+                }
+            }
             Some(End::Target(node)) => {
                 let memory = run.inputs.bytes.iter().copied().collect();
                 match problem.confirm(cx, *node, values, memory, u64::MAX)? {
@@ -299,8 +318,8 @@ impl Campaign {
         }
         self.lengths.ended(run.length - run.left, run.end.is_none());
         let new = self.machine.take_newly_covered();
-        self.blocked *= u64::from(new == 0);
         if new > 0 {
+            self.blocked = 0;
             self.covered_at = self.lengths.spent();
         }
         counters.branches += u64::from(new);

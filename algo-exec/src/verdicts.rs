@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Turns the end of an execution into a verdict.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{EdgeId, NodeId, Op, Program};
 use cfa_interp::replay;
 use cfa_interp::{Code, End, Interpreter, Setup, Storage, counterexample};
-use cpa_core::{Assurance, Cx, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Assurance, Cx, Facts, Outcome, Reason, Stop, Verdict};
 
 /// The inputs of an execution, each with the edge that reads it.
 pub(crate) type TestVector = Vec<(EdgeId, i128)>;
@@ -16,19 +16,21 @@ pub(crate) type TestVector = Vec<(EdgeId, i128)>;
 /// A reachability problem for the interpreter.
 pub(crate) struct Problem {
     pub(crate) program: Arc<Program>,
-    pub(crate) targets: BTreeSet<NodeId>,
+    pub(crate) facts: Facts,
     /// The limit on the program's memory.
     pub(crate) max_bytes: usize,
 }
 
 impl Problem {
-    /// An interpreter at the program's entry. Gives up if the program cannot be compiled.
+    /// An interpreter at the program's entry, which stops at the targets that are open now. Gives up
+    /// if the program cannot be compiled.
     pub(crate) fn interpreter(
         &self,
         storage: Storage,
         coverage: bool,
     ) -> Result<Interpreter, Stop> {
-        let setup = Setup { coverage, ..Setup::new(&self.targets, storage) };
+        let targets = self.facts.open();
+        let setup = Setup { coverage, ..Setup::new(&targets, storage) };
         let code = Code::new(&self.program, &setup).map_err(|e| Stop::GaveUp(e.to_string()))?;
         Ok(Interpreter::new(Rc::new(code), self.max_bytes))
     }
@@ -52,6 +54,14 @@ impl Problem {
                 },
             };
         Ok(Verdict::Unknown(Reason::Unconfirmed(reason)))
+    }
+
+    /// Whether an earlier verdict still applies: a violation does not once its target is dropped.
+    pub(crate) fn is_current(&self, verdict: &Verdict) -> bool {
+        match verdict {
+            Verdict::False(run) => self.facts.is_open(run.end(&self.program)),
+            Verdict::True | Verdict::Unknown(_) => true,
+        }
     }
 
     /// The outcome of a search.

@@ -14,11 +14,13 @@ use cfa::Program;
 use cfa::ids::NodeId;
 use cfa_smt::Decoder;
 use cpa_core::{
-    Arg, Assurance, Convergence, Counting, Cx, Engine, Invariants, Outcome, Progress, Reason,
-    Statistics, Stop, Verdict,
+    Arg, Assurance, Convergence, Counting, Cx, Engine, Facts, Invariants, Outcome, Progress,
+    Reason, Statistics, Stop, Verdict,
 };
 use cpa_predicate::Manager;
-use invgen::generators::CandidateGenerator;
+use invgen::generators::octagons::encode_bounds;
+use invgen::generators::{CandidateGenerator, LoopContext};
+use invgen::houdini::Candidates;
 use invgen::{InvariantGenerator, Strategy, TransitionSystem, Unsupported};
 use smt::TermId;
 
@@ -72,13 +74,14 @@ pub struct KInduction {
     tried: Option<Vec<TermId>>,
 }
 
-/// When an additional candidate generator runs.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Priority {
-    /// Before all others.
-    First,
-    /// After all others.
-    Last,
+/// Proposes the candidate invariants of other engines.
+struct SharedCandidates(Facts);
+
+impl CandidateGenerator for SharedCandidates {
+    fn generate(&mut self, _: &Cx, context: &mut LoopContext) -> Result<Candidates, Stop> {
+        let bounds = self.0.candidates();
+        Ok(bounds.map_or_else(Vec::new, |bounds| encode_bounds(&context.system, bounds)))
+    }
 }
 
 impl KInduction {
@@ -99,15 +102,10 @@ impl KInduction {
         Self { base, options, generator, times: Times::default(), proved: None, tried: None }
     }
 
-    /// Adds a candidate generator to the built-in ones. Call this before the first run.
-    pub fn with_generator(
-        mut self,
-        priority: Priority,
-        added: Box<dyn CandidateGenerator>,
-    ) -> Self {
-        if let Ok(InvariantGenerator { generators, .. }) = &mut self.generator {
-            generators
-                .insert(if priority == Priority::First { 0 } else { generators.len() }, added);
+    /// Adds a candidate generator that runs before the built-in ones. Call this before the first run.
+    pub fn with_generator(mut self, added: Box<dyn CandidateGenerator>) -> Self {
+        if let Ok(generator) = &mut self.generator {
+            generator.generators.insert(0, added);
         }
         self
     }
@@ -225,6 +223,12 @@ impl Engine for KInduction {
         let verdict =
             self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
         Outcome::conclude(verdict, Assurance::full(), Vec::new())
+    }
+
+    fn share(&mut self, facts: &Facts) {
+        if let Ok(generator) = &mut self.generator {
+            generator.generators.push(Box::new(SharedCandidates(facts.clone())));
+        }
     }
 
     fn statistics(&self) -> Statistics {

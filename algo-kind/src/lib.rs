@@ -27,4 +27,4 @@
 mod k_induction;
 mod step_case;
 
-pub use k_induction::{KInduction, Options, Priority};
+pub use k_induction::{KInduction, Options};

@@ -44,7 +44,9 @@ fn advice(reason: &Reason) -> &'static [&'static str] {
             "fewer --cores: parallel stages share the memory",
             "--preset predicate",
         ],
-        Reason::Bounded(_) => &["a larger bound, or omitting --unwind and --unwindset"],
+        Reason::Bounded(_) | Reason::BoundExceeded(_) => {
+            &["a larger bound, or omitting --unwind and --unwindset"]
+        }
         Reason::Stopped(Stop::Cancelled) => &["running it to completion"],
         Reason::Stopped(Stop::GaveUp(_)) => &["another analysis, see --print-presets"],
         Reason::Stopped(Stop::Internal(_)) => &["reporting this bug in cpa-verify"],

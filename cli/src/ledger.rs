@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::Program;
-use cpa_core::{Check, CheckId, Counterexample, Outcome, Stop, Verdict};
+use cpa_core::{Check, CheckId, Counterexample, Outcome, Reason, Stop, Verdict};
 use report::checks::{CheckResult, Status};
 use report::source::SourceMap;
 use report::summary::Summary;
@@ -25,8 +25,13 @@ pub(crate) struct Ledger {
 
 impl Ledger {
     pub(crate) fn new(program: &Arc<Program>, checks: &[Check]) -> Self {
-        let (outcomes, unreachable, is_closed) = Default::default();
-        Self { program: program.clone(), checks: checks.to_vec(), outcomes, unreachable, is_closed }
+        Self {
+            program: program.clone(),
+            checks: checks.to_vec(),
+            outcomes: BTreeMap::new(),
+            unreachable: BTreeSet::new(),
+            is_closed: false,
+        }
     }
 
     fn verdict(&self, id: CheckId) -> Option<&Verdict> {
@@ -66,6 +71,9 @@ impl Ledger {
                     Status::Violated(Violation::new(&sources, check, run).into())
                 }
                 Some(Verdict::False(_)) => Status::Violated(Box::default()),
+                Some(Verdict::Unknown(reason @ Reason::Bounded(_))) => {
+                    Status::Bounded(reason.to_string())
+                }
                 Some(Verdict::Unknown(reason)) => Status::Unknown(reason.to_string()),
                 None => Status::Unknown(Stop::Cancelled.to_string()),
             },

@@ -14,12 +14,12 @@ use cfa::encoding::encode;
 use cfa::{Category, Program};
 use clap::Parser;
 use cli_docs::SelfDescription;
-use cpa_core::{CancelToken, Check, Engine, Until, Verdict};
+use cpa_core::{CancelToken, Check, Engine, Verdict};
 use loopabs::{Augmented, Emitter, Loops, Purpose, Report, Strategy, same_tokens, unified_diff};
 use report::verdict::VerdictLine;
 use verifier::engines::{InductionProof, LoopAbstraction};
 use verifier::resources::{context, stack_size};
-use verifier::{Config, Task, Verifier};
+use verifier::{Config, Preemption, Task, Until, Verifier};
 
 use self::validation::{Destination, Emitted, Unit};
 use crate::args::InputArgs;
@@ -332,8 +332,11 @@ impl<'a> Job<'a> {
     fn verify(&self, name: &str, text: String) -> Result<(), Failure> {
         let options = cfa::Options { loop_sites: false, ..self.program.options.clone() };
         let program = input::load(&[cfa::Source { name: name.into(), text }], &options)?;
-        let verifier =
-            Verifier { until: Until::FirstViolation, ..Verifier::new(self.config.clone()) };
+        let verifier = Verifier {
+            until: Until::FirstViolation,
+            preemption: Preemption::Signal,
+            ..Verifier::new(self.config.clone())
+        };
         let checks = Check::all(&program, &self.input.property);
         let result = verifier.verify(&program, &checks, &CancelToken::new())?;
         let line = match result.outcome.verdict() {

@@ -7,11 +7,11 @@ use std::time::{Duration, Instant};
 
 use cfa::{Program, Property, SummarizedCfa};
 use cfa_analysis::Blocks;
-use cpa_core::{CancelToken, Check, Metric, Statistics, Until};
+use cpa_core::{CancelToken, Check, Metric, Statistics};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::resources::memory_used;
-use verifier::{Config, SearchReport, Verifier};
+use verifier::{Config, Preemption, SearchReport, Until, Verifier};
 
 use crate::args::{Args, Dump, DumpFormat};
 use crate::input::{self, Input};
@@ -93,6 +93,7 @@ impl Session {
             until: Until::FirstViolation,
             invariants: false,
             shutdown_grace: Some(Duration::ZERO),
+            preemption: Preemption::Signal,
             observer: self.monitor.clone(),
         }
     }
@@ -238,7 +239,7 @@ impl Session {
 #[cfg(test)]
 mod tests {
     use clap::Parser;
-    use cpa_core::{Assurance, Outcome, Verdict};
+    use cpa_core::Outcome;
     use verifier::Observer;
 
     use super::*;
@@ -252,7 +253,7 @@ mod tests {
         let program = session.input.load(&session.input.options, cfa_c::load).unwrap();
         let checks = Check::all(&program, &session.input.property);
         session.begin_phase("busy", &Ledger::new(&program, &checks));
-        let proof = Outcome::conclude(Verdict::True, Assurance::full(), Vec::new());
+        let proof = Outcome::proof();
         session.monitor.decided(&[&checks[1]], &proof);
 
         assert_eq!(session.monitor.status_line(), "1/2 checks decided, 0 violated; busy");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Configurable program analysis (Beyer, Henzinger, Théoduloz, 2007): the interfaces of domains,
-//! refiners and algorithms, and the CPA++ algorithm (Beyer, Dangl, Wendler, 2018).
+//! refiners and engines, and the CPA++ algorithm (Beyer, Dangl, Wendler, 2018).
 //!
 //! ```
 //! # use std::sync::Arc;
@@ -21,7 +21,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | [`algorithm`], [`check`] | the interfaces of engines and algorithms; proof obligations |
+//! | [`engine`], [`facts`], [`check`] | the interface of engines and what they share; proof obligations |
 //! | [`verdict`], [`invariants`], [`statistics`] | results |
 //! | [`cx`] | budget, cancellation and progress |
 //! | [`cpa`], [`refine`], [`reducer`] | the interfaces of domains, refiners and BAM reducers |
@@ -31,7 +31,6 @@
 //! | [`location`], [`callstack`], [`loopbound`] | the control-flow domains |
 
 mod active_loops;
-pub mod algorithm;
 pub mod arg;
 pub mod callstack;
 pub mod check;
@@ -39,9 +38,11 @@ pub mod composite;
 pub mod cpa;
 pub mod cpa_algorithm;
 pub mod cx;
+pub mod engine;
 pub mod erased;
 pub mod evaluator;
 pub mod exploration;
+pub mod facts;
 pub mod invariants;
 pub mod location;
 pub mod loopbound;
@@ -53,7 +54,7 @@ pub mod verdict;
 pub mod waitlist;
 
 pub use crate::active_loops::active_loops;
-pub use crate::algorithm::{Algorithm, Engine, Until};
+
 pub use crate::arg::{Arg, ArgId, ArgPath};
 pub use crate::callstack::{Callstack, CallstackCpa};
 pub use crate::check::{Check, CheckId, CheckKind};
@@ -61,8 +62,10 @@ pub use crate::composite::{Composite, Precision, State};
 pub use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Target};
 pub use crate::cpa_algorithm::{Added, Status, run};
 pub use crate::cx::{Budget, CancelToken, Convergence, Cx, Progress, Stop, Unlimited};
+pub use crate::engine::Engine;
 pub use crate::erased::{ComponentPrecision, ComponentState, Handle};
 pub use crate::exploration::{Applied, Exploration, Remerge};
+pub use crate::facts::Facts;
 pub use crate::invariants::Invariants;
 pub use crate::location::{LocationCpa, LocationState};
 pub use crate::loopbound::{Counting, LoopBoundCpa, LoopCounters};

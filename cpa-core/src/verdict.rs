@@ -27,6 +27,9 @@ pub enum Reason {
     /// A counterexample was found for an over-approximation.
     NotPrecise(String),
     /// The loop at this place exceeds the bound that the user has set.
+    BoundExceeded(String),
+    /// The check holds on the executions within the bounds that the user has set. The loop at this
+    /// place may exceed its bound before the check.
     Bounded(String),
     /// The run stopped at the violation of another check.
     Skipped,
@@ -50,7 +53,10 @@ impl fmt::Display for Reason {
             Reason::Unsupported { construct, place } => {
                 write!(f, "{place}: not supported: {construct}")
             }
-            Reason::Bounded(place) => write!(
+            Reason::Bounded(place) => {
+                write!(f, "it holds only up to the unwinding bound of the loop at {place}")
+            }
+            Reason::BoundExceeded(place) => write!(
                 f,
                 "the result is bounded: the loop at {place} exceeds its unwinding bound, and proofs cover only the executions within the bounds"
             ),
@@ -151,9 +157,20 @@ impl Outcome {
         assumptions.dedup();
         Self { verdict, assurance, assumptions }
     }
+    /// A proof without assumptions.
+    pub fn proof() -> Self {
+        Self::conclude(Verdict::True, Assurance::full(), Vec::new())
+    }
     /// An inconclusive outcome without assumptions.
     pub fn unknown(reason: Reason) -> Self {
         Self::conclude(Verdict::Unknown(reason), Assurance::full(), Vec::new())
+    }
+
+    /// The same outcome under further assumptions.
+    #[must_use]
+    pub fn assuming(mut self, assumptions: impl IntoIterator<Item = String>) -> Self {
+        self.assumptions.extend(assumptions);
+        Self::conclude(self.verdict, self.assurance, self.assumptions)
     }
 
     /// The outcome of several checks together: the first violation, or else the most informative
@@ -163,10 +180,11 @@ impl Outcome {
             Verdict::False(_) => 0,
             Verdict::Unknown(Reason::Unsupported { .. }) => 1,
             Verdict::Unknown(Reason::Stopped(_)) => 3,
-            Verdict::Unknown(Reason::Bounded(_)) => 4,
+            Verdict::Unknown(Reason::BoundExceeded(_)) => 4,
             Verdict::Unknown(Reason::Skipped) => 5,
+            Verdict::Unknown(Reason::Bounded(_)) => 6,
             Verdict::Unknown(_) => 2,
-            Verdict::True => 6,
+            Verdict::True => 7,
         };
         let open =
             outcomes.clone().min_by_key(rank).filter(|outcome| outcome.verdict != Verdict::True);

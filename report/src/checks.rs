@@ -19,20 +19,23 @@ pub enum Status {
     Violated(Box<Violation>),
     /// No execution gets to it.
     Unreachable,
+    /// No execution within the unwinding bounds violates it; the text names a loop.
+    Bounded(String),
     /// It is undecided for this reason.
     Unknown(String),
 }
 
 impl Status {
     /// The names of all statuses.
-    pub(crate) const NAMES: [&str; 4] = ["proved", "violated", "unreachable", "unknown"];
+    pub(crate) const NAMES: [&str; 5] = ["proved", "violated", "unreachable", "bounded", "unknown"];
 
     pub(crate) fn name(&self) -> &'static str {
         Self::NAMES[match self {
             Status::Proved => 0,
             Status::Violated(_) => 1,
             Status::Unreachable => 2,
-            Status::Unknown(_) => 3,
+            Status::Bounded(_) => 3,
+            Status::Unknown(_) => 4,
         }]
     }
 }
@@ -61,10 +64,10 @@ impl CheckResult {
         }
     }
 
-    /// Why the check is unknown, if it is.
+    /// Why the check is bounded or unknown, if it is.
     pub(crate) fn reason(&self) -> Option<&str> {
         match &self.status {
-            Status::Unknown(reason) => Some(reason),
+            Status::Bounded(reason) | Status::Unknown(reason) => Some(reason),
             _ => None,
         }
     }
@@ -109,6 +112,7 @@ impl CheckResult {
             Status::Proved => format!("no {what}"),
             Status::Violated(violation) => format!("{what}: {}", violation.detail),
             Status::Unreachable => format!("no {what}: the operation is unreachable"),
+            Status::Bounded(reason) => format!("no {what} within the bounds: {reason}"),
             Status::Unknown(reason) => format!("{what} is not excluded: {reason}"),
         }
     }

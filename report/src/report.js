@@ -58,7 +58,7 @@
   }
 
   // The checks of each line, the worst first. Their ranges are in bytes.
-  const MARKS = { violated: "✗", unknown: "?", proved: "✓", unreachable: "–" };
+  const MARKS = { violated: "✗", unknown: "?", bounded: "≤", proved: "✓", unreachable: "–" };
   const rank = (check) => Object.keys(MARKS).indexOf(check.status);
   const checksAt = new Map();
   for (const check of data.checks.sort((a, b) => rank(a) - rank(b))) {

@@ -75,7 +75,7 @@ fn result(check: &CheckResult, ordinal: usize) -> Value {
         Status::Proved => ("pass", "none"),
         Status::Violated(_) => ("fail", "error"),
         Status::Unreachable => ("notApplicable", "none"),
-        Status::Unknown(_) => ("open", "none"),
+        Status::Bounded(_) | Status::Unknown(_) => ("open", "none"),
     };
     let mut result = json!({
         "ruleId": check.rule(),
@@ -83,7 +83,7 @@ fn result(check: &CheckResult, ordinal: usize) -> Value {
         "level": level,
         "message": {"text": check.message()},
         "locations": [{"physicalLocation": range(&check.source)}],
-        "properties": {"id": check.id.to_string(), "cwe": check.cwe()},
+        "properties": {"id": check.id.to_string(), "cwe": check.cwe(), "status": check.status.name()},
     });
     if let Some(function) = &check.function {
         let (name, key) = (&*function.name, function.to_string());

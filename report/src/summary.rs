@@ -63,9 +63,11 @@ impl Summary {
 
     /// Sets the checks, with notes on how their results depend on each other.
     pub fn set_checks(&mut self, mut checks: Vec<CheckResult>) {
-        checks.retain(|check| check.kind.limitation().is_none() || check.reason().is_some());
-        let has_proofs =
-            checks.iter().any(|check| matches!(check.status, Status::Proved | Status::Unreachable));
+        let is_unknown = |check: &CheckResult| matches!(check.status, Status::Unknown(_));
+        checks.retain(|check| check.kind.limitation().is_none() || is_unknown(check));
+        let has_proofs = checks.iter().any(|check| {
+            matches!(check.status, Status::Proved | Status::Unreachable | Status::Bounded(_))
+        });
         let ends = |check: &CheckResult| {
             check.violation().is_some() && check.fault().is_some_and(Fault::is_fatal)
         };

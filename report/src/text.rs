@@ -61,8 +61,10 @@ impl Summary {
 
     /// The unknown checks, or all checks.
     fn listing(&self, style: Style) -> Vec<String> {
-        let mut listed =
-            self.checks.iter().filter(|check| style.verbose || check.reason().is_some());
+        let mut listed = self
+            .checks
+            .iter()
+            .filter(|check| style.verbose || matches!(check.status, Status::Unknown(_)));
         let line = |check: &CheckResult| {
             let CheckResult { source, status, .. } = check;
             let place = format!("{}: ", source.location);
@@ -92,14 +94,18 @@ impl Summary {
         let Some(width) = rows.keys().map(|(_, name)| name.len().max(6)).max() else {
             return Vec::new();
         };
+        let has_bounded =
+            self.checks.iter().any(|check| matches!(check.status, Status::Bounded(_)));
+        let mut columns = Status::NAMES.to_vec();
+        columns.retain(|&name| name != "bounded" || has_bounded);
         let row = |name: &str, checks: &[&CheckResult]| {
-            let cells = Status::NAMES.map(|status| {
+            let mut cells = columns.iter().map(|&status| {
                 let number = checks.iter().filter(|check| check.status.name() == status).count();
                 format!("{number:0$}", status.len())
             });
             format!("{name:width$}  {}", cells.join("  "))
         };
-        let mut lines = vec![format!("{:width$}  {}", "Checks", Status::NAMES.join("  "))];
+        let mut lines = vec![format!("{:width$}  {}", "Checks", columns.join("  "))];
         lines.extend(rows.iter().map(|((_, name), checks)| row(name, checks)));
         lines.extend((rows.len() > 1).then(|| row("total", &Vec::from_iter(&self.checks))));
         lines.push(String::new());

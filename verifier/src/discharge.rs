@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use algo_absint::{Feasible, PRECISIONS, feasible_edges};
 use cfa::Program;
-use cpa_core::{Assurance, Check, Cx, Outcome, Verdict};
+use cpa_core::{Check, Cx};
 
 /// The name under which the pass is reported.
 pub(crate) const NAME: &str = "abstract interpretation";
@@ -33,10 +33,4 @@ pub(crate) fn analyse(cx: &Cx, program: &Program, checks: &[Check]) -> Option<Fe
 
 pub(crate) fn is_proved(program: &Program, feasible: &Feasible, check: &Check) -> bool {
     !check.targets.iter().any(|&target| feasible.reaches(program, target))
-}
-
-/// The outcome of the discharged checks.
-pub(crate) fn proof(program: &Program) -> Outcome {
-    let assumptions = program.assumptions.iter().cloned().chain(program.allocation_assumptions());
-    Outcome::conclude(Verdict::True, Assurance::full(), assumptions.collect())
 }

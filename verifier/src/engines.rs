@@ -4,10 +4,10 @@
 mod cegar;
 mod invariant_export;
 mod loop_abstraction;
+mod loop_bounds;
 mod loop_invariants;
 mod loop_phases;
 mod path_program;
-pub(crate) mod shared_bounds;
 mod unrolling;
 
 use algo_contracts::Contracts;

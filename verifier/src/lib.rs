@@ -30,7 +30,8 @@
 //! |---|---|
 //! | [`config`] | typed options, presets, TOML files |
 //! | [`schedule`], [`features`] | portfolio schedules; the program features that select stages |
-//! | `run` | [`Verifier`]; slicing around the portfolio |
+//! | `run`, `search` | [`Verifier`]; groups of checks and their slices |
+//! | `decisions` | the outcome of each check; proofs that hold only up to an unwinding bound |
 //! | `discharge` | abstract interpretation that proves most checks at once |
 //! | `portfolio` | time slicing of stages, one thread each |
 //! | [`engines`] | builds the engine that a configuration describes |
@@ -40,6 +41,7 @@
 
 mod concretise;
 pub mod config;
+mod decisions;
 mod discharge;
 pub mod domains;
 pub mod engines;
@@ -51,12 +53,14 @@ pub mod resources;
 mod results;
 mod run;
 pub mod schedule;
+mod search;
 mod task;
 mod vacuity;
 
 pub use config::Config;
 pub use error::Error;
 pub use observer::{Observer, QueryLog};
+pub use portfolio::Preemption;
 pub use results::{SearchReport, StageReport, Verification};
-pub use run::Verifier;
+pub use run::{Until, Verifier};
 pub use task::Task;

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The portfolio: runs stages in time slices until one has a verdict.
+//! The portfolio: runs stages in time slices until their checks are settled.
 //!
 //! Each stage gets a thread with its first time slice, and at most one stage per core runs at a
 //! time. The others are suspended wherever they happen to be, even within a solver query. `policy`
 //! decides which stage runs next and which gives up its memory.
+//!
+//! The stages share one store of [`Facts`](cpa_core::Facts). A violation drops the targets of its
+//! check from it: incremental engines go on, and each other stage starts again at its next turn.
 
 mod policy;
 mod preemption;
+mod problem;
 mod worker;
 
 use std::collections::{BTreeSet, VecDeque};
@@ -16,13 +20,15 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use cfa::{NodeId, Program};
-use cpa_core::{Assurance, Cx, Outcome, Reason, Stop, Verdict};
+use cfa::Program;
+use cpa_core::{Assurance, Check, Cx, Invariants, Outcome, Reason, Stop, Verdict};
 
 use self::policy::{Account, Status};
-use self::preemption::{Heartbeat, PATIENCE, Preemptible};
-use self::worker::{Message, Signals, Worker};
-use crate::engines::shared_bounds::SharedBounds;
+pub use self::preemption::Preemption;
+use self::preemption::{Gate, Heartbeat, PATIENCE, Preemptible};
+pub(crate) use self::problem::Problem;
+use self::worker::{Event, Message, Signals, Worker};
+use crate::decisions::{Decisions, under_assumptions};
 use crate::resources::{Meter, memory_used, stack_size, trim_heap};
 use crate::schedule::Stage;
 use crate::{Error, SearchReport, StageReport, Verifier};
@@ -35,16 +41,28 @@ const TICK: Duration = PATIENCE.checked_div(4).expect("the divisor is not zero")
 const MIN_WAIT: Duration = Duration::from_millis(1);
 /// How long a run without a verdict waits at least for the reports of cancelled stages.
 const SHUTDOWN_GRACE: Duration = Duration::from_millis(500);
+/// After a violation, the stages get as much time again as they have had, and at least this much,
+/// before the program is sliced for the remaining checks.
+const SLICING_DELAY: Duration = Duration::from_millis(250);
+/// That slice replaces the program if it has less than this percentage of its operations.
+const SMALLER_SLICE: usize = 75;
 
-/// What the stages search.
-#[derive(Clone, Copy)]
-pub(crate) struct Problem<'a> {
-    /// The program to analyse, which may be a slice.
-    pub(crate) program: &'a Arc<Program>,
-    /// The program before slicing, for loop abstraction, which works on whole loop statements. It
-    /// has the same locations and edges.
-    pub(crate) unsliced: &'a Arc<Program>,
-    pub(crate) targets: &'a BTreeSet<NodeId>,
+/// Why a portfolio has ended.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Ending {
+    /// No target is open, all stages have given up, or a limit is reached.
+    Finished,
+    /// A counterexample of the slice is none of the program.
+    Spurious,
+    /// The checks that are still open depend on much less of the program.
+    SmallerSlice,
+}
+
+/// Why a stage is to start again.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Restart {
+    Evicted,
+    TargetsDropped,
 }
 
 /// The thread and the results of a stage.
@@ -54,39 +72,45 @@ struct Runner {
     signals: Arc<Signals>,
     /// From its first time slice until its memory is freed.
     thread: Option<Preemptible>,
-    /// Whether its thread has yet to send its message.
+    /// Whether its thread has yet to send its last event.
     is_pending: bool,
     report: StageReport,
     /// Why the scheduler has cancelled it.
     dropped: Option<Stop>,
-    /// Whether it may start again when its thread has ended.
-    is_evicted: bool,
+    /// Whether it starts again when its thread has ended.
+    restart: Option<Restart>,
 }
 
 /// One run of a list of stages, which are identified by their index.
-pub(crate) struct Portfolio<'a> {
+pub(crate) struct Portfolio<'a, 'd> {
     verifier: &'a Verifier,
     meter: &'a Arc<Meter>,
-    problem: Problem<'a>,
+    decisions: &'a mut Decisions<'d>,
+    problem: Arc<Problem>,
     cores: usize,
     runners: Vec<Runner>,
     accounts: Vec<Account>,
-    shared_bounds: Option<SharedBounds>,
     heartbeat: Heartbeat,
     channel: (Sender<Message>, Receiver<Message>),
     errors: Vec<Error>,
     /// The wall time and the resident bytes of the last observation.
     observed: (Instant, u64),
+    /// The number of closed targets when proofs were last collected.
+    closed: usize,
+    /// When to slice for the open checks, as the sum of the stages' times.
+    slice_at: Option<Duration>,
+    /// Set as soon as no stage is to go on.
+    ending: Option<Ending>,
     result: SearchReport,
 }
 
-impl<'a> Portfolio<'a> {
+impl<'a, 'd> Portfolio<'a, 'd> {
     pub(crate) fn new(
         verifier: &'a Verifier,
         meter: &'a Arc<Meter>,
-        problem: Problem<'a>,
+        decisions: &'a mut Decisions<'d>,
+        problem: Problem,
         stages: Vec<Stage>,
-        log: Vec<(Duration, String)>,
     ) -> Self {
         let cores = match verifier.config.cores {
             0 => thread::available_parallelism().map_or(1, usize::from),
@@ -101,27 +125,32 @@ impl<'a> Portfolio<'a> {
         Self {
             verifier,
             meter,
-            problem,
+            decisions,
             cores,
-            shared_bounds: (stages.len() > 1).then(SharedBounds::default),
             runners: stages.into_iter().map(runner).collect(),
             accounts,
             heartbeat: Heartbeat::default(),
             channel: mpsc::channel(),
             errors: Vec::new(),
             observed: (Instant::now(), memory_used().unwrap_or(0)),
-            result: SearchReport { log, ..SearchReport::new(problem.targets.clone(), cancelled) },
+            closed: 0,
+            slice_at: None,
+            ending: None,
+            result: SearchReport::new(problem.facts.open(), cancelled),
+            problem: Arc::new(problem),
         }
     }
 
-    /// Runs until a stage has a verdict, all have given up, or `cx` stops.
-    pub(crate) fn run(mut self, cx: &Cx) -> Result<SearchReport, Error> {
+    /// Runs the stages, and records each violation and each proof as it is found.
+    pub(crate) fn run(mut self, cx: &Cx) -> Result<(SearchReport, Ending), Error> {
         let scheduled = self.schedule(cx);
         self.shut_down(cx.check().err().unwrap_or(Stop::Cancelled));
         scheduled?;
-        if self.result.found_by.is_none() {
+        self.collect_proofs();
+        if self.ending != Some(Ending::Finished) {
             self.result.outcome = self.unknown(cx);
         }
+        let ending = self.ending.unwrap_or(Ending::Finished);
         let reported = self.runners.iter().any(|runner| runner.report.outcome.is_some());
         let started = self.runners.into_iter().zip(self.accounts).filter(|(_, a)| a.slices > 0);
         let stages = started.map(|(runner, _)| runner.report).collect();
@@ -129,12 +158,12 @@ impl<'a> Portfolio<'a> {
         let is_failure = |error: &Error| matches!(error, Error::Panic | Error::Setup(_));
         match self.errors.into_iter().find(|error| !(reported && is_failure(error))) {
             Some(error) => Err(error),
-            None => Ok(SearchReport { stages, ..self.result }),
+            None => Ok((SearchReport { stages, ..self.result }, ending)),
         }
     }
 
     fn schedule(&mut self, cx: &Cx) -> Result<(), Error> {
-        while self.result.found_by.is_none() && cx.check().is_ok() {
+        while self.ending.is_none() && cx.check().is_ok() {
             self.end_slices();
             self.drop_stages(cx);
             while self.running().count() < self.cores
@@ -143,14 +172,19 @@ impl<'a> Portfolio<'a> {
                 self.start_slice(index)?;
             }
             for (runner, account) in self.runners.iter().zip(&self.accounts) {
-                let thread = runner.thread.iter().filter(|_| account.status == Status::Waiting);
-                thread.for_each(Preemptible::suspend);
+                if let (Some(thread), Status::Waiting) = (&runner.thread, account.status) {
+                    thread.suspend();
+                }
             }
-            let evicted = self.runners.iter().any(|runner| runner.is_evicted).then_some(TICK);
-            let Some(left) = self.running().min().or(evicted) else { break };
-            let message = self.channel.1.recv_timeout(left.clamp(MIN_WAIT, TICK));
+            let restarts = self.runners.iter().any(|runner| runner.restart.is_some());
+            let Some(left) = self.running().min().or(restarts.then_some(MIN_WAIT)) else { break };
+            let event = self.channel.1.recv_timeout(left.clamp(MIN_WAIT, TICK));
             self.observe();
-            message.into_iter().for_each(|message| self.receive(message));
+            if let Ok((index, event)) = event {
+                self.receive(index, event);
+            }
+            self.collect_proofs();
+            self.consider_slicing();
         }
         Ok(())
     }
@@ -160,7 +194,7 @@ impl<'a> Portfolio<'a> {
         self.accounts.iter().filter_map(Account::left_of_slice)
     }
 
-    fn log(&mut self, text: String) {
+    pub(crate) fn log(&mut self, text: String) {
         self.result.log.push((self.meter.start.elapsed(), text));
     }
 
@@ -199,7 +233,8 @@ impl<'a> Portfolio<'a> {
 
     fn end_slices(&mut self) {
         for index in 0..self.accounts.len() {
-            if self.accounts[index].left_of_slice() != Some(Duration::ZERO) {
+            let is_confirming = self.runners[index].signals.is_confirming.load(Relaxed);
+            if is_confirming || self.accounts[index].left_of_slice() != Some(Duration::ZERO) {
                 continue;
             }
             self.accounts[index].status = Status::Waiting;
@@ -217,23 +252,23 @@ impl<'a> Portfolio<'a> {
         if let Some(thread) = &runner.thread {
             thread.resume();
         } else {
-            (runner.signals, runner.dropped) = Default::default();
-            let Problem { program, unsliced, targets } = self.problem;
-            let program = if runner.stage.config.loop_abstraction { unsliced } else { program };
+            runner.signals = Arc::default();
+            runner.dropped = None;
+            let gate = Gate::new(self.verifier.preemption, &self.heartbeat);
             let worker = Worker {
                 index,
                 stage: runner.stage.clone(),
-                program: Arc::clone(program),
-                targets: targets.clone(),
+                problem: Arc::clone(&self.problem),
                 verifier: self.verifier.clone(),
                 meter: Arc::clone(self.meter),
-                shared_bounds: self.shared_bounds.clone(),
+                gate: Arc::clone(&gate),
                 signals: Arc::clone(&runner.signals),
-                reports: self.channel.0.clone(),
+                events: self.channel.0.clone(),
             };
             let builder = thread::Builder::new().name(runner.stage.name.clone()).stack_size(stack);
-            let thread = Preemptible::spawn(builder, &self.heartbeat, || worker.run());
-            (runner.thread, runner.is_pending) = (Some(thread.map_err(Error::Thread)?), true);
+            let thread = Preemptible::spawn(builder, gate, || worker.run());
+            runner.thread = Some(thread.map_err(Error::Thread)?);
+            runner.is_pending = true;
         }
         // The log grows with the logarithm of the time.
         if account.slices.is_power_of_two() {
@@ -243,8 +278,119 @@ impl<'a> Portfolio<'a> {
         Ok(())
     }
 
-    /// Handles the end of a stage.
-    fn receive(&mut self, (index, result): Message) {
+    fn receive(&mut self, index: usize, event: Event) {
+        match event {
+            Event::Violation(outcome) => {
+                self.record_violation(index, outcome);
+                self.restart_stages(index);
+                self.accounts[index].prolong_slice();
+                let time = self.time();
+                self.slice_at = Some(time + time.max(SLICING_DELAY));
+            }
+            Event::Spurious => _ = self.ending.get_or_insert(Ending::Spurious),
+            Event::Ended(result) => self.end_stage(index, result),
+        }
+    }
+
+    /// The CPU time of all stages.
+    fn time(&self) -> Duration {
+        self.accounts.iter().map(|account| account.time).sum()
+    }
+
+    fn record_violation(&mut self, index: usize, outcome: Outcome) {
+        let Verdict::False(run) = outcome.verdict() else {
+            unreachable!("callers pass violations")
+        };
+        let Problem { original, checks, .. } = &*self.problem;
+        let target = run.end(original);
+        let outcome = under_assumptions(original, outcome);
+        let name = self.runners[index].stage.name.clone();
+        for check in checks.iter().filter(|check| check.targets.contains(&target)) {
+            if !self.decisions.is_settled(check) {
+                self.decisions.reached(check, &outcome);
+                self.result.reached.insert(check.id, name.clone());
+            }
+        }
+        self.log(format!("Stage {name} reaches {}", original.place(target)));
+        self.result.outcome = outcome;
+    }
+
+    /// Records the open checks that `is_proved` accepts and whose targets are all unreachable.
+    fn record_proofs(&mut self, proof: Outcome, is_proved: impl Fn(&Check) -> bool) {
+        let Problem { original, checks, facts, .. } = &*self.problem;
+        let proved = Vec::from_iter(checks.iter().filter(|check| {
+            is_proved(check)
+                && !self.decisions.is_settled(check)
+                && check.targets.iter().all(|&target| facts.is_unreachable(target))
+        }));
+        self.decisions.proved(&proved, &under_assumptions(original, proof));
+    }
+
+    /// Records the checks that running stages have proved, and ends the search if none is left.
+    fn collect_proofs(&mut self) {
+        let closed = self.problem.facts.closed();
+        if std::mem::replace(&mut self.closed, closed) == closed {
+            return;
+        }
+        self.record_proofs(Outcome::proof(), |check| !check.targets.is_empty());
+        if closed == self.result.targets.len() {
+            while let Ok((index, event)) = self.channel.1.try_recv() {
+                self.receive(index, event);
+            }
+            if self.ending != Some(Ending::Finished) && self.result.reached.is_empty() {
+                self.conclude(Outcome::proof());
+            }
+            self.ending = Some(Ending::Finished);
+        }
+    }
+
+    /// Ends the search with a proof of all open targets.
+    fn conclude(&mut self, proof: Outcome) {
+        self.problem.facts.prove(self.problem.facts.open());
+        self.record_proofs(proof.clone(), |_| true);
+        self.result.outcome = proof;
+        self.ending = Some(Ending::Finished);
+    }
+
+    /// After a violation, lets the stages start again that its targets may keep from a proof: those
+    /// that have given up, and those that cannot drop a target. The finder sees to itself.
+    fn restart_stages(&mut self, finder: usize) {
+        for index in 0..self.runners.len() {
+            let Runner { signals, is_pending, restart, .. } = &self.runners[index];
+            let adapts = index == finder
+                || signals.is_incremental.load(Relaxed)
+                || signals.is_confirming.load(Relaxed);
+            let is_stale = match self.accounts[index].status {
+                Status::Ended => restart.is_none(),
+                Status::Waiting | Status::Running(_) => *is_pending && !adapts,
+            };
+            if is_stale && self.ending.is_none() {
+                self.runners[index].restart = Some(Restart::TargetsDropped);
+                self.drop_stage(index, Stop::Cancelled);
+            }
+        }
+    }
+
+    /// Ends a search that makes no progress if the open checks have a much smaller slice.
+    fn consider_slicing(&mut self) {
+        let time = self.time();
+        if self.slice_at.take_if(|at| *at <= time).is_none() || self.ending.is_some() {
+            return;
+        }
+        let Problem { original, program, facts, .. } = &*self.problem;
+        let size = |program: &Program| {
+            let live = program.nodes.iter().flat_map(|node| &node.leaving);
+            live.filter(|&&edge| program.edge(edge).op != cfa::Op::Skip).count()
+        };
+        if let Some(slice) = self.verifier.slice(original, &facts.open())
+            && size(&slice.program) * 100 < size(program) * SMALLER_SLICE
+        {
+            self.ending = Some(Ending::SmallerSlice);
+        }
+    }
+
+    fn end_stage(&mut self, index: usize, result: Result<(StageReport, Invariants), Error>) {
+        let is_finished = self.ending == Some(Ending::Finished);
         self.accounts[index].status = Status::Ended;
         let runner = &mut self.runners[index];
         runner.is_pending = false;
@@ -254,13 +400,15 @@ impl<'a> Portfolio<'a> {
             Ok(result) => result,
             Err(error) => {
                 runner.report.notes.push(format!("stage {name} failed: {error}"));
-                self.errors.extend(self.result.found_by.is_none().then_some(error));
+                if !is_finished {
+                    self.errors.push(error);
+                }
                 return self.log(format!("Stage {name} failed"));
             }
         };
         let outcome = report.outcome.as_mut().expect("workers report an outcome");
         let is_cancelled = *outcome.verdict() == Verdict::Unknown(Reason::Stopped(Stop::Cancelled));
-        if let Some(stop) = runner.dropped.clone().filter(|_| is_cancelled) {
+        if is_cancelled && let Some(stop) = runner.dropped.clone() {
             *outcome = Outcome::unknown(Reason::Stopped(stop));
         }
         report.cpu_time += self.accounts[index].lost;
@@ -268,10 +416,15 @@ impl<'a> Portfolio<'a> {
         self.accounts[index].charge(report.cpu_time);
         runner.report = report;
         self.log(format!("Stage {name}: {}, after {cpu:.3} s of CPU time", outcome.verdict()));
-        if self.result.found_by.is_none() && !matches!(outcome.verdict(), Verdict::Unknown(_)) {
-            (self.result.outcome, self.result.found_by) = (outcome, Some(name));
-            self.result.invariants = invariants.unwrap_or_default();
+        match outcome.verdict() {
+            _ if is_finished => return,
+            Verdict::Unknown(_) => return,
+            Verdict::True => self.conclude(outcome),
+            Verdict::False(_) => self.record_violation(index, outcome),
         }
+        self.ending = Some(Ending::Finished);
+        self.result.found_by = Some(name);
+        self.result.invariants = invariants;
     }
 
     /// Returns the memory of stages that have ended, and selects further ones to end.
@@ -280,9 +433,11 @@ impl<'a> Portfolio<'a> {
         for (runner, account) in self.runners.iter_mut().zip(&mut self.accounts) {
             if !runner.is_pending && runner.thread.take_if(|t| t.is_finished()).is_some() {
                 freed += account.memory;
-                if std::mem::take(&mut runner.is_evicted) {
-                    account.evict();
-                }
+            }
+            match runner.restart.take_if(|_| runner.thread.is_none()) {
+                Some(Restart::Evicted) => account.evict(),
+                Some(Restart::TargetsDropped) => account.restart(),
+                None => {}
             }
         }
         if freed > policy::SMALL_MEMORY {
@@ -303,7 +458,7 @@ impl<'a> Portfolio<'a> {
             || policy::late(&self.accounts, cx.remaining()?.saturating_mul(self.cores as u32));
         if let Some(index) = late().or_else(|| policy::over_allowance(&self.accounts)) {
             let (runner, account) = (&mut self.runners[index], &self.accounts[index]);
-            runner.is_evicted = true;
+            runner.restart = Some(Restart::Evicted);
             let text = format!("Evicting stage {}, {account}", runner.stage.name);
             self.log(text);
             self.drop_stage(index, Stop::Timeout);
@@ -322,7 +477,7 @@ impl<'a> Portfolio<'a> {
     /// Cancels all stages and collects the reports that arrive within the grace period.
     fn shut_down(&mut self, stop: Stop) {
         self.runners.iter().for_each(|runner| runner.signals.cancel.cancel());
-        let least = SHUTDOWN_GRACE * u32::from(self.result.found_by.is_none());
+        let least = SHUTDOWN_GRACE * u32::from(self.ending.is_none());
         let grace = self.verifier.shutdown_grace.map_or(Duration::MAX, |grace| grace.max(least));
         // Otherwise suspended threads end a little later, unless the process has exited by then.
         if !grace.is_zero() {
@@ -332,9 +487,10 @@ impl<'a> Portfolio<'a> {
             }
             let start = Instant::now();
             while self.runners.iter().any(|runner| runner.is_pending)
-                && let Ok(last) = self.channel.1.recv_timeout(grace.saturating_sub(start.elapsed()))
+                && let Ok((index, event)) =
+                    self.channel.1.recv_timeout(grace.saturating_sub(start.elapsed()))
             {
-                self.receive(last);
+                self.receive(index, event);
             }
         }
         if self.verifier.shutdown_grace.is_none() {
@@ -346,7 +502,7 @@ impl<'a> Portfolio<'a> {
 
     /// The most informative reason: an unsupported construct, a limit, or that of the last stage.
     fn unknown(&self, cx: &Cx) -> Outcome {
-        let program = self.problem.program;
+        let program = &*self.problem.program;
         let outcomes = self.runners.iter().filter_map(|runner| runner.report.outcome.as_ref());
         let mut reasons = outcomes.clone().filter_map(|outcome| match outcome.verdict() {
             Verdict::Unknown(reason) => Some(reason.clone()),
@@ -371,7 +527,10 @@ impl<'a> Portfolio<'a> {
             _ => None,
         });
         // No proof is possible unless the remaining unsupported constructs are unreachable.
-        let obstacle = expired.filter(|_| cx.left_of_share().is_none()).and_then(|limit| {
+        let obstacle = expired.and_then(|limit| {
+            if cx.left_of_share().is_some() {
+                return None;
+            }
             let (edge, construct) = first_unsupported(program)?;
             Some(Reason::Unsupported {
                 construct: format!("{construct}; {limit} before it was shown to be unreachable")

@@ -10,7 +10,8 @@ use cpa_core::{CheckId, Invariants, Outcome, Statistics};
 /// The result of [`Verifier::verify`](crate::Verifier::verify).
 #[derive(Debug)]
 pub struct Verification {
-    /// For each check: proved, violated by a replayed counterexample, or unknown for a reason.
+    /// For each check: proved, violated by a replayed counterexample, or unknown for a reason. A
+    /// check that holds only up to an unwinding bound is unknown for [`cpa_core::Reason::Bounded`].
     pub checks: BTreeMap<CheckId, Outcome>,
     /// The proved checks that were found to be in dead code.
     pub unreachable: BTreeSet<CheckId>,
@@ -26,14 +27,15 @@ pub struct Verification {
 impl Verification {
     /// The search that explains [`Verification::outcome`] best, with that outcome.
     pub fn into_decisive(mut self) -> SearchReport {
-        let same = self
-            .searches
-            .iter()
-            .rposition(|search| search.outcome.verdict() == self.outcome.verdict());
-        SearchReport {
-            outcome: self.outcome,
-            ..self.searches.remove(same.unwrap_or(self.searches.len() - 1))
-        }
+        let first = self.checks.iter().find(|(_, outcome)| **outcome == self.outcome);
+        let finder = |search: &SearchReport| search.reached.get(first?.0).cloned();
+        let explains = |search: &SearchReport| {
+            finder(search).is_some() || search.outcome.verdict() == self.outcome.verdict()
+        };
+        let index = self.searches.iter().rposition(explains).unwrap_or(self.searches.len() - 1);
+        let search = self.searches.remove(index);
+        let found_by = finder(&search).or(search.found_by);
+        SearchReport { outcome: self.outcome, found_by, ..search }
     }
 }
 
@@ -42,9 +44,11 @@ impl Verification {
 pub struct SearchReport {
     /// The targets of the checks that were searched jointly.
     pub targets: BTreeSet<NodeId>,
-    /// Whether one of them is reachable.
+    /// The checks whose targets were reached, each with the name of the stage that found the way.
+    pub reached: BTreeMap<CheckId, String>,
+    /// The outcome of the checks that were open last.
     pub outcome: Outcome,
-    /// The name of the stage that found the verdict.
+    /// The name of the stage that found that verdict.
     pub found_by: Option<String>,
     /// The invariants of a proof, if they were requested.
     pub invariants: Invariants,
@@ -71,7 +75,14 @@ pub struct StageReport {
 
 impl SearchReport {
     pub(crate) fn new(targets: BTreeSet<NodeId>, outcome: Outcome) -> Self {
-        let (found_by, invariants, stages, log) = Default::default();
-        Self { targets, outcome, found_by, invariants, stages, log }
+        Self {
+            targets,
+            reached: BTreeMap::new(),
+            outcome,
+            found_by: None,
+            invariants: Invariants::new(),
+            stages: Vec::new(),
+            log: Vec::new(),
+        }
     }
 }

@@ -12,7 +12,6 @@ use cpa_predicate::region::Library;
 use cpa_predicate::{Manager, Settings};
 
 use crate::config::BddChoice;
-use crate::engines::shared_bounds::SharedBounds;
 use crate::{Config, Error, Observer};
 
 /// A reachability problem with the configuration of a single analysis.
@@ -27,15 +26,12 @@ pub struct Task {
     pub(crate) observer: Arc<dyn Observer>,
     /// Remarks for the user, shared with nested tasks.
     pub(crate) notes: Rc<RefCell<Vec<String>>>,
-    /// The invariants that the stages of a portfolio exchange; `None` for a single analysis.
-    pub(crate) shared_bounds: Option<SharedBounds>,
 }
 
 impl Task {
     /// A task without an observer.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, config: Config) -> Self {
-        let (observer, notes) = (Arc::new(()), Rc::default());
-        Self { program, targets, config, observer, notes, shared_bounds: None }
+        Self { program, targets, config, observer: Arc::new(()), notes: Rc::default() }
     }
 
     /// The same problem for the nested analysis that `option` names.

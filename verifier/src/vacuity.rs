@@ -4,13 +4,13 @@
 use std::sync::Arc;
 
 use cfa::Program;
-use cpa_core::{CancelToken, Check, CheckId, CheckKind, Until, Verdict};
+use cpa_core::{CancelToken, Check, CheckId, CheckKind, Reason, Verdict};
 
-use crate::{Error, Verifier};
+use crate::{Error, Until, Verifier};
 
 impl Verifier {
-    /// Whether the program makes assumptions and has an end, which it provably never reaches. False
-    /// also if the limits do not suffice to decide that.
+    /// Whether the program makes assumptions and has an end, which it provably never reaches within
+    /// its unwinding bounds. False also if the limits do not suffice to decide that.
     ///
     /// # Errors
     /// As for [`Verifier::verify`].
@@ -48,6 +48,7 @@ impl Verifier {
             observer: Arc::new(()),
             ..self.clone()
         };
-        Ok(*verifier.verify(program, &[end], cancel)?.outcome.verdict() == Verdict::True)
+        let outcome = verifier.verify(program, &[end], cancel)?.outcome;
+        Ok(matches!(outcome.verdict(), Verdict::True | Verdict::Unknown(Reason::Bounded(_))))
     }
 }

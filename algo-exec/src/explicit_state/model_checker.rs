@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use cfa::{EdgeId, NodeId, Program};
 use cfa_interp::End;
-use cpa_core::{Convergence, Cx, Engine, Outcome, Progress, Reason, Statistics, Stop, Verdict};
+use cpa_core::{
+    Convergence, Cx, Engine, Facts, Outcome, Progress, Reason, Statistics, Stop, Verdict,
+};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
@@ -177,9 +179,20 @@ struct StateMatching {
 
 impl Engine for ModelChecker {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let result = self.verdict.take().map_or_else(|| self.search(cx), Ok);
+        let result = match self.verdict.take() {
+            Some(verdict) if self.problem.is_current(&verdict) => Ok(verdict),
+            _ => self.search(cx),
+        };
         self.verdict = result.as_ref().ok().cloned();
         self.problem.outcome(result)
+    }
+
+    fn share(&mut self, facts: &Facts) {
+        self.problem.facts = facts.clone();
+    }
+
+    fn is_incremental(&self) -> bool {
+        true
     }
 
     fn statistics(&self) -> Statistics {
@@ -204,7 +217,11 @@ impl ModelChecker {
             thresholds: Thresholds::new(&program),
             tracked: Precision::new(&program, !options.refine),
             executor: SymbolicExecutor::new(Arc::clone(&program), targets),
-            problem: Problem { program, targets: targets.clone(), max_bytes: options.max_bytes },
+            problem: Problem {
+                program,
+                facts: Facts::new(targets.iter().copied()),
+                max_bytes: options.max_bytes,
+            },
             options,
             current: Exploration::default(),
             matching: StateMatching::default(),
@@ -229,7 +246,9 @@ impl ModelChecker {
 
     /// Begins an exploration for the open targets.
     fn begin(&mut self, limit: usize) {
-        self.revisits *= usize::from(limit == self.current.widening.limit);
+        if limit != self.current.widening.limit {
+            self.revisits = 0;
+        }
         self.current = Exploration {
             active: std::mem::take(&mut self.open),
             widening: Widening::new(&self.executor.program, limit),
@@ -278,6 +297,11 @@ impl ModelChecker {
                 match found {
                     Ok(Expanded::Complete) => self.current.expanded += 1,
                     Ok(Expanded::Suspended) => self.current.paused.push_back(expansion),
+                    Ok(Expanded::Target(target, _)) if !self.problem.facts.is_open(target) => {
+                        self.current.paused.push_front(expansion);
+                        self.current.active.remove(&target);
+                        self.executor.set_targets(&self.current.active);
+                    }
                     Ok(Expanded::Target(target, decisions)) => {
                         // The state may lead to other targets.
                         self.current.paused.push_front(expansion);
@@ -318,6 +342,7 @@ impl ModelChecker {
                     }
                 }
             }
+            self.open.retain(|&target| self.problem.facts.is_open(target));
             if self.open.is_empty() {
                 return Ok(Verdict::True);
             }

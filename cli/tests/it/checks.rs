@@ -16,8 +16,12 @@ int main(void) {
 }";
 
 fn verify(arguments: &[&str]) -> (String, TempDir) {
+    verify_text(PROGRAM, arguments)
+}
+
+fn verify_text(text: &str, arguments: &[&str]) -> (String, TempDir) {
     let folder = tempfile::tempdir().unwrap();
-    std::fs::write(folder.path().join("a b.c"), PROGRAM).unwrap();
+    std::fs::write(folder.path().join("a b.c"), text).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
     command.args(["--cores", "1", "a b.c"]).args(arguments).current_dir(&folder);
     (String::from_utf8(command.output().unwrap().stdout).unwrap(), folder)
@@ -50,6 +54,29 @@ fn sarif_has_each_check() {
     let declared = &run["results"][1]["relatedLocations"][0]["physicalLocation"];
     assert_eq!(declared["artifactLocation"]["uri"], "a%20b.c");
     assert_eq!(declared["region"], json!({"startLine": 1, "startColumn": 22, "endColumn": 23}));
+}
+
+#[test]
+fn a_check_that_holds_only_up_to_the_bound_is_bounded_in_every_format() {
+    let text = "int input(void); int a[8];
+        int main(void) {
+          int n = input();
+          a[n & 7] = 1;
+          for (unsigned i = 0; i < 9; i++) a[i] = n;
+        }";
+    let run = |arguments: &[&str]| verify_text(text, &[&["--unwind", "3"], arguments].concat());
+    let statuses = json!(["proved", "unknown", "bounded"]);
+    let result = run(&["--json"]).0.parse::<Value>().unwrap();
+    assert_eq!(result["verdict"], "unknown");
+    assert_eq!(column(&result["checks"], "status"), statuses);
+    let results = &run(&["--sarif"]).0.parse::<Value>().unwrap()["runs"][0]["results"];
+    assert_eq!(column(results, "kind"), json!(["pass", "open", "open"]));
+    assert_eq!(column(&column(results, "properties"), "status"), statuses);
+    let (printed, folder) = run(&["--verbose", "--report", "r.html"]);
+    assert!(printed.contains("unreachable  bounded  unknown"), "{printed}");
+    assert!(printed.contains("bounded [out-of-bounds-write] `a[i]`"), "{printed}");
+    let page = std::fs::read_to_string(folder.path().join("r.html")).unwrap();
+    assert!(page.contains(r#""status":"bounded""#));
 }
 
 #[test]

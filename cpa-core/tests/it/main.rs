@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Tests of the core with a toy domain on hand-made automata.
 
-mod checks;
 mod covering;
 mod laws;
 mod pitfalls;

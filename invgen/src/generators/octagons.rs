@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Encodes the result of an external octagon analysis (Miné, 2006) as candidates.
 
-use std::collections::BTreeMap;
-
-use cfa::ids::{NodeId, VarId};
 use cfa::ir::CmpOp;
 use cfa_smt::Encoding;
+use cpa_core::facts::{Bound, LoopBounds};
 use cpa_predicate::Manager;
 use smt::{BvBin, TermId};
 
@@ -14,21 +12,9 @@ use crate::observable::Observable;
 use crate::system::TransitionSystem;
 use crate::terms::compare;
 
-/// The constraint `±x ± y <= most`.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Bound {
-    /// One variable or two distinct ones, each with whether it is negated.
-    pub terms: Vec<(VarId, bool)>,
-    /// The inclusive upper bound.
-    pub most: i128,
-}
-
 /// The candidates of each cut point, given constraints by loop head. Constraints that the types of
 /// their variables cannot express are dropped.
-pub fn encode_bounds(
-    system: &TransitionSystem,
-    bounds: &BTreeMap<NodeId, Vec<Bound>>,
-) -> Candidates {
+pub fn encode_bounds(system: &TransitionSystem, bounds: &LoopBounds) -> Candidates {
     let manager = &mut *system.manager.borrow_mut();
     let lists = system.cutpoints.iter().map(|point| bounds.get(&point.head).into_iter().flatten());
     lists.map(|list| list.filter_map(|bound| encode(manager, bound)).collect()).collect()

@@ -15,14 +15,14 @@ use algo_cegar::{Cegar, Chain};
 use cfa::Program;
 use cfa_analysis::Blocks;
 use cpa_core::{
-    Arg, Cx, Engine, Exploration, Handle, Invariants, Outcome, Refiner, Statistics, Verdict,
+    Arg, Cx, Engine, Exploration, Facts, Handle, Invariants, Outcome, Refiner, Statistics, Verdict,
 };
 use cpa_octagon::OctagonCpa;
 use cpa_predicate::{Manager, PathCheck, PredicateCpa};
 use loopabs::{Augmented, Order, Strategy, StrategyCpa, StrategyRefiner};
 
+use super::loop_bounds::loop_bounds;
 use super::path_program::PathProgramCheck;
-use super::shared_bounds::{SharedBounds, loop_bounds};
 use crate::domains::{Assembly, Exporter, Reporter, predicate, waitlist};
 use crate::{Error, Task};
 
@@ -75,8 +75,9 @@ pub struct CegarAnalysis {
     /// The predicate component and its solver context, if there is one.
     pub predicate: Option<(Handle<PredicateCpa>, Rc<RefCell<Manager>>)>,
     program: Arc<Program>,
-    /// The octagon component, and where its bounds go if there is no verdict.
-    shared: Option<(Handle<OctagonCpa>, SharedBounds)>,
+    octagon: Option<Handle<OctagonCpa>>,
+    /// Receives the bounds of the octagon component if there is no verdict.
+    facts: Option<Facts>,
     exporters: Vec<Exporter>,
     reporters: Vec<Reporter>,
 }
@@ -92,8 +93,8 @@ impl CegarAnalysis {
             (assembly.composite.add(StrategyCpa::new(augmented.clone(), order, allowed)), augmented)
         });
         let mut refiner = install(task, &mut assembly)?;
-        let shared = assembly.octagon.zip(task.shared_bounds.clone());
-        let Assembly { composite, remerge, predicate, exporters, reporters, .. } = assembly;
+        let Assembly { composite, remerge, predicate, octagon, exporters, reporters, .. } =
+            assembly;
         if let Some((handle, cfa)) = strategies {
             refiner = Box::new(StrategyRefiner::new(refiner, cfa, handle, composite.cpa(handle)));
         }
@@ -102,19 +103,25 @@ impl CegarAnalysis {
         if let Some(covering) = assembly.forced_covering {
             cegar = cegar.with_forced_covering(covering);
         }
-        Ok(Self { cegar, predicate, program: task.program.clone(), shared, exporters, reporters })
+        let program = task.program.clone();
+        Ok(Self { cegar, predicate, program, octagon, facts: None, exporters, reporters })
     }
 }
 
 impl Engine for CegarAnalysis {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
         let outcome = self.cegar.run(cx);
-        if let (Verdict::Unknown(_), Some((handle, shared))) = (outcome.verdict(), &self.shared)
+        if let Verdict::Unknown(_) = outcome.verdict()
+            && let (Some(octagon), Some(facts)) = (self.octagon, &self.facts)
             && cx.check().is_ok()
         {
-            shared.publish(&self.program, loop_bounds(&self.program, self.cegar.arg(), *handle));
+            facts.propose(loop_bounds(&self.program, self.cegar.arg(), octagon));
         }
         outcome
+    }
+
+    fn share(&mut self, facts: &Facts) {
+        self.facts = Some(facts.clone());
     }
 
     fn statistics(&self) -> Statistics {

@@ -11,7 +11,7 @@ use invgen::generators::octagons::encode_bounds;
 use invgen::generators::{CandidateGenerator, LoopContext};
 use invgen::houdini::Candidates;
 
-use super::shared_bounds::{SharedCandidates, loop_bounds};
+use super::loop_bounds::loop_bounds;
 use crate::domains::{Assembly, octagon, waitlist};
 use crate::error::require;
 use crate::{Config, Error, Task};
@@ -54,15 +54,7 @@ pub fn k_induction(task: &Task) -> Result<KInduction, Error> {
     if let Some(preset) = &task.config.invariant_config {
         let task = task.nested("invariantGeneration.config", preset)?;
         require(task.config.uses_only("octagon"), "invariantGeneration.config must be numerical")?;
-        engine =
-            engine.with_generator(algo_kind::Priority::First, Box::new(NumericalCandidates(task)));
-    }
-    if let Some(shared) = task.shared_bounds.clone() {
-        let program = task.program.clone();
-        engine = engine.with_generator(
-            algo_kind::Priority::Last,
-            Box::new(SharedCandidates { shared, program }),
-        );
+        engine = engine.with_generator(Box::new(NumericalCandidates(task)));
     }
     if let Err(why) = engine.system() {
         task.note(format!("{why}, so nothing is proved by induction"));

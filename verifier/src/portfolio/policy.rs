@@ -23,6 +23,8 @@ const CONVERGING: f64 = 10.0;
 const DIVERGING: f64 = 0.25;
 /// A time slice lasts at least this fraction of the stage's time, which makes switches rare.
 const SLICE_DIVISOR: u32 = 8;
+/// After a violation, a time slice lasts for at least this further fraction of the stage's time.
+const PROLONGATION_DIVISOR: u32 = 2;
 /// Fewer bytes are not worth freeing.
 pub(super) const SMALL_MEMORY: u64 = 8 * MIB;
 /// The allowance for all stages together: bytes at the start, and per squared second of CPU time.
@@ -55,13 +57,13 @@ pub(super) struct Account {
     pub(super) slices: u32,
     /// Its time, including `lost`.
     pub(super) time: Duration,
-    /// Its time before the latest eviction.
+    /// Its time before the latest restart.
     pub(super) lost: Duration,
     /// The time that it has been charged for in advance.
     credit: Duration,
     /// The rounds that it has been charged for.
     rounds: f64,
-    /// The growth of the process in bytes while it ran, since the latest eviction.
+    /// The growth of the process in bytes while it ran, since the latest restart.
     pub(super) memory: u64,
     /// The bytes that it is expected to need when it starts again.
     demand: u64,
@@ -113,6 +115,14 @@ impl Account {
         self.status = Status::Running(self.time.saturating_add(length));
     }
 
+    /// Lets a running stage go on after a violation, since the next one tends to follow soon.
+    pub(super) fn prolong_slice(&mut self) {
+        if let (Status::Running(end), Some(slice)) = (self.status, self.time_slice) {
+            let more = slice.max(self.time / PROLONGATION_DIVISOR);
+            self.status = Status::Running(end.max(self.time + more));
+        }
+    }
+
     /// The time until the end of its time slice, if it is running.
     pub(super) fn left_of_slice(&self) -> Option<Duration> {
         let Status::Running(end) = self.status else { return None };
@@ -123,8 +133,15 @@ impl Account {
     pub(super) fn evict(&mut self) {
         self.credit = (self.time - self.lost).saturating_mul(RESTART_FACTOR);
         self.rounds += self.credit.as_secs_f64() / self.rate();
-        self.demand = std::mem::take(&mut self.memory) * u64::from(RESTART_FACTOR);
-        (self.lost, self.status) = (self.time, Status::Waiting);
+        self.demand = self.memory * u64::from(RESTART_FACTOR);
+        self.restart();
+    }
+
+    /// Records that its engine is gone, and that a new one starts at its next turn.
+    pub(super) fn restart(&mut self) {
+        self.lost = self.time;
+        self.memory = 0;
+        self.status = Status::Waiting;
     }
 
     fn is_live(&self) -> bool {

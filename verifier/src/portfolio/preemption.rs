@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Threads that can be suspended at any instruction, also inside a solver that offers no callback.
+//! Threads that can be suspended: at their next budget check or, by a signal, at any instruction.
 //!
-//! A thread is suspended by sending it `SIGURG`, whose handler sleeps; the runtime of Go preempts
-//! with the same signal, which is otherwise unused and ignored. The handler is installed when the
-//! first thread is suspended.
+//! The signal is `SIGURG`, whose handler sleeps; the runtime of Go preempts with the same signal,
+//! which is otherwise unused and ignored.
 //!
 //! A suspended thread may hold a lock, such as one of the allocator. To rule out deadlock, it
 //! sleeps only while a [`Heartbeat`] continues, which stops if a running thread or the scheduler
@@ -13,14 +12,26 @@ use std::cell::Cell;
 use std::os::unix::thread::JoinHandleExt;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::sync::{Arc, Once};
-use std::thread::{Builder, JoinHandle};
-use std::time::Duration;
+use std::thread::{self, Builder, JoinHandle};
+use std::time::{Duration, Instant};
 use std::{io, mem, ptr};
 
 use rustix::thread::{NanosleepRelativeResult, Timespec, nanosleep};
 
 /// The wall time without a heartbeat after which suspended threads continue.
 pub(super) const PATIENCE: Duration = Duration::from_millis(40);
+
+/// How the portfolio suspends a stage at the end of its time slice.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Preemption {
+    /// The stage waits at its next budget check. Z3 makes none, so a stage within a query runs on
+    /// beside the next one, beyond the configured number of cores, and is charged for that time.
+    #[default]
+    Cooperative,
+    /// The stage is suspended at once, also within a solver. When that first happens, the process's
+    /// handler of `SIGURG` is replaced for good.
+    Signal,
+}
 
 /// The evidence that no thread waits for a suspended one.
 #[derive(Clone, Default)]
@@ -33,13 +44,42 @@ impl Heartbeat {
     }
 }
 
-/// What a thread shares with its signal handler.
+/// Whether a thread may run.
 #[derive(Default)]
-struct Gate {
+pub(super) struct Gate {
+    preemption: Preemption,
     is_closed: AtomicBool,
     /// Whether the thread is in the handler.
     is_asleep: AtomicBool,
     heartbeat: Heartbeat,
+}
+
+impl Gate {
+    pub(super) fn new(preemption: Preemption, heartbeat: &Heartbeat) -> Arc<Self> {
+        Arc::new(Self { preemption, heartbeat: heartbeat.clone(), ..Self::default() })
+    }
+
+    /// Waits while the gate is closed, unless that is left to a signal. Called by its own thread.
+    pub(super) fn checkpoint(&self) {
+        if self.preemption == Preemption::Cooperative {
+            self.wait(|| {
+                let start = Instant::now();
+                thread::park_timeout(PATIENCE);
+                start.elapsed() >= PATIENCE
+            });
+        }
+    }
+
+    /// Sleeps while the gate is closed and the heartbeat continues. `sleep` returns whether it has
+    /// lasted for all of [`PATIENCE`].
+    fn wait(&self, sleep: impl Fn() -> bool) {
+        while self.is_closed.load(SeqCst) {
+            let beats = self.heartbeat.0.load(SeqCst);
+            if sleep() && self.heartbeat.0.load(SeqCst) == beats {
+                break;
+            }
+        }
+    }
 }
 
 thread_local! {
@@ -66,13 +106,7 @@ extern "C" fn sleep_while_closed(_signal: libc::c_int) {
         return;
     }
     let patience = Timespec { tv_sec: 0, tv_nsec: PATIENCE.subsec_nanos().into() };
-    while gate.is_closed.load(SeqCst) {
-        let beats = gate.heartbeat.0.load(SeqCst);
-        let has_slept = matches!(nanosleep(&patience), NanosleepRelativeResult::Ok);
-        if has_slept && gate.heartbeat.0.load(SeqCst) == beats {
-            break;
-        }
-    }
+    gate.wait(|| matches!(nanosleep(&patience), NanosleepRelativeResult::Ok));
     gate.is_asleep.store(false, SeqCst);
 }
 
@@ -110,15 +144,16 @@ impl Preemptible {
     /// Starts a thread, which is not suspended.
     pub(super) fn spawn(
         builder: Builder,
-        heartbeat: &Heartbeat,
+        gate: Arc<Gate>,
         work: impl FnOnce() + Send + 'static,
     ) -> io::Result<Self> {
-        let gate = Arc::new(Gate { heartbeat: heartbeat.clone(), ..Gate::default() });
         let registration = Registration(Arc::clone(&gate));
         let handle = builder.spawn(move || {
             let registration = registration;
             GATE.set(Arc::as_ptr(&registration.0));
-            unblock_signal();
+            if registration.0.preemption == Preemption::Signal {
+                unblock_signal();
+            }
             work();
         })?;
         Ok(Self { handle, gate })
@@ -127,7 +162,7 @@ impl Preemptible {
     /// Suspends the thread unless it is asleep. Must be repeated as long as it is to stay so.
     pub(super) fn suspend(&self) {
         self.gate.is_closed.store(true, SeqCst);
-        if !self.gate.is_asleep.load(SeqCst) {
+        if self.gate.preemption == Preemption::Signal && !self.gate.is_asleep.load(SeqCst) {
             install_handler();
             self.signal();
         }
@@ -136,7 +171,10 @@ impl Preemptible {
     /// Lets the thread continue.
     pub(super) fn resume(&self) {
         if self.gate.is_closed.swap(false, SeqCst) {
-            self.signal();
+            match self.gate.preemption {
+                Preemption::Cooperative => self.handle.thread().unpark(),
+                Preemption::Signal => self.signal(),
+            }
         }
     }
 
@@ -175,7 +213,8 @@ mod tests {
             }
             *guard = 1;
         };
-        let thread = Preemptible::spawn(Builder::new(), &Heartbeat::default(), work).unwrap();
+        let gate = Gate::new(Preemption::Signal, &Heartbeat::default());
+        let thread = Preemptible::spawn(Builder::new(), gate, work).unwrap();
         locked.recv().unwrap();
         while !thread.gate.is_asleep.load(SeqCst) {
             thread.suspend();

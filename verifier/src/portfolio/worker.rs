@@ -1,20 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The thread of a stage: builds its engine and runs it once. The engine does not notice that it is
-//! suspended between time slices.
+//! The thread of a stage: builds its engine, runs it, and reports each violation. The engine does
+//! not notice that it is suspended between time slices.
 
 use std::cell::Cell;
-use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 use std::panic::{self, AssertUnwindSafe};
-use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU8, Ordering::Relaxed};
 use std::sync::mpsc::Sender;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use cfa::{NodeId, Program};
-use cpa_core::{Budget, CancelToken, Convergence, Cx, Engine, Invariants, Progress, Stop, Verdict};
+use cfa::Program;
+use cpa_core::{
+    Budget, CancelToken, Convergence, Cx, Engine, Invariants, Outcome, Progress, Reason, Stop,
+    Verdict,
+};
 use smt::solver::ThreadClock;
 
-use crate::engines::shared_bounds::SharedBounds;
+use super::Problem;
+use super::preemption::Gate;
 use crate::resources::{Meter, RunBudget, thread_time};
 use crate::schedule::Stage;
 use crate::{Error, StageReport, Task, Verifier};
@@ -22,8 +26,19 @@ use crate::{Error, StageReport, Task, Verifier};
 /// Minimum wall time between two readings of the CPU clock, each of which is a system call.
 const POLL_INTERVAL: Duration = Duration::from_micros(500);
 
-/// The index of a stage, and its result.
-pub(super) type Message = (usize, Result<(StageReport, Option<Invariants>), Error>);
+/// The index of a stage, and what has happened in it.
+pub(super) type Message = (usize, Event);
+
+/// What a stage tells the scheduler.
+pub(super) enum Event {
+    /// A confirmed violation, after which the stage goes on.
+    Violation(Outcome),
+    /// A counterexample of the slice could not be reproduced on the original program.
+    Spurious,
+    /// The last event: the report, and the invariants of a proof. A violation in it is confirmed
+    /// and leaves no target of interest.
+    Ended(Result<(StageReport, Invariants), Error>),
+}
 
 /// What a stage shares with the scheduler while it runs. Neither takes a lock for it.
 #[derive(Default)]
@@ -31,6 +46,10 @@ pub(super) struct Signals {
     pub(super) cancel: CancelToken,
     clock: OnceLock<Option<ThreadClock>>,
     convergence: AtomicU8,
+    /// See [`Engine::is_incremental`].
+    pub(super) is_incremental: AtomicBool,
+    /// Whether it is confirming a counterexample, which its time slice does not limit.
+    pub(super) is_confirming: AtomicBool,
 }
 
 impl Signals {
@@ -50,44 +69,65 @@ impl Signals {
 pub(super) struct Worker {
     pub(super) index: usize,
     pub(super) stage: Stage,
-    pub(super) program: Arc<Program>,
-    pub(super) targets: BTreeSet<NodeId>,
+    pub(super) problem: Arc<Problem>,
     pub(super) verifier: Verifier,
     pub(super) meter: Arc<Meter>,
-    pub(super) shared_bounds: Option<SharedBounds>,
+    pub(super) gate: Arc<Gate>,
     pub(super) signals: Arc<Signals>,
-    pub(super) reports: Sender<Message>,
+    pub(super) events: Sender<Message>,
 }
 
 impl Worker {
-    /// Runs the stage and sends one message. The engine is freed afterwards, so that a verdict does
-    /// not wait for that.
+    /// Runs the stage. The engine is freed after the last event, so that a verdict does not
+    /// wait for that.
     pub(super) fn run(self) {
         self.signals.clock.get_or_init(ThreadClock::of_this_thread);
         let budget = StageBudget {
             run: self.meter.attach(),
-            limit: self.stage.time_slice.filter(|_| self.stage.once),
+            limit: if self.stage.once { self.stage.time_slice } else { None },
+            signals: Arc::clone(&self.signals),
+            gate: Arc::clone(&self.gate),
             next_poll: Cell::new(Instant::now()),
         };
         let mut cx = Cx::new(Box::new(budget), self.signals.cancel.clone());
         let mut engine = None;
         let search = AssertUnwindSafe(|| self.search(&mut cx, &mut engine));
         let result = panic::catch_unwind(search).unwrap_or(Err(Error::Panic));
-        let _ = self.reports.send((self.index, result));
+        self.send(Event::Ended(result));
         // An engine that has panicked may do so again.
         let _ = panic::catch_unwind(AssertUnwindSafe(|| drop(engine)));
+    }
+
+    fn send(&self, event: Event) {
+        // The scheduler does not wait for cancelled stages.
+        _ = self.events.send((self.index, event));
+    }
+
+    /// The program to analyse. Loop abstraction works on whole loop statements, so not on a slice.
+    fn program(&self) -> &Arc<Program> {
+        let Problem { original, program, .. } = &*self.problem;
+        if self.stage.config.loop_abstraction { original } else { program }
+    }
+
+    /// An engine for the targets that are open now.
+    fn build(&self, task: &mut Task) -> Result<Box<dyn Engine>, Error> {
+        task.targets = self.problem.facts.open();
+        let mut engine = crate::engines::build(task)?;
+        engine.share(&self.problem.facts);
+        self.signals.is_incremental.store(engine.is_incremental(), Relaxed);
+        Ok(engine)
     }
 
     fn search(
         &self,
         cx: &mut Cx,
         engine: &mut Option<Box<dyn Engine>>,
-    ) -> Result<(StageReport, Option<Invariants>), Error> {
-        let Self { stage: Stage { name, config, .. }, program, verifier, .. } = self;
-        let task = Task::new(program.clone(), self.targets.clone(), config.clone());
-        let (observer, shared_bounds) = (verifier.observer.clone(), self.shared_bounds.clone());
-        let task = Task { observer, shared_bounds, ..task };
-        let engine = engine.insert(crate::engines::build(&task)?);
+    ) -> Result<(StageReport, Invariants), Error> {
+        let Self { stage: Stage { name, config, .. }, verifier, .. } = self;
+        let program = self.program();
+        let mut task = Task::new(program.clone(), Default::default(), config.clone());
+        task.observer = verifier.observer.clone();
+        let engine = engine.insert(self.build(&mut task)?);
         let (signals, observer) = (self.signals.clone(), verifier.observer.clone());
         let (stage, observed) = (name.clone(), program.clone());
         cx.on_progress(move |progress| match *progress {
@@ -96,9 +136,20 @@ impl Worker {
             }
             _ => observer.progress(&stage, &observed, progress),
         });
-        let outcome = engine.run(cx);
-        let proved = verifier.invariants && *outcome.verdict() == Verdict::True;
-        let invariants = proved.then(|| engine.invariants());
+        let outcome = loop {
+            let outcome = engine.run(cx);
+            if let ControlFlow::Break(outcome) = self.publish(cx, outcome) {
+                break outcome;
+            }
+            if let Err(stop) = cx.check() {
+                break Outcome::unknown(Reason::Stopped(stop));
+            }
+            if !engine.is_incremental() {
+                *engine = self.build(&mut task)?;
+            }
+        };
+        let exports = verifier.invariants && *outcome.verdict() == Verdict::True;
+        let invariants = if exports { engine.invariants() } else { Invariants::new() };
         verifier.observer.inspect(name, program, &**engine);
         let report = StageReport {
             name: name.clone(),
@@ -109,6 +160,38 @@ impl Worker {
         };
         Ok((report, invariants))
     }
+
+    /// Confirms and reports a violation, and drops its targets. Breaks with the outcome of the stage
+    /// if that is to end.
+    fn publish(&self, cx: &Cx, outcome: Outcome) -> ControlFlow<Outcome> {
+        let Verdict::False(run) = outcome.verdict() else { return ControlFlow::Break(outcome) };
+        let problem = &*self.problem;
+        if !problem.facts.is_open(run.end(self.program())) {
+            return ControlFlow::Continue(());
+        }
+        self.signals.is_confirming.store(true, Relaxed);
+        let confirmed = problem.confirm(cx, self.program(), run);
+        let stopped = cx.check().err();
+        self.signals.is_confirming.store(false, Relaxed);
+        let Some(run) = confirmed else {
+            let reason = stopped.map(Reason::Stopped).unwrap_or_else(|| {
+                self.send(Event::Spurious);
+                Reason::NotPrecise("it is one of a slice of the program".into())
+            });
+            return ControlFlow::Break(Outcome::unknown(reason));
+        };
+        let (wanted, dropped) = problem.split_at(run.end(&problem.original));
+        let assumptions = outcome.assumptions().to_vec();
+        let outcome =
+            Outcome::conclude(Verdict::False(run), outcome.assurance().clone(), assumptions);
+        if wanted.is_empty() {
+            return ControlFlow::Break(outcome);
+        }
+        // In this order, the scheduler has the violation before any outcome that leaves it out.
+        self.send(Event::Violation(outcome));
+        problem.facts.drop_targets(dropped);
+        ControlFlow::Continue(())
+    }
 }
 
 /// The budget of a stage, within that of the run. Time elapses only while the stage runs.
@@ -116,7 +199,18 @@ struct StageBudget {
     run: RunBudget,
     /// The CPU time of a stage that gets only one time slice.
     limit: Option<Duration>,
+    signals: Arc<Signals>,
+    gate: Arc<Gate>,
     next_poll: Cell<Instant>,
+}
+
+impl StageBudget {
+    fn left_of_limit(&self) -> Option<Duration> {
+        if self.signals.is_confirming.load(Relaxed) {
+            return None;
+        }
+        Some(self.limit?.saturating_sub(thread_time()))
+    }
 }
 
 impl Budget for StageBudget {
@@ -125,8 +219,9 @@ impl Budget for StageBudget {
         if now < self.next_poll.get() {
             return Ok(());
         }
+        self.gate.checkpoint();
         self.run.check()?;
-        if self.limit.is_some_and(|limit| thread_time() >= limit) {
+        if self.left_of_limit() == Some(Duration::ZERO) {
             return Err(Stop::Timeout);
         }
         self.next_poll.set(now + POLL_INTERVAL);
@@ -134,8 +229,7 @@ impl Budget for StageBudget {
     }
 
     fn remaining(&self) -> Option<Duration> {
-        let own = self.limit.map(|limit| limit.saturating_sub(thread_time()));
-        own.into_iter().chain(self.run.remaining()).min()
+        self.left_of_limit().into_iter().chain(self.run.remaining()).min()
     }
 
     fn elapsed(&self) -> Duration {

@@ -4,9 +4,9 @@
 use std::sync::{Arc, Barrier, Once};
 use std::time::Duration;
 
-use cfa::{Program, Property};
-use cpa_core::{CancelToken, Check, Progress, Reason, Stop, Until, Verdict};
-use verifier::{Error, Observer, Verification, Verifier};
+use cfa::{Fault, Program, Property};
+use cpa_core::{CancelToken, Check, Progress, Reason, Stop, Verdict};
+use verifier::{Error, Observer, Until, Verification, Verifier};
 
 use crate::{HEADER, config, task};
 
@@ -36,10 +36,17 @@ fn verify(verifier: &Verifier, text: &str, cancel: &CancelToken) -> Result<Verif
     Ok(result)
 }
 
-/// The first letter of each verdict.
+/// The first letter of each verdict, or B for a bounded proof.
+fn letters(result: &Verification) -> String {
+    let letter = |verdict: &Verdict| match verdict {
+        Verdict::Unknown(Reason::Bounded(_)) => 'B',
+        _ => verdict.to_string().remove(0),
+    };
+    result.checks.values().map(|outcome| letter(outcome.verdict())).collect()
+}
+
 fn verdicts(verifier: &Verifier, text: &str) -> String {
-    let result = verify(verifier, text, &CancelToken::new()).unwrap();
-    result.checks.values().map(|outcome| outcome.verdict().to_string().remove(0)).collect()
+    letters(&verify(verifier, text, &CancelToken::new()).unwrap())
 }
 
 fn assert_stopped(result: Result<Verification, Error>, stop: Stop) {
@@ -64,6 +71,89 @@ fn every_check_is_decided() {
     for preset in ["default", "bmc", "bmc-la", "kinduction", "predicate", "value-bam"] {
         assert_eq!(verdicts(&Verifier::new(config(preset, &[])), FOUR_CHECKS), "FTFF", "{preset}");
     }
+}
+
+/// Each violation lies behind the others, and the last check holds.
+const CHAINED: &str = "int main(void) {
+    int sum = 0;
+    for (int i = 0; i < 3; i++) sum += __VERIFIER_nondet_int() > 0;
+    __CPROVER_assert(sum < 1, \"\");
+    __CPROVER_assert(sum < 2, \"\");
+    __CPROVER_assert(sum < 3, \"\");
+    __CPROVER_assert(sum < 4, \"\");
+}";
+
+#[test]
+fn violations_do_not_restart_the_search() {
+    for preset in ["default", "bmc-sat", "explicit-state", "kinduction", "predicate"] {
+        let mut verifier = Verifier::new(config(preset, &[]));
+        verifier.config.slice = false;
+        let result = verify(&verifier, CHAINED, &CancelToken::new()).unwrap();
+        assert_eq!(letters(&result), "FFFT", "{preset}");
+        assert_eq!((result.searches.len(), result.searches[0].reached.len()), (1, 3), "{preset}");
+        if preset == "bmc-sat" {
+            let unrollings = result.searches[0].stages[0].statistics.get("Number of unrollings");
+            assert_eq!(unrollings.unwrap().to_string(), "2");
+        }
+    }
+}
+
+#[test]
+fn a_deterministic_execution_goes_on_after_a_violation() {
+    let text = CHAINED.replace("__VERIFIER_nondet_int()", "1");
+    assert_eq!(verdicts(&Verifier::new(config("execution", &[])), &text), "FFFT");
+}
+
+#[test]
+fn a_proof_up_to_an_unwinding_bound_is_bounded() {
+    let text = "void check(int x) { if (x < 0) reach_error(); }
+        int main(void) {
+          int n = __VERIFIER_nondet_int(), i = 0;
+          if (n > 5 && n < 3) reach_error();
+          while (i < n && i < 10) i++;
+          if (i > 10) reach_error();
+          check(i);
+        }";
+    let decide = |bound, faults: &[Fault]| {
+        let mut options = cfa::Options::default();
+        options.unwinding.default = Some(bound);
+        options.faults.insert(Fault::UnwindingBound);
+        let source = cfa::Source { name: "a.c".into(), text: format!("{HEADER}{text}") };
+        let program = Arc::new(cfa_c::load(&[source], &options).unwrap());
+        let faults = faults.iter().copied().collect();
+        let checks = Check::all(&program, &Property { faults, ..Property::default_errors() });
+        let verifier = Verifier::new(config("bmc-sat", &[]));
+        letters(&verifier.verify(&program, &checks, &CancelToken::new()).unwrap())
+    };
+    assert_eq!(decide(1, &[Fault::UnwindingBound]), "BTUB");
+    assert_eq!(decide(10, &[Fault::UnwindingBound]), "BTUB");
+    assert_eq!(decide(11, &[Fault::UnwindingBound]), "TTTT");
+    // Nothing shows that the bound suffices.
+    assert_eq!(decide(11, &[]), "BTB");
+}
+
+/// The standard signals for which the process has a handler, as a mask.
+#[cfg(target_os = "linux")]
+fn caught_signals() -> u64 {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap();
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap();
+    u64::from_str_radix(mask.trim(), 16).unwrap() & 0x7fff_ffff
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn stages_take_turns_without_a_signal_handler() {
+    // Execution and bounded model checking come first, and do not end on this program.
+    let text = "int main(void) {
+        unsigned i = 0, j = 0;
+        while (__VERIFIER_nondet_int()) { i++; j++; }
+        if (i != j) reach_error();
+    }";
+    let mut verifier = Verifier::new(config("default", &[]));
+    verifier.config.cores = 1;
+    let before = caught_signals();
+    assert_eq!(verdicts(&verifier, text), "T");
+    assert_eq!((caught_signals(), before >> (libc::SIGURG - 1) & 1), (before, 0));
 }
 
 #[test]

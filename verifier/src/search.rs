@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Decides checks in groups, each by a portfolio on a slice of the program.
+//!
+//! All checks are first searched jointly, and the search goes on after a violation. The rest of a
+//! group whose search is inconclusive in its share of the time is bisected (compare Apel, Beyer,
+//! Mordan, Mutilin, Stahlbauer, 2016). Leaks start in a group of their own, and limitations get one
+//! as soon as a search is inconclusive.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use cfa::{Category, Program, Slice};
+use cpa_core::{Check, Cx, Outcome, Reason, Stop, Verdict};
+use itertools::Itertools;
+
+use crate::decisions::{Decisions, under_assumptions};
+use crate::features::features;
+use crate::portfolio::{Ending, Portfolio, Problem};
+use crate::resources::Meter;
+use crate::run::targets;
+use crate::schedule::Schedule;
+use crate::{Error, SearchReport, Until, Verifier};
+
+/// The least and the greatest time for the first search of one of several groups.
+const MIN_SHARE: Duration = Duration::from_millis(250);
+const FIRST_SHARE: Duration = Duration::from_secs(20);
+
+/// Checks that are searched jointly.
+#[derive(Default)]
+struct Group<'c> {
+    checks: Vec<&'c Check>,
+    /// The time in which their search has failed.
+    spent: Duration,
+}
+
+impl<'c> Group<'c> {
+    fn new(checks: Vec<&'c Check>) -> Self {
+        Self { checks, spent: Duration::ZERO }
+    }
+
+    /// Up to two non-empty groups.
+    fn split(checks: &[&'c Check], is_later: impl Fn(&Check) -> bool) -> VecDeque<Self> {
+        let (later, first): (Vec<_>, Vec<_>) = checks.iter().partition(|check| is_later(check));
+        [first, later].into_iter().filter(|checks| !checks.is_empty()).map(Self::new).collect()
+    }
+}
+
+pub(crate) fn is_limitation(check: &Check) -> bool {
+    check.kind.limitation().is_some()
+}
+
+/// The state of one call of [`Verifier::verify`].
+pub(crate) struct Run<'a> {
+    pub(crate) verifier: &'a Verifier,
+    pub(crate) schedule: Schedule,
+    pub(crate) meter: Arc<Meter>,
+    pub(crate) decisions: Decisions<'a>,
+    pub(crate) searches: Vec<SearchReport>,
+}
+
+impl Run<'_> {
+    /// Gives each check an outcome, unless the run is to stop at the first violation.
+    pub(crate) fn decide(
+        &mut self,
+        cx: &Cx,
+        program: &Arc<Program>,
+        checks: &[&Check],
+    ) -> Result<(), Error> {
+        if checks.is_empty() {
+            // An unsupported construct may still hide an error.
+            return self.search(cx, program, &mut Vec::new()).map(drop);
+        }
+        let decides_all = self.verifier.until == Until::AllDecided;
+        let mut open = Group::split(checks, |check| check.kind.category() == Some(Category::Leaks));
+        while let Some(Group { mut checks, spent }) = open.pop_front() {
+            let size = checks.len();
+            let shares = open.len() as u32 + 1 + u32::from(decides_all && size > 1);
+            let mut time = cx.remaining().map_or(Duration::MAX, |t| (t / shares).max(MIN_SHARE));
+            if shares > 1 {
+                time = time.min(FIRST_SHARE.max(spent.saturating_mul(4)));
+            }
+            if time <= spent {
+                continue;
+            }
+            let outcome = match cx.check() {
+                Err(stop) => Outcome::unknown(Reason::Stopped(stop)),
+                Ok(()) if shares > 1 => self.search(&cx.share(time), program, &mut checks)?,
+                Ok(()) => self.search(cx, program, &mut checks)?,
+            };
+            let outcomes = &self.decisions.outcomes;
+            let is_violated = |outcome: &Outcome| matches!(outcome.verdict(), Verdict::False(_));
+            if !decides_all && outcomes.values().any(is_violated) {
+                break;
+            }
+            if checks.is_empty() {
+                continue;
+            }
+            let Verdict::Unknown(reason) = outcome.verdict() else {
+                // Checks without targets are left, which an unsupported construct may affect.
+                open.push_front(Group::new(checks));
+                continue;
+            };
+            if cx.check().is_ok() && !checks.iter().map(|check| is_limitation(check)).all_equal() {
+                open.extend(Group::split(&checks, is_limitation));
+            } else if let Reason::Unsupported { .. } = reason {
+                // It affects every part of the group.
+            } else if cx.check().is_err() {
+                // An earlier reason says more than the limit.
+                checks.retain(|check| {
+                    let earlier = outcomes[&check.id].verdict();
+                    matches!(earlier, Verdict::Unknown(Reason::Skipped | Reason::Stopped(_)))
+                });
+            } else if decides_all && size > 1 {
+                let halves = checks.chunks(checks.len().div_ceil(2));
+                open.extend(halves.map(|half| Group::new(half.to_vec())));
+            } else if *reason == Reason::Stopped(Stop::Timeout) {
+                open.push_back(Group { checks: checks.clone(), spent: time });
+            }
+            self.decisions.report(&checks, &outcome);
+        }
+        Ok(())
+    }
+
+    /// Searches `checks` jointly, on a slice first, and removes those that are settled. An unknown
+    /// outcome is that of the rest.
+    fn search(
+        &mut self,
+        cx: &Cx,
+        program: &Arc<Program>,
+        checks: &mut Vec<&Check>,
+    ) -> Result<Outcome, Error> {
+        // Loop abstraction works on the unsliced program.
+        let slices_help = self.schedule.stages.iter().any(|stage| !stage.config.loop_abstraction);
+        let mut may_slice = slices_help;
+        loop {
+            let slice =
+                if may_slice { self.verifier.slice(program, &targets(checks)) } else { None };
+            match self.attempt(cx, program, slice.as_ref(), checks)? {
+                (outcome, Ending::Finished) => return Ok(outcome),
+                (_, Ending::SmallerSlice) => {
+                    self.log("The open checks have a smaller slice; restarting");
+                    may_slice = slices_help;
+                }
+                (_, Ending::Spurious) => {
+                    self.log("Counterexample not reproduced; restarting unsliced");
+                    may_slice = false;
+                }
+            }
+        }
+    }
+
+    /// Runs the portfolio on a slice or on the program itself, and removes the settled `checks`.
+    fn attempt(
+        &mut self,
+        cx: &Cx,
+        program: &Arc<Program>,
+        slice: Option<&Slice>,
+        checks: &mut Vec<&Check>,
+    ) -> Result<(Outcome, Ending), Error> {
+        let analysed = slice.map_or(program, |slice| &slice.program);
+        let problem = Problem::new(cx, program, analysed, checks, self.verifier.until);
+        let stages = self.schedule.applicable(&features(analysed));
+        let mut portfolio =
+            Portfolio::new(self.verifier, &self.meter, &mut self.decisions, problem, stages);
+        if let Some(Slice { branches, steps, .. }) = slice {
+            portfolio
+                .log(format!("The slice leaves out {branches} branches and {steps} other steps"));
+        }
+        let (mut report, ending) = portfolio.run(cx)?;
+        checks.retain(|check| !self.decisions.is_settled(check));
+        if self.verifier.until == Until::FirstViolation && !report.reached.is_empty() {
+            // One limitation suffices to explain an unknown verdict.
+            checks.retain(|check| !is_limitation(check));
+        }
+        if let Some(slice) = slice {
+            report.invariants = report.invariants.about(|node, var| slice.agrees(node, var));
+        }
+        let is_proof = *report.outcome.verdict() == Verdict::True && report.reached.is_empty();
+        if is_proof && report.invariants.locations().next().is_none() {
+            report.invariants = self.verifier.numerical_invariants(cx, program);
+        }
+        report.outcome = under_assumptions(program, report.outcome);
+        let outcome = report.outcome.clone();
+        self.searches.push(report);
+        Ok((outcome, ending))
+    }
+
+    fn log(&mut self, text: &str) {
+        let search = self.searches.last_mut().expect("an attempt has ended");
+        search.log.push((self.meter.start.elapsed(), text.into()));
+    }
+}
