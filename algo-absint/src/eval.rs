@@ -231,7 +231,8 @@ impl State<'_> {
                 .for_each(|side| at_most(side.0, 0)),
             _ => {}
         }
-        if let Some(divisor) = divisor.filter(|_| op != BinOp::Rem)
+        if op != BinOp::Rem
+            && let Some(divisor) = divisor
             && let Some(rest) = a.plus(-divisor, &result)
         {
             let rounds_down = op == BinOp::Shr || x.low >= 0;

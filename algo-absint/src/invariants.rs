@@ -39,12 +39,11 @@ impl State<'_> {
             let ratio =
                 b.terms().last().map_or(0, |&(symbol, factor)| a.coefficient(symbol) / factor);
             let factor = if ratio == 0 { 1 } else { ratio };
-            let Some(form) = a
-                .plus(-factor, b)
-                .filter(|_| factor.abs() < 1 << 16 && (x < y || factor.abs() > 1))
-            else {
+            // Each pair with a unit factor is taken in one order only.
+            if factor.abs() >= 1 << 16 || (x >= y && factor.abs() == 1) {
                 continue;
-            };
+            }
+            let Some(form) = a.plus(-factor, b) else { continue };
             let scale = exprs.constant(WIDE, factor.abs());
             let scaled = exprs.binary(BinOp::Mul, scale, y);
             let sum = exprs.binary(if factor < 0 { BinOp::Add } else { BinOp::Sub }, x, scaled);

@@ -13,6 +13,7 @@ use cpa_core::{Cx, Invariants, Stop};
 use fixedbitset::FixedBitSet;
 use numeric::Interval;
 
+use crate::linear::Linear;
 use crate::memory::{Cell, Contents};
 use crate::state::{Context, State};
 use crate::widening::LoopHead;
@@ -39,9 +40,12 @@ pub const PRECISIONS: [Precision; 5] = [
 
 /// The most states at a location after a join.
 const MAX_STATES: usize = 6;
+/// The limit on [`Precision::paths`] within a fixpoint iteration.
+const FIXPOINT_PATHS: usize = 4;
 /// The steps, beyond some for each edge, after which calls are analysed without their context. After
 /// twice as many the analysis gives up.
 const STEPS: u64 = 300_000;
+const STEPS_PER_EDGE: u64 = 20;
 /// The most unrolled iterations of a loop within the fixpoint iteration of another.
 const NESTED_UNROLLING: u32 = 9;
 /// Deeper calls are analysed without their context.
@@ -91,36 +95,20 @@ fn analyse(
     precision: Precision,
     exports: bool,
 ) -> Result<(Feasible, Invariants), Stop> {
-    let (
-        next_symbol,
-        pinned,
-        comparisons,
-        steps,
-        heads,
-        calls,
-        visited,
-        detached,
-        reentries,
-        effects,
-    ) = Default::default();
-    let context = &Context { program, next_symbol, pinned, comparisons };
-    let (dead, budget) = (
-        DeadVars::new(program),
-        STEPS + 2 * precision.unrolling_steps + 20 * program.edges.len() as u64,
-    );
+    let context = &Context::new(program);
     let mut analysis = Analysis {
         cx,
         context,
         precision,
-        dead,
-        steps,
-        budget,
-        heads,
-        calls,
-        visited,
-        detached,
-        reentries,
-        effects,
+        dead: DeadVars::new(program),
+        steps: 0,
+        budget: STEPS + 2 * precision.unrolling_steps + STEPS_PER_EDGE * program.edges.len() as u64,
+        heads: Vec::new(),
+        calls: Vec::new(),
+        visited: Vec::new(),
+        detached: BTreeSet::new(),
+        reentries: BTreeMap::new(),
+        effects: BTreeMap::new(),
         mod_ref: ModRef::new(program),
         exports,
         at_heads: Vec::new(),
@@ -183,10 +171,12 @@ impl<'c> Analysis<'c> {
     }
 
     fn merge(&self, states: Vec<State<'c>>) -> Vec<State<'c>> {
-        match self.context.pinned.get() {
-            _ if self.steps > self.budget / 2 => State::merge(states, 1, 1),
-            0 => State::merge(states, self.precision.paths, MAX_STATES),
-            _ => State::merge(states, self.precision.paths.min(4), MAX_STATES),
+        if self.steps > self.budget / 2 {
+            State::merge(states, 1, 1)
+        } else if self.context.is_in_fixpoint() {
+            State::merge(states, self.precision.paths.min(FIXPOINT_PATHS), MAX_STATES)
+        } else {
+            State::merge(states, self.precision.paths, MAX_STATES)
         }
     }
 
@@ -237,8 +227,9 @@ impl<'c> Analysis<'c> {
         states: Vec<State<'c>>,
     ) -> Result<(Vec<State<'c>>, Frontier<'c>), Stop> {
         let mut frontier = Frontier::new();
-        self.at_heads
-            .extend(states.iter().filter(|_| self.exports).map(|state| (it.head, state.clone())));
+        if self.exports {
+            self.at_heads.extend(states.iter().map(|state| (it.head, state.clone())));
+        }
         self.heads.push(it.head);
         self.step(it.head, states, &mut frontier)?;
         let mut exits = self.propagate(frontier, Some(it))?;
@@ -254,17 +245,14 @@ impl<'c> Analysis<'c> {
         frontier: &mut Frontier<'c>,
     ) -> Result<(), Stop> {
         let mut leave = |exits: Frontier<'c>| {
-            exits
-                .into_iter()
-                .for_each(|(key, states)| frontier.entry(key).or_default().extend(states))
+            for (key, states) in exits {
+                frontier.entry(key).or_default().extend(states);
+            }
         };
         let end = (self.steps + self.precision.unrolling_steps).min(self.budget / 2);
-        let unrolled = self.precision.unrolled.min(if self.context.pinned.get() > 0 {
-            NESTED_UNROLLING
-        } else {
-            u32::MAX
-        });
-        for _ in 0..unrolled {
+        let is_nested = self.context.is_in_fixpoint();
+        let limit = if is_nested { NESTED_UNROLLING } else { u32::MAX };
+        for _ in 0..self.precision.unrolled.min(limit) {
             if states.is_empty() || self.steps > end {
                 break;
             }
@@ -273,44 +261,51 @@ impl<'c> Analysis<'c> {
             states = self.merge(arrivals);
         }
         // The cost of nested fixpoints multiplies.
-        let (keep, most) = if self.context.pinned.get() > 0 {
-            (1, 2)
-        } else {
-            (self.precision.paths.min(4), MAX_STATES)
-        };
+        let (keep, most) =
+            if is_nested { (1, 2) } else { (self.precision.paths.min(FIXPOINT_PATHS), MAX_STATES) };
         for state in State::merge(states, keep, most) {
             leave(self.fixpoint(state, |this, states| this.iteration(it, states))?);
         }
         Ok(())
     }
 
-    /// The result of `iteration` from an inductive state. An iteration also returns the states from
-    /// which the next one starts.
+    /// Repeats `iteration` with widening until the state at the head is inductive, then narrows once.
+    /// `iteration` returns the states that are back at the head, and a result; the last is returned.
     fn fixpoint<T>(
         &mut self,
         entry: State<'c>,
         iteration: impl Fn(&mut Self, Vec<State<'c>>) -> Result<(Vec<State<'c>>, T), Stop>,
     ) -> Result<T, Stop> {
-        let (context, mark, mut head) = (self.context, self.visited.len(), LoopHead::new(entry));
-        let (pinned, mut outer) = (context.pinned.get(), context.comparisons.take());
-        let (exported, mut is_final) = (self.at_heads.len(), false);
-        loop {
-            self.visited.truncate(mark);
+        let context = self.context;
+        let mut head = LoopHead::new(entry);
+        let (visited, exported) = (self.visited.len(), self.at_heads.len());
+        let outer_pinned = context.pinned.get();
+        let mut outer_comparisons = context.comparisons.take();
+        let mut is_narrowed = false;
+        let result = loop {
+            // Only the last iteration counts.
+            self.visited.truncate(visited);
             self.at_heads.truncate(exported);
             context.pinned.set(context.fresh() + 1);
-            let (arrivals, exits) = iteration(self, vec![head.state.clone()])?;
+            let (arrivals, result) = iteration(self, vec![head.state.clone()])?;
             let comparisons = context.comparisons.take();
-            outer.extend(comparisons.iter().filter(|form| form.is_older(pinned)).cloned());
-            if is_final || head.update(State::merge(arrivals, MAX_STATES, MAX_STATES), &comparisons)
-            {
-                if is_final || !head.narrow() {
-                    context.pinned.set(pinned);
-                    context.comparisons.replace(outer);
-                    return Ok(exits);
-                }
-                is_final = true;
+            let is_outer = |form: &&Linear| form.is_older(outer_pinned);
+            outer_comparisons.extend(comparisons.iter().filter(is_outer).cloned());
+            if is_narrowed {
+                break result;
             }
-        }
+            let arrivals = State::merge(arrivals, MAX_STATES, MAX_STATES);
+            let is_inductive = head.update(arrivals, &comparisons);
+            if is_inductive {
+                is_narrowed = head.narrow();
+                if !is_narrowed {
+                    break result;
+                }
+            }
+        };
+        context.pinned.set(outer_pinned);
+        context.comparisons.replace(outer_comparisons);
+        Ok(result)
     }
 
     /// Takes the edges that leave a location.
@@ -395,7 +390,9 @@ impl<'c> Analysis<'c> {
                 self.effects.entry(callee).or_insert_with(|| self.mod_ref.of_calls([callee]));
             for state in &mut states {
                 state.forget_written(effects);
-                result.into_iter().for_each(|result| state.havoc(result));
+                if let Some(result) = result {
+                    state.havoc(result);
+                }
             }
             return Ok(states);
         }
@@ -469,7 +466,10 @@ fn execute<'c>(mut state: State<'c>, op: &Op) -> Option<State<'c>> {
             let base = state.allocate(&size).ok()?;
             state.vars.insert(var, base);
         }
-        Op::Unsupported { .. } => (state.vars, state.memory) = Default::default(),
+        Op::Unsupported { .. } => {
+            state.vars.clear();
+            state.memory.clear();
+        }
         Op::Skip | Op::Free { .. } => {}
         Op::Assume { .. } | Op::Assign { .. } | Op::Call { .. } => {
             unreachable!("handled by `step`")

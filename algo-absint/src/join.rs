@@ -66,8 +66,13 @@ impl<'c> State<'c> {
     /// An upper bound of two states.
     pub(crate) fn join(self, other: Self, first_own: Symbol) -> Self {
         let mut result = State::top(self.context);
-        let (instances, rows, templates) = Default::default();
-        let mut join = Join { sides: [self, other], first_own, instances, rows, templates };
+        let mut join = Join {
+            sides: [self, other],
+            first_own,
+            instances: Default::default(),
+            rows: Vec::new(),
+            templates: BTreeSet::new(),
+        };
         let [ours, theirs] = [0, 1].map(|side| std::mem::take(&mut join.sides[side].vars));
         let joined = |(var, value)| Some((var, join.generalise(value, theirs.get(&var)?)?));
         result.vars = ours.into_iter().filter_map(joined).collect();

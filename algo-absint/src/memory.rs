@@ -63,10 +63,9 @@ impl Contents {
             return Some(cell.value.clone());
         }
         let at = address.offset();
-        let fixed = self
-            .constants
-            .range(at - MAX_BYTES..at + bytes(ty))
-            .filter(|_| address.terms().is_empty());
+        let absolute =
+            if address.terms().is_empty() { at - MAX_BYTES..at + bytes(ty) } else { 0..0 };
+        let fixed = self.constants.range(absolute);
         let relative = self.cells.iter().filter(|cell| cell.address.terms() == address.terms());
         let relative = relative
             .filter_map(|cell| Some((cell.address.offset(), (cell.ty, cell.value.as_constant()?))));
@@ -214,7 +213,8 @@ impl State<'_> {
         // The last element matters most, as the terminator of a string.
         let first =
             (0..most.min(sizes.low / bytes(ty))).map(|index| address.shifted(index * bytes(ty)));
-        let last = address.plus(1, &size.shifted(-1)).filter(|_| ty.bits == 8 && sizes.low > 0);
+        let last =
+            if ty.bits == 8 && sizes.low > 0 { address.plus(1, &size.shifted(-1)) } else { None };
         for address in first.chain(last) {
             contents.insert(Cell { address, ty, value: Linear::constant(0) });
         }

@@ -8,6 +8,9 @@ use crate::constraints::Infeasible;
 use crate::linear::Linear;
 use crate::state::State;
 
+/// The greatest difference between two factors from which their products are related.
+const MAX_GAP: i128 = 16;
+
 impl State<'_> {
     /// The named products that do not wrap around: their factors and their value.
     fn products(&self) -> Vec<([Linear; 2], Linear)> {
@@ -30,9 +33,11 @@ impl State<'_> {
                 if shared == same && self.constraints.entails(shared, Interval::NATURAL) {
                     let Interval { low, high } = self.constraints.bounds(&theirs.minus(ours));
                     for (gap, side) in [(low, Interval::NATURAL), (high, -Interval::NATURAL)] {
-                        let fact =
-                            other.minus(product).plus(-gap, shared).filter(|_| gap.abs() <= 16);
-                        fact.iter().for_each(|fact| self.learn(fact, side));
+                        if let Some(fact) = other.minus(product).plus(-gap, shared)
+                            && gap.abs() <= MAX_GAP
+                        {
+                            self.learn(&fact, side);
+                        }
                     }
                 }
             }
@@ -54,9 +59,9 @@ impl State<'_> {
                 } else {
                     most.checked_div(self.constraints.interval(other).abs().low)
                 };
-                bound.map_or(Ok(()), |bound| {
-                    self.constraints.restrict(factor, Interval::new(-bound, bound))
-                })?;
+                if let Some(bound) = bound {
+                    self.constraints.restrict(factor, Interval::new(-bound, bound))?;
+                }
             }
         }
         Ok(())

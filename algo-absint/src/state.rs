@@ -27,7 +27,21 @@ pub(crate) struct Context<'p> {
     pub(crate) comparisons: RefCell<BTreeSet<Linear>>,
 }
 
-impl Context<'_> {
+impl<'p> Context<'p> {
+    pub(crate) fn new(program: &'p Program) -> Self {
+        Self {
+            program,
+            next_symbol: Cell::new(0),
+            pinned: Cell::new(0),
+            comparisons: RefCell::default(),
+        }
+    }
+
+    /// Whether the fixpoint iteration of a loop or a recursion is under way.
+    pub(crate) fn is_in_fixpoint(&self) -> bool {
+        self.pinned.get() > 0
+    }
+
     pub(crate) fn fresh(&self) -> Symbol {
         self.next_symbol.replace(self.next_symbol.get() + 1)
     }
@@ -66,21 +80,27 @@ pub(crate) struct State<'c> {
 
 impl<'c> State<'c> {
     pub(crate) fn top(context: &'c Context<'c>) -> Self {
-        let (vars, memory, constraints, objects, operations, collected) = Default::default();
-        Self { context, vars, memory, constraints, objects, operations, collected }
+        Self {
+            context,
+            vars: BTreeMap::new(),
+            memory: BTreeMap::new(),
+            constraints: Constraints::default(),
+            objects: BTreeMap::new(),
+            operations: IndexMap::new(),
+            collected: 0,
+        }
     }
 
     /// Any value of an interval.
     pub(crate) fn unknown(&mut self, range: Interval) -> Linear {
-        range
-            .as_constant()
-            .filter(|value| value.abs() < 1 << 100)
-            .map(Linear::constant)
-            .unwrap_or_else(|| {
-                let symbol = self.context.fresh();
-                self.constraints.symbols.insert(symbol, range);
-                Linear::symbol(symbol)
-            })
+        if let Some(value) = range.as_constant()
+            && value.abs() < 1 << 100
+        {
+            return Linear::constant(value);
+        }
+        let symbol = self.context.fresh();
+        self.constraints.symbols.insert(symbol, range);
+        Linear::symbol(symbol)
     }
 
     pub(crate) fn havoc(&mut self, var: VarId) {
@@ -149,15 +169,12 @@ impl<'c> State<'c> {
         }
         self.objects.retain(|object, _| live.contains(object));
         live.extend(self.objects.values().flat_map(Linear::symbols));
-        // Neighbours may link two live symbols.
-        let linked = self
-            .constraints
-            .relations
-            .keys()
-            .filter(|form| form.symbols().any(|s| live.contains(&s)));
-        let linked = Vec::from_iter(linked.flat_map(Linear::symbols));
-        let surplus = self.constraints.relations.len() > MAX_FACTS;
-        live.extend(linked.into_iter().filter(|_| !surplus));
+        // A dead symbol that is related to a live one may link it to another.
+        let relations = &self.constraints.relations;
+        if relations.len() <= MAX_FACTS {
+            let linked = relations.keys().filter(|form| form.symbols().any(|s| live.contains(&s)));
+            live.extend(Vec::from_iter(linked.flat_map(Linear::symbols)));
+        }
         self.retain(|symbol| live.contains(&symbol));
         while self.constraints.relations.len() > 2 * MAX_FACTS {
             self.constraints.relations.pop_first();

@@ -77,7 +77,12 @@ impl<'c> LoopHead<'c> {
             return false;
         }
         let strengthened = self.add_templates(comparisons);
-        !(strengthened || self.widen_summaries() | self.widen())
+        if strengthened {
+            return false;
+        }
+        let summaries_changed = self.widen_summaries();
+        let bounds_changed = self.widen();
+        !summaries_changed && !bounds_changed
     }
 
     fn values(&self) -> impl Iterator<Item = (&Linear, IntTy)> {
@@ -109,10 +114,9 @@ impl<'c> LoopHead<'c> {
         let mut equations = Vec::new();
         for (var, value) in &self.state.vars {
             let theirs = other.vars.get(var)?;
-            equations.extend(
-                (value != theirs || !value.is_older(self.first_own))
-                    .then(|| (value, theirs.clone())),
-            );
+            if value != theirs || !value.is_older(self.first_own) {
+                equations.push((value, theirs.clone()));
+            }
         }
         for (&region, ours) in &self.state.memory {
             let theirs = Rc::clone(&other.memory.get(&region)?.constants);
@@ -121,7 +125,9 @@ impl<'c> LoopHead<'c> {
                     ours.constants.iter().filter(|(at, cell)| theirs.get(at) != Some(cell))
                 {
                     let found = other.peek(region, &Linear::constant(at), ty)?.as_constant()?;
-                    (ty.wrap(found) == ty.wrap(value)).then_some(())?;
+                    if ty.wrap(found) != ty.wrap(value) {
+                        return None;
+                    }
                 }
             }
             for cell in &ours.cells {
@@ -169,12 +175,11 @@ impl<'c> LoopHead<'c> {
     /// Records thresholds, and bounds new templates optimistically by the thresholds around their
     /// values on entry. Returns whether that has strengthened the candidate.
     fn add_templates(&mut self, comparisons: &BTreeSet<Linear>) -> bool {
-        let own = self.own_symbols();
-        let pairs = own
-            .iter()
-            .filter(|_| own.len() <= MAX_PAIRED)
-            .tuple_combinations()
-            .map(|(a, b)| a.minus(b));
+        let mut paired = self.own_symbols();
+        if paired.len() > MAX_PAIRED {
+            paired.clear();
+        }
+        let pairs = paired.iter().tuple_combinations().map(|(a, b)| a.minus(b));
         let mut new = Vec::new();
         for form in
             comparisons.iter().cloned().chain(pairs).filter(|form| !form.is_older(self.first_own))
@@ -202,7 +207,10 @@ impl<'c> LoopHead<'c> {
                 root + step,
             ]);
         }
-        let Some(entry) = new.first().and_then(|_| self.entry_instance()) else { return false };
+        if new.is_empty() {
+            return false;
+        }
+        let Some(entry) = self.entry_instance() else { return false };
         let mut strengthened = false;
         for template in new {
             let range = bounds(&template, &entry);
@@ -234,14 +242,14 @@ impl<'c> LoopHead<'c> {
         let (last, unit) = template.terms()[template.terms().len() - 1];
         self.values().fold(Interval::TOP, |limits, (value, ty)| {
             let factor = value.coefficient(last) / unit;
-            match value.plus(-factor, template).filter(|rest| {
-                factor != 0 && (template.terms().len() == 1 || rest.terms().is_empty())
-            }) {
-                Some(rest) => limits.meet(preimage(
-                    Interval::of_type(ty) - self.state.constraints.interval(&rest),
-                    factor,
-                )),
-                None => limits,
+            match value.plus(-factor, template) {
+                Some(rest)
+                    if factor != 0 && (template.terms().len() == 1 || rest.terms().is_empty()) =>
+                {
+                    let room = Interval::of_type(ty) - self.state.constraints.interval(&rest);
+                    limits.meet(preimage(room, factor))
+                }
+                _ => limits,
             }
         })
     }
@@ -259,17 +267,18 @@ impl<'c> LoopHead<'c> {
                 )
             });
             if new != old {
-                let thresholds =
-                    self.thresholds.get(&template).filter(|_| self.iterations <= LAST_THRESHOLDS);
                 let limits = if self.iterations <= LAST_JOIN {
                     self.limits(&template)
                 } else {
                     Interval::TOP
                 };
-                let thresholds =
-                    thresholds.into_iter().flatten().copied().chain([limits.low, 0, limits.high]);
+                let mut thresholds = vec![limits.low, 0, limits.high];
+                if self.iterations <= LAST_THRESHOLDS {
+                    thresholds.extend(self.thresholds.get(&template).into_iter().flatten());
+                }
+                thresholds.sort_unstable();
                 *self.state.constraints.slot(&template) =
-                    old.widen(new, thresholds.sorted().as_slice(), Interval::TOP);
+                    old.widen(new, &thresholds, Interval::TOP);
                 changed = true;
             }
         }
@@ -285,7 +294,8 @@ impl<'c> LoopHead<'c> {
                 Some(all.join(state.memory.get(region)?.summary?))
             });
             if new != Some(old) {
-                Rc::make_mut(contents).summary = new.filter(|_| self.iterations <= LAST_TEMPLATES);
+                Rc::make_mut(contents).summary =
+                    if self.iterations <= LAST_TEMPLATES { new } else { None };
                 changed = true;
             }
         }

@@ -203,8 +203,10 @@ impl Bam {
     /// step, so that is the step which is requeued when they are removed.
     fn call(&self, step: Step, location: cfa::NodeId) -> Option<(BlockId, EdgeId)> {
         let (Step::Enter(edge) | Step::Leave(edge)) = step else { return None };
-        let here = self.program.edge(edge).src == location;
-        self.blocks.of_call(&self.program, edge).filter(|_| here).map(|block| (block, edge))
+        if self.program.edge(edge).src != location {
+            return None;
+        }
+        self.blocks.of_call(&self.program, edge).map(|block| (block, edge))
     }
 
     /// Looks up the block that starts at a node and applies its current summary.

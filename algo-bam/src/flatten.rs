@@ -86,7 +86,10 @@ impl Bam {
             }
             let graph = self.store.get(id);
             for (&node, uses) in &graph.uses {
-                for used in uses.iter().filter(|_| graph.arg().is_alive(node)) {
+                if !graph.arg().is_alive(node) {
+                    continue;
+                }
+                for used in uses {
                     if seen.insert(used.inner) {
                         let (entry, precision) = (used.entry.clone(), used.precision.clone());
                         let link = ExitLink { inner: used.inner, exit: node, entry, precision };

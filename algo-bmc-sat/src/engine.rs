@@ -37,7 +37,7 @@ pub(crate) struct Bounds {
 }
 
 impl Bounds {
-    /// The weight of an iteration that may leave its loop; others weigh the words that they create.
+    /// The weight of an iteration that may leave its loop; see [`crate::loops`].
     pub(crate) const ITERATION: u64 = 1 << 10;
     /// Greater bounds are not raised again.
     const MAX: u64 = 512 * Self::ITERATION;

@@ -135,9 +135,9 @@ impl Executor<'_> {
             is_constant &= self.circuit.value(word).is_some();
             self.program.var(var).ty.wrap(self.circuit.facts(word).low.into())
         });
-        match value.ok().filter(|_| is_constant) {
-            Some(value) => self.circuit.constant(value as u64, exprs.ty(id).bits),
-            None => {
+        match value {
+            Ok(value) if is_constant => self.circuit.constant(value as u64, exprs.ty(id).bits),
+            _ => {
                 self.unrolling.is_approximate = true;
                 self.fresh(exprs.ty(id).bits)
             }

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Unrolls a loop for as long as an iteration is feasible and within its bound.
+//!
+//! A bound limits the total *weight* of the iterations, not their number. An iteration that may leave
+//! the loop weighs [`Bounds::ITERATION`]. One that cannot, or that scans a small object, weighs only
+//! the circuit nodes (words) that it adds, so loops over constants and short strings unroll fully.
 
 use std::rc::Rc;
 
@@ -14,12 +18,12 @@ use crate::executor::{Executor, Frontier};
 use crate::pointers::Object;
 use crate::state::State;
 
-/// The greatest extent of an object that a loop may scan without regard to its bound.
+/// The size in bytes up to which the traversal of an object counts as a scan.
 const SMALL_OBJECT: u64 = 512;
-/// The words of such an iteration count this many times less towards the bound.
+/// The weight of a scanning iteration is the number of its new words, divided by this.
 const SCAN_DISCOUNT: u64 = 4;
 /// A loop that reads inputs in more iterations than this probably has no bound.
-const MAX_REACTIVE: u32 = 3;
+const MAX_INPUT_ITERATIONS: u32 = 3;
 
 /// Detects iterations that *scan*: they access a cell of a small object that is older than their loop
 /// and that the loop has not accessed yet. A loop has finitely many of them.
@@ -97,13 +101,17 @@ struct Waitlist {
 impl Waitlist {
     /// Removes the states of the next iteration.
     fn pop(&mut self, executor: &mut Executor) -> Vec<State> {
-        let progress =
-            self.states.iter().filter(|_| self.is_ordered).map(|state| executor.progress(state));
-        let progress = Vec::from_iter(progress);
-        let least = progress.iter().min().copied();
-        self.is_ordered = std::mem::replace(&mut self.reached, least) < least;
-        let mut progress = progress.into_iter();
-        self.states.extract_if(.., |_| !self.is_ordered || progress.next() == least).collect()
+        if self.is_ordered {
+            let progress = Vec::from_iter(self.states.iter().map(|state| executor.progress(state)));
+            let least = progress.iter().min().copied();
+            self.is_ordered = self.reached < least;
+            self.reached = least;
+            if self.is_ordered {
+                let mut progress = progress.into_iter();
+                return self.states.extract_if(.., |_| progress.next() == least).collect();
+            }
+        }
+        std::mem::take(&mut self.states)
     }
 }
 
@@ -116,30 +124,35 @@ impl Executor<'_> {
         outer: &mut Frontier,
     ) -> Result<(), Stop> {
         let recognise = || {
-            let has_goal = it.body.iter().any(|node| self.goals.contains(node));
-            BlockLoop::recognise(self.program, self.dead, it).filter(|_| !has_goal).map(Rc::new)
+            if it.body.iter().any(|node| self.goals.contains(node)) {
+                return None;
+            }
+            BlockLoop::recognise(self.program, self.dead, it).map(Rc::new)
         };
         if let Some(block) = self.block_loops.entry(it.head).or_insert_with(recognise).clone() {
             states.iter_mut().for_each(|state| self.transfer_block(&block, state));
         }
         self.heads.push(it.head);
         let mut waiting = Waitlist { states, reached: None, is_ordered: self.breadth > 1 };
-        let (entered, mut weight, mut reactive, mut is_due) = (self.scans.clock, 0, 0, false);
+        let entered = self.scans.clock;
+        let mut weight = 0;
+        let mut input_iterations = 0;
+        let mut needs_query = false;
         while !waiting.states.is_empty() {
             let states = waiting.pop(self);
-            if is_due && !self.may_iterate(it.head, weight, &states) {
+            if needs_query && !self.may_iterate(it.head, weight, &states) {
                 continue;
             }
             let iteration = self.iterate(it, entered, states, outer)?;
             weight += iteration.weight();
-            reactive += u32::from(iteration.reads_inputs && !iteration.scans);
-            if reactive > MAX_REACTIVE {
+            input_iterations += u32::from(iteration.reads_inputs && !iteration.scans);
+            if input_iterations > MAX_INPUT_ITERATIONS {
                 self.mark_unbounded(it.head);
             }
             // An iteration that no path can leave needs no query.
             let may_skip =
                 iteration.scans && self.scans.may_skip_query(it.head, self.circuit.size());
-            is_due = iteration.may_exit && !may_skip || weight > self.bounds.get(it.head);
+            needs_query = (iteration.may_exit && !may_skip) || weight > self.bounds.get(it.head);
             waiting.states.extend(iteration.arrivals);
             waiting.states = self.merge_similar(waiting.states, self.breadth);
         }
@@ -153,7 +166,9 @@ impl Executor<'_> {
         let any = paths.fold(Word::FALSE, |any, path| self.circuit.or(any, path));
         self.scans.queried = self.circuit.size();
         let may_repeat = self.may_repeat(head, weight, any);
-        self.scans.refuted.extend((!may_repeat).then_some(head));
+        if !may_repeat {
+            self.scans.refuted.insert(head);
+        }
         may_repeat
     }
 
@@ -182,7 +197,9 @@ impl Executor<'_> {
             words: (self.circuit.size() - words) as u64,
         };
         self.scans.earliest = self.scans.earliest.min(earlier);
-        exits.into_iter().for_each(|(key, states)| outer.entry(key).or_default().extend(states));
+        for (key, states) in exits {
+            outer.entry(key).or_default().extend(states);
+        }
         Ok(iteration)
     }
 

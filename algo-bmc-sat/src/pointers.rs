@@ -122,12 +122,15 @@ impl Executor<'_> {
         }
     }
 
-    /// When the object of an address must be found by comparisons. Arithmetic on integers may lead
-    /// from one object into another; at first, it is only a proof obligation that it does not.
+    /// The condition under which the object of an address must be found by comparisons. Unchecked
+    /// arithmetic may lead from one object into another; until that is shown to happen, such a path
+    /// ends with [`End::OutOfObject`].
     fn opaque_condition(&mut self, state: &State, targets: &Targets) -> Word {
+        if self.accesses_are_checked {
+            return targets.opaque;
+        }
         let mut escapes = Word::FALSE;
-        for (base, &(cond, offset)) in targets.objects.iter().filter(|_| !self.accesses_are_checked)
-        {
+        for (base, &(cond, offset)) in &targets.objects {
             let inside = self.circuit.apply_constant(Op::Ult, offset, self.objects[base].extent);
             let outside = self.circuit.ite(inside, Word::FALSE, cond);
             escapes = self.circuit.or(escapes, outside);
@@ -169,10 +172,11 @@ impl Executor<'_> {
                 .map(|object| object.addr)
                 .filter(|base| is_any || is_listed(base));
             objects.clear();
-            for base in Vec::from_iter(fixed)
-                .into_iter()
-                .chain(state.allocated.iter().copied().filter(|_| data.others))
-            {
+            let mut bases = Vec::from_iter(fixed);
+            if data.others {
+                bases.extend(state.allocated.iter().copied());
+            }
+            for base in bases {
                 let plain = self.circuit.apply_constant(Op::Sub, address, base);
                 let extent = self.objects[&base].extent;
                 let inside = self.circuit.apply_constant(Op::Ult, plain, extent);
@@ -220,7 +224,9 @@ impl Executor<'_> {
             _ => {
                 let garbage = self.fresh(width);
                 // Only pointers from the environment lead outside of all objects.
-                self.indeterminate.extend((region.index() != 0).then_some(garbage));
+                if region.index() != 0 {
+                    self.indeterminate.insert(garbage);
+                }
                 garbage
             }
         };

@@ -211,7 +211,7 @@ impl Unrolling {
         let arg = self.arg();
         let heads = self.frontier.iter().flat_map(|&id| {
             let counters = arg.state(id).get(self.bound);
-            let visited = Some(arg.location(id)).filter(|_| self.counting == Counting::Visits);
+            let visited = (self.counting == Counting::Visits).then(|| arg.location(id));
             counters.loops_at_bound(self.k).chain(visited).collect::<Vec<_>>()
         });
         heads.collect()

@@ -173,7 +173,9 @@ impl Session {
         }
         let statistics = self.statistics(program, search, setup);
         summary.statistics = statistics.iter().map(|(k, v)| (k.into(), v.to_string())).collect();
-        summary.found_by = search.found_by.clone().filter(|_| config.is_portfolio());
+        if config.is_portfolio() {
+            summary.found_by = search.found_by.clone();
+        }
         summary.dump = results.dump(&summary).lines().map(String::from).collect();
         if let Some(path) = &args.report {
             results.report(path, &summary, config)?;

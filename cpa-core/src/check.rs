@@ -109,14 +109,16 @@ impl Check {
                 Vec::from_iter(guard.node),
             );
         }
-        for edge in program.edges.iter().filter(|_| program.checks_run_time_errors()) {
-            if let Op::Unsupported { construct } = &edge.op {
-                add(
-                    CheckKind::Unsupported(construct.clone()),
-                    edge.span,
-                    Some(edge.src),
-                    vec![edge.src],
-                );
+        if program.checks_run_time_errors() {
+            for edge in &program.edges {
+                if let Op::Unsupported { construct } = &edge.op {
+                    add(
+                        CheckKind::Unsupported(construct.clone()),
+                        edge.span,
+                        Some(edge.src),
+                        vec![edge.src],
+                    );
+                }
             }
         }
         let check = |(id, ((file, start, end, kind), [targets, tests])): (_, (_, [_; 2]))| Check {

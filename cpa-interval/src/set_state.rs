@@ -84,7 +84,8 @@ impl SetState {
         match expr.kind {
             ExprKind::Var(var) => Some(var),
             ExprKind::Cast(arg) => {
-                self.as_var(program, arg).filter(|_| self.eval(program, arg).hull().fits(expr.ty))
+                let var = self.as_var(program, arg)?;
+                self.eval(program, arg).hull().fits(expr.ty).then_some(var)
             }
             _ => None,
         }

@@ -222,7 +222,7 @@ impl IntervalState {
             .collect();
         let joined = |old: Value, new: Value, format: Option<FloatTy>, ty| {
             let is_number = format.is_some() || matches!(old.interval, ValueInterval::Float(_));
-            let own = known.get(&old.number).copied().filter(|_| is_number);
+            let own = if is_number { known.get(&old.number).copied() } else { None };
             match (own, old.interval.join(new.interval, format.or(own))) {
                 (Some(ty), both) if divergent.contains(&old.number) => {
                     ValueInterval::Float(FloatInterval {

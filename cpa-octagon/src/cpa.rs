@@ -111,7 +111,10 @@ impl Cpa for OctagonCpa {
     }
 
     fn fingerprint(&self, state: &OctagonState) -> Option<Fingerprint> {
-        let content = self.project(state, state).filter(|_| !self.merges())?;
+        if self.merges() {
+            return None;
+        }
+        let content = self.project(state, state)?;
         Some(Fingerprint { shape: state.constants.shape(), content })
     }
 

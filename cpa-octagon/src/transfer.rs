@@ -279,7 +279,9 @@ impl Transfer {
         if form == Interval::of_type(data.ty).into() {
             return state.forget(&|other| other == var);
         }
-        if let Some(value) = form.as_constant().filter(|_| tracked.is_some()) {
+        if let Some(value) = form.as_constant()
+            && tracked.is_some()
+        {
             state.forget(&|other| other == var);
             return state.constants.insert(Lvalue::Var(var), value);
         }

@@ -202,7 +202,7 @@ impl BlockPredicates {
                 continue;
             }
             let renamed = manager.terms.substitute(atom, &mut |terms, symbol, _| {
-                result.filter(|_| Some(symbol) == ret).map(|result| terms.var(result, 0))
+                if Some(symbol) == ret { Some(terms.var(result?, 0)) } else { None }
             });
             found.push(manager.predicates.intern(renamed));
         }

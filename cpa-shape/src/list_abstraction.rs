@@ -275,7 +275,7 @@ impl<'a> Folding<'a> {
         if one.size != other.size {
             return None;
         }
-        let site = one.site.filter(|_| one.site == other.site);
+        let site = if one.site == other.site { one.site } else { None };
         let mut segment = Object { kind: ObjectKind::Segment(link), ..Object::new(one.size, site) };
         let mut parts = NestedJoin::new(self, numbers, ids);
         let value_sets: BTreeMap<u64, u64> = one

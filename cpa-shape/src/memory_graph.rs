@@ -109,15 +109,14 @@ pub(crate) struct Object {
 
 impl Object {
     pub(crate) fn new(size: u64, site: Option<EdgeId>) -> Self {
-        let (cells, value_sets, zeros) = Default::default();
         Self {
             kind: ObjectKind::Single,
             size,
             site,
             owner: None,
-            cells,
-            value_sets,
-            zeros,
+            cells: Default::default(),
+            value_sets: Default::default(),
+            zeros: Default::default(),
             language: None,
         }
     }

@@ -92,8 +92,14 @@ impl<'a> NestedJoin<'a> {
         numbers: DataTolerance,
         neighbours: [ObjectId; 2],
     ) -> Self {
-        let (pairs, parts) = Default::default();
-        Self { folding, numbers, pairs, taken: neighbours.into(), neighbours, parts }
+        Self {
+            folding,
+            numbers,
+            pairs: Default::default(),
+            taken: neighbours.into(),
+            neighbours,
+            parts: Default::default(),
+        }
     }
 
     /// Joins two pointers to private sub-heaps of the same shape. Rolls back on failure.

@@ -291,7 +291,8 @@ impl Transfer {
     ) -> Result<Option<Place>, Stop> {
         let addr = self.eval(graph).value(addr);
         let (program, op) = (&self.program, &self.program.edge(edge).op);
-        let place = match op.accessed().filter(|_| program.is_shadow(op)) {
+        let shadow = if program.is_shadow(op) { op.accessed() } else { None };
+        let place = match shadow {
             Some(region) if op.written().is_some() => {
                 shadow_place(program, graph, addr, region).or(Ok(None))
             }

@@ -204,7 +204,7 @@ impl ValueState {
             lvalues.overlapping(slot).iter().copied().filter(|&other| self.knows(other)).collect();
         self.split(lvalues, &overlapping, cell.addr, cell.end(), tracked);
         self.cut_zeros(cell.region, cell.addr, cell.end());
-        self.put(slot, value.filter(|_| tracked.contains(slot)));
+        self.put(slot, if tracked.contains(slot) { value } else { None });
     }
 
     /// Invalidates the bytes `start..end` of a region.

@@ -224,7 +224,7 @@ impl ValueTransfer {
     }
 
     fn set(&self, state: &mut ValueState, var: VarId, value: Option<i128>, tracked: Tracked<'_>) {
-        let value = value.filter(|_| tracked.contains(var_slot(var)));
+        let value = if tracked.contains(var_slot(var)) { value } else { None };
         state.put(var_slot(var), value.map(|value| bits(value, self.ty(var))));
     }
 
@@ -311,11 +311,8 @@ impl ValueTransfer {
             Op::Alloc { var, size, .. } => {
                 let here = state.get(self.heap());
                 self.set(next, *var, here.map(i128::from), tracked);
-                let tracked = tracked.contains(self.heap());
-                next.put(
-                    self.heap(),
-                    here.filter(|_| tracked).and_then(|here| self.object_end(state, here, *size)),
-                );
+                let here = if tracked.contains(self.heap()) { here } else { None };
+                next.put(self.heap(), here.and_then(|here| self.object_end(state, here, *size)));
             }
             Op::Load { var, addr, region } => {
                 let ty = self.ty(*var);

@@ -65,7 +65,10 @@ impl<'s> Walk<'s> {
     /// Follows a call with the given values, which may mention the parameters of the caller.
     fn call(&mut self, callee: FuncId, values: &[ExprId], outer: &Arguments) -> Option<()> {
         let func = self.site.program.func(callee);
-        let body = func.body.as_ref().filter(|_| callee != self.site.statement.func)?;
+        if callee == self.site.statement.func {
+            return None;
+        }
+        let body = func.body.as_ref()?;
         let values = values.iter().map(|value| self.substitute(*value, outer));
         let args = func.params.iter().copied().zip(values).collect();
         self.follow(body.entry, Some(body.exit), &args)

@@ -14,7 +14,11 @@ impl<'p> Site<'p> {
             (self.program.loop_sites.variables.iter())
                 .filter(|global| global.file == span.file && global.declared < span.start)
                 .find_map(|global| {
-                    select(&global.variable).filter(|_| !self.shadows(&global.variable.name))
+                    if self.shadows(&global.variable.name) {
+                        None
+                    } else {
+                        select(&global.variable)
+                    }
                 })
         })
     }

@@ -319,7 +319,9 @@ fn observation(
         (SiteKind::Call { callee: Some(callee), .. }, _) if waypoint.action == Action::Follow => {
             // An input may have any value, so it is given the required one rather than searched for.
             // The test keeps both zeros of a floating-point type.
-            if let Some(value) = required_result(constraint).filter(|_| is_input(program, callee)) {
+            if let Some(value) = required_result(constraint)
+                && is_input(program, callee)
+            {
                 let is_float = callee.ends_with("float") || callee.ends_with("double");
                 let test =
                     if is_float { format!("if ({VALUE} != {value}) ") } else { String::new() };

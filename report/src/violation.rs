@@ -95,7 +95,7 @@ impl Explainer<'_> {
             is_known &= value.is_some();
             value.unwrap_or(0)
         });
-        value.ok().filter(|_| is_known)
+        if is_known { value.ok() } else { None }
     }
 
     fn detail(&mut self, guard: &Guard) -> Option<String> {

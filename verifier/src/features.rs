@@ -74,7 +74,9 @@ fn grows_by_inlining(program: &Program, functions: &BTreeSet<FuncId>) -> bool {
     // Inlining is simulated only up to the limit.
     let limit = INLINING_FACTOR * functions.iter().map(|func| edges[func.index()]).sum::<u64>();
     let (mut open, mut size) = (vec![program.main], 0);
-    while let Some(func) = open.pop().filter(|_| size <= limit) {
+    while size <= limit
+        && let Some(func) = open.pop()
+    {
         size += edges[func.index()];
         open.extend(callees.get(&func).into_iter().flatten());
     }

@@ -544,7 +544,9 @@ impl Exploration {
     ) -> Vec<Segment<'a>> {
         let mut segments = vec![Segment { end: target, decisions }];
         let mut at = last;
-        while let Some((bytes, origin)) = self.seen.get_index(at).filter(|_| at != 0) {
+        while at != 0
+            && let Some((bytes, origin)) = self.seen.get_index(at)
+        {
             segments.push(Segment { end: State::unpack(bytes).node, decisions: &origin.decisions });
             at = origin.parent as usize;
         }

@@ -211,7 +211,9 @@ impl Executor<'_> {
         let equality = matches!(op, CmpOp::Eq | CmpOp::Ne);
         let (pointer, other, swapped) =
             if self.terms.has_address(a) { (a, b, false) } else { (b, a, true) };
-        if let Some((cond, yes, no)) = self.terms.as_ite(pointer).filter(|_| equality) {
+        if let Some((cond, yes, no)) = self.terms.as_ite(pointer)
+            && equality
+        {
             let yes = self.compare(state, op, &yes, other)?;
             let no = self.compare(state, op, &no, other)?;
             let not = self.terms.not(cond)?;

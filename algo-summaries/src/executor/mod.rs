@@ -143,7 +143,9 @@ impl<'a> Executor<'a> {
                 continue;
             }
             let itself = first && scope.is_some_and(|scope| scope.head == node);
-            if let Some(id) = self.program.loops.of_head(node).filter(|_| !itself) {
+            if let Some(id) = self.program.loops.of_head(node)
+                && !itself
+            {
                 let (exits, hits) = self.summarise(state, id)?;
                 explored.hits.extend(hits);
                 paths += exits.len();

@@ -178,7 +178,9 @@ impl Executor<'_> {
         let excluded = self.terms.and(about_var);
         guesses.push(Extremum { var, cond: excluded, of: Quantifier::None(1) });
         // Treat the initial value as the result of a virtual iteration.
-        if let Some(old) = self.initial_value(lp, var).filter(|_| step.abs() == 1) {
+        if let Some(old) = self.initial_value(lp, var)
+            && step.abs() == 1
+        {
             let iteration = old.minus(&start)?.scale(step)?;
             let excluded = self.instantiate(lp, (excluded, now), &iteration, now)?;
             guesses.push(Extremum { var, cond: excluded, of: Quantifier::Number });

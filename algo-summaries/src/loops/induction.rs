@@ -30,7 +30,10 @@ impl Executor<'_> {
                 None => false,
             };
             for state in back {
-                let Some(value) = state.vars.get(&var).cloned().filter(|_| holds) else { break };
+                if !holds {
+                    break;
+                }
+                let Some(value) = state.vars.get(&var).cloned() else { break };
                 holds = self.equal_at(time, &state.facts, &value, &wanted)?;
             }
             if !holds {

@@ -27,7 +27,10 @@ struct WrittenArray {
 /// The dependence distance from `other` to `one`, times the stride, if it is constant.
 fn delay(one: &Write, other: &Write) -> Result<Option<i128>> {
     let later = other.start.minus(&one.start)?.as_constant();
-    Ok(later.filter(|_| one.stride == other.stride).map(|later| later * one.stride.signum()))
+    if one.stride != other.stride {
+        return Ok(None);
+    }
+    Ok(later.map(|later| later * one.stride.signum()))
 }
 
 /// Sorts writes so that a later one in the list overwrites an earlier one.
@@ -286,11 +289,10 @@ impl Executor<'_> {
             let Some(found) = self.stores(state.memory[&cells], now) else { return Ok(None) };
             for (index, value) in found {
                 let affine = self.terms.affine_in(&index, lp.time);
-                let Some((stride, start)) =
-                    affine.filter(|_| unsolved.is_closed(&self.terms, &index))
-                else {
+                let Some((stride, start)) = affine else { return Ok(None) };
+                if !unsolved.is_closed(&self.terms, &index) {
                     return Ok(None);
-                };
+                }
                 writes.push(Write::new(start, stride, value));
             }
         }

@@ -46,7 +46,7 @@ impl Poly {
 
     /// The value of a constant integer.
     pub(crate) fn as_constant(&self) -> Option<i128> {
-        self.summands.as_constant().filter(|_| self.divisor == 1)
+        if self.divisor == 1 { self.summands.as_constant() } else { None }
     }
 
     /// The atom, if the polynomial is a single one.
@@ -143,10 +143,10 @@ impl Poly {
         for _ in 0..SUMMANDS {
             let multiple = |(monomial, coefficient): (&Vec<Atom>, &i128)| {
                 let whole = rest.divisor == 1 && by.divisor == 1 && coefficient % factor == 0;
-                Some(Poly::term(
-                    monomial_quotient(monomial, lead).filter(|_| whole)?,
-                    coefficient / factor,
-                ))
+                if !whole {
+                    return None;
+                }
+                Some(Poly::term(monomial_quotient(monomial, lead)?, coefficient / factor))
             };
             let Some(part) = rest.summands.iter().find_map(multiple) else { break };
             quotient = quotient.plus(&part)?;

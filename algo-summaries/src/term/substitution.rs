@@ -19,8 +19,12 @@ struct Traversal<'p> {
 impl<'p> Traversal<'p> {
     /// Starts a traversal.
     pub(crate) fn new(terms: &'p TermStore) -> Self {
-        let (seen, seen_arrays, seen_conds) = Default::default();
-        Traversal { terms, seen, seen_arrays, seen_conds }
+        Traversal {
+            terms,
+            seen: FxHashSet::default(),
+            seen_arrays: FxHashSet::default(),
+            seen_conds: FxHashSet::default(),
+        }
     }
 
     /// Whether an unvisited atom of a value satisfies `wanted`.
@@ -99,8 +103,11 @@ pub(crate) struct Substitution {
 impl Substitution {
     /// Creates the substitution.
     pub(crate) fn new(map: impl IntoIterator<Item = (Atom, Poly)>) -> Self {
-        let (arrays, conds) = Default::default();
-        Substitution { memo: map.into_iter().collect(), arrays, conds }
+        Substitution {
+            memo: map.into_iter().collect(),
+            arrays: FxHashMap::default(),
+            conds: FxHashMap::default(),
+        }
     }
 
     /// Also substitutes an array.

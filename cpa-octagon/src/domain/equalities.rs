@@ -75,8 +75,10 @@ impl Relation for Equalities {
         self.system.reduce(&mut row);
         let (constant, scale) = (&row[self.dims], &row[self.dims + 1]);
         let fixed = row[..self.dims].iter().all(IBig::is_zero) && (constant % scale).is_zero();
-        let value = i128::try_from(constant / scale).ok().filter(|_| fixed);
-        value.map_or(Interval::TOP, Interval::constant)
+        match i128::try_from(constant / scale) {
+            Ok(value) if fixed => Interval::constant(value),
+            _ => Interval::TOP,
+        }
     }
 
     fn equal_zero(&mut self, form: &Linear) {

@@ -255,8 +255,11 @@ impl Contract<'_> {
         let mut part = calls.filter(&calls.inputs[at], |other| other == value);
         let guard = part.inputs.remove(at).compare(self.manager, CmpOp::Eq, value);
         self.guarded(guard, |out| {
-            for y in part.outputs.iter().filter(|_| part.inputs.is_empty()) {
-                out.post.extend(y.known().map(|result| y.compare(out.manager, CmpOp::Eq, result)));
+            if part.inputs.is_empty() {
+                for y in &part.outputs {
+                    out.post
+                        .extend(y.known().map(|result| y.compare(out.manager, CmpOp::Eq, result)));
+                }
             }
             out.equations(&linear(&part.inputs), &part);
             for x in &part.inputs {

@@ -54,14 +54,13 @@ pub struct LoopContext {
 
 impl LoopContext {
     pub(crate) fn new(system: TransitionSystem) -> Self {
-        let (current, samples, preconditions, fallbacks) = Default::default();
         Self {
             layout: Layout::of(&system.program),
             system,
-            current,
-            samples,
-            preconditions,
-            fallbacks,
+            current: Current::default(),
+            samples: None,
+            preconditions: Vec::new(),
+            fallbacks: Vec::new(),
         }
     }
 

@@ -73,8 +73,11 @@ impl CandidateGenerator for Polyhedra {
 
     /// Earlier candidates may be inductive relative to the new inequalities.
     fn follow_up(&self, context: &mut LoopContext, _: Candidates, progress: bool) -> Generators {
+        if !progress {
+            return Vec::new();
+        }
         let again = once(Sampled::Scalars).chain(context.has_memory().then_some(Sampled::Memory));
-        again.filter(|_| progress).map(|generator| Box::new(generator) as _).collect()
+        again.map(|generator| Box::new(generator) as _).collect()
     }
 }
 
@@ -154,8 +157,10 @@ fn facet(rows: &[Vec<i128>], subset: &[usize], direction: &[i128]) -> Option<Ine
 /// differs from ±1; of four, none does.
 fn directions(size: usize, coefficients: &[i128], visit: &mut dyn FnMut(&[i128])) {
     let mut magnitudes: Vec<Vec<i128>> = vec![vec![1; size]];
-    for (at, &factor) in iproduct!(0..size, coefficients).filter(|_| size < 4) {
-        magnitudes.push((0..size).map(|other| if other == at { factor } else { 1 }).collect());
+    if size < 4 {
+        for (at, &factor) in iproduct!(0..size, coefficients) {
+            magnitudes.push((0..size).map(|other| if other == at { factor } else { 1 }).collect());
+        }
     }
     if size == 2 {
         let pairs =

@@ -98,7 +98,7 @@ impl PrefixSums {
             return fact;
         }
         terms.substitute(fact, &mut |terms, symbol, number| {
-            Some(terms.var(symbol, *instances.get(&symbol).filter(|_| number == 0)?))
+            if number == 0 { Some(terms.var(symbol, *instances.get(&symbol)?)) } else { None }
         })
     }
 

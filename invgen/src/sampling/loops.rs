@@ -258,7 +258,10 @@ fn prefix_sums(
     array: &Array,
     vars: &FxHashMap<VarId, i128>,
 ) -> Vec<(i128, i128)> {
-    let Some(start) = array.start(vars).filter(|_| array.summed) else { return Vec::new() };
+    if !array.summed {
+        return Vec::new();
+    }
+    let Some(start) = array.start(vars) else { return Vec::new() };
     let counts = vars.values().chain(&array.lengths).filter(|n| (0..=MAX_SUMMANDS).contains(n));
     let (mut sum, mut done) = (0i64, 0);
     let advance = |&count: &i128| {

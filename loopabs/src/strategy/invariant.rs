@@ -76,7 +76,10 @@ fn proved_assertions(builder: &Builder<'_>) -> Vec<Stmt> {
 /// A formula as a term, unless it is trivial or C cannot express it at the loop.
 fn express<'b>(builder: &'b Builder<'_>, exprs: &Exprs, id: ExprId) -> Option<Term<'b>> {
     let is_true = exprs.as_const(id).is_some_and(|value| value != 0);
-    builder.import(exprs, id).filter(|_| !is_true && !mentions_address(builder.site, exprs, id))
+    if is_true || mentions_address(builder.site, exprs, id) {
+        return None;
+    }
+    builder.import(exprs, id)
 }
 
 /// A consequence of a formula that C can express at the loop; `None` means true.

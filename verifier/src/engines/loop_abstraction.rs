@@ -320,7 +320,8 @@ impl Engine for LoopAbstraction {
             };
             if let Some(result) = self.try_attempt(cx, &mut attempt).transpose() {
                 let outcome = result.unwrap_or_else(stopped);
-                self.proof = attempt.chosen.clone().filter(|_| *outcome.verdict() == Verdict::True);
+                let is_proved = *outcome.verdict() == Verdict::True;
+                self.proof = if is_proved { attempt.chosen.clone() } else { None };
                 self.attempt = Some(attempt);
                 return outcome;
             }

@@ -75,10 +75,14 @@ impl Account {
         // A stage that runs to completion usually ends the run, so later ones are not probed.
         let sliced = stages.iter().take_while(|stage| stage.time_slice.is_some()).count();
         let account = |(index, stage): (usize, &Stage)| {
-            let (probe, time_slice) = (stage.probe.filter(|_| index < sliced), stage.time_slice);
-            let (credit, rounds) = (probe.unwrap_or_default(), stage.first_round.into());
-            let probe = probe.filter(|_| stage.first_round == 0);
-            Self { has_probe: probe.is_some(), time_slice, credit, rounds, ..Self::default() }
+            let probe = if index < sliced { stage.probe } else { None };
+            Self {
+                has_probe: probe.is_some() && stage.first_round == 0,
+                time_slice: stage.time_slice,
+                credit: probe.unwrap_or_default(),
+                rounds: stage.first_round.into(),
+                ..Self::default()
+            }
         };
         stages.iter().enumerate().map(account).collect()
     }

@@ -189,11 +189,13 @@ impl Templates<'_> {
                     .copied()
                     .filter(|row| flag.values[row.0] == Some(value))
                     .collect_vec();
-                for pattern in sometimes.iter().filter(|_| (3..rows.len()).contains(&some.len())) {
-                    let Some(truths) = self.truths(at, pattern, &some, high) else { continue };
-                    let Some(fact) = self.condition(at, pattern, &truths) else { continue };
-                    let is_set = flag.compare(self.manager, CmpOp::Eq, value);
-                    facts.push((self.manager.terms.implies(is_set, fact), pattern.reach));
+                if (3..rows.len()).contains(&some.len()) {
+                    for pattern in &sometimes {
+                        let Some(truths) = self.truths(at, pattern, &some, high) else { continue };
+                        let Some(fact) = self.condition(at, pattern, &truths) else { continue };
+                        let is_set = flag.compare(self.manager, CmpOp::Eq, value);
+                        facts.push((self.manager.terms.implies(is_set, fact), pattern.reach));
+                    }
                 }
             }
         }
