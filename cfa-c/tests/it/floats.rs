@@ -115,14 +115,14 @@ fn results_that_are_not_modelled() {
               n9: call sin
               n9 -> n10: e = ? (result of 'sin')
               n10: call fmin
-              n10 -> n11: [eqf64(d, e)]
-              n10 -> n14: [!eqf64(d, e)]
-              n11 -> n12: [d != e]
-              n11 -> n14: [d == e]
-              n12 -> n13: __tmp2 = ? (result of 'fmin of zeros of different signs')
-              n13 -> n15: __tmp3 = (uint8_t)(__tmp2 != 0) ? d : e
-              n14 -> n15: __tmp3 = ltf64(d, e) ? d : ltf64(e, d) ? e : eqf64(d, d) ? d : e
-              n15 -> n16: e = __tmp3
+              n10 -> n11: __tmp2 = ltf64(d, e) ? d : ltf64(e, d) ? e : eqf64(d, d) ? d : e
+              n11 -> n12: [eqf64(d, e)]
+              n11 -> n15: [!eqf64(d, e)]
+              n12 -> n13: [d != e]
+              n12 -> n15: [d == e]
+              n13 -> n14: __tmp3 = ? (result of 'fmin of zeros of different signs')
+              n14 -> n15: __tmp2 = (uint8_t)(__tmp3 != 0) ? d : e
+              n15 -> n16: e = __tmp2
               n16: call log
               n16 -> n17: x = ? (result of 'log')
               n17 -> n18: unsupported: extended floating-point value

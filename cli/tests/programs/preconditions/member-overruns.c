@@ -1,5 +1,6 @@
 // expect: FALSE
-// output: 23 violated
+// output: scanf(WORD
+// no-output: error[assertion]
 // Each call writes one element beyond a member array.
 #define _GNU_SOURCE
 #include <stdio.h>
@@ -13,6 +14,7 @@
 #define WORD "%4s"
 size_t strlcpy(char *, const char *, size_t), strlcat(char *, const char *, size_t);
 int __VERIFIER_nondet_int(void);
+void reach_error(void);
 struct { char name[4]; int admin; wchar_t wide[4]; int quota[4]; } u = {"ab", 0, L"ab"};
 int main(void) {
   size_t length = strlen(u.name);
@@ -26,7 +28,7 @@ int main(void) {
   case 6: strlcat(u.name, TEXT + 2, 9); break;
   case 7: sprintf(u.name, "%s", TEXT); break;
   case 8: sprintf(u.name + length, "%d", N == 4 ? 1 : 10); break;
-  case 9: scanf(WORD, u.name); break;
+  case 9: scanf(WORD, u.name); return 0;
   case 10: mempcpy(u.name, "abcde", N); break;
   case 11: memccpy(u.name, TEXT, 0, 9); break;
   case 12: memset((void *)u.name, 0, N); break;
@@ -40,5 +42,7 @@ int main(void) {
   case 20: wcscat(u.wide, WIDE + 2); break;
   case 21: wcsncat(u.wide, L"cdefgh", N - 3); break;
   case 22: swprintf(u.wide, N, L"a"); break;
+  default: return 0;
   }
+  reach_error();
 }
