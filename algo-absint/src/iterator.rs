@@ -474,6 +474,7 @@ fn execute<'c>(mut state: State<'c>, op: &Op) -> Option<State<'c>> {
         Op::Assume { .. } | Op::Assign { .. } | Op::Call { .. } => {
             unreachable!("handled by `step`")
         }
+        Op::Object(_) => cfa::removed_by_passes(),
     }
     Some(state)
 }

@@ -80,6 +80,7 @@ impl Executor<'_> {
                 self.unrolling.ends.push((End::Unsupported(edge), state.path.word()));
                 return Ok(None);
             }
+            Op::Object(_) => cfa::removed_by_passes(),
         }
         op.written()
             .zip(result)

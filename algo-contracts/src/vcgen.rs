@@ -208,6 +208,7 @@ impl VcGenerator<'_> {
             Op::Skip | Op::Assume { .. } | Op::Assign { .. } | Op::Havoc { .. } => {
                 self.manager.follow(path, Step::Edge(edge), 0).map(Some)
             }
+            Op::Object(_) => cfa::removed_by_passes(),
         }
     }
 

@@ -14,10 +14,12 @@
 //!
 //! - [`CallGraph`]: callees, reachable functions and recursion.
 //! - [`ModRef`], [`Effects`]: the variables and regions that code may read and write.
+//! - [`memory`]: points-to sets, regions, and dependence on the placement of objects.
 //! - [`Blocks`]: the functions and loops that block-abstraction memoization summarises.
 
 mod blocks;
 mod call_graph;
+pub mod memory;
 mod mod_ref;
 
 pub use blocks::{Block, BlockKind, Blocks, Partitioning};

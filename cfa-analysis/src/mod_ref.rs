@@ -46,6 +46,8 @@ impl Effects {
         self.writes.extend(op.written());
         match *op {
             Op::Skip | Op::Assume { .. } | Op::Assign { .. } | Op::Havoc { .. } => {}
+            // A pass expands the accesses of these.
+            Op::Object(_) => {}
             Op::Call { callee, .. } => _ = self.callees.insert(callee),
             Op::Load { region, .. } => _ = self.loads.insert(region),
             Op::Store { region, .. } | Op::Zero { region, .. } => _ = self.stores.insert(region),

@@ -17,11 +17,9 @@
 //! | Modules | Role |
 //! |---|---|
 //! | `static_assertions` | static assertions about the data model |
-//! | `lower` | translation to CFA edges, builtins, evaluation order, tail recursion |
-//! | `memory` | points-to analysis, memory regions, dependence on object placement |
+//! | `lower` | translation to the object-level IR, on which `cfa-passes` then runs |
 
 mod lower;
-mod memory;
 mod static_assertions;
 
 use c_sema::{layout, literals, qualifiers, reachability, symbols, types};

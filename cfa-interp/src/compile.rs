@@ -432,6 +432,7 @@ impl<'p> Compiler<'p> {
                 self.emit(Instr::Unsupported);
                 Ok(())
             }
+            Op::Object(_) => cfa::removed_by_passes(),
         }
     }
 

@@ -171,6 +171,7 @@ impl Compiler<'_> {
             }
             ExprKind::FloatToInt(from, a) => Instr::FloatToInt(from, kind, target, self.value(a)?),
             ExprKind::FloatToFloat(from, a) => Instr::FloatToFloat(from, target, self.value(a)?),
+            ExprKind::Pointer(_) => cfa::removed_by_passes(),
         };
         self.emit(instr);
         Ok(())

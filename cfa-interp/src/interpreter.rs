@@ -329,7 +329,10 @@ impl Interpreter {
     ) -> Result<u64, Pause> {
         let wanted = inputs.address(self.request(pc), size);
         match self.memory.alloc(size, on_heap, wanted) {
-            Ok(Ok(addr)) => Ok(addr),
+            Ok(Ok(addr)) => {
+                inputs.allocated(self.request(pc), addr);
+                Ok(addr)
+            }
             Ok(Err(error)) => Err(self.undefined(pc, error)),
             Err(OutOfMemory) => Err(self.exhausted(pc, "memory")),
         }

@@ -7,30 +7,49 @@ use rustc_hash::FxHashSet;
 use crate::Interpreter;
 use crate::code::{Reg, Registers};
 
-/// The registers that keep heap objects reachable; empty unless leaks are checked.
+/// The registers that may keep heap objects reachable; empty unless leaks are checked.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RootTable {
-    registers: Vec<(Scope, Reg)>,
+    registers: Vec<(Role, Reg)>,
     /// The function of each edge.
     functions: Vec<FuncId>,
 }
 
+#[derive(Clone, Copy, Debug)]
+enum Role {
+    /// A variable of the source. Temporaries hold stale pointers.
+    Variable(Scope),
+    /// The address of an object on the stack of a function.
+    StackObject(FuncId),
+    /// The vector `argv`.
+    Arguments,
+    /// A part of the result of the entry function.
+    Result,
+}
+
 impl RootTable {
-    /// Selects the variables of the source and the addresses of stack objects. Other temporaries
-    /// hold stale pointers.
     pub(crate) fn new(program: &Program, registers: &Registers) -> Self {
         if program.heap_counter.is_none() {
             return Self::default();
         }
-        let named =
-            (0..program.vars.len()).map(VarId::new).filter(|&var| !program.var(var).temporary);
+        let result = format!("{}::__ret", program.func(program.main).name);
+        let variables = program.vars.iter().enumerate().filter_map(|(index, var)| {
+            let role = match var.temporary {
+                false => Role::Variable(var.scope),
+                true if !var.ghost && var.name.starts_with(&result) => Role::Result,
+                true => return None,
+            };
+            Some((role, VarId::new(index)))
+        });
         let stack = program.edges.iter().filter_map(|edge| match edge.op {
-            Op::Alloc { var, kind, .. } if kind != AllocKind::Heap => Some(var),
+            Op::Alloc { kind: AllocKind::Heap, .. } => None,
+            Op::Alloc { var, kind: AllocKind::Arguments, .. } => Some((Role::Arguments, var)),
+            Op::Alloc { var, .. } => Some((Role::StackObject(program.node(edge.src).func), var)),
             _ => None,
         });
-        let root = |var| Some((program.var(var).scope, registers.find(var)?));
+        let register = |(role, var)| Some((role, registers.find(var)?));
         Self {
-            registers: named.chain(stack).filter_map(root).collect(),
+            registers: variables.chain(stack).filter_map(register).collect(),
             functions: program.edges.iter().map(|edge| program.node(edge.src).func).collect(),
         }
     }
@@ -39,33 +58,49 @@ impl RootTable {
 impl Interpreter {
     /// The address of the first heap object that is unreachable from `roots`, or 0.
     pub(crate) fn find_leak(&self, roots: Roots, current: FuncId) -> u64 {
-        let code = &self.code;
-        let (mut scopes, mut objects, mut pointers) =
+        let (code, allocated) = (&self.code, &self.memory.allocated);
+        let (mut active, mut objects, mut pointers) =
             (FxHashSet::default(), Vec::new(), Vec::new());
+        // A pointer to a stack object keeps nothing alive: the object is a root while its frame is.
+        let mut stack_objects: Vec<u64> = Vec::new();
         if roots != Roots::None {
-            scopes.insert(Scope::Global);
             objects.extend(&code.global_objects);
         }
         if roots == Roots::StaticAndStack {
-            let callers =
-                self.active_calls().into_iter().map(|call| code.roots.functions[call.index()]);
-            for func in callers.chain([current]).filter(|&func| scopes.insert(Scope::Local(func))) {
-                objects.extend(&code.local_objects[func.index()]);
-            }
+            let calls = self.active_calls();
+            active.extend(calls.iter().map(|call| code.roots.functions[call.index()]));
+            active.insert(current);
+            objects.extend(active.iter().flat_map(|func| &code.local_objects[func.index()]));
             pointers.extend(&self.saved);
+            stack_objects.extend(&self.saved);
         }
-        for &(_, reg) in code.roots.registers.iter().filter(|(scope, _)| scopes.contains(scope)) {
-            // A register may hold a sign-extended address, or a union of two.
+        for &(role, reg) in &code.roots.registers {
             let content = self.content(reg) as u64;
-            pointers.extend([content, content & 0xffff_ffff, content >> 32]);
+            let is_root = match role {
+                Role::Variable(Scope::Global) | Role::Arguments => roots != Roots::None,
+                Role::Variable(Scope::Local(func)) | Role::StackObject(func) => {
+                    active.contains(&func)
+                }
+                Role::Result => roots == Roots::StaticAndResult,
+            };
+            match role {
+                _ if !is_root => {}
+                Role::StackObject(_) | Role::Arguments => stack_objects.push(content),
+                // A register may hold a sign-extended address, or a union of two.
+                _ => pointers.extend([content, content & 0xffff_ffff, content >> 32]),
+            }
         }
-        let (allocated, mut marked) = (&self.memory.allocated, FxHashSet::default());
+        objects.extend(
+            stack_objects.iter().filter_map(|addr| Some((*addr, allocated.get(addr)?.size))),
+        );
+        let mut marked = FxHashSet::default();
         while !(objects.is_empty() && pointers.is_empty()) {
             for (addr, size) in objects.drain(..) {
                 pointers.extend(self.memory.words(addr, size, code.pointer_bits));
             }
             for pointer in pointers.drain(..) {
                 if let Some((&addr, object)) = allocated.range(..=pointer).next_back()
+                    && object.on_heap
                     && pointer - addr <= object.size
                     && marked.insert(addr)
                 {

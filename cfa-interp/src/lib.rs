@@ -19,7 +19,7 @@
 //!
 //! - Compilation: `code` (bytecode), `compile`, `exprs`, `definite_assignment`.
 //! - Execution: `interpreter`, `memory`, `shadow`, `leaks`, `acceleration` of affine loops and its `backoff`.
-//! - Validation: `replay`.
+//! - Validation: `replay`, and `object_replay` with its `objects`, which check the passes.
 
 mod acceleration;
 mod backoff;
@@ -30,6 +30,8 @@ mod exprs;
 mod interpreter;
 mod leaks;
 mod memory;
+mod object_replay;
+mod objects;
 mod playback;
 mod replay;
 mod shadow;
@@ -112,6 +114,9 @@ pub trait Inputs {
     fn address(&mut self, _request: InputRequest, _size: u64) -> Option<u64> {
         None
     }
+
+    /// Is told the address that an allocation has got.
+    fn allocated(&mut self, _request: InputRequest, _address: u64) {}
 
     /// The next character of an `argv` string, 0 at its end. `None` leaves `argv` uninitialised.
     fn character(&mut self, _request: InputRequest) -> Option<u8> {

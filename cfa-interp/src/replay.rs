@@ -3,7 +3,8 @@
 //!
 //! The interpreter shares only the CFA with solvers and encodings. On the counterexample's inputs
 //! it must take exactly the counterexample's steps, without undefined behaviour, out-of-range
-//! inputs or uses of poison. Signed arithmetic wraps around.
+//! inputs or uses of poison. Signed arithmetic wraps around. The run is then repeated on the
+//! object-level IR (`object_replay`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -11,7 +12,9 @@ use std::rc::Rc;
 use cfa::ir::{AllocKind, HavocOrigin, Op};
 use cfa::{EdgeId, IntTy, NodeId, Program, VarId};
 
-use crate::{Code, End, Fault, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage};
+use crate::{
+    Code, End, Fault, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage, object_replay,
+};
 use cpa_core::{Counterexample, Rest, Step};
 use thiserror::Error;
 
@@ -127,6 +130,12 @@ pub enum ReplayError {
         /// What it does.
         how: &'static str,
     },
+    /// The run is none of the program as it was before the passes.
+    #[error("{place}: the run is undefined or different if pointers keep their objects")]
+    Objects {
+        /// The source location of the last step there.
+        place: String,
+    },
     /// The path ends somewhere else.
     #[error("the path ends at {end} instead of {target}")]
     WrongEnd {
@@ -202,7 +211,12 @@ fn replay_with(
     match end {
         Some(End::Target(_)) if interpreter.step_count() == all => match given.unused() {
             Some(index) => Err(ReplayError::StrayInput { index }),
-            None => Ok(()),
+            None => program.origin.as_ref().map_or(Ok(()), |origin| {
+                object_replay::confirm(program, origin, &given.taken, &cex.memory, target, all)
+                    .map_err(|span| ReplayError::Objects {
+                        place: program.location(span).to_string(),
+                    })
+            }),
         },
         Some(End::Target(_)) => ends("is at its end"),
         None => ends("takes more steps"),
@@ -348,6 +362,8 @@ struct ReplayInputs<'a> {
     arguments: Option<(u64, u64)>,
     /// The bytes that were read of it.
     argument_bytes: BTreeMap<u64, u8>,
+    /// The inputs that were used, and the addresses of all allocations.
+    taken: Vec<(EdgeId, i128)>,
     /// The first input that does not fit.
     error: Option<ReplayError>,
 }
@@ -361,6 +377,7 @@ impl<'a> ReplayInputs<'a> {
             used_of_rest: 0,
             arguments: None,
             argument_bytes: BTreeMap::new(),
+            taken: Vec::new(),
             error: None,
         }
     }
@@ -431,7 +448,12 @@ impl Inputs for ReplayInputs<'_> {
                 Some(ReplayError::Range { name, value, place: place(self.program, request.edge) });
             return None;
         }
+        self.taken.push((request.edge, value));
         Some(value)
+    }
+
+    fn allocated(&mut self, request: InputRequest, address: u64) {
+        self.taken.push((request.edge, address.into()));
     }
 
     fn byte(&mut self, request: InputRequest, addr: u64) -> Option<u8> {

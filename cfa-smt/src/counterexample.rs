@@ -115,6 +115,7 @@ impl PathState<'_> {
     fn step(&mut self, step: Step, input: Option<i128>) -> Option<Option<i128>> {
         let edge = self.program.edge(step.edge());
         match (step, &edge.op) {
+            (_, Op::Object(_)) => cfa::removed_by_passes(),
             (Step::Enter(_), Op::Call { callee, args, .. }) => {
                 let values: Option<Vec<i128>> = args.iter().map(|&arg| self.eval(arg)).collect();
                 let params = self.program.func(*callee).params.clone();

@@ -187,6 +187,7 @@ impl Encoder {
                 | Op::Zero { .. } => {
                     return Err(Inexact { operator: "memory" });
                 }
+                Op::Object(_) => cfa::removed_by_passes(),
             }
         }
         Ok(())
@@ -280,6 +281,7 @@ impl Encoder {
                 Encoding::Bitvector => self.float_value(terms, &data)?,
                 Encoding::Integer => return Err(FLOAT),
             },
+            ExprKind::Pointer(_) => cfa::removed_by_passes(),
         };
         self.values.insert(expr, term);
         Ok(term)
@@ -434,6 +436,7 @@ impl Encoder {
                 | Op::Free { .. }
                 | Op::Zero { .. } => self.memory(terms, edge)?,
                 Op::Call { .. } => unreachable!("the location CPA enters calls"),
+                Op::Object(_) => cfa::removed_by_passes(),
             },
             Step::Enter(edge) => {
                 let Op::Call { callee, args, .. } = &program.edges[edge.index()].op else {

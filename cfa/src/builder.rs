@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Graph construction: removal of unreachable nodes, contraction of skip edges and dense numbering.
 
-use crate::ids::{EdgeId, FuncId, NodeId};
-use crate::ir::{Edge, Function, Node, Op, Span};
+use crate::exprs::{Exprs, canonical};
+use crate::ids::{EdgeId, ExprId, FuncId, NodeId};
+use crate::ir::{Edge, ExprKind, Function, Node, Op, Span};
 use crate::loops::reverse_postorder;
 use petgraph::unionfind::UnionFind;
 use rustc_hash::FxHashMap;
 
 /// A graph under construction.
-#[derive(Default)]
+#[derive(Clone, Default, Debug)]
 pub struct RawGraph {
     /// Each node's function and whether it is pinned, as labels, call sites, entries and exits are.
     nodes: Vec<(FuncId, bool)>,
@@ -65,6 +66,39 @@ impl RawGraph {
             self.calls.push(self.edges.len());
         }
         self.edges.push(Edge { src, dst, op, span });
+    }
+
+    /// Adds a branch on `cond` in normal form: a constant condition becomes a skip, and logical
+    /// operators become control flow.
+    pub fn branch(
+        &mut self,
+        exprs: &Exprs,
+        src: NodeId,
+        cond: ExprId,
+        [yes, no]: [NodeId; 2],
+        span: Span,
+    ) {
+        let (cond, truth) = canonical(exprs, cond);
+        let (yes, no) = if truth { (yes, no) } else { (no, yes) };
+        if let Some(holds) = exprs.as_truth(cond) {
+            return self.edge(src, if holds { yes } else { no }, Op::Skip, span);
+        }
+        match exprs.get(cond).kind {
+            ExprKind::And(left, right) => {
+                let next = self.node(self.func(src), false);
+                self.branch(exprs, src, left, [next, no], span);
+                self.branch(exprs, next, right, [yes, no], span);
+            }
+            ExprKind::Or(left, right) => {
+                let next = self.node(self.func(src), false);
+                self.branch(exprs, src, left, [yes, next], span);
+                self.branch(exprs, next, right, [yes, no], span);
+            }
+            _ => {
+                self.edge(src, yes, Op::Assume { cond, truth: true }, span);
+                self.edge(src, no, Op::Assume { cond, truth: false }, span);
+            }
+        }
     }
 
     /// Appends a sequence of operations to a node and returns its end.

@@ -287,6 +287,7 @@ impl Writer<'_> {
             | ExprKind::FloatFromInt(..)
             | ExprKind::FloatToInt(..)
             | ExprKind::FloatToFloat(..) => None,
+            ExprKind::Pointer(_) => crate::removed_by_passes(),
         }
     }
 

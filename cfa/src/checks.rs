@@ -33,11 +33,15 @@ pub enum Category {
     UnsignedOverflow,
     /// Implicit integer conversions that change the value.
     Conversion,
+    /// Pointer arithmetic that leaves its object, even if the result is not accessed.
+    PointerArithmetic,
+    /// Accesses through misaligned pointers.
+    Alignment,
 }
 
 impl Category {
     /// All categories with their names on the command line.
-    pub const ALL: [(Self, &str); 9] = [
+    pub const ALL: [(Self, &str); 11] = [
         (Self::Assertions, "assertions"),
         (Self::Memory, "memory"),
         (Self::Overflow, "overflow"),
@@ -47,6 +51,8 @@ impl Category {
         (Self::Uninitialized, "uninitialized"),
         (Self::UnsignedOverflow, "unsigned-overflow"),
         (Self::Conversion, "conversion"),
+        (Self::PointerArithmetic, "pointer-arithmetic"),
+        (Self::Alignment, "alignment"),
     ];
 
     /// The categories that are checked unless the user selects others.
@@ -126,6 +132,8 @@ faults! {
     OutOfBoundsRead: Memory, "out-of-bounds-read", 125, "out-of-bounds read";
     OutOfBoundsWrite: Memory, "out-of-bounds-write", 787, "out-of-bounds write";
     OutOfBoundsPointer: Memory, "out-of-bounds-pointer", 823, "out-of-bounds pointer arithmetic";
+    UnrelatedPointers: Memory, "unrelated-pointers", 469, "order or difference of pointers into different objects";
+    PointerWraparound: Memory, "pointer-wraparound", 823, "comparison of a pointer that may have wrapped around";
     WriteToConstant: Memory, "write-to-constant", 758, "write to read-only memory";
     InvalidFree: Memory, "invalid-free", 763, "invalid free";
     DoubleFree: Memory, "double-free", 415, "double free";
@@ -146,6 +154,8 @@ faults! {
     UninitializedRead: Uninitialized, "uninitialized-read", 457, "use of an uninitialized value";
     UnsignedOverflow: UnsignedOverflow, "unsigned-overflow", 190, "unsigned integer wrap-around";
     LossyConversion: Conversion, "lossy-conversion", 681, "implicit conversion that changes the value";
+    PointerLeavesObject: PointerArithmetic, "pointer-leaves-object", 823, "pointer arithmetic that leaves its object";
+    MisalignedAccess: Alignment, "misaligned-access", 758, "access through a misaligned pointer";
 }
 
 impl Fault {
@@ -185,7 +195,7 @@ pub struct Guard {
 }
 
 /// The operands of a guarded operation.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Operands {
     /// There are none to show.
     None,
@@ -218,4 +228,18 @@ pub enum Operands {
         /// The number of bytes; 0 for a deallocation.
         bytes: ExprId,
     },
+}
+
+impl Operands {
+    /// The expressions, to be replaced by others of the same types.
+    pub fn exprs_mut(&mut self) -> Vec<&mut ExprId> {
+        match self {
+            Self::None => Vec::new(),
+            Self::Value(value) | Self::Conversion { value, .. } => vec![value],
+            Self::Binary(_, one, other) | Self::Index { index: one, length: other } => {
+                vec![one, other]
+            }
+            Self::Access { address, base, bytes } => vec![address, base, bytes],
+        }
+    }
 }

@@ -76,6 +76,7 @@ impl Program {
                 format!("memset({}, 0, {})", self.display_expr(*addr), self.display_expr(*size))
             }
             Op::Unsupported { construct } => format!("unsupported: {construct}"),
+            Op::Object(_) => crate::removed_by_passes(),
         }
     }
 
@@ -217,6 +218,7 @@ impl Program {
             ExprKind::FloatToFloat(from, a) => {
                 self.write_function(out, &format!("to{}", suffix(from.other())), Some(from), &[a]);
             }
+            ExprKind::Pointer(_) => crate::removed_by_passes(),
         }
         if level < outer {
             out.push(')');
@@ -350,6 +352,7 @@ fn level(kind: &ExprKind) -> u32 {
         | ExprKind::FloatFromInt(..)
         | ExprKind::FloatToInt(..)
         | ExprKind::FloatToFloat(..) => 15,
+        ExprKind::Pointer(_) => crate::removed_by_passes(),
     }
 }
 

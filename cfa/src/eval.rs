@@ -9,7 +9,8 @@ use rustc_hash::FxHashMap;
 use crate::exprs::Exprs;
 use crate::floats;
 use crate::ids::{ExprId, VarId};
-use crate::ir::ExprKind;
+use crate::ir::{Expr, ExprKind};
+use crate::objects::PointerExpr;
 
 /// The value of `id` when `value` gives the values of the variables (each in the range of its
 /// type). Operands that C does not evaluate (the right one of `&&`, `||`, the branch of `?:` that
@@ -43,17 +44,6 @@ impl Evaluation<'_, '_> {
             return Ok(*value);
         }
         let value = match expr.kind {
-            ExprKind::Const(_) | ExprKind::Var(_) => unreachable!("returned above"),
-            ExprKind::Unary(op, arg) => unary_value(op, expr.ty, self.eval(arg)?),
-            ExprKind::Binary(op, left, right) => {
-                let left = self.eval(left)?;
-                binary_value(op, expr.ty, left, self.eval(right)?)?
-            }
-            ExprKind::Cmp(op, left, right) => {
-                let left = self.eval(left)?;
-                i128::from(cmp_value(op, left, self.eval(right)?))
-            }
-            ExprKind::Not(arg) => i128::from(self.eval(arg)? == 0),
             ExprKind::And(left, right) => {
                 i128::from(self.eval(left)? != 0 && self.eval(right)? != 0)
             }
@@ -61,27 +51,54 @@ impl Evaluation<'_, '_> {
                 i128::from(self.eval(left)? != 0 || self.eval(right)? != 0)
             }
             ExprKind::Ite(cond, yes, no) => {
-                if self.eval(cond)? != 0 {
-                    self.eval(yes)?
-                } else {
-                    self.eval(no)?
+                let chosen = if self.eval(cond)? != 0 { yes } else { no };
+                self.eval(chosen)?
+            }
+            _ => {
+                let mut values = [0; 2];
+                for (value, operand) in values.iter_mut().zip(exprs.operands(id)) {
+                    *value = self.eval(operand)?;
                 }
+                apply(expr, values)?
             }
-            ExprKind::Cast(arg) => expr.ty.wrap(self.eval(arg)?),
-            ExprKind::Float(op, ty, left, right) => {
-                let left = self.eval(left)?;
-                floats::binary(op, ty, left, self.eval(right)?)
-            }
-            ExprKind::FloatFn(function, ty, arg) => floats::function(function, ty, self.eval(arg)?),
-            ExprKind::FloatCmp(op, ty, left, right) => {
-                let left = self.eval(left)?;
-                i128::from(floats::compare(op, ty, left, self.eval(right)?))
-            }
-            ExprKind::FloatFromInt(to, arg) => floats::from_int(to, self.eval(arg)?),
-            ExprKind::FloatToInt(from, arg) => floats::to_int(from, self.eval(arg)?, expr.ty)?,
-            ExprKind::FloatToFloat(from, arg) => floats::convert(from, self.eval(arg)?),
         };
         self.memo.insert(id, value);
         Ok(value)
     }
+}
+
+/// Applies an operator that evaluates all its operands to their values. A unary one ignores the
+/// second value.
+///
+/// # Errors
+///
+/// If the operation is undefined for these values.
+///
+/// # Panics
+///
+/// If `expr` is a variable, an address or a conditional expression.
+pub fn apply(expr: &Expr, [left, right]: [i128; 2]) -> Result<i128, Undefined> {
+    Ok(match expr.kind {
+        ExprKind::Const(value) => value,
+        ExprKind::Unary(op, _) => unary_value(op, expr.ty, left),
+        ExprKind::Binary(op, ..) => binary_value(op, expr.ty, left, right)?,
+        ExprKind::Cmp(op, ..) => cmp_value(op, left, right).into(),
+        ExprKind::Not(_) => (left == 0).into(),
+        ExprKind::And(..) => (left != 0 && right != 0).into(),
+        ExprKind::Or(..) => (left != 0 || right != 0).into(),
+        ExprKind::Cast(_) | ExprKind::Pointer(PointerExpr::Expose(_)) => expr.ty.wrap(left),
+        ExprKind::Float(op, ty, ..) => floats::binary(op, ty, left, right),
+        ExprKind::FloatFn(function, ty, _) => floats::function(function, ty, left),
+        ExprKind::FloatCmp(op, ty, ..) => floats::compare(op, ty, left, right).into(),
+        ExprKind::FloatFromInt(to, _) => floats::from_int(to, left),
+        ExprKind::FloatToInt(from, _) => floats::to_int(from, left, expr.ty)?,
+        ExprKind::FloatToFloat(from, _) => floats::convert(from, left),
+        ExprKind::Pointer(PointerExpr::Offset { scale, .. }) => {
+            expr.ty.wrap(left.wrapping_add(right.wrapping_mul(scale.into())))
+        }
+        ExprKind::Pointer(PointerExpr::Distance(..)) => expr.ty.wrap(left - right),
+        ExprKind::Var(_) | ExprKind::Ite(..) | ExprKind::Pointer(PointerExpr::Address(..)) => {
+            unreachable!("the caller evaluates these")
+        }
+    })
 }

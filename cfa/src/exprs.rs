@@ -3,6 +3,8 @@
 //!
 //! Equal expressions have equal ids. Simplification preserves both value and definedness.
 
+mod pointers;
+
 use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
 
@@ -10,6 +12,7 @@ use crate::eval::{Undefined, binary_value, cmp_value, unary_value};
 use crate::floats;
 use crate::ids::{ExprId, VarId};
 use crate::ir::{BinOp, CmpOp, Expr, ExprKind, FloatFn, FloatOp, FloatTy, IntTy, UnOp};
+use crate::objects::PointerExpr;
 
 /// The expressions of a program. Operands always have smaller ids than the expressions that use
 /// them.
@@ -116,6 +119,11 @@ impl Exprs {
     pub fn operands(&self, id: ExprId) -> impl Iterator<Item = ExprId> + use<> {
         let operands = match self.get(id).kind {
             ExprKind::Const(_) | ExprKind::Var(_) => [None; 3],
+            ExprKind::Pointer(PointerExpr::Address(..)) => [None; 3],
+            ExprKind::Pointer(PointerExpr::Expose(a)) => [Some(a), None, None],
+            ExprKind::Pointer(
+                PointerExpr::Offset { base: a, index: b, .. } | PointerExpr::Distance(a, b),
+            ) => [Some(a), Some(b), None],
             ExprKind::Unary(_, a)
             | ExprKind::Not(a)
             | ExprKind::Cast(a)
@@ -156,6 +164,11 @@ impl Exprs {
             (ExprKind::FloatFromInt(float, _), &[a]) => self.float_from_int(float, a),
             (ExprKind::FloatToInt(float, _), &[a]) => self.float_to_int(float, a, ty),
             (ExprKind::FloatToFloat(float, _), &[a]) => self.float_to_float(float, a),
+            (ExprKind::Pointer(PointerExpr::Offset { scale, .. }), &[a, b]) => {
+                self.offset(a, b, scale)
+            }
+            (ExprKind::Pointer(PointerExpr::Distance(..)), &[a, b]) => self.distance(a, b),
+            (ExprKind::Pointer(PointerExpr::Expose(_)), &[a]) => self.expose(a),
             (leaf, _) => self.intern(leaf, ty),
         }
     }
@@ -275,9 +288,26 @@ impl Exprs {
         }
     }
 
-    /// `left + right`, even if both are constants.
-    pub fn unfolded_sum(&mut self, left: ExprId, right: ExprId) -> ExprId {
-        self.intern(ExprKind::Binary(BinOp::Add, left, right), self.ty(left))
+    /// `value == constant`.
+    pub fn equals(&mut self, value: ExprId, constant: i128) -> ExprId {
+        let constant = self.constant(self.ty(value), constant);
+        self.cmp(CmpOp::Eq, value, constant)
+    }
+
+    /// `value < low || high < value`, for an interval that intersects the type of `value`.
+    pub fn outside(&mut self, value: ExprId, low: i128, high: i128) -> ExprId {
+        let ty = self.ty(value);
+        let mut cond = self.truth_const(false);
+        if low > ty.min() {
+            let low = self.constant(ty, low);
+            cond = self.cmp(CmpOp::Lt, value, low);
+        }
+        if high < ty.max() {
+            let high = self.constant(ty, high);
+            let above = self.cmp(CmpOp::Lt, high, value);
+            cond = self.or(cond, above);
+        }
+        cond
     }
 
     /// A comparison of two operands of one type, as an `int`.
@@ -287,6 +317,9 @@ impl Exprs {
         let (l, r) = (self.as_const(left), self.as_const(right));
         if let (Some(l), Some(r)) = (l, r) {
             return self.truth_const(cmp_value(op, l, r));
+        }
+        if let Some(holds) = self.compare_addresses(op, left, right) {
+            return self.truth_const(holds);
         }
         if left == right && self.is_total(left) {
             return self.truth_const(matches!(op, CmpOp::Eq | CmpOp::Le));
@@ -359,8 +392,10 @@ impl Exprs {
 
     /// `!arg`.
     pub fn not(&mut self, arg: ExprId) -> ExprId {
+        if let Some(holds) = self.as_truth(arg) {
+            return self.truth_const(!holds);
+        }
         match self.get(arg).kind {
-            ExprKind::Const(value) => self.truth_const(value == 0),
             ExprKind::Not(inner) => self.truth(inner),
             ExprKind::Cmp(CmpOp::Eq, a, b) => {
                 self.intern(ExprKind::Cmp(CmpOp::Ne, a, b), IntTy::INT)
@@ -414,10 +449,8 @@ impl Exprs {
     pub fn ite(&mut self, cond: ExprId, yes: ExprId, no: ExprId) -> ExprId {
         let ty = self.ty(yes);
         debug_assert_eq!(ty, self.ty(no), "branches of a conditional expression have one type");
-        match self.as_const(cond) {
-            Some(0) => return no,
-            Some(_) => return yes,
-            None => {}
+        if let Some(holds) = self.as_truth(cond) {
+            return if holds { yes } else { no };
         }
         if yes == no && self.is_total(cond) {
             return yes;

@@ -38,5 +38,12 @@ entity!(/** A variable of the program, or a temporary of the lowering. */ VarId,
 entity!(/** A function, with or without a body. */ FuncId, "f");
 entity!(/** A side-effect-free expression. */ ExprId, "x");
 entity!(/** A loop of the control-flow graph. */ LoopId, "l");
+entity!(/** A declared object. */ ObjectId, "o");
 entity!(/** A part of memory. */ RegionId, "r");
 entity!(/** A block of a partitioning. */ BlockId, "b");
+
+impl RegionId {
+    /// The region of the environment's memory and of all that may alias it. It is also the region of
+    /// a memory operation until a pass has assigned one.
+    pub const SHARED: Self = Self(0);
+}

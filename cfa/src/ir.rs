@@ -2,8 +2,9 @@
 //! The control-flow automaton: a graph of locations whose edges carry side-effect-free operations.
 //!
 //! Follows the CFA of Wendler, *Software Verification based on Adjustable Large-Block Encoding*,
-//! section 2.1, with machine integers in place of unbounded ones. A pointer is an unsigned integer
-//! of the machine's pointer width, an address in one flat memory that only loads and stores touch.
+//! section 2.1, with machine integers in place of unbounded ones. The front end's pointers are
+//! objects and offsets ([`crate::objects`]). After the passes a pointer is an unsigned integer of the
+//! machine's pointer width, an address in one flat memory that only loads and stores touch.
 //! A floating-point number is the integer of its bits. Interprocedural control flow stays implicit:
 //! a call is one edge from the call site to the return site; analyses enter the callee's entry and
 //! come back from its exit.
@@ -13,6 +14,7 @@ use std::sync::Arc;
 pub use numeric::machine::{BinOp, CmpOp, FloatFn, FloatOp, FloatTy, IntTy, UnOp};
 
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, RegionId, VarId};
+use crate::objects::{ObjectOp, PointerExpr};
 
 /// The shape of a side-effect-free expression. Logical operators evaluate both operands, which is
 /// the same as C's short circuit because the lowering turns operands with side effects into control
@@ -56,6 +58,8 @@ pub enum ExprKind {
     FloatToInt(FloatTy, ExprId),
     /// The bits of a number of the given format in the other format, rounded to nearest.
     FloatToFloat(FloatTy, ExprId),
+    /// An expression of the object-level IR, which no [`crate::Program`] evaluates.
+    Pointer(PointerExpr),
 }
 
 impl ExprKind {
@@ -124,7 +128,9 @@ pub enum Roots {
     None,
     /// Objects with static storage duration.
     Static,
-    /// Those, and the locals of all active functions.
+    /// Those, and the result of the entry function, which has returned.
+    StaticAndResult,
+    /// Objects with static storage duration, and the locals of all active functions.
     StaticAndStack,
 }
 
@@ -208,8 +214,10 @@ impl Offsets {
 pub struct Object {
     /// A unique readable name, as that of a variable; of a string literal its text.
     pub name: Arc<str>,
-    /// Its address.
+    /// Its address in the reference placement; 0 until a pass has placed it.
     pub addr: u64,
+    /// The alignment in bytes that it has in every placement.
+    pub align: u64,
     /// Number of bytes; 0 for functions, which have addresses but no contents.
     pub size: u64,
     /// Its scope.
@@ -306,6 +314,8 @@ pub enum Op {
         /// What it is.
         construct: crate::Construct,
     },
+    /// An operation of the object-level IR, which no [`crate::Program`] contains.
+    Object(Box<ObjectOp>),
 }
 
 impl Op {
@@ -322,6 +332,7 @@ impl Op {
                 vec![*one, *other]
             }
             Op::Call { args, .. } => args.clone(),
+            Op::Object(op) => op.clone().operands_mut().into_iter().map(|expr| *expr).collect(),
         }
     }
 
@@ -343,6 +354,11 @@ impl Op {
             | Op::Load { var, .. }
             | Op::Alloc { var, .. } => Some(*var),
             Op::Call { result, .. } => *result,
+            Op::Object(op) => match &**op {
+                ObjectOp::Query { var, .. } => Some(*var),
+                ObjectOp::When(_, op) | ObjectOp::UnlessSameObject(_, op) => op.written(),
+                _ => None,
+            },
             Op::Skip | Op::Assume { .. } | Op::Unsupported { .. } => None,
             Op::Store { .. } | Op::Zero { .. } | Op::Free { .. } => None,
         }
@@ -361,6 +377,15 @@ impl Op {
                 vec![one, other]
             }
             Op::Call { args, .. } => args.iter_mut().collect(),
+            Op::Object(op) => op.operands_mut(),
+        }
+    }
+
+    /// The operation of the object-level IR, if it is one.
+    pub fn as_object(&self) -> Option<&ObjectOp> {
+        match self {
+            Op::Object(op) => Some(op),
+            _ => None,
         }
     }
 }
@@ -431,6 +456,13 @@ pub struct Var {
     pub truth: bool,
     /// Whether it is a temporary that only holds the state of checks, such as the bounds of a pointer.
     pub ghost: bool,
+}
+
+impl Var {
+    /// An integer variable that has no name in the source.
+    pub fn temporary(name: Arc<str>, ty: IntTy, scope: Scope) -> Self {
+        Self { name, ty, float: None, scope, temporary: true, truth: false, ghost: false }
+    }
 }
 
 /// The body of a function.

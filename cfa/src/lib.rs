@@ -34,6 +34,7 @@ pub mod location;
 pub mod loops;
 mod machine_model;
 pub mod names;
+pub mod objects;
 mod path_program;
 pub mod postdominators;
 mod program;
@@ -52,7 +53,7 @@ pub use construct::Construct;
 pub use eval::{Undefined, eval};
 pub use exprs::Exprs;
 pub use function_key::FunctionKey;
-pub use ids::{BlockId, EdgeId, ExprId, FuncId, LoopId, NodeId, RegionId, VarId};
+pub use ids::{BlockId, EdgeId, ExprId, FuncId, LoopId, NodeId, ObjectId, RegionId, VarId};
 pub use ir::{
     AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function,
     HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Roots, Scope, Span, UnOp, Var,
@@ -62,6 +63,7 @@ pub use location::Location;
 pub use loops::{Loop, Loops};
 pub use machine_model::{MARGIN, MachineModel};
 pub use numeric::floats;
+pub use objects::{Module, ObjectOp, PointerExpr, removed_by_passes};
 pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};
 pub use property::{Property, PropertyError};
 pub use rewrite::Rewriter;

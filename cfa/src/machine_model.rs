@@ -71,6 +71,11 @@ impl MachineModel {
         }
     }
 
+    /// The addresses at which the reference placement may put objects.
+    pub fn object_range(self) -> std::ops::RangeInclusive<i128> {
+        i128::from(self.first_address() / 2)..=(self.size_type().max() - MARGIN).min(1 << 48)
+    }
+
     /// Places an object of `size` bytes after the one that ends at `previous_end`.
     ///
     /// Returns its address, or `None` if the space for fixed objects is exhausted.

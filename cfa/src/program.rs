@@ -11,6 +11,7 @@ use crate::location::{LineTable, Location};
 use crate::loops::Loops;
 use crate::machine_model::MachineModel;
 use crate::names::{Declaration, LoopStatement};
+use crate::objects::Origin;
 use crate::sites::LoopSites;
 
 /// A source file.
@@ -164,6 +165,9 @@ pub struct Program {
     pub declarations: Vec<Declaration>,
     /// The statements of reachable loop heads.
     pub loop_statements: Vec<LoopStatement>,
+    /// The module that the passes started from; `None` if the program has no memory, or has been
+    /// transformed since.
+    pub origin: Option<Arc<Origin>>,
 }
 
 /// The assumed upper bound of `argc`.

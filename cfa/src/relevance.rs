@@ -40,6 +40,7 @@ impl Program {
                 | Op::Alloc { .. }
                 | Op::Free { .. }
                 | Op::Zero { .. } => {}
+                Op::Object(_) => crate::removed_by_passes(),
             }
         }
         let mut open: Vec<NodeId> = found.iter().copied().collect();

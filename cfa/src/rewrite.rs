@@ -7,9 +7,8 @@ use rustc_hash::FxHashSet;
 
 use crate::builder::RawGraph;
 use crate::exprs::Exprs;
-use crate::exprs::canonical;
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
-use crate::ir::{Body, ExprKind, Op, Span, Var};
+use crate::ir::{Body, Op, Span, Var};
 use crate::loops::Loops;
 use crate::names::LoopStatement;
 use crate::program::Program;
@@ -37,7 +36,7 @@ impl<T: Copy> Rewriter<T> {
         pinned.extend(program.guards.iter().filter_map(|guard| guard.target));
         let copies = vec![Vec::new(); program.nodes.len()];
         Self {
-            program: program.clone(),
+            program: Program { origin: None, ..program.clone() },
             graph: RawGraph::default(),
             tags: Vec::new(),
             copies,
@@ -89,24 +88,8 @@ impl<T: Copy> Rewriter<T> {
         span: Span,
         tag: T,
     ) {
-        let (cond, truth) = canonical(&self.program.exprs, cond);
-        let (yes, no) = if truth { (yes, no) } else { (no, yes) };
-        match self.program.exprs.get(cond).kind.clone() {
-            ExprKind::Const(value) => {
-                self.edge(src, if value != 0 { yes } else { no }, Op::Skip, span, tag)
-            }
-            kind @ (ExprKind::And(left, right) | ExprKind::Or(left, right)) => {
-                let next = self.node(self.graph.func(src));
-                let first =
-                    if matches!(kind, ExprKind::And(..)) { [next, no] } else { [yes, next] };
-                self.branch(src, left, first, span, tag);
-                self.branch(next, right, [yes, no], span, tag);
-            }
-            _ => {
-                self.edge(src, yes, Op::Assume { cond, truth: true }, span, tag);
-                self.edge(src, no, Op::Assume { cond, truth: false }, span, tag);
-            }
-        }
+        self.graph.branch(&self.program.exprs, src, cond, [yes, no], span);
+        self.tags.resize(self.graph.edges.len(), tag);
     }
 
     /// The number of edges added so far.

@@ -109,7 +109,7 @@ pub enum VisibleStorage {
     /// By these variables, each with its offset in bytes.
     Vars(Vec<(u64, VarId)>),
     /// By the object at a fixed address.
-    Object(u64),
+    Object(crate::ObjectId),
     /// By a dynamically allocated object, or not at all.
     Elsewhere,
 }

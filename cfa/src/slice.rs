@@ -41,7 +41,7 @@ impl Program {
     /// The slice for some targets.
     pub fn slice(&self, targets: &BTreeSet<NodeId>) -> Slice {
         let leading = self.leading_to(targets);
-        let mut program = self.clone();
+        let mut program = Program { origin: None, ..self.clone() };
         program.bypass_foreign_tests();
         let mut taken = self.taken();
         taken.retain(|&id| leading.contains(&self.edge(id).src));

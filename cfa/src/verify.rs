@@ -130,6 +130,7 @@ fn edge(program: &Program, id: EdgeId, checked: &mut [bool]) -> Result<(), Inval
     };
     match &edge.op {
         Op::Skip | Op::Unsupported { .. } => {}
+        Op::Object(_) => return broken(id, "an operation of the object-level IR"),
         Op::Assume { cond, .. } => {
             operand(*cond)?;
         }
@@ -251,6 +252,7 @@ fn check_node(program: &Program, exprs: &Exprs, id: ExprId) -> Result<(), &'stat
         }
         ExprKind::FloatFromInt(float, _) => expr.ty == float.bits(),
         ExprKind::FloatToInt(float, a) => ty(a) == float.bits(),
+        ExprKind::Pointer(_) => false,
         ExprKind::FloatToFloat(float, a) => {
             ty(a) == float.bits() && expr.ty == float.other().bits()
         }

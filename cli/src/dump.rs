@@ -100,5 +100,6 @@ fn kind(op: &Op) -> &'static str {
         Op::Free { .. } => "free",
         Op::Zero { .. } => "zero",
         Op::Unsupported { .. } => "unsupported",
+        Op::Object(_) => cfa::removed_by_passes(),
     }
 }

@@ -146,6 +146,7 @@ impl<D: Evaluator> Traversal<'_, D> {
             ExprKind::Float(_, ty, a, b) | ExprKind::FloatCmp(_, ty, a, b) => {
                 self.strict(expr, [a, b], Some(ty))
             }
+            ExprKind::Pointer(_) => cfa::removed_by_passes(),
         };
         let value = self.domain.reduce(id, value);
         self.visited += 1;

@@ -100,6 +100,7 @@ impl Transfer {
                 state.access(program, op)?
             }
             Op::Skip | Op::Free { .. } | Op::Unsupported { .. } => {}
+            Op::Object(_) => cfa::removed_by_passes(),
         }
         Ok(vec![state])
     }

@@ -201,6 +201,7 @@ impl Transfer {
                 }
             }
             Op::Skip | Op::Free { .. } | Op::Unsupported { .. } => {}
+            Op::Object(_) => cfa::removed_by_passes(),
         }
         if next.octagon.is_empty() {
             return Vec::new();

@@ -277,6 +277,7 @@ impl Transfer {
                 }
             }
             Op::Free { addr } => self.free(&mut graph, edge, *addr)?,
+            Op::Object(_) => cfa::removed_by_passes(),
         }
         Ok(vec![graph])
     }

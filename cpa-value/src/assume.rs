@@ -157,6 +157,7 @@ impl Assume<'_> {
             | ExprKind::FloatFromInt(..)
             | ExprKind::FloatToInt(..)
             | ExprKind::FloatToFloat(..) => Ok(()),
+            ExprKind::Pointer(_) => cfa::removed_by_passes(),
         }
     }
 

@@ -265,6 +265,7 @@ impl Slicer<'_> {
     fn over(&mut self, state: &ValueState, step: Step) -> bool {
         let program = &self.transfer.program;
         match (step, &program.edge(step.edge()).op) {
+            (_, Op::Object(_)) => cfa::removed_by_passes(),
             (Step::Enter(_), Op::Call { callee, args, .. }) => {
                 let mut relevant = false;
                 for (&param, &arg) in program.func(*callee).params.iter().zip(args) {

@@ -97,6 +97,7 @@ fn before(program: &Program, edge: EdgeId) -> Vec<Origin> {
             | Op::Free { .. }
             | Op::Call { .. }
             | Op::Unsupported { .. } => break,
+            Op::Object(_) => cfa::removed_by_passes(),
         }
         at = program.edge(only).src;
     }

@@ -341,6 +341,7 @@ impl ValueTransfer {
                     None => next.forget_region(lvalues, *region),
                 }
             }
+            Op::Object(_) => cfa::removed_by_passes(),
         }
         Ok(())
     }

@@ -129,7 +129,9 @@ impl Site<'_> {
     ) -> Result<Modified, String> {
         let program = self.program;
         let object = &program.objects[index];
-        let owner = self.owner_of_object(object.addr).ok_or_else(|| out_of_scope(&object.name))?;
+        let owner = self
+            .owner_of_object(cfa::ObjectId::new(index))
+            .ok_or_else(|| out_of_scope(&object.name))?;
         // This also bounds the size of the object.
         parts(owner)?;
         let (mut cells, mut written) = (BTreeSet::new(), Vec::new());

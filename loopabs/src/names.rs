@@ -39,10 +39,10 @@ impl<'p> Site<'p> {
         })
     }
 
-    /// The C variable that denotes the object at an address.
-    pub(crate) fn owner_of_object(&self, addr: u64) -> Option<&'p Visible> {
+    /// The C variable that denotes an object.
+    pub(crate) fn owner_of_object(&self, object: cfa::ObjectId) -> Option<&'p Visible> {
         self.find_in_scope(|visible| {
-            (visible.storage == VisibleStorage::Object(addr)).then_some(visible)
+            (visible.storage == VisibleStorage::Object(object)).then_some(visible)
         })
     }
 

@@ -141,6 +141,7 @@ impl Search<'_, '_> {
             | Op::Alloc { .. }
             | Op::Free { .. }
             | Op::Unsupported { .. } => return,
+            Op::Object(_) => cfa::removed_by_passes(),
         }
         self.advance(edge.dst, path, frames);
     }

@@ -110,6 +110,7 @@ impl Updates {
                     | Op::Store { .. }
                     | Op::Free { .. }
                     | Op::Zero { .. } => {}
+                    Op::Object(_) => cfa::removed_by_passes(),
                 }
                 if edge.dst == head {
                     end = Some(match end {

@@ -306,6 +306,7 @@ impl<'a> Tracer<'a> {
         let addresses =
             |first: i128, bits: u32| (0..bits / 8).map(move |at| (first + i128::from(at)) as u64);
         let result = match (step, &edge.op) {
+            (_, Op::Object(_)) => cfa::removed_by_passes(),
             (_, Op::Assign { value, .. }) => self.eval(*value),
             (_, Op::Havoc { .. }) => input_at(self.run, index).unwrap_or(0),
             (_, Op::Load { var, addr, .. }) => {
@@ -373,6 +374,7 @@ impl<'a> Tracer<'a> {
         self.source_texts.extend(temporary.map(|var| (var, shown.text.clone())));
         shown.kind = StepKind::Write;
         match (step, &edge.op) {
+            (_, Op::Object(_)) => cfa::removed_by_passes(),
             (_, Op::Assume { cond, truth }) => {
                 shown.kind = StepKind::Branch;
                 shown.values = self.values(self.read(&[*cond]));

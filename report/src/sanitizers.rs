@@ -17,6 +17,9 @@ pub fn clang_only(fault: Fault) -> Option<&'static str> {
 pub(crate) fn flags(fault: Fault) -> Vec<&'static str> {
     match clang_only(fault) {
         Some(flag) => vec!["-g", flag],
+        None if fault == Fault::UnrelatedPointers => {
+            vec!["-g", "-no-pie", "-fsanitize=address,pointer-compare,pointer-subtract"]
+        }
         // Older runtimes collide with position-independent executables under wide randomisation.
         None => vec!["-g", "-no-pie", "-fsanitize=address,undefined,float-cast-overflow"],
     }
@@ -28,7 +31,7 @@ pub(crate) fn options(fault: Fault) -> String {
     format!(
         r#"const char *__asan_default_options(void) {{
   return "detect_stack_use_after_return=1:allocator_may_return_null=1:detect_leaks={leaks}:"
-         "malloc_fill_byte=0:max_malloc_fill_size=1048576";
+         "malloc_fill_byte=0:max_malloc_fill_size=1048576:detect_invalid_pointer_pairs=2";
 }}
 /* Stale pointers in dead frames would hide leaks. */
 const char *__lsan_default_options(void) {{ return "use_stacks=0:use_registers=0"; }}
@@ -57,6 +60,11 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
             "unknown-crash",
             "SEGV",
         ],
+        Fault::UnrelatedPointers => &["invalid-pointer-pair"],
+        Fault::PointerWraparound | Fault::PointerLeavesObject => {
+            &["pointer index expression", "out of bounds", "offset"]
+        }
+        Fault::MisalignedAccess => &["misaligned address"],
         Fault::WriteToConstant => &["caused by a WRITE memory access"],
         Fault::InvalidFree => &["not malloc()-ed"],
         Fault::DoubleFree => &["double-free"],

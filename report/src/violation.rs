@@ -157,12 +157,16 @@ impl Explainer<'_> {
             IntTy { signed: true, ..self.program.machine.size_type() }.wrap(address - base);
         let object = self.object(base, fault);
         Some(match (fault, object) {
+            (Fault::PointerLeavesObject, None) => "a null pointer is moved".into(),
             (Fault::DoubleFree, object) => format!("{} is freed again", object?),
             (Fault::InvalidFree, None) => "the pointer is not the start of a heap object".into(),
             (Fault::InvalidFree, Some(object)) if offset == 0 => {
                 format!("{object} is not on the heap")
             }
-            (Fault::InvalidFree, Some(object)) => {
+            (
+                Fault::InvalidFree | Fault::PointerWraparound | Fault::PointerLeavesObject,
+                Some(object),
+            ) => {
                 format!("the pointer is at offset {offset} of {object}")
             }
             (_, object) => {

@@ -133,6 +133,7 @@ impl Scanner<'_> {
             Op::Load { .. } | Op::Store { .. } | Op::Zero { .. } | Op::Free { .. } => {
                 Some(Feature::Memory)
             }
+            Op::Object(_) => cfa::removed_by_passes(),
         };
         self.found.extend(feature);
         op.operands().into_iter().for_each(|expr| self.expression(expr));

@@ -139,6 +139,7 @@ impl Eval<'_> {
             ExprKind::FloatFromInt(to, arg) => fold(arg, &|x| Some(floats::from_int(to, x)))?,
             ExprKind::FloatToInt(from, arg) => fold(arg, &|x| floats::to_int(from, x, ty).ok())?,
             ExprKind::FloatToFloat(from, arg) => fold(arg, &|x| Some(floats::convert(from, x)))?,
+            ExprKind::Pointer(_) => cfa::removed_by_passes(),
         })
     }
 

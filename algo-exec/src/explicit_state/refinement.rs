@@ -184,6 +184,7 @@ fn addresses(program: &Program) -> Vec<bool> {
                 }
             }
             Op::Skip | Op::Assume { .. } | Op::Havoc { .. } | Op::Free { .. } => {}
+            Op::Object(_) => cfa::removed_by_passes(),
         }
     }
 

@@ -338,6 +338,7 @@ impl SymbolicExecutor {
                 path.state.memory.heap = size.and_then(|size| self.program.object_end(here, size));
                 self.set(path, var, Operand::Const(i128::from(here)));
             }
+            Op::Object(_) => cfa::removed_by_passes(),
         }
         self.arrive(path, edge);
         Ok(StepResult::Continued)

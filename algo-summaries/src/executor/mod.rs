@@ -313,6 +313,7 @@ impl<'a> Executor<'a> {
             Op::Unsupported { construct } => {
                 return gave_up(format!("{construct} is not summarised"));
             }
+            Op::Object(_) => cfa::removed_by_passes(),
         }
         Ok(Some(edge.dst))
     }

@@ -2,15 +2,12 @@
 // Models of <string.h>. Comparisons return the difference of the first bytes that differ.
 
 void *memset(void *dst, int value, size_t count) {
-  unsigned char *to = dst;
-  for (size_t i = 0; i < count; i++) to[i] = value;
+  __fill(dst, value, count);
   return dst;
 }
 
 void *memcpy(void *dst, const void *src, size_t count) {
-  unsigned char *to = dst;
-  const unsigned char *from = src;
-  for (size_t i = 0; i < count; i++) to[i] = from[i];
+  __copy(dst, src, count);
   return dst;
 }
 

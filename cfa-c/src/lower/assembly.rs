@@ -124,10 +124,10 @@ impl<'a> Lower<'a> {
             let mut output = self.lvalue(operand);
             // Another output may be a part of the address.
             if let Place::Memory(address) = &mut output.place
-                && self.exprs.as_const(*address).is_none()
+                && !self.exprs.is_constant(*address)
             {
                 *address = self.saved(*address, range);
-                self.memory.typing.pointers.insert(*address);
+                self.memory.pointers.insert(*address);
             }
             if !(is_barrier && is_memory(constraint)) {
                 self.check_operand(&output, true, range);

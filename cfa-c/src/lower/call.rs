@@ -95,9 +95,9 @@ impl<'a> Lower<'a> {
         usage: Usage,
         range: Range,
     ) -> Val {
-        let pointer = match self.exprs.as_const(pointer) {
-            Some(_) => pointer,
-            None => self.saved_as(pointer, &Type::Pointer(Type::Void.into()), range),
+        let pointer = match self.exprs.is_constant(pointer) {
+            true => pointer,
+            false => self.saved_as(pointer, &Type::Pointer(Type::Void.into()), range),
         };
         let callee = Val::Int(pointer, Type::Pointer(Type::Void.into()));
         let (middle, node) = (self.graph.edges.len(), self.cur);
@@ -417,7 +417,10 @@ impl<'a> Lower<'a> {
             }
             self.run_exit_handlers(name, range);
             self.check_exit(Roots::StaticAndStack, range);
-            self.checks.exiting.extend(self.checks.has_memory().then_some(self.cx.func));
+            self.annotations
+                .sequencing
+                .exiting
+                .extend(self.checks.has_memory().then_some(self.cx.func));
             self.cur = self.fresh();
             return match func.map(|func| self.signatures[func.index()].ret.clone()) {
                 Some(ty) if ty.storage(self.machine).is_some() => self.constant(0, ty),

@@ -92,7 +92,7 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
     }
 
     fn displace(&mut self, address: ExprId, bytes: ExprId) -> ExprId {
-        self.lower.displace(BinOp::Add, address, bytes)
+        self.lower.exprs.offset(address, bytes, 1)
     }
 
     fn unsequenced_writes(&mut self, emit: impl FnOnce(&mut Self)) {
@@ -102,10 +102,8 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
     }
 
     fn literal_length(&self, address: ExprId, bits: u32) -> Option<usize> {
-        let address = self.lower.exprs.as_const(address)?;
         let mut texts = self.lower.memory.texts.iter();
-        let (_, units, _) =
-            texts.find(|(start, _, ty)| i128::from(*start) == address && ty.bits == bits)?;
+        let (_, units, _) = texts.find(|(start, _, ty)| *start == address && ty.bits == bits)?;
         units.iter().position(|&unit| unit == 0)
     }
 
@@ -118,6 +116,6 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
     }
 
     fn outside(&mut self, value: ExprId, low: i128, high: i128) -> ExprId {
-        self.lower.outside(value, low, high)
+        self.lower.exprs.outside(value, low, high)
     }
 }

@@ -123,24 +123,4 @@ pub(super) struct Feedback {
     /// Whether all objects with external linkage lie in memory, because the program dereferences a
     /// pointer from the environment, which may point to any of them.
     pub(super) externals_in_memory: bool,
-    /// The locals, by function and source offset, whose address may outlive them.
-    pub(super) escaping: rustc_hash::FxHashSet<(FuncId, u32)>,
-}
-
-impl Feedback {
-    /// Merges the requests of a pass; returns whether another pass is needed.
-    pub(super) fn adopt(&mut self, wanted: Feedback) -> bool {
-        if self.forward_enums.is_empty() && !wanted.forward_enums.is_empty() {
-            self.forward_enums = wanted.forward_enums;
-            return true;
-        }
-        if wanted.externals_in_memory && !self.externals_in_memory {
-            self.externals_in_memory = true;
-        } else if !wanted.escaping.is_subset(&self.escaping) {
-            self.escaping.extend(wanted.escaping);
-        } else {
-            return false;
-        }
-        true
-    }
 }

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lowering of conditions: `&&`, `||` and `!` become branches with canonical assume edges.
 
-use cfa::exprs::canonical;
 use cfa::ids::{ExprId, NodeId};
-use cfa::ir::{ExprKind, Op};
 
 use crate::ast::{Binary, Expr, ExprRef, Range, Unary};
 
@@ -95,29 +93,7 @@ impl<'a> Lower<'a> {
 
     /// Emits both assume edges, or one edge if `cond` is constant. Invalidates the current node.
     pub(super) fn assume(&mut self, cond: ExprId, yes: NodeId, no: NodeId, range: Range) {
-        let (cond, truth) = canonical(&self.exprs, cond);
-        let (yes, no) = if truth { (yes, no) } else { (no, yes) };
-        if let Some(value) = self.exprs.as_const(cond) {
-            self.edge(self.cur, if value != 0 { yes } else { no }, Op::Skip, range);
-            return;
-        }
-        match self.exprs.get(cond).kind {
-            ExprKind::And(left, right) => {
-                let more = self.fresh();
-                self.assume(left, more, no, range);
-                self.cur = more;
-                self.assume(right, yes, no, range);
-            }
-            ExprKind::Or(left, right) => {
-                let more = self.fresh();
-                self.assume(left, yes, more, range);
-                self.cur = more;
-                self.assume(right, yes, no, range);
-            }
-            _ => {
-                self.edge(self.cur, yes, Op::Assume { cond, truth: true }, range);
-                self.edge(self.cur, no, Op::Assume { cond, truth: false }, range);
-            }
-        }
+        let span = self.span(range);
+        self.graph.branch(&self.exprs, self.cur, cond, [yes, no], span);
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Copies of aggregates, unrolled or as loops.
+//! Copies of aggregates, by parts or as one operation.
 
-use cfa::ids::ExprId;
-use cfa::ir::{BinOp, IntTy, Op};
+use cfa::ObjectOp;
+use cfa::objects::CopyShape;
 
 use crate::ast::Range;
 use crate::layout::{leaves, size_align};
@@ -38,58 +38,18 @@ impl Lower<'_> {
         }
         let size = size_align(ty, &self.records, self.machine);
         match (to, from, size) {
-            (Place::Memory(to), Place::Memory(from), Some((size, align))) => {
+            (&Place::Memory(to), &Place::Memory(from), Some((size, align))) => {
                 let size = self.exprs.constant(self.machine.size_type(), i128::from(size));
-                self.copy_loop(*to, *from, size, align, range);
+                self.check_range(from, size, false, range);
+                self.check_range(to, size, true, range);
+                // The objects are the same or do not overlap (C11 6.5.16.1).
+                let shape = CopyShape::Units(align.clamp(1, 8) as u32);
+                self.emit(ObjectOp::Copy { to, from, size, shape }.into(), range);
             }
             (Place::Unmodelled(why), ..) | (_, Place::Unmodelled(why), _) => {
                 self.unsupported(&**why, range)
             }
             _ => self.unsupported("assignment of a large structure", range),
         }
-    }
-
-    /// Copies many bytes by a loop; the objects are the same or do not overlap (C11 6.5.16.1).
-    pub(super) fn copy_loop(
-        &mut self,
-        to: ExprId,
-        from: ExprId,
-        size: ExprId,
-        align: u64,
-        range: Range,
-    ) {
-        let unit = IntTy { bits: (align.clamp(1, 8) * 8) as u32, signed: false };
-        self.emit_counted_loop(size, u64::from(unit.bits / 8), range, |lower, at| {
-            let source = lower.displace(BinOp::Add, from, at);
-            let value = lower.load(&Place::Memory(source), unit, None, range);
-            let target = lower.displace(BinOp::Add, to, at);
-            lower.store_at(&Place::Memory(target), value, range);
-        });
-    }
-
-    /// Emits a loop that runs `act` at every multiple of `step` below `size`.
-    pub(super) fn emit_counted_loop(
-        &mut self,
-        size: ExprId,
-        step: u64,
-        range: Range,
-        act: impl FnOnce(&mut Self, ExprId),
-    ) {
-        let ty = self.machine.size_type();
-        let var = self.temporary(ty);
-        let zero = self.exprs.constant(ty, 0);
-        self.emit(Op::Assign { var, value: zero }, range);
-        let (head, body, after) = (self.fresh(), self.fresh(), self.fresh());
-        self.flow_to(head, range);
-        let at = self.exprs.var(var, ty);
-        let more = self.exprs.cmp(cfa::ir::CmpOp::Lt, at, size);
-        self.assume(more, body, after, range);
-        self.cur = body;
-        act(self, at);
-        let step = self.exprs.constant(ty, i128::from(step));
-        let value = self.exprs.binary(BinOp::Add, at, step);
-        self.emit(Op::Assign { var, value }, range);
-        self.edge(self.cur, head, Op::Skip, range);
-        self.cur = after;
     }
 }

@@ -140,7 +140,7 @@ impl<'a> Lower<'a> {
         self.flow_to(head, range);
         // A negative value may fail the comparison with an unsigned limit that a later one passes.
         let (current, compare) = (self.exprs.var(var, ty), self.fresh());
-        let is_negative = self.outside(current, 0, ty.max());
+        let is_negative = self.exprs.outside(current, 0, ty.max());
         self.assume(is_negative, test, compare, range);
         self.cur = compare;
         self.branch(limit, test, exhausted);
@@ -152,7 +152,7 @@ impl<'a> Lower<'a> {
         }
         self.cur = next;
         let (is_last, one) =
-            (self.outside(current, ty.min(), ty.max() - 1), self.exprs.constant(ty, 1));
+            (self.exprs.outside(current, ty.min(), ty.max() - 1), self.exprs.constant(ty, 1));
         self.assume(is_last, exhausted, step, range);
         let value = self.exprs.binary(BinOp::Add, current, one);
         self.edge(step, head, Op::Assign { var, value }, range);

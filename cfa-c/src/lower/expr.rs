@@ -210,22 +210,21 @@ impl<'a> Lower<'a> {
         let last = self.graph.edges.last().filter(|edge| edge.dst == self.cur)?;
         let target = match &last.op {
             // The address of a local is used again.
-            Op::Alloc { .. } if self.checks.is_local(value) => return None,
+            Op::Alloc { .. } if self.annotations.scopes.locals.contains_key(&value) => return None,
             Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. } => *var,
             Op::Call { result: Some(result), .. } => *result,
             _ => return None,
         };
         let newest =
             temporary.index() + 1 == self.vars.len() && self.vars[temporary.index()].temporary;
-        (newest && target == temporary && !self.memory.typing.exposed.contains(&value))
-            .then_some(self.graph.edges.len() - 1)
+        (newest && target == temporary).then_some(self.graph.edges.len() - 1)
     }
 
     pub(super) fn forget_temporary(&mut self) {
         let gone = self.vars.pop().expect("the temporary is the last variable");
         // The next variable reuses its id.
-        self.memory.typing.pointers.remove(&self.exprs.var(VarId::new(self.vars.len()), gone.ty));
-        self.var_names.remove(&*gone.name);
+        self.memory.pointers.remove(&self.exprs.var(VarId::new(self.vars.len()), gone.ty));
+        self.names.release(&gone.name);
         self.cx.temporaries -= 1;
     }
 
@@ -384,7 +383,7 @@ impl<'a> Lower<'a> {
                     return Val::Int(self.float_as_integer(expr, format, to, storage), to.clone());
                 }
                 let expr = match from {
-                    Type::Pointer(_) if *to != Type::Bool => self.expose(expr, range),
+                    Type::Pointer(_) if *to != Type::Bool => self.exprs.expose(expr),
                     _ => expr,
                 };
                 let expr = match from {

@@ -110,7 +110,7 @@ impl<'a> Lower<'a> {
         if is_main && (self.has_exit_handlers() || self.checks.has_leaks()) {
             self.cx.exit = self.graph.node(func, false);
         }
-        self.checks.returns.insert(self.cx.exit);
+        self.annotations.scopes.returns.insert(self.cx.exit);
         self.cur = body.entry;
         self.enter_function(pending.params, pending.range);
         self.cx.start = pending.range.0;

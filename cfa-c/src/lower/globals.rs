@@ -4,7 +4,6 @@
 //! They are modelled only in programs that mention them. `errno` is a variable unless its address
 //! escapes, so that a counterexample may pass a call that clobbers it as long as it is not read.
 
-use cfa::ids::FuncId;
 use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
 
 use crate::ast::{Ast, Expr, ExprRef, Range, Unary};
@@ -73,12 +72,6 @@ impl Lower<'_> {
         self.call_if_linked("__errno_set", vec![value], range);
     }
 
-    /// Whether a function does nothing but give `errno` an unmodelled value.
-    pub(super) fn clobbers_errno(&self, callee: FuncId) -> bool {
-        &*self.funcs[callee.index()].name == "__errno_any"
-            && self.library_function("__errno_any") == Some(callee)
-    }
-
     /// A global variable that the program uses without defining it, and the index of its
     /// initialiser.
     fn imported_global(&mut self, name: &str) -> Option<(Lvalue, usize)> {
@@ -132,7 +125,10 @@ impl Lower<'_> {
                 Initial::Value(value) => Some(self.constant(value, Type::INT)),
                 Initial::Stream => self
                     .object(format!("(*{name})").into(), (STREAM_SIZE, 8), VarScope::Global, false)
-                    .inspect(|&addr| self.checks.standard_streams.extend(self.exprs.as_const(addr)))
+                    .inspect(|&addr| {
+                        let object = self.exprs.as_address(addr).map(|(object, _)| object);
+                        self.memory.standard_streams.extend(object);
+                    })
                     .map(|addr| Val::Int(addr, Type::Pointer(Type::Void.into()))),
                 Initial::Unmodelled => None,
             };

@@ -4,14 +4,13 @@
 use cfa::Allocation;
 use cfa::ids::{ExprId, RegionId};
 use cfa::ir::{AllocKind, BinOp, CmpOp, Op};
-use cfa::{Choice, plain_name};
+use cfa::objects::{CopyShape, Query};
+use cfa::{Choice, ObjectOp, plain_name};
 
-use crate::ast::{Expr, ExprRef, Range};
-use crate::layout::size_align;
+use crate::ast::Range;
 use crate::types::Type;
 
 use super::call::Call;
-use super::lvalue::Place;
 use super::{Lower, Val};
 
 const ENOMEM: i128 = 12;
@@ -61,15 +60,20 @@ impl<'a> Lower<'a> {
             }),
             "realloc" => {
                 self.check_freeable(first, range);
-                let of = self.element_type(args[0]);
                 // glibc frees an object that is resized to 0 bytes.
                 let is_empty = self.exprs.not(size);
                 let frees = self.exprs.and(is_empty, first);
-                let resize = |lower: &mut Self| lower.reallocation(first, size, &of, range);
+                let resize = |lower: &mut Self| lower.reallocation(first, size, range);
                 let free = |lower: &mut Self| lower.emit(Op::Free { addr: first }, range);
                 self.null_if(frees, range, free, |lower| lower.fallible(None, size, range, resize))
             }
             _ => self.fallible(None, size, range, |lower| {
+                if let ("aligned_alloc" | "memalign", Some(align)) =
+                    (name, lower.exprs.as_const(first))
+                    && (align as u64).is_power_of_two()
+                {
+                    lower.memory.alignments.insert(lower.graph.edges.len(), align as u64);
+                }
                 lower.fresh_object(size, AllocKind::Heap, false, range)
             }),
         };
@@ -153,64 +157,22 @@ impl<'a> Lower<'a> {
         let addr = self.exprs.var(var, ty);
         self.alloc(var, size, kind, range);
         if zeroed {
-            self.emit(Op::Zero { addr, size, region: RegionId::new(0) }, range);
+            self.emit(Op::Zero { addr, size, region: RegionId::SHARED }, range);
         }
         addr
     }
 
-    /// The pointee type of an argument before its conversion to `void *`.
-    pub(super) fn element_type(&mut self, arg: ExprRef) -> Type {
-        let mut inner = arg;
-        while let Expr::Cast(_, casted) = self.ast().expr(inner) {
-            inner = *casted;
-        }
-        match self.type_of(inner).decayed() {
-            Type::Pointer(of) => (*of).clone(),
-            _ => Type::Void,
-        }
-    }
-
-    /// Allocates a new object and copies the common prefix as elements of type `of`.
-    fn reallocation(&mut self, old: ExprId, size: ExprId, of: &Type, range: Range) -> ExprId {
+    /// Allocates a new object and copies the common prefix.
+    fn reallocation(&mut self, old: ExprId, size: ExprId, range: Range) -> ExprId {
         let new = self.fresh_object(size, AllocKind::Heap, false, range);
-        let (copy, after) = (self.fresh(), self.fresh());
-        self.assume(old, copy, after, range);
-        self.cur = copy;
-        let before = self.query(super::checks::Query::Size, old, range);
-        let fewer = self.exprs.cmp(CmpOp::Lt, before, size);
-        let kept = self.exprs.ite(fewer, before, size);
-        let kept = self.saved(kept, range);
-        let first = self.graph.edges.len();
-        self.copy_elements(new, old, kept, of, range);
-        if self.is_checked(cfa::Fault::InvalidFree) {
-            self.checks.valid_edges.extend(first..self.graph.edges.len());
-        }
-        self.emit(Op::Free { addr: old }, range);
-        self.flow_to(after, range);
-        new
-    }
-
-    /// Copies `bytes` bytes as elements of type `of`.
-    fn copy_elements(&mut self, to: ExprId, from: ExprId, bytes: ExprId, of: &Type, range: Range) {
-        let step = size_align(of, &self.records, self.machine).map_or(1, |(size, _)| size);
-        if step <= 1 {
-            self.copy_loop(to, from, bytes, 1, range);
-            return;
-        }
-        let divisor = self.exprs.constant(self.machine.size_type(), i128::from(step));
-        let rest = self.exprs.binary(BinOp::Rem, bytes, divisor);
-        let (part, whole) = (self.fresh(), self.fresh());
-        self.assume(rest, part, whole, range);
-        self.cur = part;
-        self.unsupported(
-            "'realloc' of an object whose size is not a multiple of its element size",
-            range,
-        );
-        self.cur = whole;
-        self.emit_counted_loop(bytes, step, range, |lower, at| {
-            let [to, from] =
-                [to, from].map(|base| Place::Memory(lower.displace(BinOp::Add, base, at)));
-            lower.copy(&to, &from, of, range);
+        self.when(old, range, |lower| {
+            let before = lower.query(Query::Size, old, range);
+            let fewer = lower.exprs.cmp(CmpOp::Lt, before, size);
+            let kept = lower.exprs.ite(fewer, before, size);
+            let (size, shape) = (lower.saved(kept, range), CopyShape::Prefix(Vec::new()));
+            lower.emit(ObjectOp::Copy { to: new, from: old, size, shape }.into(), range);
+            lower.emit(Op::Free { addr: old }, range);
         });
+        new
     }
 }

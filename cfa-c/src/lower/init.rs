@@ -119,7 +119,7 @@ impl<'a> Lower<'a> {
     /// Zeroes an object in memory.
     pub(super) fn zero(&mut self, addr: ExprId, ty: &Type, range: Range) {
         match self.size_of(ty) {
-            Some(size) => self.emit(Op::Zero { addr, size, region: RegionId::new(0) }, range),
+            Some(size) => self.emit(Op::Zero { addr, size, region: RegionId::SHARED }, range),
             None => self.unsupported(format!("size of a {}", ty.describe()), range),
         }
     }
@@ -128,7 +128,7 @@ impl<'a> Lower<'a> {
     fn zero_flexible(&mut self, addr: ExprId, ty: &Type, more: u64, range: Range) {
         let Some((size, _)) = size_align(ty, &self.records, self.machine) else { return };
         let size = self.exprs.constant(self.machine.size_type(), i128::from(size + more));
-        self.emit(Op::Zero { addr, size, region: RegionId::new(0) }, range);
+        self.emit(Op::Zero { addr, size, region: RegionId::SHARED }, range);
     }
 
     fn fill(&mut self, target: &Subobject, init: ExprRef, filled: &mut Filled) {

@@ -9,13 +9,15 @@
 //! | `__set_global("x", v)`, `__clobber_global("x")` | the same for a variable of the library |
 //! | `__rounding_mode()`, `__set_rounding_mode(v)` | the floating-point rounding mode |
 //! | `__has_checks()` | whether any run-time error is checked |
+//! | `__copy(to, from, n)`, `__fill(to, byte, n)` | the operations of the IR; the ranges must be checked |
 //! | `__new_stream()` | a pointer to a new `FILE` |
 //! | `__unsupported("what")` | an unsupported edge |
 
 use c_libc::literal_format;
 use c_libc::names::nondet_type;
 use cfa::ir::{AllocKind, HavocOrigin, Op};
-use cfa::{Choice, Scope, VarId};
+use cfa::objects::CopyShape;
+use cfa::{Choice, ObjectOp, Scope, VarId};
 
 use crate::ast::Range;
 use crate::types::Type;
@@ -64,13 +66,25 @@ impl<'a> Lower<'a> {
                 self.emit(Op::Assign { var, value }, range);
             }
             "__has_checks" => return Some(self.constant(self.checks.has_any().into(), Type::INT)),
+            "__copy" | "__fill" => {
+                let values = self.arguments(args, &[], range).into_iter();
+                let exprs = Vec::from_iter(values.map(|value| self.integer(value, range).0));
+                let [to, source, size] = exprs[..] else { return None };
+                let op = if name == "__copy" {
+                    ObjectOp::Copy { to, from: source, size, shape: CopyShape::Units(1) }
+                } else {
+                    let value = self.exprs.cast(source, cfa::IntTy { bits: 8, signed: false });
+                    ObjectOp::Fill { to, value, size }
+                };
+                self.emit(op.into(), range);
+            }
             "__unsupported" => self.unsupported(text?, range),
             "__new_stream" => {
                 let pointer = Type::Pointer(Type::Void.into());
                 let var = self.typed_temporary(&pointer);
                 let size = self.exprs.constant(self.machine.size_type(), STREAM_SIZE.into());
                 self.alloc(var, size, AllocKind::Heap, range);
-                self.checks.new_stream = Some(self.cx.func);
+                self.memory.stream_allocator = Some(self.cx.func);
                 if self.checks.has_leaks() {
                     self.register_stream(var, range);
                 }

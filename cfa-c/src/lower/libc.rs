@@ -347,9 +347,9 @@ impl<'a> Lower<'a> {
             }
             self.run_exit_handlers("exit", range);
         }
-        // The result and the parameters of another entry function belong to its caller.
+        // The result of another entry function belongs to its caller.
         let roots =
-            if &*self.cx.name == "main" { cfa::Roots::Static } else { cfa::Roots::StaticAndStack };
+            if &*self.cx.name == "main" { cfa::Roots::Static } else { cfa::Roots::StaticAndResult };
         self.check_exit(roots, range);
         self.edge(self.cur, exit, Op::Skip, range);
     }

@@ -215,7 +215,7 @@ impl<'a> Lower<'a> {
         if let Some(&extent) =
             self.extents.get(key.name).filter(|extent| key.unit.is_none() && own != Some(**extent))
         {
-            let name = self.unique_name(key.name);
+            let name = self.names.fresh(key.name);
             let addr = self.object(name, extent, VarScope::Global, false);
             return Binding::Place(
                 addr.map_or(
@@ -235,8 +235,9 @@ impl<'a> Lower<'a> {
     /// Whether allocated storage can hold a definition of the given size and alignment.
     fn has_room(&self, shared: &Binding, extent: Option<(u64, u64)>) -> bool {
         let Binding::Place(Place::Memory(addr), _) = shared else { return true };
-        let object = self.exprs.as_const(*addr).and_then(|addr| self.object_at(addr));
-        object.zip(extent).is_some_and(|((start, end), (size, _))| i128::from(size) <= end - start)
+        self.declared_object(*addr)
+            .zip(extent)
+            .is_some_and(|(object, (size, _))| size <= object.size)
     }
 
     /// The storage of a symbol as an lvalue of the given type; `None` if it cannot be accessed so.

@@ -31,7 +31,6 @@ pub(super) struct Sites {
     /// For each site: its header, and the number of nodes when its lowering was complete.
     extents: Vec<(Header, usize)>,
     open: Vec<usize>,
-    dead_stores: Vec<(usize, Op)>,
     opaque_accesses: Vec<(NodeId, String)>,
     /// The nodes from this one on were inserted into existing paths by later passes.
     first_inserted: usize,
@@ -58,10 +57,6 @@ impl Sites {
         self.wanted
     }
 
-    pub(super) fn dead_store(&mut self, edge: usize, op: Op) {
-        self.dead_stores.extend(self.wanted.then_some((edge, op)));
-    }
-
     pub(super) fn opaque_access(&mut self, node: NodeId, name: &str) {
         self.opaque_accesses.extend(self.wanted.then(|| (node, name.to_owned())));
     }
@@ -76,7 +71,7 @@ impl Sites {
     }
 
     /// Translates the records to the finished graph, whose skips must not have been contracted.
-    pub(super) fn finish(mut self, graph: &Finished) -> LoopSites {
+    pub(super) fn finish(mut self, graph: &Finished, dead_stores: Vec<(usize, Op)>) -> LoopSites {
         if !self.wanted {
             return self.result;
         }
@@ -105,8 +100,7 @@ impl Sites {
         for (site, extent) in self.result.sites.iter_mut().zip(&self.extents) {
             site.graph = subgraph(extent);
         }
-        let stores = self
-            .dead_stores
+        let stores = dead_stores
             .into_iter()
             .filter_map(|(edge, op)| Some((*graph.edge_map.get(&edge)?, op)));
         let accesses =
@@ -250,8 +244,8 @@ impl<'a> Lower<'a> {
                 ty,
             ),
             Binding::Place(Place::Memory(addr), ty) => {
-                let addr = self.exprs.as_const(*addr).and_then(|addr| u64::try_from(addr).ok());
-                (addr.map_or(VisibleStorage::Elsewhere, VisibleStorage::Object), ty)
+                let object = self.exprs.as_address(*addr).map(|(object, _)| object);
+                (object.map_or(VisibleStorage::Elsewhere, VisibleStorage::Object), ty)
             }
             Binding::Place(..) => (VisibleStorage::Elsewhere, &Type::Void),
             Binding::Opaque(ty) => (VisibleStorage::Elsewhere, ty),

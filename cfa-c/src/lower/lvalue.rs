@@ -74,6 +74,7 @@ impl<'a> Lower<'a> {
                 let value = self.value(*arg);
                 match value {
                     Val::Int(expr, Type::Pointer(inner)) => {
+                        self.check_alignment(expr, &inner, range);
                         Lvalue::new(Place::Memory(expr), (*inner).clone())
                     }
                     Val::Opaque(Type::Pointer(inner), why) => {
@@ -87,6 +88,9 @@ impl<'a> Lower<'a> {
             }
             Expr::Index(array, index) => {
                 let begin = self.begin();
+                // An array may be a member of a packed structure.
+                let checks_alignment = self.is_checked(cfa::Fault::MisalignedAccess)
+                    && matches!(self.type_of(*array), Type::Pointer(_));
                 let first = self.value(*array);
                 let mut pending = [self.subscripted(first, self.expr_range(*array))];
                 let (length, second) = (self.array_length(*array), *index);
@@ -99,6 +103,9 @@ impl<'a> Lower<'a> {
                 match array {
                     Val::Int(base, Type::Pointer(element)) => {
                         self.check_subscript(&index, length, &element, range);
+                        if checks_alignment {
+                            self.check_alignment(base, &element, range);
+                        }
                         let addr = self.element(base, index, &element, false, range);
                         Lvalue::new(Place::Memory(addr), (*element).clone())
                     }
@@ -118,6 +125,7 @@ impl<'a> Lower<'a> {
                     }
                     match self.value(*object) {
                         Val::Int(expr, Type::Pointer(inner)) => {
+                            self.check_alignment(expr, &inner, range);
                             Lvalue::new(Place::Memory(expr), (*inner).clone())
                         }
                         Val::Opaque(Type::Pointer(inner), why) => {
@@ -391,7 +399,7 @@ impl<'a> Lower<'a> {
             Place::Memory(addr) => {
                 let var = self.temporary(ty);
                 self.vars[var.index()].float = float;
-                self.emit(Op::Load { var, addr: *addr, region: RegionId::new(0) }, range);
+                self.emit(Op::Load { var, addr: *addr, region: RegionId::SHARED }, range);
                 self.exprs.var(var, ty)
             }
             Place::Unmodelled(why) => {
@@ -424,7 +432,7 @@ impl<'a> Lower<'a> {
                 self.emit(Op::Assign { var, value }, range);
             }
             Place::Memory(addr) => {
-                self.emit(Op::Store { addr: *addr, value, region: RegionId::new(0) }, range)
+                self.emit(Op::Store { addr: *addr, value, region: RegionId::SHARED }, range)
             }
             Place::Unmodelled(why) => self.unsupported(&**why, range),
         }
@@ -586,7 +594,13 @@ impl<'a> Lower<'a> {
         let lvalue = self.lvalue(arg);
         let ty = Type::Pointer(lvalue.ty.into());
         match (lvalue.place, lvalue.bits) {
-            (Place::Memory(addr), None) => Val::Int(addr, ty),
+            (Place::Memory(addr), None) => {
+                let result = Val::Int(addr, ty);
+                if matches!(self.ast().expr(arg), Expr::Index(..)) {
+                    self.check_in_bounds(&result, range);
+                }
+                result
+            }
             (Place::Unmodelled(why), _) => Val::Opaque(ty, why),
             (Place::Memory(_) | Place::Vars(..), _) => {
                 self.unsupported("address of a non-addressable value", range);

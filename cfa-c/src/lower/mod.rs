@@ -25,11 +25,11 @@ mod decl;
 mod emitter;
 mod enums;
 mod expr;
+mod finish;
 mod float;
 mod function;
 mod generic;
 mod globals;
-mod havoc;
 mod heap;
 mod implicit_calls;
 mod init;
@@ -40,21 +40,16 @@ mod linkage;
 mod loop_sites;
 mod lvalue;
 mod multiword;
-mod nans;
 mod object;
 mod ops;
-mod orders;
-mod placement;
 mod preanalysis;
 mod qualifiers;
-mod regions;
 mod scope;
 mod side_effects;
 mod sorting;
 mod special_symbols;
 mod startup;
 mod stmt;
-mod tail_recursion;
 mod undefined;
 mod unsequenced;
 mod unwinding;
@@ -71,10 +66,10 @@ use cfa::builder::RawGraph;
 use cfa::exprs::Exprs;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{Function, Op, Span, Var};
-use cfa::location::LineTable;
-use cfa::loops::Loops;
 use cfa::names::{Declaration, LoopStatement};
+use cfa::objects::UniqueNames;
 use cfa::{Options, Program, Source, UndefinedFunctions};
+use cfa_passes::{Annotations, NeedsExternalsInMemory};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef};
@@ -221,14 +216,13 @@ struct Lower<'a> {
     inits: Vec<Init>,
     /// The initialiser of each static object, keyed by its first variable or its address.
     init_of: FxHashMap<ExprId, usize>,
-    var_names: FxHashMap<String, u32>,
+    names: UniqueNames,
     calls: Vec<(Arc<str>, NodeId, Span)>,
     labels: Vec<(Arc<str>, NodeId)>,
     assumptions: Vec<String>,
     evaluation_order: Option<Span>,
-    unsequenced: Vec<unsequenced::Unsequenced>,
-    /// The `qsort` and `bsearch` models that are called.
-    sorts: BTreeSet<FuncId>,
+    /// What the passes must know about the source.
+    annotations: Annotations,
     /// The number of operand groups so far.
     groups: usize,
     /// The feedback of earlier passes and of this one.
@@ -236,8 +230,6 @@ struct Lower<'a> {
     wanted: Feedback,
     /// For each file, the offsets of the functions that read variadic arguments.
     variadic_readers: Vec<Vec<u32>>,
-    /// The addresses of the arrays that pass variadic arguments.
-    argument_objects: FxHashSet<u64>,
     /// The edge count after each `va_arg`.
     lists_read: Vec<usize>,
     /// The edge count after each atomic access.
@@ -286,11 +278,10 @@ pub(crate) fn lower<'a>(
     }
     let mut feedback = Feedback::default();
     loop {
-        let (program, wanted) =
-            Lower { extents: extents.clone(), feedback: feedback.clone(), ..new() }
-                .program(options)?;
-        if !feedback.adopt(wanted) {
-            return Ok(program);
+        let pass = Lower { extents: extents.clone(), feedback: feedback.clone(), ..new() };
+        match pass.program(options)? {
+            Ok(program) => return Ok(program),
+            Err(wanted) => feedback = wanted,
         }
     }
 }
@@ -343,18 +334,16 @@ fn lowering<'a>(
         multiword: multiword::Multiword::default(),
         inits: Vec::new(),
         init_of: FxHashMap::default(),
-        var_names: FxHashMap::default(),
+        names: UniqueNames::default(),
         calls: Vec::new(),
         labels: Vec::new(),
         assumptions: Vec::new(),
         evaluation_order: None,
-        unsequenced: Vec::new(),
-        sorts: BTreeSet::new(),
+        annotations: Annotations::default(),
         groups: 0,
         feedback: Feedback::default(),
         wanted: Feedback::default(),
         variadic_readers: asts.iter().map(variadic::readers).collect(),
-        argument_objects: FxHashSet::default(),
         lists_read: Vec::new(),
         atomic_writes: Vec::new(),
         scans: Vec::new(),
@@ -392,8 +381,8 @@ impl<'a> Lower<'a> {
         Ok((pending, file_scopes))
     }
 
-    /// One pass of the lowering.
-    fn program(mut self, options: &Options) -> Result<(Program, Feedback), LoadError> {
+    /// One pass of the lowering: the program, or the feedback with which it must be repeated.
+    fn program(mut self, options: &Options) -> Result<Result<Program, Feedback>, LoadError> {
         let (pending, mut file_scopes) = self.file_scopes()?;
         let entry = self.symbols.entry();
         let is_entry = |f: &&Pending<'_>| {
@@ -412,106 +401,16 @@ impl<'a> Lower<'a> {
             self.function(function, function.func == main).map_err(|error| self.locate(error))?;
             file_scopes[function.file] = std::mem::take(&mut self.scopes);
         }
-        let start = self.initialisation(main);
-        Ok(self.finish(start, main, options))
+        if self.feedback.forward_enums.is_empty() && !self.wanted.forward_enums.is_empty() {
+            return Ok(Err(self.wanted));
+        }
+        let (start, feedback) = (self.initialisation(main), self.feedback.clone());
+        let repeat = |NeedsExternalsInMemory| Feedback { externals_in_memory: true, ..feedback };
+        Ok(self.finish(start, main, options).map_err(repeat))
     }
 
     fn locate(&self, error: ParseError) -> LoadError {
         error.locate(&self.sources[self.file], self.options.line_markers)
-    }
-
-    fn finish(mut self, start: NodeId, main: FuncId, options: &Options) -> (Program, Feedback) {
-        let relied_on = self.reachable_assumptions(start);
-        self.assume_environment();
-        self.sites.seal(self.graph.len());
-        self.tail_calls(main);
-        let mut regions = self.partition_memory(start, main);
-        self.assume_arguments_exist(main);
-        self.havoc_observed_nans(&regions, start, main);
-        let start = self.instrument(start, main, &mut regions);
-        let guards = self.expand_markers(start, main);
-        let wanted = std::mem::take(&mut self.wanted);
-        let Lower {
-            machine,
-            sources,
-            exprs,
-            vars,
-            mut funcs,
-            graph,
-            calls,
-            labels,
-            mut assumptions,
-            sites,
-            ..
-        } = self;
-        let lines: Vec<LineTable> = sources
-            .iter()
-            .map(|source| LineTable::new(&source.text, self.options.line_markers))
-            .collect();
-        let location = |span: Span| {
-            lines[span.file as usize].location(&sources[span.file as usize].name, span.start)
-        };
-        assumptions.extend(
-            relied_on.iter().map(|(what, span)| format!("{what} (first at {})", location(*span))),
-        );
-        if let Some(first) = self.evaluation_order.map(location) {
-            assumptions.push(format!(
-                "operands that change what others use are evaluated from left to right; C allows \
-                 other orders (first at {first})"
-            ));
-        }
-        let named =
-            calls.iter().map(|(name, node, _)| (name.clone(), *node)).chain(labels.iter().cloned());
-        let mentions = named.map(|(name, node)| (name, graph.func(node))).collect();
-        let finished = graph.finish(start, &mut funcs, !sites.wanted());
-        let map = |node: NodeId| finished.map[node.index()];
-        let calls = calls
-            .into_iter()
-            .filter_map(|(name, node, span)| Some((name, map(node)?, span)))
-            .collect();
-        let labels =
-            labels.into_iter().filter_map(|(name, node)| Some((name, map(node)?))).collect();
-        let statement =
-            |found: LoopStatement| Some(LoopStatement { head: map(found.head)?, ..found });
-        let loop_statements = self.loop_statements.into_iter().filter_map(statement).collect();
-        // A guard behind one that always fails has no location.
-        let guards = guards
-            .into_iter()
-            .map(|guard| cfa::Guard {
-                node: guard.node.and_then(map),
-                target: guard.target.and_then(map),
-                ..guard
-            })
-            .collect();
-        let mut program = Program {
-            guards,
-            heap_counter: self.checks.heap_counter,
-            machine,
-            options: options.clone(),
-            sources: sources.to_vec(),
-            user_sources: self.library,
-            lines,
-            vars,
-            objects: self.memory.objects,
-            regions,
-            exprs,
-            funcs,
-            entry: map(start).expect("the entry is reachable"),
-            main,
-            loop_sites: sites.finish(&finished),
-            nodes: finished.nodes,
-            edges: finished.edges,
-            loops: Loops::default(),
-            calls,
-            labels,
-            mentions,
-            assumptions,
-            undefined: self.undefined.into_iter().map(Arc::from).collect(),
-            declarations: self.declarations,
-            loop_statements,
-        };
-        program.loops = Loops::find(&program);
-        (program, wanted)
     }
 
     fn ast(&self) -> &'a Ast<'a> {

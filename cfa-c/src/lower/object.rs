@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Storage allocation: in variables, at fixed addresses, or dynamically at the declaration.
+//! Storage allocation: in variables, as a declared object, or dynamically at the declaration.
 //!
-//! All lifetimes of a local may share a fixed address if they never overlap and each starts by
-//! overwriting the object, because using a dangling pointer is undefined. The remaining locals are
-//! allocated dynamically: those of recursive functions, variable-length arrays, and large
-//! uninitialised objects whose declaration may execute repeatedly.
+//! A local is a declared object if its lifetimes never overlap and each starts by overwriting it. The
+//! remaining locals are allocated dynamically: those of recursive functions, variable-length arrays,
+//! and large uninitialised objects whose declaration may execute repeatedly.
 
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::ids::{ExprId, FuncId, RegionId, VarId};
+use cfa::ObjectOp;
+use cfa::ids::{ExprId, FuncId, ObjectId, RegionId, VarId};
 use cfa::ir::{AllocKind, HavocOrigin, IntTy, Object, Op, Scope as VarScope};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{ExprRef, Range};
 use crate::layout::{Leaf, leaves, size_align, split};
@@ -25,39 +26,46 @@ const MAX_HAVOCS: usize = 8;
 /// The action that starts the lifetime of an uninitialised object.
 #[derive(Clone, Debug)]
 pub(super) enum LifetimeStart {
-    /// No action: there is a single lifetime, and memory is initially arbitrary.
     Nothing,
     Vars(Vec<VarId>),
     /// Invalidates a `va_list`.
     List(VarId),
-    Parts(ExprId, Rc<[Leaf]>),
-    Alloc(VarId, ExprId),
+    /// A declared object, and the parts that an earlier lifetime may have written.
+    Declared(ObjectId, Rc<[Leaf]>),
+    Alloc {
+        var: VarId,
+        size: ExprId,
+        align: u64,
+    },
 }
 
+/// The parts of [`cfa::Module`] that concern objects.
 #[derive(Default)]
 pub(super) struct Memory {
     pub(super) objects: Vec<Object>,
-    /// The alignment that each object's type guarantees.
-    pub(super) aligns: Vec<u64>,
-    pub(super) typing: crate::memory::Typing,
-    functions: rustc_hash::FxHashMap<FuncId, u64>,
-    strings: rustc_hash::FxHashMap<(Vec<i128>, u32), u64>,
-    /// The literals in the order of their first use.
-    pub(super) texts: Vec<(u64, Vec<i128>, IntTy)>,
+    pub(super) pointers: FxHashSet<ExprId>,
+    pub(super) alignments: FxHashMap<usize, u64>,
+    pub(super) standard_streams: Vec<ObjectId>,
+    pub(super) stream_allocator: Option<FuncId>,
+    /// Where the objects would end if they were placed densely.
+    end: Option<u64>,
+    functions: FxHashMap<FuncId, ExprId>,
+    strings: FxHashMap<(Vec<i128>, u32), ExprId>,
+    /// The literals with their addresses, in the order of their first use.
+    pub(super) texts: Vec<(ExprId, Vec<i128>, IntTy)>,
 }
 
 impl Memory {
     /// Records for the points-to analysis whether a value has pointer type.
     pub(super) fn note_type(&mut self, value: &Val) {
         if let Val::Int(expr, Type::Pointer(_)) = value {
-            self.typing.pointers.insert(*expr);
+            self.pointers.insert(*expr);
         }
     }
 }
 
 impl<'a> Lower<'a> {
-    /// Allocates a fixed address, aligned to at least 16 bytes; `None` if the address space is
-    /// full.
+    /// Declares an object and returns its address; `None` if the address space is full.
     pub(super) fn object(
         &mut self,
         name: Arc<str>,
@@ -65,71 +73,36 @@ impl<'a> Lower<'a> {
         scope: VarScope,
         constant: bool,
     ) -> Option<ExprId> {
-        let previous_end = self.memory.objects.last().map(|object| object.addr + object.size);
-        let addr = self.machine.place(previous_end, size, align)?;
-        self.memory.aligns.push(align);
-        self.memory.objects.push(Object {
-            name,
-            addr,
-            size,
-            scope,
-            region: RegionId::new(0),
-            constant,
-        });
-        Some(self.exprs.constant(self.machine.size_type(), i128::from(addr)))
+        self.memory.end = Some(self.machine.place(self.memory.end, size, align)? + size);
+        let (id, region) = (ObjectId::new(self.memory.objects.len()), RegionId::SHARED);
+        self.memory.objects.push(Object { name, addr: 0, align, size, scope, region, constant });
+        Some(self.exprs.address(id, 0, self.machine.size_type()))
     }
 
     pub(super) fn function_address(&mut self, func: FuncId) -> ExprId {
-        let ty = self.machine.size_type();
-        if let Some(addr) = self.memory.functions.get(&func) {
-            return self.exprs.constant(ty, i128::from(*addr));
+        if let Some(&addr) = self.memory.functions.get(&func) {
+            return addr;
         }
         let name = self.funcs[func.index()].name.clone();
         let Some(addr) = self.object(name, (0, 1), VarScope::Global, true) else {
-            return self.exprs.constant(ty, 0);
+            return self.exprs.constant(self.machine.size_type(), 0);
         };
-        let value = self
-            .exprs
-            .as_const(addr)
-            .and_then(|addr| u64::try_from(addr).ok())
-            .expect("an address");
-        self.memory.functions.insert(func, value);
+        self.memory.functions.insert(func, addr);
         addr
     }
 
-    /// Records the conversion of a pointer to an integer.
-    ///
-    /// A fixed address moves to a temporary, so that constant folding cannot turn it into a plain
-    /// number. Static initialisers allow no such computation.
-    pub(super) fn expose(&mut self, mut addr: ExprId, range: Range) -> ExprId {
-        let fixed = self.exprs.as_const(addr).is_some_and(|addr| self.object_at(addr).is_some());
-        if fixed && !self.before_start {
-            addr = self.saved_as(addr, &Type::Pointer(Type::Void.into()), range);
-        }
-        self.memory.typing.exposed.insert(addr);
-        addr
-    }
-
-    /// The object with a fixed address that contains an address or ends there.
-    pub(super) fn object_at(&self, addr: i128) -> Option<(i128, i128)> {
-        let objects = &self.memory.objects;
-        let after = objects.partition_point(|object| i128::from(object.addr) <= addr);
-        let object = &objects[after.checked_sub(1)?];
-        let end = i128::from(object.addr) + i128::from(object.size);
-        (addr <= end).then_some((i128::from(object.addr), end))
+    /// The declared object that a constant pointer points to.
+    pub(super) fn declared_object(&self, pointer: ExprId) -> Option<&Object> {
+        self.exprs.as_address(pointer).map(|(object, _)| &self.memory.objects[object.index()])
     }
 
     /// The object of a string literal; equal literals are merged.
     pub(super) fn string_object(&mut self, mut text: Vec<i128>, character: IntTy) -> Lvalue {
         text.push(0);
         let ty = Type::Array(Type::Int(character).into(), Some(text.len() as u64));
-        let size_type = self.machine.size_type();
         let key = (text, character.bits);
-        if let Some(addr) = self.memory.strings.get(&key) {
-            return Lvalue::new(
-                Place::Memory(self.exprs.constant(size_type, i128::from(*addr))),
-                ty,
-            );
+        if let Some(&addr) = self.memory.strings.get(&key) {
+            return Lvalue::new(Place::Memory(addr), ty);
         }
         let text = &key.0;
         let bytes: Vec<u8> = text[..text.len() - 1].iter().map(|unit| (unit & 255) as u8).collect();
@@ -146,13 +119,8 @@ impl<'a> Lower<'a> {
         let room = (text.len() as u64 * width, width);
         match self.object(name.into(), room, VarScope::Global, true) {
             Some(addr) => {
-                let value = self
-                    .exprs
-                    .as_const(addr)
-                    .and_then(|addr| u64::try_from(addr).ok())
-                    .expect("an address");
-                self.memory.texts.push((value, text.clone(), character));
-                self.memory.strings.insert(key, value);
+                self.memory.texts.push((addr, text.clone(), character));
+                self.memory.strings.insert(key, addr);
                 Lvalue::new(Place::Memory(addr), ty)
             }
             None => Lvalue::new(Place::Unmodelled("object exceeding the address space".into()), ty),
@@ -192,7 +160,7 @@ impl<'a> Lower<'a> {
         let Some((size, align)) = size_align(&ty, &self.records, self.machine) else {
             return Binding::Opaque(ty);
         };
-        let unique = self.unique_name(name);
+        let unique = self.names.fresh(name);
         let align = self.object_alignment(local, align);
         match self.object(unique, (size.saturating_add(more), align), VarScope::Global, false) {
             Some(addr) => Binding::Place(Place::Memory(addr), ty),
@@ -251,14 +219,18 @@ impl<'a> Lower<'a> {
         let recursive = self.preanalysis.is_recursive(&self.cx.name, self.file);
         let repeats = self.preanalysis.repeats(&self.cx.name, self.file, at);
         let parts = leaves(&ty, &self.records, self.machine, MAX_HAVOCS);
+        let mut element = &ty;
+        while let Type::Vla(inner, _) | Type::Array(inner, _) = element {
+            element = inner;
+        }
+        let extent =
+            [&ty, element].into_iter().find_map(|ty| size_align(ty, &self.records, self.machine));
+        let align = self.object_alignment(name, extent.map_or(1, |(_, align)| align));
         if let Some(size) = constant
             && !recursive
-            && !self.feedback.escaping.contains(&(self.cx.func, at))
             && (filled || !repeats || parts.is_some())
         {
-            let unique = self.unique_name(&full);
-            let align = size_align(&ty, &self.records, self.machine).map_or(1, |(_, align)| align);
-            let align = self.object_alignment(name, align);
+            let unique = self.names.fresh(&full);
             let Some(addr) = self.object(unique, (size, align), scope, false) else {
                 return (
                     Binding::Place(
@@ -268,25 +240,28 @@ impl<'a> Lower<'a> {
                     LifetimeStart::Nothing,
                 );
             };
-            let lifetime = match parts {
-                Some(parts) if repeats => LifetimeStart::Parts(addr, parts.into()),
-                _ => LifetimeStart::Nothing,
-            };
+            let stale = if repeats { parts.unwrap_or_default() } else { Vec::new() };
+            let object = ObjectId::new(self.memory.objects.len() - 1);
+            let lifetime = LifetimeStart::Declared(object, stale.into());
             return (Binding::Place(Place::Memory(addr), ty), lifetime);
         }
         let size_type = self.machine.size_type();
         let var = self.new_var(&format!("{}::&{name}", self.cx.name), size_type, scope, true);
         let addr = self.exprs.var(var, size_type);
-        (Binding::Place(Place::Memory(addr), ty), LifetimeStart::Alloc(var, size))
+        (Binding::Place(Place::Memory(addr), ty), LifetimeStart::Alloc { var, size, align })
     }
 
     /// Starts the lifetime of an object.
     pub(super) fn start_lifetime(&mut self, lifetime: &LifetimeStart, filled: bool, range: Range) {
+        if let LifetimeStart::Declared(object, _) = *lifetime {
+            self.emit(ObjectOp::StorageLive(object).into(), range);
+        }
         match lifetime {
-            LifetimeStart::Alloc(var, size) => {
-                let constant = self.exprs.as_const(*size).is_some();
+            &LifetimeStart::Alloc { var, size, align } => {
+                let constant = self.exprs.as_const(size).is_some();
                 let kind = if constant { AllocKind::Stack } else { AllocKind::VariableLength };
-                self.alloc(*var, *size, kind, range);
+                self.memory.alignments.insert(self.graph.edges.len(), align);
+                self.alloc(var, size, kind, range);
             }
             LifetimeStart::Nothing => {}
             LifetimeStart::List(var) => self.forget_list(*var, range),
@@ -296,21 +271,22 @@ impl<'a> Lower<'a> {
                     self.emit(Op::Havoc { var: *var, origin: HavocOrigin::Uninitialised }, range);
                 }
             }
-            LifetimeStart::Parts(addr, parts) => {
+            LifetimeStart::Declared(object, parts) => {
                 for part in parts.iter() {
                     let var = self.temporary(part.ty);
                     self.vars[var.index()].float = part.float;
                     self.emit(Op::Havoc { var, origin: HavocOrigin::Uninitialised }, range);
                     let value = self.exprs.var(var, part.ty);
-                    let addr = self.offset_address(*addr, i128::from(part.offset));
-                    self.emit(Op::Store { addr, value, region: RegionId::new(0) }, range);
+                    let addr =
+                        self.exprs.address(*object, part.offset.into(), self.machine.size_type());
+                    self.emit(Op::Store { addr, value, region: RegionId::SHARED }, range);
                 }
             }
         }
     }
 
     pub(super) fn alloc(&mut self, var: VarId, size: ExprId, kind: AllocKind, range: Range) {
-        self.emit(Op::Alloc { var, size, kind, region: RegionId::new(0) }, range);
+        self.emit(Op::Alloc { var, size, kind, region: RegionId::SHARED }, range);
     }
 
     /// `(T){..}`, which lives as long as its block.

@@ -117,13 +117,10 @@ impl<'a> Lower<'a> {
             // An integer is converted to the type of the pointer, as gcc does.
             let left = self.integer(left, range).0;
             let right = self.integer(right, range).0;
-            let is_equality = matches!(op, Binary::Eq | Binary::Ne);
-            if self.in_different_objects(left, right)
-                && (!is_equality || self.may_be_adjacent(left, right))
-            {
-                let truth =
-                    self.layout("order of addresses of different objects", &Type::Bool, range);
-                return Val::Int(self.exprs.cast(truth, IntTy::INT), Type::INT);
+            if self.may_be_adjacent(left, right) {
+                let what = "order of addresses of different objects".into();
+                let truth = self.havoc(HavocOrigin::Unmodelled { what }, &Type::Bool, range);
+                return self.convert(truth, &Type::INT, range);
             }
             let ty = self.machine.size_type();
             (self.exprs.cast(left, ty), self.exprs.cast(right, ty))
@@ -195,15 +192,7 @@ impl<'a> Lower<'a> {
         match (op, left, right) {
             (Binary::Sub, Val::Int(a, Type::Pointer(of)), Val::Int(b, Type::Pointer(_))) => {
                 let signed = IntTy { bits: self.machine.long_bits(), signed: true };
-                if self.in_different_objects(a, b) {
-                    let ty = Type::Int(signed);
-                    return Ok(Val::Int(
-                        self.layout("distance of different objects", &ty, range),
-                        ty,
-                    ));
-                }
-                let (a, b) = (self.exprs.cast(a, signed), self.exprs.cast(b, signed));
-                let bytes = self.exprs.binary(BinOp::Sub, a, b);
+                let bytes = self.exprs.distance(a, b);
                 let Some(size) =
                     self.size_of(&of).filter(|size| self.exprs.as_const(*size) != Some(0))
                 else {
@@ -232,34 +221,18 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether two constant addresses lie in different objects, so that their order is unspecified.
-    /// Non-constant addresses are handled by `memory::placement`.
-    fn in_different_objects(&self, left: ExprId, right: ExprId) -> bool {
-        let object = |at| self.exprs.as_const(at).and_then(|addr| self.object_at(addr));
-        matches!((object(left), object(right)), (Some(a), Some(b)) if a != b)
-    }
-
-    /// Whether one fixed address is one past the end of an object and the other one the start of an
-    /// object, so that they may compare equal (C17 6.5.9p6).
+    /// Whether one constant pointer is one past the end of an object and the other is the start of
+    /// another, so that they may compare equal (C17 6.5.9p6).
     fn may_be_adjacent(&self, left: ExprId, right: ExprId) -> bool {
-        let boundary = |at| {
-            let addr = self.exprs.as_const(at)?;
-            let (start, end) = self.object_at(addr)?;
-            (addr == start || addr == end).then_some(addr == start)
+        let (Some((one, a)), Some((other, b))) =
+            (self.exprs.as_address(left), self.exprs.as_address(right))
+        else {
+            return false;
         };
-        matches!((boundary(left), boundary(right)), (Some(a), Some(b)) if a != b)
-    }
-
-    /// A value that depends on object placement.
-    fn layout(&mut self, what: &str, ty: &Type, range: Range) -> ExprId {
-        let var = self.typed_temporary(ty);
-        self.emit(Op::Havoc { var, origin: HavocOrigin::Unmodelled { what: what.into() } }, range);
-        let value = self.exprs.var(var, self.vars[var.index()].ty);
-        if *ty != Type::Bool {
-            return value;
-        }
-        self.vars[var.index()].truth = true;
-        self.exprs.truth(value)
+        let is_end = |object: cfa::ObjectId, offset: i64| {
+            offset != 0 && offset.cast_unsigned() == self.memory.objects[object.index()].size
+        };
+        one != other && (is_end(one, a) && b == 0 || is_end(other, b) && a == 0)
     }
 
     /// `left && right` or `left || right` as a value.

@@ -32,10 +32,9 @@ impl<'a> Lower<'a> {
         if self.checks.has(cfa::Fault::WriteToConstant)
             && self.name_qualification(name).top().constant
             && let Binding::Place(super::Place::Memory(address), _) = *binding
-            && let Some(address) = self.exprs.as_const(address)
-            && let Ok(at) = self.memory.objects.binary_search_by_key(&address, |o| o.addr.into())
+            && let Some((object, _)) = self.exprs.as_address(address)
         {
-            self.memory.objects[at].constant = true;
+            self.memory.objects[object.index()].constant = true;
         }
     }
 

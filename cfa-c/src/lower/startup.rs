@@ -3,6 +3,7 @@
 
 use cfa::ids::{FuncId, NodeId, RegionId, VarId};
 use cfa::ir::{AllocKind, BinOp, CmpOp, HavocOrigin, IntTy, Op, Span};
+use cfa_passes::ArgumentVector;
 
 use crate::types::Type;
 
@@ -31,11 +32,9 @@ impl Lower<'_> {
         let size_type = self.machine.size_type();
         for (addr, text, character) in std::mem::take(&mut self.memory.texts) {
             for (at, unit) in (0..).zip(text) {
-                let addr = self
-                    .exprs
-                    .constant(size_type, i128::from(addr) + at * i128::from(character.bits / 8));
+                let addr = self.exprs.displace(addr, at * i128::from(character.bits / 8));
                 let value = self.exprs.constant(character, unit);
-                ops.push((Op::Store { addr, value, region: RegionId::new(0) }, main_span));
+                ops.push((Op::Store { addr, value, region: RegionId::SHARED }, main_span));
             }
         }
         ops.sort_by_key(|(op, _)| !matches!(op, Op::Zero { .. }));
@@ -63,7 +62,7 @@ impl Lower<'_> {
                     let width = self.exprs.constant(size_type, i128::from(size_type.bits / 8));
                     let size = self.exprs.binary(BinOp::Mul, number, width);
                     let kind = if at == 1 { AllocKind::Arguments } else { AllocKind::Stack };
-                    Op::Alloc { var, size, kind, region: RegionId::new(0) }
+                    Op::Alloc { var, size, kind, region: RegionId::SHARED }
                 }
                 _ => {
                     count.get_or_insert(self.exprs.var(var, ty));
@@ -138,7 +137,7 @@ impl Lower<'_> {
         let terminator = self.exprs.constant(self.plain_char, 0);
         let done = self.fresh();
         for index in 0..KNOWN_ARGUMENTS {
-            let (exists, next) = (self.outside(argc, i128::MIN, index), self.fresh());
+            let (exists, next) = (self.exprs.outside(argc, i128::MIN, index), self.fresh());
             self.assume(exists, next, done, range);
             self.cur = next;
             let [input, string] = [(); 2].map(|()| self.temporary(word));
@@ -148,9 +147,9 @@ impl Lower<'_> {
             let length = self.saved(length, range);
             let size = self.exprs.binary(BinOp::Add, length, one);
             self.alloc(string, size, AllocKind::Stack, range);
-            let end = self.displace(BinOp::Add, address, length);
+            let end = self.exprs.offset(address, length, 1);
             self.store_at(&Place::Memory(end), terminator, range);
-            let element = self.offset_address(argv, index * i128::from(word.bits / 8));
+            let element = self.exprs.displace(argv, index * i128::from(word.bits / 8));
             self.store_at(&Place::Memory(element), address, range);
         }
         self.flow_to(done, range);
@@ -158,56 +157,15 @@ impl Lower<'_> {
         start
     }
 
-    /// Instantiates, at each load in `main` from the argument vector, the fact that `argv[i]` is not
-    /// null for `i < argc` (C17 5.1.2.2.1). It holds if the program modifies none of them.
-    pub(super) fn assume_arguments_exist(&mut self, main: FuncId) {
-        let [argc, argv, ..] = self.funcs[main.index()].params[..] else { return };
-        let vector = self.graph.edges.iter().find_map(|edge| match edge.op {
+    /// The vector `argv`, if the program uses `argc`.
+    pub(super) fn argument_vector(&self, main: FuncId) -> Option<ArgumentVector> {
+        let [count, pointer, ..] = self.funcs[main.index()].params[..] else { return None };
+        let size = self.graph.edges.iter().find_map(|edge| match edge.op {
             Op::Alloc { kind: AllocKind::Arguments, size, .. } => Some(size),
             _ => None,
-        });
-        let Some(size) = vector.filter(|_| !self.sites.wanted() && self.is_argument_count(main))
-        else {
-            return;
-        };
-        let (startup, mut modified) = (self.funcs[main.index()].span, Vec::new());
-        for edge in self.graph.edges.iter().filter(|edge| edge.span != startup) {
-            match edge.op {
-                Op::Store { region, .. } | Op::Zero { region, .. } => modified.push(region),
-                Op::Call { callee, .. } if callee == main => return,
-                _ if edge.op.written().is_some_and(|var| var == argc || var == argv) => return,
-                _ => {}
-            }
-        }
-        let word = self.machine.size_type();
-        let width = i128::from(word.bits / 8);
-        let [width, mask] = [width, width - 1].map(|value| self.exprs.constant(word, value));
-        let (base, end) = (self.exprs.var(argv, word), self.exprs.binary(BinOp::Sub, size, width));
-        (self.file, self.cx.func) = (startup.file as usize, main);
-        for at in 0..self.graph.edges.len() {
-            let edge = &self.graph.edges[at];
-            let (dst, range) = (edge.dst, (edge.span.start, edge.span.end));
-            let Op::Load { var, addr, region } = edge.op else { continue };
-            if !self.reads(&edge.op, argv)
-                || self.reads(&edge.op, var)
-                || self.vars[var.index()].ty != word
-                || modified.contains(&region)
-            {
-                continue;
-            }
-            self.cur = self.fresh();
-            self.graph.edges[at].dst = self.cur;
-            let offset = self.exprs.binary(BinOp::Sub, addr, base);
-            let outside = self.exprs.cmp(CmpOp::Le, end, offset);
-            let others =
-                [self.exprs.binary(BinOp::BitAnd, offset, mask), self.exprs.var(var, word)];
-            let fact = others.into_iter().fold(outside, |fact, value| {
-                let non_zero = self.exprs.truth(value);
-                self.exprs.or(non_zero, fact)
-            });
-            self.only_if(fact, range);
-            self.flow_to(dst, range);
-        }
+        })?;
+        let is_wanted = !self.sites.wanted() && self.is_argument_count(main);
+        is_wanted.then_some(ArgumentVector { count, pointer, size })
     }
 
     /// Whether the first parameter is `argc`, which is non-negative (C11 5.1.2.2.1), and is used. A
@@ -244,11 +202,9 @@ impl Lower<'_> {
         let (argc, argv) = (self.funcs[main.index()].params[0], self.funcs[main.index()].params[1]);
         let argc = self.exprs.var(argc, self.vars[argc.index()].ty);
         let number = self.exprs.cast(argc, size_type);
-        let width = self.exprs.constant(size_type, i128::from(size_type.bits / 8));
-        let offset = self.exprs.binary(BinOp::Mul, number, width);
         let start = self.exprs.var(argv, self.vars[argv.index()].ty);
-        let addr = self.exprs.binary(BinOp::Add, start, offset);
+        let addr = self.exprs.offset(start, number, i64::from(size_type.bits / 8));
         let value = self.exprs.constant(size_type, 0);
-        Some(Op::Store { addr, value, region: RegionId::new(0) })
+        Some(Op::Store { addr, value, region: RegionId::SHARED })
     }
 }

@@ -15,7 +15,7 @@ use super::assumptions::Assumption;
 use super::call::Call;
 use super::expr::opaque;
 use super::lvalue::{PARTS, Place};
-use super::side_effects::{Agent, Stub};
+use super::side_effects::Agent;
 use super::{Lower, Val};
 
 /// The most functions that an assumption lists.
@@ -29,7 +29,6 @@ const IMPLEMENTATION: &str = "builtin_ atomic_ sync_ c11_ VERIFIER_ CPROVER_ ESB
 pub(super) struct Environment {
     /// Which parameters point to `const`, by file and function.
     read_only: FxHashMap<(usize, String), Vec<bool>>,
-    pub(super) stubs: Vec<Stub>,
 }
 
 impl<'a> Lower<'a> {

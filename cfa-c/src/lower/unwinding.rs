@@ -21,7 +21,7 @@ impl Lower<'_> {
             (self.exprs.var(var, ty), self.exprs.constant(ty, 1), self.fresh());
         self.edge(self.cur, head, Op::Assign { var, value: one }, range);
         self.cur = latch;
-        let exceeded = self.outside(visits, 0, i128::from(bound.max(1)) - 1);
+        let exceeded = self.exprs.outside(visits, 0, i128::from(bound.max(1)) - 1);
         self.guard(Fault::UnwindingBound, exceeded, Operands::None, range);
         let value = self.exprs.binary(BinOp::Add, visits, one);
         self.edge(self.cur, head, Op::Assign { var, value }, range);

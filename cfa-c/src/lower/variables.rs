@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Creation of the variables and temporaries of the CFA.
 
-use std::sync::Arc;
-
 use cfa::ids::VarId;
 use cfa::ir::{IntTy, Scope as VarScope, Var};
 
@@ -11,13 +9,6 @@ use crate::types::Type;
 use super::Lower;
 
 impl Lower<'_> {
-    /// A unique name: `x`, `x#2`.
-    pub(super) fn unique_name(&mut self, name: &str) -> Arc<str> {
-        let count = self.var_names.entry(name.to_owned()).or_insert(0);
-        *count += 1;
-        if *count == 1 { name.into() } else { format!("{name}#{count}").into() }
-    }
-
     pub(super) fn new_var(
         &mut self,
         name: &str,
@@ -25,8 +16,8 @@ impl Lower<'_> {
         scope: VarScope,
         temporary: bool,
     ) -> VarId {
-        let name = self.unique_name(name);
-        self.vars.push(Var { name, ty, float: None, scope, temporary, truth: false, ghost: false });
+        let name = self.names.fresh(name);
+        self.vars.push(Var { temporary, ..Var::temporary(name, ty, scope) });
         VarId::new(self.vars.len() - 1)
     }
 

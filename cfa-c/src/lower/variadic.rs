@@ -83,19 +83,18 @@ impl<'a> Lower<'a> {
             self.unsupported("object exceeding the address space", range);
             return self.exprs.constant(self.machine.size_type(), 0);
         };
-        if let Some(addr) = self.exprs.as_const(addr).and_then(|addr| u64::try_from(addr).ok()) {
-            self.argument_objects.insert(addr);
-        }
+        let object = self.exprs.as_address(addr).map(|(object, _)| object);
+        self.annotations.sequencing.argument_arrays.extend(object);
         let mut at = 0;
         for (kind, (_, _, cell)) in kinds.into_iter().zip(cells) {
             let kind = self.exprs.constant(CELL, kind);
             for value in [kind, cell] {
-                let to = self.offset_address(addr, at);
+                let to = self.exprs.displace(addr, at);
                 self.store_at(&Place::Memory(to), value, range);
                 at += STEP / 2;
             }
         }
-        let (end, to) = (self.exprs.constant(CELL, 0), self.offset_address(addr, at));
+        let (end, to) = (self.exprs.constant(CELL, 0), self.exprs.displace(addr, at));
         self.store_at(&Place::Memory(to), end, range);
         addr
     }
@@ -143,13 +142,12 @@ impl<'a> Lower<'a> {
     }
 
     /// Whether an address is that of a string literal, or 0.
-    fn is_text(&self, addr: ExprId) -> bool {
-        let Some(addr) = self.exprs.as_const(addr) else { return false };
-        let inside = |object: &cfa::ir::Object| {
-            i128::from(object.addr) <= addr
-                && addr < i128::from(object.addr) + i128::from(object.size)
-        };
-        addr == 0 || self.memory.objects.iter().any(|object| object.constant && inside(object))
+    fn is_text(&self, mut addr: ExprId) -> bool {
+        if let cfa::ExprKind::Cast(pointer) = self.exprs.get(addr).kind {
+            addr = pointer;
+        }
+        self.exprs.as_const(addr) == Some(0)
+            || self.declared_object(addr).is_some_and(|object| object.constant && object.size > 0)
     }
 
     /// The value of a call of `va_start`, `va_arg`, `va_copy` or `va_end`.
@@ -279,9 +277,9 @@ impl<'a> Lower<'a> {
             "variable argument of a mismatched type, or past the last one",
             range,
         );
-        let cell = self.offset_address(at, STEP / 2);
+        let cell = self.exprs.displace(at, STEP / 2);
         let cell = self.load(&Place::Memory(cell), CELL, ty.format(), range);
-        let value = self.offset_address(at, STEP);
+        let value = self.exprs.displace(at, STEP);
         self.store_at(list, value, range);
         self.lists_read.push(self.graph.edges.len());
         if matches!(ty, Type::Record(_)) || ty.is_multiword() {

@@ -126,6 +126,7 @@ impl Run<'_> {
                 }
             }
             Op::Unsupported { .. } => panic!("{}", program.display_op(op)),
+            Op::Object(_) => cfa::removed_by_passes(),
         }
     }
 }

@@ -105,6 +105,7 @@ impl Cpa for SignCpa {
             // Variables whose address is taken live in memory, which is not tracked.
             Op::Store { .. } | Op::Free { .. } | Op::Zero { .. } => {}
             Op::Skip | Op::Unsupported { .. } => {}
+            Op::Object(_) => cfa::removed_by_passes(),
         }
         Ok(vec![post])
     }

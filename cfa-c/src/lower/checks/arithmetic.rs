@@ -32,11 +32,17 @@ impl Lower<'_> {
                     let [a, b] = [&left, &right].map(|value| self.promoted(value.clone(), range));
                     self.check_operator(op, a, b, range);
                 }
+                (&Val::Int(left, Type::Pointer(_)), &Val::Int(right, Type::Pointer(_))) => {
+                    self.check_relation(op, [left, right], range)
+                }
                 (Val::Int(_, Type::Pointer(of)), index)
                 | (index, Val::Int(_, Type::Pointer(of)))
                     if matches!(op, Binary::Add | Binary::Sub) =>
                 {
-                    self.check_scaling(index, of, range)
+                    self.check_scaling(index, of, range);
+                    let result = self.arithmetic(op, left, right, range);
+                    self.check_in_bounds(&result, range);
+                    return result;
                 }
                 _ => {}
             }
@@ -104,22 +110,23 @@ impl Lower<'_> {
         let ty = self.exprs.ty(a);
         let (min, max) = (ty.min(), ty.max());
         match (op, self.exprs.as_const(a), self.exprs.as_const(b)) {
-            (BinOp::Add, _, Some(k)) => self.outside(a, min - k, max - k),
-            (BinOp::Sub, _, Some(k)) => self.outside(a, min + k, max + k),
-            (BinOp::Sub, Some(k), _) => self.outside(b, k - max, k - min),
+            (BinOp::Add, _, Some(k)) => self.exprs.outside(a, min - k, max - k),
+            (BinOp::Sub, _, Some(k)) => self.exprs.outside(a, min + k, max + k),
+            (BinOp::Sub, Some(k), _) => self.exprs.outside(b, k - max, k - min),
             (_, _, Some(0)) => self.exprs.truth_const(false),
-            (_, _, Some(k @ 1..)) => self.outside(a, div_ceil(min, k), div_floor(max, k)),
-            (_, _, Some(k)) => self.outside(a, div_ceil(max, k), div_floor(min, k)),
+            (_, _, Some(k @ 1..)) => self.exprs.outside(a, div_ceil(min, k), div_floor(max, k)),
+            (_, _, Some(k)) => self.exprs.outside(a, div_ceil(max, k), div_floor(min, k)),
             (_, Some(_), _) => self.overflows(op, b, a),
             (BinOp::Mul, ..) => self.exprs.binary(BinOp::MulOverflows, a, b),
             (BinOp::Sub, ..) if !ty.signed => self.exprs.cmp(CmpOp::Lt, a, b),
             _ if ty.bits <= 32 => {
                 let [a, b] = [a, b].map(|x| self.exprs.cast(x, IntTy { bits: 64, signed: true }));
                 let exact = self.exprs.binary(op, a, b);
-                self.outside(exact, min, max)
+                self.exprs.outside(exact, min, max)
             }
             _ => {
-                let (positive, negative) = (self.outside(b, min, 0), self.outside(b, 0, max));
+                let (positive, negative) =
+                    (self.exprs.outside(b, min, 0), self.exprs.outside(b, 0, max));
                 let (inverse, up, down) = match op {
                     BinOp::Add => (BinOp::Sub, positive, negative),
                     _ => (BinOp::Add, negative, positive),
@@ -136,34 +143,12 @@ impl Lower<'_> {
         }
     }
 
-    /// `value < low || high < value`, for an interval that intersects the type of `value`.
-    pub(in crate::lower) fn outside(&mut self, value: ExprId, low: i128, high: i128) -> ExprId {
-        let (ty, exprs) = (self.exprs.ty(value), &mut self.exprs);
-        let mut cond = exprs.truth_const(false);
-        if low > ty.min() {
-            let low = exprs.constant(ty, low);
-            cond = exprs.cmp(CmpOp::Lt, value, low);
-        }
-        if high < ty.max() {
-            let high = exprs.constant(ty, high);
-            let above = exprs.cmp(CmpOp::Lt, high, value);
-            cond = exprs.or(cond, above);
-        }
-        cond
-    }
-
-    /// `value == constant`.
-    pub(super) fn equals(&mut self, value: ExprId, constant: i128) -> ExprId {
-        let constant = self.exprs.constant(self.exprs.ty(value), constant);
-        self.exprs.cmp(CmpOp::Eq, value, constant)
-    }
-
     fn check_division(&mut self, symbol: &'static str, a: ExprId, b: ExprId, range: Range) {
         let (ty, operands) = (self.exprs.ty(a), Operands::Binary(symbol, a, b));
-        let is_zero = self.equals(b, 0);
+        let is_zero = self.exprs.equals(b, 0);
         self.guard_if_possible(Fault::DivisionByZero, is_zero, operands, range);
         if ty.signed {
-            let (negates, is_least) = (self.equals(b, -1), self.equals(a, ty.min()));
+            let (negates, is_least) = (self.exprs.equals(b, -1), self.exprs.equals(a, ty.min()));
             let cond = self.exprs.and(negates, is_least);
             self.guard_if_possible(Fault::DivisionOverflow, cond, operands, range);
         }
@@ -172,12 +157,12 @@ impl Lower<'_> {
     fn check_shift(&mut self, is_left: bool, value: ExprId, count: ExprId, range: Range) {
         let ty = self.exprs.ty(value);
         let operands = Operands::Binary(if is_left { "<<" } else { ">>" }, value, count);
-        let invalid = self.outside(count, 0, i128::from(ty.bits) - 1);
+        let invalid = self.exprs.outside(count, 0, i128::from(ty.bits) - 1);
         self.guard_if_possible(Fault::ShiftCount, invalid, operands, range);
         if !(is_left && ty.signed) {
             return;
         }
-        let negative = self.outside(value, 0, ty.max());
+        let negative = self.exprs.outside(value, 0, ty.max());
         self.guard_if_possible(Fault::ShiftNegative, negative, operands, range);
         let count = self.exprs.cast(count, ty);
         let [low, high] = [ty.min(), ty.max()].map(|limit| {
@@ -240,7 +225,7 @@ impl Lower<'_> {
     /// Guards the implicit conversion of an integer, also to the width of a bit-field.
     pub(in crate::lower) fn check_narrowing(&mut self, value: ExprId, to: IntTy, range: Range) {
         if self.is_checked(Fault::LossyConversion) && !contains(to, self.exprs.ty(value)) {
-            let cond = self.outside(value, to.min(), to.max());
+            let cond = self.exprs.outside(value, to.min(), to.max());
             let operands = Operands::Conversion { value, format: None, to };
             self.guard_if_possible(Fault::LossyConversion, cond, operands, range);
         }

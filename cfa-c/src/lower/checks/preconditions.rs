@@ -2,9 +2,9 @@
 //! The checks at calls of the library, whose requirements [`c_libc`] states.
 
 use c_libc::{MemoryCheck, names};
-use cfa::{BinOp, CmpOp, ExprId, Fault, Operands, plain_name};
+use cfa::objects::Check;
+use cfa::{BinOp, CmpOp, ExprId, Fault, ObjectOp, Operands, plain_name};
 
-use super::Marker;
 use crate::ast::{Binary, ExprRef, Range};
 use crate::lower::assumptions::Assumption;
 use crate::lower::call::Call;
@@ -13,7 +13,7 @@ use crate::types::{Type, int};
 
 impl<'a> Lower<'a> {
     /// Whether the requirements of a model imply that all its accesses are valid.
-    pub(super) fn covers_accesses(&self, model: &str) -> bool {
+    pub(in crate::lower) fn covers_accesses(&self, model: &str) -> bool {
         c_libc::covers_accesses(model, self.checks.has(Fault::OverlappingCopy))
     }
 
@@ -70,17 +70,16 @@ impl<'a> Lower<'a> {
                 self.check_range(pointer, bytes, write, range)
             }
             MemoryCheck::Disjoint { .. } if !self.checks.has(Fault::OverlappingCopy) => {}
-            MemoryCheck::Disjoint { pointers: [to, from], bytes: [written, read] } => {
-                let [from, written, read] = [from, written, read].map(|id| self.saved(id, range));
-                self.emit_marker(Marker::Copy { from, written, read }, to, range);
+            MemoryCheck::Disjoint { pointers, bytes } => {
+                self.check(Check::Disjoint { pointers, bytes }, range)
             }
-            MemoryCheck::Stream(pointer) => self.emit_marker(Marker::Stream, pointer, range),
+            MemoryCheck::Stream(pointer) => self.check(Check::Stream(pointer), range),
             MemoryCheck::Initialised(value) => self.check_initialised(value, range),
         }
     }
 
     pub(in crate::lower) fn close_stream(&mut self, stream: ExprId, range: Range) {
-        self.emit_marker(Marker::Close, stream, range);
+        self.emit(ObjectOp::Close(stream).into(), range);
     }
 
     /// See [`c_libc::Caller::room_in_member`].
@@ -119,7 +118,8 @@ impl<'a> Lower<'a> {
     /// Checks an argument of a macro of `<ctype.h>`.
     pub(in crate::lower) fn check_character(&mut self, value: ExprId, range: Range) {
         if self.is_checked(Fault::Precondition) {
-            let cond = self.outside(value, *names::CHARACTERS.start(), *names::CHARACTERS.end());
+            let cond =
+                self.exprs.outside(value, *names::CHARACTERS.start(), *names::CHARACTERS.end());
             self.guard_if_possible(Fault::Precondition, cond, Operands::Value(value), range);
         }
     }
@@ -127,7 +127,7 @@ impl<'a> Lower<'a> {
     /// Checks that a pointer could be freed.
     pub(in crate::lower) fn check_freeable(&mut self, pointer: ExprId, range: Range) {
         if self.checks.has(Fault::InvalidFree) {
-            self.emit_marker(Marker::Freeable, pointer, range);
+            self.check(Check::Freeable(pointer), range);
         }
     }
 }

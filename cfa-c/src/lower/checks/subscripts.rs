@@ -62,7 +62,7 @@ impl Lower<'_> {
             && self.checks.has_memory()
         {
             let span = self.span(self.expr_range(at));
-            self.checks
+            self.annotations
                 .lvalues
                 .entry(address)
                 .or_default()
@@ -127,9 +127,9 @@ impl Lower<'_> {
         };
         let one_past = usage == Use::Address;
         let cond = match self.exprs.as_const(length) {
-            Some(length @ 1..) => self.outside(index, 0, length - i128::from(!one_past)),
+            Some(length @ 1..) => self.exprs.outside(index, 0, length - i128::from(!one_past)),
             _ => {
-                let negative = self.outside(index, 0, i128::MAX);
+                let negative = self.exprs.outside(index, 0, i128::MAX);
                 let wide = IntTy {
                     bits: self.exprs.ty(index).bits.max(self.machine.long_bits()),
                     signed: false,
@@ -177,7 +177,7 @@ impl Lower<'_> {
         // An index of the width of pointers is read as signed, as compilers do.
         let signed = ty.signed || ty.bits >= self.machine.long_bits();
         let value = self.exprs.cast(index, IntTy { signed, ..ty });
-        let cond = self.outside(value, -(all / 2 + 1) / size, most / size);
+        let cond = self.exprs.outside(value, -(all / 2 + 1) / size, most / size);
         self.guard_if_possible(fault, cond, Operands::Value(index), range);
     }
 
@@ -185,7 +185,8 @@ impl Lower<'_> {
     pub(in crate::lower) fn check_array_length(&mut self, length: ExprId, of: &Type, range: Range) {
         if self.is_checked(Fault::ArrayLength) {
             let size = self.size_of(of).and_then(|size| self.exprs.as_const(size)).unwrap_or(1);
-            let cond = self.outside(length, 1, self.machine.size_type().max() / 2 / size.max(1));
+            let cond =
+                self.exprs.outside(length, 1, self.machine.size_type().max() / 2 / size.max(1));
             let cond = match self.size_of(of).filter(|&size| self.exprs.as_const(size).is_none()) {
                 Some(size) => {
                     let length = self.exprs.cast(length, self.machine.size_type());

@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The abstract state of the points-to analysis: values, and classes of objects with their fields.
+
+use std::collections::BTreeMap;
+
+use num_integer::gcd;
+use numeric::Congruence;
+use petgraph::unionfind::UnionFind;
+
+/// The abstract value of a variable or field. If it may be an address, its other values are not
+/// tracked, since they are never dereferenced.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(super) struct Value {
+    /// The class of the objects that it may point into.
+    pub(super) class: Option<usize>,
+    /// The offset within the object, or the integer value read as signed; `None` is bottom.
+    pub(super) at: Option<Congruence>,
+    /// The class of the addresses from which it may be computed as a number, such as a tag or a
+    /// difference. It may point anywhere into that class if it is dereferenced after all.
+    pub(super) derived: Option<usize>,
+    /// Whether it may be an input.
+    pub(super) input: bool,
+    /// Whether it may be a non-zero integer that is no address.
+    pub(super) number: bool,
+    /// Whether it may be an address that the program converted to an integer.
+    pub(super) exposed: bool,
+    /// Whether it may be a pointer that the environment supplied.
+    pub(super) unknown: bool,
+    /// Whether it may be a pointer that is made from a computed number without any provenance.
+    pub(super) forged: bool,
+}
+
+impl Value {
+    pub(super) fn number(at: Congruence) -> Self {
+        Value { at: Some(bounded(at)), number: at != Congruence::constant(0), ..Value::default() }
+    }
+
+    pub(super) fn pointer(class: usize, offset: i64) -> Self {
+        let at = Some(bounded(Congruence::constant(offset.into())));
+        Value { class: Some(class), at, ..Value::default() }
+    }
+
+    /// The same value with an unknown offset.
+    pub(super) fn somewhere(self) -> Self {
+        Value { at: self.at.map(|_| Congruence::TOP), ..self }
+    }
+}
+
+/// Weakens a congruence beyond 2^48 to a power of two, which holds despite wrap-around.
+pub(super) fn bounded(at: Congruence) -> Congruence {
+    if at.modulus().max(at.residue().abs()) <= 1 << 48 {
+        at
+    } else {
+        at.modulo(1 << 16).modulo(at.residue())
+    }
+}
+
+/// An interval of accessed offsets.
+#[derive(Clone, Debug)]
+pub(super) struct Field {
+    pub(super) start: i64,
+    pub(super) end: i64,
+    /// Whether every access covers exactly this interval.
+    pub(super) uniform: bool,
+    pub(super) loaded: bool,
+    pub(super) content: Value,
+}
+
+/// An equivalence class of objects.
+#[derive(Clone, Default, Debug)]
+pub(super) struct Class {
+    /// The modulus of all access offsets; 0 if they are exact.
+    pub(super) stride: u64,
+    /// Pairwise disjoint fields, by their start.
+    pub(super) fields: BTreeMap<i64, Field>,
+    /// The alignment in bytes that all its objects have in every placement.
+    pub(super) align: u64,
+    /// Whether the environment supplies the initial contents of one of its objects.
+    pub(super) external: bool,
+    /// Whether it has several objects or allocation sites, whose layouts may differ.
+    pub(super) unified: bool,
+    /// Whether it has dynamically allocated objects.
+    pub(super) allocated: bool,
+    /// Whether the program inspects the bits of its addresses.
+    pub(super) inspected: bool,
+}
+
+/// All classes. The initial class of a declared object is its index.
+pub(super) struct Classes {
+    sets: UnionFind<usize>,
+    classes: Vec<Class>,
+    /// Pending flows into fields: class, offset and value.
+    deferred: Vec<(usize, i64, Value)>,
+    /// Whether anything has grown since this was reset.
+    pub(super) changed: bool,
+}
+
+impl Classes {
+    pub(super) fn new(classes: Vec<Class>) -> Self {
+        let sets = UnionFind::new(classes.len());
+        Self { sets, classes, deferred: Vec::new(), changed: true }
+    }
+
+    /// The representative of a class.
+    pub(super) fn find(&self, class: usize) -> usize {
+        self.sets.find(class)
+    }
+
+    /// The representatives of all classes.
+    pub(super) fn roots(&self) -> Vec<usize> {
+        (0..self.classes.len()).filter(|&class| self.find(class) == class).collect()
+    }
+
+    pub(super) fn get(&self, class: usize) -> &Class {
+        &self.classes[self.find(class)]
+    }
+
+    /// Sets a flag of a class.
+    pub(super) fn set(&mut self, class: usize, flag: impl FnOnce(&mut Class) -> &mut bool) {
+        let class = self.find(class);
+        self.changed |= !std::mem::replace(flag(&mut self.classes[class]), true);
+    }
+
+    pub(super) fn join(&mut self, a: Value, b: Value) -> Value {
+        let (at, input) = match (a.class, b.class) {
+            (Some(_), None) => (a.at, a.input),
+            (None, Some(_)) => (b.at, b.input),
+            _ => {
+                (a.at.into_iter().chain(b.at).reduce(|a, b| bounded(a.join(b))), a.input || b.input)
+            }
+        };
+        Value {
+            class: self.unify(a.class, b.class),
+            at,
+            derived: self.unify(a.derived, b.derived),
+            input,
+            number: a.number || b.number,
+            exposed: a.exposed || b.exposed,
+            unknown: a.unknown || b.unknown,
+            forged: a.forged || b.forged,
+        }
+    }
+
+    /// Unifies two optional classes.
+    pub(super) fn unify(&mut self, a: Option<usize>, b: Option<usize>) -> Option<usize> {
+        let (Some(a), Some(b)) = (a, b) else { return a.or(b).map(|class| self.find(class)) };
+        let (a, b) = (self.find(a), self.find(b));
+        if !self.sets.union(a, b) {
+            return Some(a);
+        }
+        self.changed = true;
+        let root = self.find(a);
+        let other = std::mem::take(&mut self.classes[if root == a { b } else { a }]);
+        let class = &mut self.classes[root];
+        class.align = class.align.min(other.align);
+        class.external |= other.external;
+        class.allocated |= other.allocated;
+        class.inspected |= other.inspected;
+        class.unified = true;
+        let stride = gcd(class.stride, other.stride);
+        self.set_stride(root, stride);
+        for field in other.fields.into_values() {
+            self.insert(root, field);
+        }
+        Some(root)
+    }
+
+    /// Ensures that an access lies within one field, and returns an offset in that field.
+    pub(super) fn ensure_field(&mut self, class: usize, at: Congruence, bytes: u32) -> i64 {
+        let class = self.find(class);
+        let at = at.modulo(self.classes[class].stride.into());
+        self.set_stride(class, u64::try_from(at.modulus()).expect("offsets are bounded"));
+        let start = i64::try_from(at.residue()).expect("offsets are bounded");
+        let (end, content) = (start + i64::from(bytes), Value::default());
+        let start = self.insert(class, Field { start, end, uniform: true, loaded: false, content });
+        self.propagate();
+        start
+    }
+
+    fn set_stride(&mut self, class: usize, stride: u64) {
+        if self.classes[class].stride != stride {
+            self.changed = true;
+            self.classes[class].stride = stride;
+            for field in std::mem::take(&mut self.classes[class].fields).into_values() {
+                self.insert(class, field);
+            }
+        }
+    }
+
+    /// Inserts a field, merging all that it overlaps, and returns the start of the result.
+    fn insert(&mut self, class: usize, mut field: Field) -> i64 {
+        let Class { stride, fields, .. } = &mut self.classes[class];
+        if *stride != 0 {
+            let (stride, length) = (*stride as i64, field.end - field.start);
+            field.start = field.start.rem_euclid(stride);
+            field.end = field.start + length;
+            if field.end > stride {
+                (field.start, field.end, field.uniform) = (0, stride, false);
+            }
+        }
+        let mut overlapped: Vec<Field> = Vec::new();
+        while let Some((&start, other)) = fields.range(..field.end).next_back()
+            && field.start < other.end
+        {
+            field.uniform &= other.uniform && (other.start, other.end) == (field.start, field.end);
+            field.start = field.start.min(other.start);
+            field.end = field.end.max(other.end);
+            field.loaded |= other.loaded;
+            overlapped.extend(fields.remove(&start));
+        }
+        let shape = |field: &Field| (field.start, field.end, field.uniform, field.loaded);
+        self.changed |= !matches!(&overlapped[..], [only] if shape(only) == shape(&field));
+        let start = field.start;
+        if let Some(kept) = overlapped.pop() {
+            let own = std::mem::replace(&mut field.content, kept.content);
+            self.deferred.push((class, start, own));
+        }
+        fields.insert(start, field);
+        self.deferred.extend(overlapped.into_iter().map(|other| (class, start, other.content)));
+        start
+    }
+
+    /// The field of a class that contains an accessed offset.
+    pub(super) fn field(&self, class: usize, offset: i64) -> &Field {
+        let Class { stride, fields, .. } = self.get(class);
+        let offset = offset.checked_rem_euclid(*stride as i64).unwrap_or(offset);
+        fields.range(..=offset).next_back().expect("fields are never removed").1
+    }
+
+    fn field_mut(&mut self, class: usize, offset: i64) -> &mut Field {
+        let (class, start) = (self.find(class), self.field(class, offset).start);
+        self.classes[class].fields.get_mut(&start).expect("it was just found")
+    }
+
+    /// Records a load from a field, and returns the field's content.
+    pub(super) fn load(&mut self, class: usize, offset: i64) -> Value {
+        let field = self.field_mut(class, offset);
+        let (was_loaded, content) = (std::mem::replace(&mut field.loaded, true), field.content);
+        self.changed |= !was_loaded;
+        content
+    }
+
+    /// Joins a value into a field.
+    pub(super) fn store(&mut self, class: usize, offset: i64, value: Value) {
+        self.deferred.push((class, offset, value));
+        self.propagate();
+    }
+
+    /// Propagates the deferred values into their fields.
+    pub(super) fn propagate(&mut self) {
+        while let Some((class, offset, value)) = self.deferred.pop() {
+            let old = self.field(class, offset).content;
+            let new = self.join(old, value);
+            if new != old {
+                self.changed = true;
+                // The join may have merged the field with another.
+                let field = self.field_mut(class, offset);
+                if field.content == old {
+                    field.content = new;
+                } else {
+                    self.deferred.push((class, offset, new));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Points-to analysis of a [`Module`], and what follows from it.
+//!
+//! The analysis has two stages (compare Kahlon, *Bootstrapping*, 2008). [`partition`] unifies objects
+//! into classes and splits each into fields, which become regions. Over those regions,
+//! [`Provenance`] finds the individual objects of each pointer by inclusion.
+
+mod bases;
+mod classes;
+mod placement;
+mod points_to;
+mod provenance;
+mod reach;
+mod regions;
+mod taint;
+
+use cfa::{ExprId, Module};
+
+pub use placement::{Assumption, Dependence, Dependences, Observation};
+pub use provenance::{AbstractObject, Offset, Pointer, Provenance, Source, Tag};
+pub use reach::{Reach, Targets};
+pub use regions::{Partition, UnknownAccess, partition};
+pub use taint::{Carrier, taint};
+
+/// What the analysis must know beyond the module.
+#[derive(Default)]
+pub struct Environment {
+    /// The pointers that are given to code outside the program.
+    pub escaping: Vec<Escape>,
+    /// Whether pointers from the environment can point only to objects whose address is in memory.
+    pub isolated: bool,
+    /// Whether leak checks scan memory, so that no store is dead.
+    pub scanned: bool,
+}
+
+/// A pointer that is given to code outside the program.
+#[derive(Clone, Copy)]
+pub struct Escape {
+    /// Its value.
+    pub pointer: ExprId,
+    /// Whether that code may write to its object.
+    pub writable: bool,
+}
+
+/// A module with its reachable edges.
+struct Input<'m> {
+    module: &'m Module,
+    environment: &'m Environment,
+    /// The reachable edges with their indices.
+    edges: Vec<(usize, &'m cfa::Edge)>,
+    /// The indices of the edges that execute before the entry function.
+    startup: rustc_hash::FxHashSet<usize>,
+    pointer_bits: u32,
+}

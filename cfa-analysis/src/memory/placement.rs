@@ -1,0 +1,592 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Finds the expressions whose values depend on the placement of objects, which C leaves
+//! unspecified.
+//!
+//! Copying an address, adding an offset, comparing or subtracting within one object and reading the
+//! bits below the alignment are independent of the placement. Every other operation on an address
+//! is a [`Dependence`], which the lowering over-approximates. Where the flow-insensitive points-to
+//! analysis cannot separate addresses from other data, an [`Assumption`] is reported instead.
+
+use std::cell::LazyCell;
+use std::collections::BTreeMap;
+use std::fmt;
+
+use cfa::ir::{AllocKind, BinOp, CmpOp, Edge, ExprKind, IntTy, Op, Scope, Span};
+use cfa::objects::Check;
+use cfa::{ExprId, Fault, MARGIN, ObjectOp, PointerExpr};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::Input;
+use super::bases::{Bases, repeated};
+use super::points_to::PointsTo;
+
+const ORDER: Observation = Observation::Unmodelled("order of addresses of different objects");
+const DISTANCE: Observation = Observation::Unmodelled("distance of different objects");
+const FRAME: Observation = Observation::Unmodelled("address of a local variable in another call");
+const BITS: Observation = Observation::Unmodelled("bits of an address");
+
+/// How a placement-dependent value is over-approximated.
+#[derive(Clone, Copy)]
+pub enum Observation {
+    /// By an arbitrary value on which no counterexample may rest; the text names it.
+    Unmodelled(&'static str),
+    /// The bits of the mask are arbitrary in proofs. Counterexamples use the reference placement.
+    Bits(i128),
+    /// The expression rounds the address down by clearing the bits of `mask`, of which those of
+    /// `unknown` exceed the alignment of the object.
+    RoundedDown {
+        /// The bits that are cleared.
+        mask: i128,
+        /// Those of them that depend on the placement.
+        unknown: i128,
+    },
+    /// The expression involves only bits below an alignment that the object has, but the reference
+    /// placement does not give it. It is therefore applied to the offset.
+    OnOffset {
+        /// Whether the result is an address in the same object, and not a remainder.
+        is_address: bool,
+    },
+}
+
+/// An expression that depends on the placement.
+#[derive(Clone, Copy)]
+pub struct Dependence {
+    /// The operand that is an address.
+    pub address: ExprId,
+    /// What is over-approximated: `address` or the whole expression.
+    pub part: ExprId,
+    /// How it is over-approximated.
+    pub observation: Observation,
+    /// Whether `address` may also be a plain number, for which the expression stays exact.
+    pub mixed: bool,
+    /// Whether the expression is exact if its two operands point into the same object.
+    pub relative: bool,
+}
+
+/// What verdicts assume about the placement.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Assumption {
+    /// The bits of an address do not matter where it is mixed with integers.
+    Representation,
+    /// Addresses are not reused.
+    NoReuse,
+    /// Objects are not adjacent.
+    NotAdjacent,
+}
+
+impl fmt::Display for Assumption {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Assumption::Representation => {
+                "the numeric value of an address does not matter where pointers are accessed \
+                 bytewise or mixed with integers"
+            }
+            Assumption::NoReuse => {
+                "no address reuse: a new object never gets the address of a freed or \
+                 out-of-scope one, and realloc always moves; a local variable may keep its address from call to call"
+            }
+            Assumption::NotAdjacent => {
+                "a pointer past the end of an object never equals a pointer to another object"
+            }
+        })
+    }
+}
+
+/// The placement dependences of a program.
+#[derive(Default)]
+pub struct Dependences {
+    /// The dependence that the outermost operator of an expression introduces.
+    pub exprs: FxHashMap<ExprId, Dependence>,
+    /// Each assumption with the first source location that needs it.
+    pub assumptions: BTreeMap<Assumption, Span>,
+}
+
+/// Analyses the reachable edges.
+pub(super) fn dependences(
+    input: &Input<'_>,
+    found: &mut PointsTo<'_>,
+    bases: &Bases,
+) -> Dependences {
+    let mut finder = DependenceFinder {
+        input,
+        members: members(input, found),
+        found,
+        bases,
+        span: Span { file: 0, start: 0, end: 0 },
+        checks_alignment: false,
+        seen: FxHashSet::default(),
+        result: Dependences::default(),
+    };
+    for (_, edge) in &input.edges {
+        finder.edge(edge);
+    }
+    finder.result
+}
+
+/// A summary of the objects of a class.
+#[derive(Clone, Default)]
+struct Members {
+    /// Whether an execution may have more than one.
+    several: bool,
+    /// Their sizes in bytes, where constant.
+    sizes: FxHashSet<Option<i128>>,
+    /// Whether one is a local of a function that is called repeatedly, at any depth of the stack.
+    moves: bool,
+    on_heap: bool,
+    on_stack: bool,
+    freed: bool,
+}
+
+fn members(input: &Input<'_>, found: &mut PointsTo<'_>) -> FxHashMap<usize, Members> {
+    let edges = &input.edges;
+    let mut members: FxHashMap<usize, Members> = FxHashMap::default();
+    let repeated = LazyCell::new(|| repeated(edges, Some(&input.module.funcs)));
+    let reentered: LazyCell<FxHashSet<_>, _> = LazyCell::new(|| {
+        edges.iter().filter(|(at, _)| repeated.contains(at)).map(|(_, edge)| edge.src).collect()
+    });
+    for (at, object) in input.module.objects.iter().enumerate() {
+        let class = members.entry(found.classes.find(at)).or_default();
+        class.several |= !class.sizes.is_empty();
+        class.sizes.insert(Some(object.size.into()));
+        if let Scope::Local(func) = object.scope {
+            class.on_stack = true;
+            class.moves |= input.module.funcs[func.index()]
+                .body
+                .is_some_and(|body| reentered.contains(&body.entry));
+        }
+    }
+    for (at, edge) in edges {
+        if let (Op::Alloc { kind, size, .. }, Some(class)) = (&edge.op, found.allocated_by(*at)) {
+            let class = members.entry(class).or_default();
+            class.several |= !class.sizes.is_empty() || repeated.contains(at);
+            class.sizes.insert(input.module.exprs.as_const(*size));
+            // The C library frees objects of its own, such as streams.
+            class.freed |= edge.span.file as usize >= input.module.library;
+            class.on_heap |= *kind == AllocKind::Heap;
+            class.on_stack |= matches!(kind, AllocKind::Stack | AllocKind::VariableLength);
+        } else if let Op::Free { addr } = edge.op
+            && let Some(class) = found.pointed(addr)
+        {
+            members.entry(class).or_default().freed = true;
+        }
+    }
+    members
+}
+
+struct DependenceFinder<'s, 'i, 'p> {
+    input: &'s Input<'i>,
+    found: &'s mut PointsTo<'p>,
+    members: FxHashMap<usize, Members>,
+    bases: &'s Bases,
+    /// The location of the current edge.
+    span: Span,
+    /// Whether the current edge checks an alignment, for which the reference placement is a witness.
+    checks_alignment: bool,
+    seen: FxHashSet<ExprId>,
+    result: Dependences,
+}
+
+impl DependenceFinder<'_, '_, '_> {
+    fn edge(&mut self, edge: &Edge) {
+        self.span = edge.span;
+        self.checks_alignment = matches!(
+            edge.op.as_object(),
+            Some(ObjectOp::Check(Check::Guard { fault: Fault::MisalignedAccess, .. }))
+        );
+        match edge.op {
+            Op::Load { var, addr, .. } => self.access(addr, self.input.module.vars[var.index()].ty),
+            Op::Store { addr, value, .. } => self.access(addr, self.input.module.exprs.ty(value)),
+            _ => {}
+        }
+        if let Op::Assume { cond, .. } = edge.op
+            && let Some(dependence) = self.fragment(cond)
+        {
+            self.result.exprs.insert(cond, dependence);
+        }
+        let mut todo = edge.op.operands();
+        while let Some(id) = todo.pop() {
+            if self.seen.insert(id) {
+                if let Some(dependence) = self.dependence(id) {
+                    self.result.exprs.insert(id, dependence);
+                }
+                todo.extend(self.input.module.exprs.operands(id));
+            }
+        }
+    }
+
+    fn assume(&mut self, assumption: Assumption) {
+        self.result.assumptions.entry(assumption).or_insert(self.span);
+    }
+
+    /// An access to a part of a stored address may tear it.
+    fn access(&mut self, addr: ExprId, ty: IntTy) {
+        if let Some((class, start)) = self.found.access(addr, ty.bits / 8) {
+            let field = self.found.classes.field(class, start);
+            if field.content.class.is_some() && field.loaded && !field.uniform {
+                self.assume(Assumption::Representation);
+            }
+        }
+    }
+
+    fn in_library(&self) -> bool {
+        self.span.file as usize >= self.input.module.library
+    }
+
+    fn is_narrow(&self, id: ExprId) -> bool {
+        self.input.module.exprs.ty(id).bits < self.input.pointer_bits
+    }
+
+    /// Whether an expression may be computed from an address.
+    fn is_address(&mut self, id: ExprId) -> bool {
+        self.found.pointed(id).is_some()
+    }
+
+    /// The mask of the bits of an address that are the same in every placement.
+    fn aligned_bits(&mut self, address: ExprId) -> i128 {
+        self.found
+            .pointed(address)
+            .map_or(0, |class| i128::from(self.found.classes.get(class).align) - 1)
+    }
+
+    /// The dependence of `part` on the operand `address`, if that is an address.
+    fn observe(
+        &mut self,
+        address: ExprId,
+        part: ExprId,
+        observation: Observation,
+    ) -> Option<Dependence> {
+        if !self.is_address(address) {
+            return None;
+        }
+        let value = self.found.value(address);
+        // Library models handle pointers correctly, but cannot tell an address from an integer.
+        if self.in_library() && !value.exposed {
+            return None;
+        }
+        // Without a conversion in the source, an address gets here only by type punning.
+        if value.number && (!value.exposed || self.is_narrow(address)) {
+            self.assume(Assumption::Representation);
+            return None;
+        }
+        Some(Dependence { address, part, observation, mixed: value.number, relative: false })
+    }
+
+    /// The dependence of the expression `id` on one of its two operands.
+    fn observe_either(
+        &mut self,
+        id: ExprId,
+        left: ExprId,
+        right: ExprId,
+        how: Observation,
+    ) -> Option<Dependence> {
+        match (self.observe(left, id, how), self.observe(right, id, how)) {
+            (Some(first), Some(_)) => Some(Dependence { mixed: false, ..first }),
+            (first, second) => first.or(second),
+        }
+    }
+
+    /// The dependence of an order or distance, which provenance decides at run time if the operands
+    /// may or may not share an object.
+    fn observe_relation(
+        &mut self,
+        id: ExprId,
+        left: ExprId,
+        right: ExprId,
+        how: Observation,
+    ) -> Option<Dependence> {
+        let class =
+            self.found.pointed(left).filter(|&class| self.found.pointed(right) == Some(class));
+        let exposed = self.found.value(left).exposed && self.found.value(right).exposed;
+        let relative =
+            class.and_then(|class| self.members.get(&class)).is_some_and(|class| class.several)
+                && self.input.module.exprs.ty(left).bits == self.input.pointer_bits
+                && self.input.module.exprs.is_total(id);
+        if relative && exposed && class.is_some_and(|class| self.members[&class].moves) {
+            self.assume(Assumption::NoReuse);
+        }
+        Some(Dependence { relative, ..self.observe_either(id, left, right, how)? })
+    }
+
+    /// The dependence of an operand, all of whose bits above the alignment are observed.
+    fn observe_bits(&mut self, address: ExprId) -> Option<Dependence> {
+        let mask = !self.aligned_bits(address);
+        self.observe(address, address, Observation::Bits(mask))
+    }
+
+    /// The dependence of a test of a truncated address.
+    fn fragment(&mut self, id: ExprId) -> Option<Dependence> {
+        // The lowest bytes may be fixed by an alignment that the type does not show.
+        let how =
+            if self.input.module.exprs.ty(id).bits < 32 { BITS } else { Observation::Bits(-1) };
+        if self.is_narrow(id) { self.observe(id, id, how) } else { None }
+    }
+
+    /// The dependence that the outermost operator of an expression introduces.
+    fn dependence(&mut self, id: ExprId) -> Option<Dependence> {
+        match self.input.module.exprs.get(id).kind {
+            ExprKind::Const(_) | ExprKind::Var(_) => None,
+            ExprKind::Pointer(PointerExpr::Address(..) | PointerExpr::Expose(_)) => None,
+            ExprKind::Pointer(PointerExpr::Distance(left, right)) => {
+                self.binary(id, BinOp::Sub, left, right)
+            }
+            ExprKind::Pointer(PointerExpr::Offset { base, index, .. }) => {
+                if self.is_address(base) {
+                    self.observe(index, index, BITS)
+                } else {
+                    None
+                }
+            }
+            ExprKind::Cmp(CmpOp::Lt | CmpOp::Le, left, right) => {
+                if self.is_order(left, right) {
+                    // Converted to integers, the addresses of different objects have a defined
+                    // order.
+                    let exposed = self.found.value(left).exposed && self.found.value(right).exposed;
+                    let how = match (self.found.pointed(left), self.found.pointed(right)) {
+                        (Some(a), Some(b))
+                            if a == b
+                                && self.members.get(&a).is_some_and(|class| !class.several) =>
+                        {
+                            FRAME
+                        }
+                        (Some(_), Some(_)) if exposed => Observation::Bits(1),
+                        (Some(_), Some(_)) => ORDER,
+                        _ => BITS,
+                    };
+                    self.observe_relation(id, left, right, how)
+                } else {
+                    None
+                }
+            }
+            ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right) if self.is_narrow(left) => {
+                self.fragment(left).or_else(|| self.fragment(right))
+            }
+            ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right) => self.equality(id, left, right),
+            ExprKind::And(left, right) | ExprKind::Or(left, right) => {
+                match (self.fragment(left), self.fragment(right)) {
+                    (Some(_), Some(_)) => self.observe(left, id, BITS),
+                    (first, second) => first.or(second),
+                }
+            }
+            ExprKind::Not(arg) | ExprKind::Ite(arg, ..) => self.fragment(arg),
+            ExprKind::Unary(_, arg) => self.observe_bits(arg),
+            ExprKind::Cast(arg) => self.conversion(id, arg),
+            ExprKind::Binary(op, left, right) => self.binary(id, op, left, right),
+            ExprKind::Float(_, _, left, right) | ExprKind::FloatCmp(_, _, left, right) => {
+                self.observe_either(id, left, right, BITS)
+            }
+            ExprKind::FloatFromInt(_, arg)
+            | ExprKind::FloatToInt(_, arg)
+            | ExprKind::FloatToFloat(_, arg)
+            | ExprKind::FloatFn(_, _, arg) => self.observe(arg, arg, BITS),
+        }
+    }
+
+    fn conversion(&mut self, id: ExprId, arg: ExprId) -> Option<Dependence> {
+        let (from, to) = (self.input.module.exprs.ty(arg), self.input.module.exprs.ty(id));
+        match (self.is_narrow(arg), self.is_narrow(id)) {
+            (false, true) => self.observe_bits(arg),
+            (true, true) if from.bits < to.bits => self.fragment(arg),
+            // The real address may have fitted into the narrow type.
+            (true, false) => {
+                self.fragment(arg).map(|dependence| Dependence { part: id, ..dependence })
+            }
+            // Sign extension copies the highest bit of the address.
+            (false, false) if from.signed && from.bits < to.bits => {
+                self.observe(arg, id, Observation::Bits(-1 << from.bits))
+            }
+            _ => None,
+        }
+    }
+
+    fn equality(&mut self, id: ExprId, left: ExprId, right: ExprId) -> Option<Dependence> {
+        let (a, b) = match (self.found.pointed(left), self.found.pointed(right)) {
+            (Some(a), Some(b)) => (a, b),
+            (Some(_), None) => return self.equality_with_number(id, left, right),
+            (None, Some(_)) => return self.equality_with_number(id, right, left),
+            (None, None) => return None,
+        };
+        if self.within_one(a, b, left, right) {
+            return None;
+        }
+        if a == b && self.members.get(&a).is_some_and(|class| !class.several) {
+            return self.observe_either(id, left, right, FRAME);
+        }
+        let (left, right) = (self.found.value(left), self.found.value(right));
+        for ((one, value), (other, other_value)) in
+            [((a, left), (b, right)), ((b, right), (a, left))]
+        {
+            let (Some(one), Some(other)) = (self.members.get(&one), self.members.get(&other))
+            else {
+                continue;
+            };
+            // The value of a pointer to a dead local is indeterminate; only an integer keeps it.
+            let reused =
+                (one.freed && other.on_heap) || (value.exposed && one.on_stack && other.on_stack);
+            let may_be_end = value.at.is_some_and(|at| {
+                at.modulus() != 0
+                    || (at.residue() > 0
+                        && one.sizes.iter().any(|size| size.is_none_or(|n| at.contains(n))))
+            });
+            if reused {
+                self.assume(Assumption::NoReuse);
+            }
+            if may_be_end && other_value.at.is_some_and(|at| at.contains(0)) {
+                self.assume(Assumption::NotAdjacent);
+            }
+        }
+        None
+    }
+
+    /// An object may lie anywhere except in the first and last page.
+    fn equality_with_number(
+        &mut self,
+        id: ExprId,
+        address: ExprId,
+        number: ExprId,
+    ) -> Option<Dependence> {
+        let value = self.found.value(number);
+        let is_marginal =
+            value.at.is_some_and(|at| at.modulus() == 0 && at.residue().abs() <= MARGIN);
+        if !value.number || is_marginal {
+            return None;
+        }
+        // A number of pointer type is a sentinel, which the program expects no object to have.
+        if self.input.module.pointers.contains(&number) || !self.found.value(address).exposed {
+            self.assume(Assumption::Representation);
+            return None;
+        }
+        self.observe(address, id, Observation::Bits(1))
+    }
+
+    fn within_one(&mut self, a: usize, b: usize, left: ExprId, right: ExprId) -> bool {
+        // Library models relate pointers to different objects only to choose a direction of copying.
+        if self.in_library() && [left, right].iter().all(|id| self.found.is_pointer(*id)) {
+            return true;
+        }
+        if a != b {
+            return false;
+        }
+        let exposed = self.found.value(left).exposed || self.found.value(right).exposed;
+        if self.members.get(&a).is_some_and(|class| !(class.several || class.moves && exposed)) {
+            return true;
+        }
+        self.bases.same_object(self.input, self.found, left, right)
+    }
+
+    /// Whether the order of two values depends on the placement.
+    fn is_order(&mut self, left: ExprId, right: ExprId) -> bool {
+        let number = match (self.found.pointed(left), self.found.pointed(right)) {
+            (None, None) => return false,
+            _ if self.is_narrow(left) => return true,
+            (Some(a), Some(b)) => return !self.within_one(a, b, left, right),
+            (Some(_), None) => right,
+            (None, Some(_)) => left,
+        };
+        let ty = self.input.module.exprs.ty(number);
+        let Some(number) = self.input.module.exprs.as_const(number) else { return true };
+        // Objects lie in the lower half of a 64-bit address space, but in both halves of a 32-bit
+        // one.
+        IntTy { signed: true, ..ty }.wrap(number).abs() > MARGIN || (ty.signed && ty.bits == 32)
+    }
+
+    fn binary(&mut self, id: ExprId, op: BinOp, left: ExprId, right: ExprId) -> Option<Dependence> {
+        let classes = (self.found.pointed(left), self.found.pointed(right));
+        if let (BinOp::Sub, (Some(a), Some(b))) = (op, classes) {
+            return if self.within_one(a, b, left, right) {
+                None
+            } else {
+                self.observe_relation(id, left, right, DISTANCE)
+            };
+        }
+        let (address, other) = match (self.is_address(left), self.is_address(right)) {
+            (false, false) => return None,
+            (true, false) => (left, right),
+            (false, true) => (right, left),
+            (true, true) => return self.two_addresses(id, op, left, right),
+        };
+        let ty = self.input.module.exprs.ty(id);
+        let aligned = self.aligned_bits(address);
+        let constant = self
+            .input
+            .module
+            .exprs
+            .as_const(other)
+            .map(|value| IntTy { signed: true, ..ty }.wrap(value));
+        match (op, constant) {
+            (BinOp::Add, _) => None,
+            (BinOp::Sub, _) if address == left => None,
+            (BinOp::Shl | BinOp::Shr | BinOp::BitAnd | BinOp::BitOr, _)
+                if self.is_packed(address) =>
+            {
+                None
+            }
+            (BinOp::BitAnd | BinOp::BitOr | BinOp::BitXor, Some(mask)) if mask & !aligned == 0 => {
+                self.below_alignment(id, address, mask, op != BinOp::BitAnd)
+            }
+            (BinOp::BitAnd, Some(mask)) if !mask & !aligned == 0 => {
+                self.below_alignment(id, address, !mask, true)
+            }
+            (BinOp::BitAnd, _) if self.checks_alignment => self.observe_bits(address),
+            (BinOp::BitAnd, Some(mask @ -16..0)) => self.observe(
+                address,
+                id,
+                Observation::RoundedDown { mask: !mask, unknown: !mask & !aligned },
+            ),
+            (BinOp::Rem, Some(by @ 1..))
+                if address == left && !ty.signed && (aligned + 1) % by == 0 =>
+            {
+                self.below_alignment(id, address, by - 1, false)
+            }
+            (BinOp::Sub | BinOp::BitXor, _) => self.observe_bits(address),
+            _ => self.observe(address, address, BITS),
+        }
+    }
+
+    /// The dependence of an operation on the `bits` of an address that its alignment fixes.
+    /// Allocations are aligned to 16 bytes only.
+    fn below_alignment(
+        &mut self,
+        id: ExprId,
+        address: ExprId,
+        bits: i128,
+        is_address: bool,
+    ) -> Option<Dependence> {
+        let class = self.found.pointed(address)?;
+        if bits < 16 || !self.found.classes.get(class).allocated {
+            return None;
+        }
+        self.observe(address, id, Observation::OnOffset { is_address })
+    }
+
+    fn two_addresses(
+        &mut self,
+        id: ExprId,
+        op: BinOp,
+        left: ExprId,
+        right: ExprId,
+    ) -> Option<Dependence> {
+        match op {
+            // One summand may be a number that shares storage with addresses.
+            BinOp::Add if self.found.value(right).number || self.found.value(left).number => {
+                self.assume(Assumption::Representation);
+                None
+            }
+            BinOp::Add | BinOp::BitXor => {
+                self.observe_either(id, left, right, Observation::Bits(-1))
+            }
+            BinOp::BitOr if self.is_packed(left) && self.is_packed(right) => None,
+            _ => self.observe_either(id, left, right, BITS),
+        }
+    }
+
+    /// Whether an address is one member of a wider union that is held in a single variable. Shifts
+    /// and masks select the members; that they select whole addresses is an assumption.
+    fn is_packed(&mut self, address: ExprId) -> bool {
+        let packed = self.input.module.exprs.ty(address).bits > self.input.pointer_bits
+            && !self.found.value(address).exposed;
+        if packed {
+            self.assume(Assumption::Representation);
+        }
+        packed
+    }
+}

@@ -1,0 +1,496 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Flow-insensitive, field-sensitive, whole-program points-to analysis.
+//!
+//! An abstract value is an optional class of objects and a congruence for the offset. Classes are
+//! unified when a value may point into both (Steensgaard 1996, *Points-to Analysis in Almost Linear
+//! Time*), but assignments are directional. Each class is partitioned into fields: offset intervals
+//! modulo its stride (compare Miné 2006, *Field-Sensitive Value Analysis of Embedded C Programs
+//! with Union Types and Pointer Arithmetics*). The state grows monotonically to a fixpoint.
+
+use cfa::objects::CopyShape;
+use cfa::{
+    AllocKind, BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, MARGIN, ObjectOp, Op,
+    PointerExpr, Scope, UnOp, VarId,
+};
+use numeric::Congruence;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::Input;
+use super::classes::{Class, Classes, Value, bounded};
+
+/// The iteration limit, after which the analysis gives up. A few iterations usually suffice.
+const MAX_ITERATIONS: usize = 1000;
+
+/// A fact cannot be withdrawn, so those that rest on the absence of an address wait for a fixpoint.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Phase {
+    Initial,
+    /// A minuend without a class is a number.
+    MinuendsKnown,
+    /// A bottom offset is unknown, and a pointer without a class has no provenance.
+    Settled,
+}
+
+pub(super) struct PointsTo<'p> {
+    input: &'p Input<'p>,
+    pub(super) classes: Classes,
+    values: Vec<Value>,
+    /// The variables that are read with pointer type.
+    pointer_vars: FxHashSet<VarId>,
+    /// The class of the object that an edge allocates.
+    sites: FxHashMap<usize, usize>,
+    phase: Phase,
+    pub(super) converged: bool,
+    /// Whether an input is used as an address, and so may point anywhere.
+    pub(super) wild: bool,
+}
+
+impl<'p> PointsTo<'p> {
+    pub(super) fn new(input: &'p Input<'p>) -> Self {
+        let module = input.module;
+        let (mut classes, mut sites) = (declared_classes(input), FxHashMap::default());
+        for &(at, edge) in &input.edges {
+            if let Op::Alloc { kind, .. } = edge.op {
+                let usual = match kind {
+                    AllocKind::Heap => u64::from(input.pointer_bits / 4),
+                    AllocKind::Arguments => u64::from(input.pointer_bits / 8),
+                    AllocKind::Stack | AllocKind::VariableLength => 1,
+                };
+                let align = module.alignments.get(&at).map_or(usual, |&align| align.max(usual));
+                sites.insert(at, classes.len());
+                classes.push(Class { align, allocated: true, ..Class::default() });
+            }
+        }
+        let variable = |id: &ExprId| match module.exprs.get(*id).kind {
+            ExprKind::Var(var) => Some(var),
+            _ => None,
+        };
+        let mut analysis = PointsTo {
+            input,
+            classes: Classes::new(classes),
+            values: vec![Value::default(); module.vars.len()],
+            pointer_vars: module.pointers.iter().filter_map(variable).collect(),
+            sites,
+            phase: Phase::Initial,
+            converged: false,
+            wild: false,
+        };
+        analysis.converged = analysis.solve();
+        analysis.wild |= !analysis.converged;
+        analysis
+    }
+
+    /// Iterates to a fixpoint; returns whether it is reached.
+    fn solve(&mut self) -> bool {
+        for _ in 0..MAX_ITERATIONS {
+            if !std::mem::take(&mut self.classes.changed) {
+                self.phase = match self.phase {
+                    Phase::Initial => Phase::MinuendsKnown,
+                    Phase::MinuendsKnown => Phase::Settled,
+                    Phase::Settled => return true,
+                };
+            }
+            for &(at, edge) in &self.input.edges {
+                self.edge(at, &edge.op);
+            }
+            self.escape();
+        }
+        false
+    }
+
+    /// Lets the environment supply the contents of all objects that it may write to.
+    fn escape(&mut self) {
+        let mut written = Vec::new();
+        if self.wild && self.input.environment.isolated {
+            // Stores through unknown pointers are not tracked.
+            written = self.classes.roots();
+        }
+        for escape in &self.input.environment.escaping {
+            let direct = self.target(escape.pointer).class;
+            written.extend(super::reach::successors(&self.classes, direct));
+            if escape.writable {
+                written.extend(direct);
+            }
+        }
+        for class in written {
+            self.classes.set(class, |class| &mut class.external);
+        }
+    }
+
+    /// The class of the object that an edge allocates.
+    pub(super) fn allocated_by(&self, edge: usize) -> Option<usize> {
+        self.sites.get(&edge).map(|&class| self.classes.find(class))
+    }
+
+    /// The value of an expression that is used as a pointer. A number may then point into the objects
+    /// from whose addresses it is computed or, if those are not known, into all whose addresses the
+    /// program has inspected.
+    pub(super) fn target(&mut self, pointer: ExprId) -> Value {
+        let value = self.value(pointer);
+        let mut others = value.derived;
+        if value.forged {
+            for class in self.classes.roots() {
+                if self.classes.get(class).inspected {
+                    others = self.classes.unify(others, Some(class));
+                }
+            }
+        }
+        let class = self.classes.unify(value.class, others);
+        self.classes.propagate();
+        let class = class.map(|class| self.classes.find(class));
+        Value { class, ..if others.is_some() { value.somewhere() } else { value } }
+    }
+
+    /// The class and field offset of an access; `None` if the address has no object.
+    pub(super) fn access(&mut self, addr: ExprId, bytes: u32) -> Option<(usize, i64)> {
+        let (value, settled) = (self.target(addr), self.phase == Phase::Settled);
+        self.wild |= value.unknown;
+        let Some(class) = value.class else {
+            self.wild |= (value.input || self.input.environment.isolated) && settled;
+            return None;
+        };
+        let at = value.at.or(settled.then_some(Congruence::TOP))?;
+        let start = self.classes.ensure_field(class, at, bytes);
+        Some((self.classes.find(class), start))
+    }
+
+    /// The class of which an expression may be an address.
+    pub(super) fn pointed(&mut self, addr: ExprId) -> Option<usize> {
+        self.value(addr).class.map(|class| self.classes.find(class))
+    }
+
+    /// Whether an expression is a pointer, possibly converted to an integer.
+    pub(super) fn is_pointer(&self, id: ExprId) -> bool {
+        match self.input.module.exprs.get(id).kind {
+            _ if self.input.module.pointers.contains(&id) => true,
+            ExprKind::Cast(arg) => self.is_pointer(arg),
+            ExprKind::Pointer(pointer) => !matches!(pointer, PointerExpr::Distance(..)),
+            _ => false,
+        }
+    }
+
+    /// Whether the program treats a stored value as an integer, whatever has flowed into it.
+    fn is_integer(&self, id: ExprId, value: Value) -> bool {
+        match value.class {
+            None => self.input.module.exprs.ty(id).bits < self.input.pointer_bits,
+            Some(_) => !value.exposed && !self.is_pointer(id) && self.is_sum(id),
+        }
+    }
+
+    /// Whether an expression is a sum or a difference, possibly converted.
+    fn is_sum(&self, id: ExprId) -> bool {
+        match self.input.module.exprs.get(id).kind {
+            ExprKind::Cast(arg) => self.is_sum(arg),
+            ref kind => matches!(kind, ExprKind::Binary(BinOp::Add | BinOp::Sub, ..)),
+        }
+    }
+
+    /// Whether an address may come from the environment.
+    pub(super) fn is_unknown(&mut self, addr: ExprId) -> bool {
+        let value = self.value(addr);
+        value.unknown || (value.class.is_none() && value.input)
+    }
+
+    /// An arbitrary value that the environment supplies for a variable.
+    fn input_for(&self, var: VarId) -> Value {
+        let unknown = self.pointer_vars.contains(&var);
+        Value { input: true, unknown, ..Value::number(Congruence::TOP) }
+    }
+
+    fn edge(&mut self, at: usize, op: &Op) {
+        let module = self.input.module;
+        match *op {
+            Op::Skip | Op::Unsupported { .. } => {}
+            Op::Free { addr } | Op::Zero { addr, .. } => _ = self.target(addr),
+            Op::Assume { cond, .. } => self.compare(cond),
+            Op::Assign { var, value } => {
+                let value = self.value(value);
+                self.assign(var, value);
+            }
+            Op::Havoc { var, origin: HavocOrigin::Uninitialised }
+                if !self.input.startup.contains(&at) =>
+            {
+                self.assign(var, indeterminate());
+            }
+            Op::Havoc { var, .. } => self.assign(var, self.input_for(var)),
+            Op::Call { callee, ref args, result } => {
+                let callee = &module.funcs[callee.index()];
+                for (param, arg) in callee.params.iter().zip(args) {
+                    let value = self.value(*arg);
+                    self.assign(*param, value);
+                }
+                if let (Some(result), Some(ret)) = (result, callee.ret) {
+                    self.assign(result, self.values[ret.index()]);
+                }
+            }
+            Op::Load { var, addr, .. } => self.load(var, addr),
+            Op::Store { addr, value: stored, .. } => {
+                let mut value = self.value(stored);
+                if let Some((class, start)) = self.access(addr, module.exprs.ty(stored).bits / 8) {
+                    // A counter that starts at 0 may share its field with another object's pointer.
+                    value.number |=
+                        self.classes.get(class).unified && self.is_integer(stored, value);
+                    self.classes.store(class, start, value);
+                }
+            }
+            Op::Alloc { var, .. } => self.assign(var, Value::pointer(self.sites[&at], 0)),
+            Op::Object(ref op) => match **op {
+                ObjectOp::Query { var, .. } => self.assign(var, indeterminate()),
+                // Within one class, each byte stays in its field.
+                ObjectOp::Copy { to, from, shape: CopyShape::Prefix(_), .. } => {
+                    let (to, from) = (self.target(to), self.target(from));
+                    self.wild |= from.unknown;
+                    self.classes.unify(to.class, from.class);
+                    self.classes.propagate();
+                }
+                _ => {}
+            },
+        }
+    }
+
+    fn load(&mut self, var: VarId, addr: ExprId) {
+        let (bits, pointer) = (self.input.module.vars[var.index()].ty.bits, self.target(addr));
+        if pointer.unknown || pointer.class.is_some_and(|class| self.classes.get(class).external) {
+            self.assign(var, self.input_for(var));
+        }
+        let Some((class, start)) = self.access(addr, bits / 8) else {
+            // A later iteration may still resolve the address.
+            return self.assign(var, indeterminate());
+        };
+        // A field into which several members have collapsed holds the integers that are read from it,
+        // also if they were never initialised.
+        if self.classes.get(class).stride != 0 && !self.pointer_vars.contains(&var) {
+            self.classes.store(class, start, Value { number: true, ..Value::default() });
+        }
+        let content = self.classes.load(class, start);
+        if content.class.is_some() && bits >= self.input.pointer_bits {
+            self.assign(var, content);
+        } else {
+            // An integer may be uninitialised, and a fragment of an address has no exact offset.
+            self.assign(var, Value { at: Some(Congruence::TOP), exposed: false, ..content });
+        }
+    }
+
+    /// An input that is compared with an address may equal that address.
+    fn compare(&mut self, cond: ExprId) {
+        let exprs = &self.input.module.exprs;
+        let ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right) = exprs.get(cond).kind else {
+            self.value(cond);
+            return;
+        };
+        for (one, other) in [(left, right), (right, left)] {
+            let address = self.value(other);
+            if address.class.is_none() {
+                continue;
+            }
+            for var in exprs.vars(one) {
+                let value = self.values[var.index()];
+                if value.class.is_none() && value.input {
+                    self.assign(var, address.somewhere());
+                }
+            }
+        }
+    }
+
+    fn assign(&mut self, var: VarId, value: Value) {
+        let old = self.values[var.index()];
+        let new = self.classes.join(old, value);
+        if new != old {
+            self.values[var.index()] = new;
+            self.classes.changed = true;
+        }
+        self.classes.propagate();
+    }
+
+    /// Abstractly evaluates an expression. The lowering bounds the recursion depth.
+    pub(super) fn value(&mut self, id: ExprId) -> Value {
+        let mut value = self.evaluate(id);
+        if value.class.is_none()
+            && self.phase == Phase::Settled
+            && self.input.module.pointers.contains(&id)
+        {
+            value.unknown |= value.input;
+            value.forged |= value.number && value.at.is_some_and(|at| at.modulus() != 0);
+        }
+        value
+    }
+
+    fn evaluate(&mut self, id: ExprId) -> Value {
+        let exprs = &self.input.module.exprs;
+        let (expr, any) = (exprs.get(id), Value::number(Congruence::TOP));
+        match expr.kind {
+            ExprKind::Const(value) => Value::number(wrap(Congruence::constant(value), expr.ty)),
+            ExprKind::Var(var) => self.values[var.index()],
+            ExprKind::Pointer(pointer) => self.pointer(pointer, expr.ty),
+            ExprKind::Unary(op, arg) => {
+                let value = self.value(arg);
+                match (op, value.class) {
+                    (UnOp::Neg, None) => {
+                        Value { at: value.at.map(|at| wrap(-at, expr.ty)), ..value }
+                    }
+                    _ => value.somewhere(),
+                }
+            }
+            ExprKind::Binary(op, left, right) => self.binary(op, left, right),
+            ExprKind::Ite(cond, yes, no) => {
+                let [_, yes, no] = [cond, yes, no].map(|operand| self.value(operand));
+                self.classes.join(yes, no)
+            }
+            ExprKind::Cast(arg) => {
+                let value = self.value(arg);
+                match value.class {
+                    // `placement` makes the truncation of an exposed address arbitrary.
+                    Some(_) if expr.ty.bits < self.input.pointer_bits => {
+                        self.inspect(value);
+                        Value { exposed: false, ..value.somewhere() }
+                    }
+                    Some(_) => value,
+                    None => {
+                        let at = value.at.map(|at| wrap(at.wrap(exprs.ty(arg)), expr.ty));
+                        Value { at, ..value }
+                    }
+                }
+            }
+            ExprKind::Cmp(..)
+            | ExprKind::Not(_)
+            | ExprKind::And(..)
+            | ExprKind::Or(..)
+            | ExprKind::FloatCmp(..) => any,
+            ExprKind::Float(_, _, left, right) => {
+                let (a, b) = (self.value(left), self.value(right));
+                Value { at: any.at, number: true, ..self.classes.join(a, b) }
+            }
+            ExprKind::FloatFn(_, _, arg)
+            | ExprKind::FloatFromInt(_, arg)
+            | ExprKind::FloatToInt(_, arg)
+            | ExprKind::FloatToFloat(_, arg) => Value { at: any.at, ..self.value(arg) },
+        }
+    }
+
+    fn pointer(&mut self, pointer: PointerExpr, ty: IntTy) -> Value {
+        match pointer {
+            PointerExpr::Address(object, offset) => {
+                Value::pointer(self.classes.find(object.index()), offset)
+            }
+            PointerExpr::Expose(pointer) => {
+                let value = self.value(pointer);
+                Value { exposed: value.class.is_some(), ..value }
+            }
+            PointerExpr::Distance(left, right) => {
+                let (left, right) = (self.value(left), self.value(right));
+                self.classes.unify(left.class, right.class);
+                Value { input: left.input || right.input, ..Value::number(Congruence::TOP) }
+            }
+            PointerExpr::Offset { base, index, scale } => {
+                let (mut base, index) = (self.value(base), self.value(index));
+                if base.class.is_none() && index.exposed && self.phase == Phase::Settled {
+                    base.derived = self.classes.unify(base.derived, index.class);
+                }
+                // The index is read as signed, and its product with the scale does not wrap around.
+                let steps = match index.class {
+                    None => index.at.map(|at| wrap(at, ty)),
+                    Some(_) => Some(Congruence::TOP),
+                };
+                let scale = Congruence::constant(scale.into());
+                let at = base.at.zip(steps).map(|(at, steps)| at + steps * scale);
+                let at = at.map(|at| if at.modulus() == 0 { wrap(at, ty) } else { bounded(at) });
+                Value { at, ..base }
+            }
+        }
+    }
+
+    /// Records that the program looks at the bits of a value.
+    fn inspect(&mut self, value: Value) {
+        if let (Some(class), true) = (value.class, value.exposed) {
+            self.classes.set(class, |class| &mut class.inspected);
+        }
+    }
+
+    /// Integer arithmetic, which wraps around and keeps the provenance of both operands.
+    fn binary(&mut self, op: BinOp, left: ExprId, right: ExprId) -> Value {
+        let exprs = &self.input.module.exprs;
+        let (ty, constant) = (exprs.ty(left), exprs.as_const(right));
+        let (a, b) = (self.value(left), self.value(right));
+        let both = a.class.is_some() && b.class.is_some();
+        let mut result = self.classes.join(a, b);
+        result.input = a.input || b.input;
+        result.number = match (a.class, b.class) {
+            (Some(_), None) => a.number,
+            (None, Some(_)) => b.number,
+            _ => result.number,
+        };
+        let (Some(x), Some(y)) = (a.at, b.at) else {
+            // An operand without a value yet may turn a subtraction into a difference of addresses.
+            let may_be_difference = op == BinOp::Sub && (both || self.phase < Phase::Settled);
+            if result.class.is_none() || may_be_difference {
+                return Value::default();
+            }
+            return Value { at: None, ..result };
+        };
+        if !matches!(op, BinOp::Add | BinOp::Sub) {
+            self.inspect(result);
+        }
+        let is_address = result.class.is_some();
+        let at = match op {
+            BinOp::Add if !both => x + y,
+            BinOp::Sub if b.class.is_none() => x + -y,
+            // A subtrahend that may be an address may also be an offset.
+            BinOp::Sub if both && b.number && !self.is_pointer(right) => {
+                result.number = true;
+                Congruence::TOP
+            }
+            BinOp::Sub if both => return self.derived_number(result),
+            BinOp::Sub if self.phase == Phase::Initial => return Value::default(),
+            BinOp::Mul if !is_address => x * y,
+            BinOp::Shl if !is_address && matches!(constant, Some(0..32)) => {
+                x * Congruence::constant(1 << constant.unwrap_or(0))
+            }
+            BinOp::BitAnd if is_address && matches!(constant, Some(0..MARGIN)) => {
+                return self.derived_number(result);
+            }
+            // A mask aligns the offset only as far as the object itself is aligned.
+            BinOp::BitAnd if constant.is_some_and(|mask| mask != 0) => {
+                let align = result.class.map_or(16, |class| self.classes.get(class).align.min(16));
+                let zeros = constant.unwrap_or(1).trailing_zeros().min(align.trailing_zeros());
+                Congruence::new(1 << zeros, 0)
+            }
+            _ => Congruence::TOP,
+        };
+        Value { at: Some(wrap(at, ty)), ..result }
+    }
+
+    /// A number that is computed from `value` and is no address.
+    fn derived_number(&mut self, value: Value) -> Value {
+        let derived = self.classes.unify(value.derived, value.class);
+        Value { derived, input: value.input, ..Value::number(Congruence::TOP) }
+    }
+}
+
+/// Reduces a congruence modulo 2^bits, to values that are read as signed.
+fn wrap(at: Congruence, ty: IntTy) -> Congruence {
+    bounded(at.wrap(IntTy { signed: true, ..ty }))
+}
+
+/// Any bits, which are no address.
+fn indeterminate() -> Value {
+    Value { at: Some(Congruence::TOP), ..Value::default() }
+}
+
+/// One class for each declared object. A global object that is not initialised before the entry
+/// function is defined outside the program.
+fn declared_classes(input: &Input<'_>) -> Vec<Class> {
+    let module = input.module;
+    let mut classes = Vec::from_iter(module.objects.iter().map(|object| Class {
+        align: object.align.max(1),
+        external: object.scope == Scope::Global && !object.constant,
+        ..Class::default()
+    }));
+    for &at in &input.startup {
+        if let Op::Store { addr, .. } | Op::Zero { addr, .. } = module.graph.edges[at].op
+            && let Some((object, _)) = module.exprs.as_address(addr)
+        {
+            classes[object.index()].external = false;
+        }
+    }
+    classes
+}

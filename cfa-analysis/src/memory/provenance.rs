@@ -1,0 +1,387 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The objects that each pointer may be derived from: an inclusion-based, flow-insensitive analysis
+//! (Andersen, 1994) over variables and regions.
+//!
+//! It decides which guards and which shadow state are needed. It may rely on the regions although
+//! they presuppose valid accesses, because an execution ends at its first invalid one.
+
+use cfa::{
+    AllocKind, BinOp, ExprId, ExprKind, HavocOrigin, MARGIN, Module, ObjectId, Op, PointerExpr,
+    RegionId, Scope, VarId,
+};
+use fixedbitset::FixedBitSet;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::taint::{Carrier, taint};
+
+/// The kind of a pointer's object, as it is represented at run time.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Tag {
+    /// There is no object.
+    Invalid,
+    /// The pointer is null, or derived from a null pointer.
+    Null,
+    /// The pointer comes from the environment, or from arithmetic that is not tracked.
+    Unknown,
+    /// A read-only declared object.
+    Constant,
+    /// A writable declared object.
+    Declared,
+    /// An object that is allocated on the stack.
+    Stack,
+    /// An object from `malloc` or a relative.
+    Heap,
+    /// A `FILE`.
+    Stream,
+    /// A stack object whose lifetime has ended.
+    OutOfScope,
+    /// A heap object or stream whose lifetime has ended.
+    Freed,
+}
+
+/// The abstract objects `0..FIRST_OBJECT` stand for the first three tags.
+const FIRST_OBJECT: usize = 3;
+
+/// A declared object, all objects of an allocation site, or the absence of an object.
+#[derive(Clone, Copy, Debug)]
+pub struct AbstractObject {
+    /// Its kind.
+    pub tag: Tag,
+    /// The declared object that it is.
+    pub declared: Option<ObjectId>,
+    /// Its size in bytes, if that is constant.
+    pub size: Option<i128>,
+}
+
+/// The flat lattice of byte offsets.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Offset {
+    /// There is no object.
+    #[default]
+    Bottom,
+    /// The offset modulo 2^bits.
+    Constant(i128),
+    /// The object does not follow from the value.
+    Top,
+}
+
+/// An abstract pointer.
+#[derive(Clone, Debug, Default)]
+pub struct Pointer {
+    /// Indices into [`Provenance::objects`].
+    pub targets: FixedBitSet,
+    /// The offset from the start of the object, if there is one.
+    pub offset: Offset,
+}
+
+impl Pointer {
+    fn to(object: usize, offset: Offset) -> Self {
+        Self { targets: FixedBitSet::from_iter([object]), offset }
+    }
+
+    fn or(mut self, tag: Tag) -> Self {
+        self.targets.grow_and_insert(tag as usize);
+        self
+    }
+
+    /// Returns whether the value has grown.
+    fn join(&mut self, other: &Self) -> bool {
+        let offset = match (self.offset, other.offset) {
+            (Offset::Bottom, offset) | (offset, Offset::Bottom) => offset,
+            (a, b) if a == b => a,
+            _ => Offset::Top,
+        };
+        let grows = offset != self.offset || !other.targets.is_subset(&self.targets);
+        self.targets.union_with(&other.targets);
+        self.offset = offset;
+        grows
+    }
+
+    /// The abstract objects, without those that stand for the absence of one.
+    pub fn objects(&self) -> impl Iterator<Item = usize> {
+        self.targets.ones().filter(|&object| object >= FIRST_OBJECT)
+    }
+
+    /// Whether it may have the tag `Invalid`, `Null` or `Unknown`.
+    pub fn may_be(&self, tag: Tag) -> bool {
+        self.targets.contains(tag as usize)
+    }
+
+    /// The bytes of a base address can be derived from those of a pointer only if both are equal.
+    fn resized(self) -> Self {
+        match self.offset {
+            Offset::Constant(offset) if offset != 0 => Self { offset: Offset::Top, ..self },
+            _ => self,
+        }
+    }
+}
+
+/// Where an expression gets its provenance from.
+pub enum Source {
+    /// An abstract object, at an offset.
+    Object(usize, Offset),
+    /// A variable.
+    Var(VarId),
+    /// An operand, displaced by a number of bytes if that is constant.
+    Displaced(ExprId, Option<i128>),
+    /// An operand of another width.
+    Cast(ExprId),
+    /// One of the branches of a conditional expression.
+    Ite(ExprId, ExprId, ExprId),
+    /// One of two operands if the other is less than [`MARGIN`] in magnitude; otherwise as `Number`.
+    Either([ExprId; 2]),
+    /// Nowhere: the value is a null pointer if it is less than [`MARGIN`], and otherwise unknown.
+    Number,
+}
+
+/// The abstract pointers of a module.
+#[derive(Default)]
+pub struct Provenance {
+    /// The abstract objects.
+    pub objects: Vec<AbstractObject>,
+    /// The abstract object of each allocation edge.
+    pub sites: FxHashMap<usize, usize>,
+    /// The value of each variable.
+    pub vars: Vec<Pointer>,
+    /// The contents of each region.
+    pub regions: Vec<Pointer>,
+    /// The objects that are accessed through each region.
+    pub members: Vec<FixedBitSet>,
+    /// The expressions that may contain an address; it selects the pointer operand of integer
+    /// arithmetic.
+    addresses: FixedBitSet,
+    /// The objects whose initial contents come from the environment.
+    external: FixedBitSet,
+}
+
+impl Provenance {
+    /// Analyses the reachable `edges` of a module with so many regions. Those in `startup` run before
+    /// the entry function. All copies and fills must be expanded.
+    pub fn new(
+        module: &Module,
+        regions: usize,
+        edges: &[usize],
+        startup: &FxHashSet<usize>,
+    ) -> Self {
+        let mut this = Self {
+            vars: vec![Pointer::default(); module.vars.len()],
+            regions: vec![Pointer::default(); regions],
+            members: vec![FixedBitSet::new(); regions],
+            addresses: addresses(module, edges),
+            ..Self::default()
+        };
+        let absent = |tag| AbstractObject { tag, declared: None, size: Some(0) };
+        this.objects.extend([Tag::Invalid, Tag::Null, Tag::Unknown].map(absent));
+        this.external.grow(FIRST_OBJECT + module.objects.len());
+        this.external.insert(Tag::Unknown as usize);
+        for (index, object) in module.objects.iter().enumerate() {
+            this.external.set(this.objects.len(), object.scope == Scope::Global);
+            let id = ObjectId::new(index);
+            let tag = match object.constant {
+                true => Tag::Constant,
+                false if module.standard_streams.contains(&id) => Tag::Stream,
+                false => Tag::Declared,
+            };
+            let size = Some(object.size.into());
+            this.objects.push(AbstractObject { tag, declared: Some(id), size });
+        }
+        for &at in edges {
+            match module.graph.edges[at].op {
+                Op::Alloc { size, kind, .. } => {
+                    this.external.extend(startup.contains(&at).then_some(this.objects.len()));
+                    this.sites.insert(at, this.objects.len());
+                    let tag = match kind {
+                        _ if Some(module.func_of(at)) == module.stream_allocator => Tag::Stream,
+                        AllocKind::Heap => Tag::Heap,
+                        _ => Tag::Stack,
+                    };
+                    let size = module.exprs.as_const(size);
+                    this.objects.push(AbstractObject { tag, declared: None, size });
+                }
+                Op::Store { addr, .. } | Op::Zero { addr, .. } if startup.contains(&at) => {
+                    if let Some((object, _)) = module.exprs.as_address(addr) {
+                        this.external.remove(Self::declared(object));
+                    }
+                }
+                _ => {}
+            }
+        }
+        let mut has_grown = true;
+        while std::mem::take(&mut has_grown) {
+            for &at in edges {
+                has_grown |= this.flow(module, at, startup.contains(&at));
+            }
+        }
+        this
+    }
+
+    /// The abstract object that stands for a declared one.
+    pub fn declared(object: ObjectId) -> usize {
+        FIRST_OBJECT + object.index()
+    }
+
+    /// Applies the constraints of an edge; returns whether anything has grown.
+    fn flow(&mut self, module: &Module, at: usize, is_startup: bool) -> bool {
+        let op = &module.graph.edges[at].op;
+        let value = match *op {
+            Op::Assign { value, .. } => self.value(module, value),
+            Op::Alloc { .. } => Pointer::to(self.sites[&at], Offset::Constant(0)),
+            Op::Havoc { origin: HavocOrigin::Uninitialised, .. } if !is_startup => {
+                Pointer::default().or(Tag::Invalid)
+            }
+            Op::Havoc { .. } | Op::Object(_) => Pointer::default().or(Tag::Unknown).or(Tag::Null),
+            Op::Call { callee, ref args, result } => {
+                let (callee, mut grown) = (&module.funcs[callee.index()], false);
+                for (param, &arg) in callee.params.iter().zip(args) {
+                    let value = self.value(module, arg);
+                    grown |= self.vars[param.index()].join(&value);
+                }
+                let Some((result, ret)) = result.zip(callee.ret) else { return grown };
+                let value = self.vars[ret.index()].clone();
+                return grown | self.vars[result.index()].join(&value);
+            }
+            Op::Load { var, addr, region } => {
+                let mut value = self.regions[region.index()].clone().or(Tag::Null).or(Tag::Invalid);
+                if module.vars[var.index()].ty.bits != module.machine.long_bits() {
+                    value = value.resized();
+                }
+                if !self.access(module, addr, region).is_disjoint(&self.external) {
+                    value = value.or(Tag::Unknown);
+                }
+                return self.regions[region.index()].join(&value)
+                    | self.vars[var.index()].join(&value);
+            }
+            Op::Store { addr, value, region } => {
+                self.access(module, addr, region);
+                let value = self.value(module, value);
+                return self.regions[region.index()].join(&value);
+            }
+            _ => return false,
+        };
+        op.written().is_some_and(|var| self.vars[var.index()].join(&value))
+    }
+
+    fn access(&mut self, module: &Module, addr: ExprId, region: RegionId) -> FixedBitSet {
+        let targets = self.value(module, addr).targets;
+        self.members[region.index()].union_with(&targets);
+        targets
+    }
+
+    /// The abstract value of an expression of the module as it was analysed.
+    pub fn value(&self, module: &Module, id: ExprId) -> Pointer {
+        let number = || Pointer::default().or(Tag::Null).or(Tag::Unknown);
+        match self.source(module, id) {
+            Source::Object(object, offset) => Pointer::to(object, offset),
+            Source::Var(var) => self.vars[var.index()].clone(),
+            Source::Number => number(),
+            Source::Displaced(operand, by) => self.displaced(module, operand, by),
+            Source::Either(operands) => {
+                let mut value = number();
+                for operand in operands {
+                    value.join(&self.displaced(module, operand, None));
+                }
+                value
+            }
+            Source::Cast(operand) => {
+                let value = self.value(module, operand).resized();
+                let [from, to] = [operand, id].map(|id| module.exprs.ty(id).bits);
+                if (from + 1..=to).contains(&module.machine.long_bits()) {
+                    value.or(Tag::Null).or(Tag::Unknown)
+                } else {
+                    value
+                }
+            }
+            Source::Ite(_, yes, no) => {
+                let mut value = self.value(module, yes);
+                value.join(&self.value(module, no));
+                value
+            }
+        }
+    }
+
+    fn displaced(&self, module: &Module, pointer: ExprId, by: Option<i128>) -> Pointer {
+        let value = self.value(module, pointer);
+        let offset = match (value.offset, by) {
+            (Offset::Bottom, _) => Offset::Bottom,
+            (Offset::Constant(offset), Some(by)) => {
+                Offset::Constant(module.machine.size_type().wrap(offset + by))
+            }
+            _ => Offset::Top,
+        };
+        Pointer { offset, ..value }
+    }
+
+    /// Where the outermost operator of an expression gets its provenance from.
+    pub fn source(&self, module: &Module, id: ExprId) -> Source {
+        let (exprs, word) = (&module.exprs, module.machine.size_type());
+        let has_address = |id: ExprId| self.addresses.contains(id.index());
+        match exprs.get(id).kind {
+            ExprKind::Const(0..MARGIN) => Source::Object(Tag::Null as usize, Offset::Bottom),
+            ExprKind::Const(value) => {
+                // Such a number may equal the address of an object, without pointing to it.
+                let is_ambiguous = exprs.ty(id).bits >= word.bits
+                    && module.machine.object_range().contains(&word.wrap(value));
+                let offset = if is_ambiguous { Offset::Top } else { Offset::Bottom };
+                Source::Object(Tag::Invalid as usize, offset)
+            }
+            ExprKind::Var(var) => Source::Var(var),
+            ExprKind::Pointer(PointerExpr::Address(object, offset)) => {
+                Source::Object(Self::declared(object), Offset::Constant(word.wrap(offset.into())))
+            }
+            ExprKind::Pointer(PointerExpr::Offset { base, index, scale }) => {
+                Source::Displaced(base, exprs.as_const(index).map(|by| by * i128::from(scale)))
+            }
+            ExprKind::Pointer(PointerExpr::Expose(pointer)) => Source::Displaced(pointer, Some(0)),
+            ExprKind::Cast(operand) if exprs.ty(operand).bits == exprs.ty(id).bits => {
+                Source::Displaced(operand, Some(0))
+            }
+            ExprKind::Cast(operand) => Source::Cast(operand),
+            ExprKind::Ite(cond, yes, no) => Source::Ite(cond, yes, no),
+            ExprKind::Binary(op, left, right)
+                if has_address(id) && exprs.ty(id).bits == word.bits =>
+            {
+                let by = match (op, exprs.as_const(right)) {
+                    (BinOp::Add, by) => by,
+                    (BinOp::Sub, by) => by.map(|by| -by),
+                    _ => None,
+                };
+                match (has_address(left), has_address(right)) {
+                    (true, false) => Source::Displaced(left, by),
+                    (false, true) => Source::Displaced(right, None),
+                    _ => Source::Either([left, right]),
+                }
+            }
+            _ => Source::Number,
+        }
+    }
+}
+
+/// The expressions into which an address flows other than as a distance or an alignment residue.
+fn addresses(module: &Module, edges: &[usize]) -> FixedBitSet {
+    let exprs = &module.exprs;
+    let declared = exprs.ids().filter(|&id| exprs.as_address(id).is_some()).map(Carrier::Expr);
+    let dynamic = edges.iter().filter_map(|&at| match module.graph.edges[at].op {
+        Op::Alloc { var, .. } => Some(Carrier::Var(var)),
+        _ => None,
+    });
+    let is_exposed = |mut id| {
+        while let ExprKind::Cast(operand) = exprs.get(id).kind {
+            id = operand;
+        }
+        matches!(exprs.get(id).kind, ExprKind::Pointer(PointerExpr::Expose(_)))
+    };
+    let propagates = |id, operand| match exprs.get(id).kind {
+        ExprKind::Binary(BinOp::Add | BinOp::BitOr | BinOp::BitXor, ..) | ExprKind::Cast(_) => true,
+        ExprKind::Pointer(PointerExpr::Expose(base) | PointerExpr::Offset { base, .. }) => {
+            operand == base
+        }
+        ExprKind::Binary(BinOp::Sub, left, right) => operand == left && !is_exposed(right),
+        ExprKind::Binary(BinOp::BitAnd, left, right) => {
+            ![left, right].iter().any(|&mask| matches!(exprs.as_const(mask), Some(0..MARGIN)))
+        }
+        ExprKind::Ite(_, yes, no) => operand == yes || operand == no,
+        _ => false,
+    };
+    let tainted = taint(module, edges, declared.chain(dynamic).collect(), propagates);
+    exprs.ids().filter(|&id| tainted.contains(&Carrier::Expr(id))).map(ExprId::index).collect()
+}

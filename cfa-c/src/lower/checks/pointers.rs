@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Checks of pointers that are compared, moved or converted, whether or not they are accessed.
+
+use cfa::objects::Check;
+use cfa::{BinOp, ExprId, Fault, Operands};
+
+use crate::ast::{Binary, Range};
+use crate::layout::size_align;
+use crate::lower::{Lower, Val};
+use crate::types::Type;
+
+impl Lower<'_> {
+    /// Checks an operator on two pointers (C17 6.5.6p9, 6.5.8p5).
+    pub(super) fn check_relation(&mut self, op: Binary, pointers: [ExprId; 2], range: Range) {
+        let is_order = matches!(op, Binary::Lt | Binary::Le | Binary::Gt | Binary::Ge);
+        if pointers.iter().all(|&pointer| self.exprs.as_const(pointer).is_some()) {
+            return;
+        }
+        if (is_order || op == Binary::Sub) && self.is_checked(Fault::UnrelatedPointers) {
+            self.check(Check::SameObject(pointers), range);
+        }
+        if is_order && self.is_checked(Fault::PointerWraparound) {
+            pointers.into_iter().for_each(|pointer| self.check(Check::NoWrap(pointer), range));
+        }
+    }
+
+    /// Checks the result of pointer arithmetic (C17 6.5.6p8).
+    pub(in crate::lower) fn check_in_bounds(&mut self, result: &Val, range: Range) {
+        if let Val::Int(pointer, _) = *result
+            && self.is_checked(Fault::PointerLeavesObject)
+        {
+            self.check(Check::InBounds(pointer), range);
+        }
+    }
+
+    /// Checks a pointer to an object of type `ty` that is dereferenced (C17 6.3.2.3p7).
+    pub(in crate::lower) fn check_alignment(&mut self, pointer: ExprId, ty: &Type, range: Range) {
+        if self.is_checked(Fault::MisalignedAccess)
+            && let Some((_, align @ 2..)) = size_align(ty, &self.records, self.machine)
+        {
+            let mask = self.exprs.constant(self.machine.size_type(), i128::from(align) - 1);
+            let address = self.exprs.expose(pointer);
+            let excess = self.exprs.binary(BinOp::BitAnd, address, mask);
+            self.guard_if_possible(Fault::MisalignedAccess, excess, Operands::None, range);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Turns pointers into integers: the reference placement of objects, and address arithmetic.
+
+use std::collections::BTreeSet;
+
+use cfa::exprs::canonical;
+use cfa::{BinOp, ExprId, ExprKind, Exprs, Module, Object, Op, PointerExpr};
+
+/// The distance in bytes from an object within which engines attribute a number to it.
+const VICINITY: u64 = 32;
+
+/// Gives the declared objects ascending addresses. Where there is room, no constant of the program
+/// lies in one, so that no number is mistaken for an address.
+pub(crate) fn place(module: &mut Module) {
+    let word = module.machine.size_type();
+    let wide = module.exprs.ids().filter(|&id| module.exprs.ty(id).bits >= word.bits);
+    let constants = wide.filter_map(|id| module.exprs.as_const(id));
+    let avoided = constants.map(|value| word.wrap(value) as u64).collect();
+    place_avoiding(module, &avoided)
+        .or_else(|| place_avoiding(module, &BTreeSet::new()))
+        .expect("the front end declares only objects that fit");
+}
+
+fn place_avoiding(module: &mut Module, constants: &BTreeSet<u64>) -> Option<()> {
+    let mut end = None;
+    for object in &mut module.objects {
+        loop {
+            object.addr = module.machine.place(end, object.size, object.align)?;
+            let vicinity = object.addr - VICINITY..object.addr + object.size + VICINITY;
+            match constants.range(vicinity).next_back() {
+                Some(constant) => end = Some(constant + VICINITY),
+                None => break,
+            }
+        }
+        end = Some(object.addr + object.size);
+    }
+    Some(())
+}
+
+/// Replaces all pointer expressions by integer arithmetic, in a new store. Returns the new id of each
+/// expression.
+pub(crate) fn flatten(module: &mut Module) -> Vec<ExprId> {
+    let old = std::mem::take(&mut module.exprs);
+    let mut images: Vec<ExprId> = Vec::with_capacity(old.len());
+    for id in old.ids() {
+        let operands = Vec::from_iter(old.operands(id).map(|operand| images[operand.index()]));
+        images.push(integer(&mut module.exprs, &module.objects, old.get(id), &operands));
+    }
+    for edge in &mut module.graph.edges {
+        for operand in edge.op.operands_mut() {
+            *operand = images[operand.index()];
+        }
+    }
+    normalise_branches(module);
+    images
+}
+
+fn integer(exprs: &mut Exprs, objects: &[Object], expr: &cfa::Expr, operands: &[ExprId]) -> ExprId {
+    match expr.kind {
+        ExprKind::Pointer(PointerExpr::Address(object, offset)) => {
+            exprs.constant(expr.ty, i128::from(objects[object.index()].addr) + i128::from(offset))
+        }
+        ExprKind::Pointer(PointerExpr::Offset { scale, .. }) => {
+            exprs.integer_offset(operands[0], operands[1], scale)
+        }
+        ExprKind::Pointer(PointerExpr::Distance(..)) => {
+            let [left, right] = [0, 1].map(|side| exprs.cast(operands[side], expr.ty));
+            exprs.binary(BinOp::Sub, left, right)
+        }
+        ExprKind::Pointer(PointerExpr::Expose(_)) => operands[0],
+        _ => exprs.rebuild(expr.clone(), operands),
+    }
+}
+
+/// Restores the normal form of the branches whose conditions have been simplified.
+fn normalise_branches(module: &mut Module) {
+    let leaving = module.graph.leaving();
+    for node in 0..module.graph.len() {
+        let &[yes, no] = leaving.of(node) else { continue };
+        let [yes, no] = [yes as usize, no as usize];
+        let Op::Assume { cond, .. } = module.graph.edges[yes].op else { continue };
+        let (cond, same_truth) = canonical(&module.exprs, cond);
+        let edges = &mut module.graph.edges;
+        if !same_truth {
+            (edges[yes].dst, edges[no].dst) = (edges[no].dst, edges[yes].dst);
+        }
+        edges[yes].op = Op::Assume { cond, truth: true };
+        edges[no].op = Op::Assume { cond, truth: false };
+        if let Some(holds) = module.exprs.as_truth(cond) {
+            let (taken, other) = if holds { (yes, no) } else { (no, yes) };
+            edges[taken].op = Op::Skip;
+            module.graph.edges[other].src = module.graph.node(module.func_of(other), false);
+        }
+    }
+}

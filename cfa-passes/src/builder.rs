@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A cursor that appends code to a module.
+
+use cfa::{
+    BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Module, NodeId, Op, RegionId, Scope, Span, VarId,
+};
+
+/// Appends operations at a node.
+pub(crate) struct Builder<'m> {
+    pub(crate) module: &'m mut Module,
+    /// Where the next operation starts.
+    pub(crate) current: NodeId,
+    span: Span,
+}
+
+impl<'m> Builder<'m> {
+    pub(crate) fn new(module: &'m mut Module, current: NodeId, span: Span) -> Self {
+        Self { module, current, span }
+    }
+
+    /// Inserts code after an edge, which keeps its index.
+    pub(crate) fn after(module: &mut Module, at: usize, build: impl FnOnce(&mut Builder<'_>)) {
+        let start = module.graph.node(module.func_of(at), false);
+        let edge = &mut module.graph.edges[at];
+        let (end, span) = (std::mem::replace(&mut edge.dst, start), edge.span);
+        let mut builder = Builder::new(module, start, span);
+        build(&mut builder);
+        builder.flow_to(end);
+    }
+
+    /// Replaces the operation of an edge by code.
+    pub(crate) fn replace(module: &mut Module, at: usize, build: impl FnOnce(&mut Builder<'_>)) {
+        module.graph.edges[at].op = Op::Skip;
+        Builder::after(module, at, build);
+    }
+
+    pub(crate) fn fresh(&mut self) -> NodeId {
+        self.module.graph.node(self.module.graph.func(self.current), false)
+    }
+
+    pub(crate) fn emit(&mut self, op: Op) {
+        self.current = self.module.graph.chain(self.current, vec![op], self.span);
+    }
+
+    /// Continues at `node`.
+    pub(crate) fn flow_to(&mut self, node: NodeId) {
+        self.module.graph.edge(self.current, node, Op::Skip, self.span);
+        self.current = node;
+    }
+
+    /// Continues if `cond` holds, and otherwise jumps to `otherwise`.
+    pub(crate) fn branch(&mut self, cond: ExprId, otherwise: NodeId) {
+        let (next, Module { graph, exprs, .. }) = (self.fresh(), &mut *self.module);
+        graph.branch(exprs, self.current, cond, [next, otherwise], self.span);
+        self.current = next;
+    }
+
+    /// Builds `then` on the branch where `cond` holds.
+    pub(crate) fn when(&mut self, cond: ExprId, then: impl FnOnce(&mut Self)) {
+        if self.module.exprs.as_truth(cond) != Some(false) {
+            let after = self.fresh();
+            self.branch(cond, after);
+            then(self);
+            self.flow_to(after);
+        }
+    }
+
+    /// Builds a loop that runs `body` at every multiple of `step` below `end`.
+    pub(crate) fn counted_loop(
+        &mut self,
+        end: ExprId,
+        step: u64,
+        body: impl FnOnce(&mut Self, ExprId),
+    ) {
+        let (var, zero) = (self.temporary(self.module.machine.size_type()), self.module.word(0));
+        self.emit(Op::Assign { var, value: zero });
+        let (head, after, at) = (self.fresh(), self.fresh(), self.module.read(var));
+        self.flow_to(head);
+        let more = self.module.exprs.cmp(CmpOp::Lt, at, end);
+        self.branch(more, after);
+        body(self, at);
+        let value = self.plus(at, step.into());
+        self.emit(Op::Assign { var, value });
+        self.flow_to(head);
+        self.current = after;
+    }
+
+    /// The sum of a `size_t` and a constant.
+    pub(crate) fn plus(&mut self, value: ExprId, constant: i128) -> ExprId {
+        let constant = self.module.word(constant);
+        self.module.exprs.binary(BinOp::Add, value, constant)
+    }
+
+    pub(crate) fn temporary(&mut self, ty: IntTy) -> VarId {
+        self.module.temporary("tmp", ty, Scope::Local(self.module.graph.func(self.current)))
+    }
+
+    /// Any value of a type.
+    pub(crate) fn havoc(&mut self, origin: HavocOrigin, ty: IntTy) -> ExprId {
+        let var = self.temporary(ty);
+        self.emit(Op::Havoc { var, origin });
+        self.module.read(var)
+    }
+
+    pub(crate) fn load(&mut self, addr: ExprId, ty: IntTy, region: RegionId) -> ExprId {
+        let var = self.temporary(ty);
+        self.emit(Op::Load { var, addr, region });
+        self.module.read(var)
+    }
+}

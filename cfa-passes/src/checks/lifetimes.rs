@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The escape analysis that decides which lifetimes are tracked, and the tables that record their ends.
+
+use cfa::{AllocKind, ExprId, FuncId, ObjectId, ObjectOp, Op, Scope, VarId};
+use cfa_analysis::CallGraph;
+use cfa_analysis::memory::{Provenance, Tag};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::Instrumenter;
+use super::shadow::Field;
+use crate::Local;
+
+impl Instrumenter<'_> {
+    /// The pointer whose object an edge frees or closes.
+    fn released(&self, at: usize) -> Option<ExprId> {
+        match &self.module.graph.edges[at].op {
+            &Op::Free { addr } => Some(addr),
+            Op::Object(op) => match **op {
+                ObjectOp::Close(stream) => Some(stream),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    pub(super) fn find_freed_objects(&mut self) {
+        for &at in &self.edges {
+            let Some(pointer) = self.released(at).map(|addr| self.pointer(addr)) else { continue };
+            self.may_die.extend(pointer.objects().filter(|&object| {
+                matches!(self.provenance.objects[object].tag, Tag::Heap | Tag::Stream)
+            }));
+        }
+    }
+
+    /// The allocation edges of the locals that may be used after their lifetime.
+    ///
+    /// # Errors
+    ///
+    /// Those of them that are declared objects, if there are any.
+    pub(super) fn find_escaping_locals(&mut self) -> Result<Vec<usize>, Vec<ObjectId>> {
+        let (declared, mut locals) = (&self.annotations.scopes.locals, FxHashMap::default());
+        for (&address, &local) in declared {
+            if let Some((object, _)) = self.module.exprs.as_address(address) {
+                locals.insert(Provenance::declared(object), local);
+            }
+        }
+        for &at in self.edges.iter().filter(|at| !self.startup.contains(at)) {
+            if let Op::Alloc { var, kind, .. } = self.module.graph.edges[at].op
+                && kind != AllocKind::Heap
+            {
+                let func = self.module.func_of(at);
+                let alloca = Local { func, declared_at: 0, block: None, in_expression: false };
+                let local = declared.get(&self.module.read(var)).unwrap_or(&alloca);
+                locals.insert(self.provenance.sites[&at], *local);
+            }
+        }
+        let escaping = self.escaping(&locals);
+        let mut objects =
+            Vec::from_iter(escaping.iter().filter_map(|&at| self.provenance.objects[at].declared));
+        if !objects.is_empty() {
+            objects.sort_unstable();
+            return Err(objects);
+        }
+        self.may_die.extend(escaping.iter().copied());
+        let escapes =
+            |at: &usize| self.provenance.sites.get(at).is_some_and(|site| escaping.contains(site));
+        Ok(self.edges.iter().copied().filter(escapes).collect())
+    }
+
+    /// The call graph with its edges reversed.
+    pub(super) fn callers(&self) -> CallGraph {
+        let calls = self.edges.iter().filter_map(|&at| match self.module.graph.edges[at].op {
+            Op::Call { callee, .. } => Some((callee, self.module.func_of(at))),
+            _ => None,
+        });
+        CallGraph::from_calls(self.module.funcs.len(), calls)
+    }
+
+    /// The locals whose address reaches a variable or object that may outlive them.
+    fn escaping(&self, locals: &FxHashMap<usize, Local>) -> FxHashSet<usize> {
+        let (module, scopes, callers) = (&*self.module, &self.annotations.scopes, self.callers());
+        let mut ancestors = FxHashMap::default();
+        for &Local { func, .. } in locals.values() {
+            let direct = callers.callees(func).iter().copied();
+            ancestors.entry(func).or_insert_with(|| callers.reachable(direct));
+        }
+        let mut escaping: FxHashSet<usize> =
+            locals.keys().copied().filter(|object| locals[object].in_expression).collect();
+        for (index, pointer) in self.provenance.vars.iter().enumerate() {
+            let (var, data) = (VarId::new(index), &module.vars[index]);
+            // The variables of callers receive addresses only through results, globals and memory.
+            let outlives = |local: &Local| match data.scope {
+                Scope::Global => true,
+                Scope::Local(func) if func != local.func => false,
+                Scope::Local(func) if data.temporary => module.funcs[func.index()].ret == Some(var),
+                Scope::Local(_) => !local.encloses(scopes.declared_at.get(&var).copied()),
+            };
+            escaping.extend(
+                pointer.objects().filter(|object| locals.get(object).is_some_and(outlives)),
+            );
+        }
+        for (pointer, members) in self.provenance.regions.iter().zip(&self.provenance.members) {
+            let outlives = |local: &Local| {
+                members.ones().filter(|&member| member > Tag::Null as usize).any(|member| {
+                    locals.get(&member).is_none_or(|holder| {
+                        ancestors[&local.func].contains(&holder.func)
+                            || holder.func == local.func
+                                && !local.encloses(Some(holder.declared_at))
+                    })
+                })
+            };
+            escaping.extend(
+                pointer.objects().filter(|object| locals.get(object).is_some_and(outlives)),
+            );
+        }
+        // Only exit handlers run after the entry function.
+        let is_last =
+            |func| func == module.main && ancestors[&func].is_empty() && !scopes.has_exit_handlers;
+        escaping.retain(|object| locals[object].block.is_some() || !is_last(locals[object].func));
+        escaping
+    }
+
+    /// Records in the tables when objects are freed or leave their scope.
+    pub(super) fn end_lifetimes(&mut self, escaping: &[usize]) {
+        let mut ends: FxHashMap<ExprId, Vec<usize>> = FxHashMap::default();
+        let mut returns: FxHashMap<FuncId, Vec<usize>> = FxHashMap::default();
+        for at in self.edges.clone() {
+            let edge = &self.module.graph.edges[at];
+            if let Some(&ObjectOp::StorageDead(address)) = edge.op.as_object() {
+                ends.entry(address).or_default().push(at);
+            }
+            if self.annotations.scopes.returns.contains(&edge.dst) {
+                returns.entry(self.module.func_of(at)).or_default().push(at);
+            }
+            if let Some(addr) = self.released(at)
+                && let Some(object) = self.pointer(addr).objects().next()
+            {
+                let freed = self.tag_constant(Tag::Freed);
+                if let Some(op) = self.update(object, Field::Tag, addr, freed) {
+                    self.before(at, op);
+                }
+            }
+        }
+        for &site in escaping {
+            let func = self.module.func_of(site);
+            let latest =
+                self.module.ghost("local", self.module.machine.size_type(), Scope::Local(func));
+            let (base, expired) = (self.module.read(latest), self.tag_constant(Tag::OutOfScope));
+            let Some(expire) = self.update(self.provenance.sites[&site], Field::Tag, base, expired)
+            else {
+                continue;
+            };
+            let reset = Op::Assign { var: latest, value: self.module.word(0) };
+            let entry = self.module.funcs[func.index()].body.expect("it has edges").entry;
+            self.at_nodes.entry(entry).or_default().push(reset.clone());
+            // Only the latest object of a site is remembered.
+            let construct = "repeated stack allocation whose address escapes".into();
+            self.before(site, ObjectOp::When(base, Op::Unsupported { construct }).into());
+            let address = self.module.read(self.op(site).written().expect("it allocates"));
+            self.after(site, Op::Assign { var: latest, value: address });
+            for &at in ends.get(&address).into_iter().chain(returns.get(&func)).flatten() {
+                self.after(at, expire.clone());
+                self.after(at, reset.clone());
+            }
+        }
+    }
+}

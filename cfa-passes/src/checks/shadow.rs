@@ -1,0 +1,417 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Disjoint pointer metadata (Nagarakatte, Zhao, Martin and Zdancewic, *SoftBound*, 2009).
+//!
+//! A pointer in a variable has its object's base address, size and [`Tag`] in ghost variables. A
+//! pointer in memory has only the base, byte for byte in a shadow region; loading it looks up the rest
+//! in tables indexed by the base. Metadata is created on demand and omitted where it is constant.
+
+use cfa::{
+    BinOp, CmpOp, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, MARGIN, Module, Op, PointerExpr,
+    RegionId, Scope, Var, VarId,
+};
+use cfa_analysis::memory::{Carrier, Offset, Pointer, Provenance, Source, Tag};
+use indexmap::IndexMap;
+use itertools::Itertools;
+use petgraph::unionfind::UnionFind;
+use rustc_hash::FxHashMap;
+
+use super::Instrumenter;
+
+pub(super) const TAG: IntTy = IntTy { bits: 8, signed: false };
+
+/// A lookup among more declared objects is a binary search.
+const LINEAR_SEARCH: usize = 16;
+
+/// A component of the metadata of a value.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) enum Field {
+    Base,
+    Size,
+    Tag,
+    /// The mask of uninitialised bits.
+    Poison,
+}
+
+/// The metadata created so far.
+pub(super) struct Shadows {
+    vars: FxHashMap<(VarId, Field), VarId>,
+    regions: FxHashMap<(RegionId, Field), RegionId>,
+    /// The tables indexed by base address, for each group of objects.
+    pub(super) tables: IndexMap<(usize, Field), RegionId>,
+    /// Objects are in one group if a pointer may point to either.
+    pub(super) groups: UnionFind<usize>,
+    /// The edges that define each variable or region.
+    definitions: FxHashMap<Carrier, Vec<usize>>,
+    calls: FxHashMap<FuncId, Vec<usize>>,
+    /// Metadata whose definitions are not yet instrumented.
+    pending: Vec<(Carrier, Field)>,
+}
+
+impl Shadows {
+    pub(super) fn new(module: &Module, provenance: &Provenance, edges: &[usize]) -> Self {
+        let mut this = Self {
+            vars: FxHashMap::default(),
+            regions: FxHashMap::default(),
+            tables: IndexMap::new(),
+            groups: UnionFind::new(provenance.objects.len()),
+            definitions: FxHashMap::default(),
+            calls: FxHashMap::default(),
+            pending: Vec::new(),
+        };
+        let mut unite = |pointer: &Pointer| {
+            pointer.objects().tuple_windows().for_each(|(a, b)| _ = this.groups.union(a, b))
+        };
+        provenance.vars.iter().for_each(&mut unite);
+        for &at in edges {
+            let op = &module.graph.edges[at].op;
+            if let Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Free { addr } = *op {
+                unite(&provenance.value(module, addr));
+            }
+            if let Op::Call { callee, .. } = *op {
+                this.calls.entry(callee).or_default().push(at);
+            }
+            if let Some(defined) =
+                op.written().map(Carrier::Var).or(op.accessed().map(Carrier::Region))
+            {
+                this.definitions.entry(defined).or_default().push(at);
+            }
+        }
+        this
+    }
+}
+
+impl Instrumenter<'_> {
+    fn field_type(&self, field: Field, of: IntTy) -> IntTy {
+        match field {
+            Field::Base | Field::Poison => of,
+            Field::Size => self.module.machine.size_type(),
+            Field::Tag => TAG,
+        }
+    }
+
+    /// A field of an abstract object, if that is constant.
+    fn field_of(&mut self, object: usize, field: Field, ty: IntTy) -> Option<ExprId> {
+        let object = self.provenance.objects[object];
+        let value = match field {
+            Field::Base => self.module.address(object.declared?),
+            Field::Size => self.module.word(object.size?),
+            Field::Tag => self.tag_constant(object.tag),
+            Field::Poison => return None,
+        };
+        Some(self.module.exprs.cast(value, ty))
+    }
+
+    pub(super) fn tag_constant(&mut self, tag: Tag) -> ExprId {
+        self.module.exprs.constant(TAG, tag as i128)
+    }
+
+    /// The metadata of an expression. Base and size are arbitrary if there is no object.
+    pub(super) fn metadata(&mut self, id: ExprId, field: Field) -> ExprId {
+        if field == Field::Poison {
+            return self.poison(id);
+        }
+        let ty = self.field_type(field, self.module.exprs.ty(id));
+        match self.provenance.source(self.module, id) {
+            Source::Object(object, _) => self
+                .field_of(object, field, ty)
+                .unwrap_or_else(|| self.module.exprs.constant(ty, 0)),
+            Source::Number => self.metadata_of_number(id, field, ty),
+            Source::Either([left, right]) => {
+                let mut result = self.metadata_of_number(id, field, ty);
+                for (pointer, other) in [(right, left), (left, right)] {
+                    let (value, exprs) = (self.metadata(pointer, field), &mut self.module.exprs);
+                    let other = exprs.cast(other, IntTy { signed: true, ..exprs.ty(other) });
+                    let is_large = exprs.outside(other, 1 - MARGIN, MARGIN - 1);
+                    result = exprs.ite(is_large, result, value);
+                }
+                result
+            }
+            Source::Var(var) => self
+                .derived(&self.pointer(id), id, field)
+                .unwrap_or_else(|| self.shadow(var, field)),
+            Source::Cast(operand)
+                if field != Field::Base
+                    && self.module.exprs.ty(operand).bits < self.module.machine.long_bits() =>
+            {
+                self.metadata_of_number(id, field, ty)
+            }
+            Source::Displaced(operand, _) | Source::Cast(operand) => {
+                let value = self.metadata(operand, field);
+                self.module.exprs.cast(value, ty)
+            }
+            Source::Ite(cond, yes, no) => {
+                let [yes, no] = [yes, no].map(|branch| self.metadata(branch, field));
+                self.module.exprs.ite(cond, yes, no)
+            }
+        }
+    }
+
+    fn metadata_of_number(&mut self, id: ExprId, field: Field, ty: IntTy) -> ExprId {
+        if field != Field::Tag {
+            return self.module.exprs.constant(ty, 0);
+        }
+        let [unknown, null] = [Tag::Unknown, Tag::Null].map(|tag| self.tag_constant(tag));
+        let is_large = self.module.exprs.outside(id, 0, MARGIN - 1);
+        self.module.exprs.ite(is_large, unknown, null)
+    }
+
+    /// The metadata of `value`, if it follows from its abstract value.
+    fn derived(&mut self, pointer: &Pointer, value: ExprId, field: Field) -> Option<ExprId> {
+        let ty = self.field_type(field, self.module.exprs.ty(value));
+        let is_word = ty.bits == self.module.machine.long_bits();
+        let candidates = match (field, pointer.offset) {
+            (Field::Tag, _) => Vec::from_iter(pointer.targets.ones()),
+            (_, Offset::Bottom) => return Some(self.module.exprs.constant(ty, 0)),
+            (Field::Base, Offset::Constant(offset)) => {
+                let offset = self.module.exprs.constant(ty, offset);
+                return Some(self.module.exprs.binary(BinOp::Sub, value, offset));
+            }
+            (Field::Base, _) if pointer.may_be(Tag::Unknown) || !is_word => return None,
+            _ => Vec::from_iter(pointer.objects()),
+        };
+        candidates
+            .into_iter()
+            .map(|object| self.field_of(object, field, ty))
+            .all_equal_value()
+            .ok()?
+    }
+
+    /// The distance of a pointer from its base. It mentions no address where that can be avoided.
+    pub(super) fn offset(&mut self, id: ExprId) -> ExprId {
+        if let Offset::Constant(offset) = self.pointer(id).offset {
+            return self.module.exprs.constant(self.module.exprs.ty(id), offset);
+        }
+        match (self.module.exprs.get(id).kind.clone(), self.provenance.source(self.module, id)) {
+            (ExprKind::Pointer(PointerExpr::Offset { base, index, scale }), _) => {
+                let offset = self.offset(base);
+                self.module.exprs.integer_offset(offset, index, scale)
+            }
+            (ExprKind::Pointer(PointerExpr::Expose(pointer)), _) => self.offset(pointer),
+            (
+                ExprKind::Binary(op @ (BinOp::Add | BinOp::Sub), left, right),
+                Source::Displaced(pointer, _),
+            ) if pointer == left => {
+                let offset = self.offset(left);
+                self.module.exprs.binary(op, offset, right)
+            }
+            _ => {
+                let base = self.metadata(id, Field::Base);
+                self.module.exprs.binary(BinOp::Sub, id, base)
+            }
+        }
+    }
+
+    /// Reads the ghost variable for a field of a variable. That of a function's result is global.
+    pub(super) fn shadow(&mut self, var: VarId, field: Field) -> ExprId {
+        if !self.shadows.vars.contains_key(&(var, field)) {
+            let data = self.module.vars[var.index()].clone();
+            let scope = match data.scope {
+                Scope::Local(func) if self.module.funcs[func.index()].ret == Some(var) => {
+                    Scope::Global
+                }
+                scope => scope,
+            };
+            let name = format!("{}@{}", data.name, format!("{field:?}").to_lowercase());
+            let ty = self.field_type(field, data.ty);
+            let shadow = VarId::new(self.module.vars.len());
+            let name = self.module.names.fresh(&name);
+            self.module.vars.push(Var { ghost: true, ..Var::temporary(name, ty, scope) });
+            if scope == Scope::Global {
+                self.prologue
+                    .push(Op::Assign { var: shadow, value: self.module.exprs.constant(ty, 0) });
+            }
+            self.shadows.vars.insert((var, field), shadow);
+            self.shadows.pending.push((Carrier::Var(var), field));
+        }
+        self.module.read(self.shadows.vars[&(var, field)])
+    }
+
+    /// The shadow region for a field of the values in a region.
+    pub(super) fn shadow_of_region(&mut self, region: RegionId, field: Field) -> RegionId {
+        if !self.shadows.regions.contains_key(&(region, field)) {
+            let shadow = self.shadow_region(self.partition.regions[region.index()].width);
+            self.shadows.regions.insert((region, field), shadow);
+            self.shadows.pending.push((Carrier::Region(region), field));
+        }
+        self.shadows.regions[&(region, field)]
+    }
+
+    /// The table with a field of an object and the others of its group.
+    pub(super) fn table(&mut self, object: usize, field: Field) -> RegionId {
+        let key = (self.shadows.groups.find_mut(object), field);
+        if !self.shadows.tables.contains_key(&key) {
+            let table = self.shadow_region(Some(self.field_type(field, TAG).bits));
+            self.shadows.tables.insert(key, table);
+        }
+        self.shadows.tables[&key]
+    }
+
+    /// The store that updates a table, unless the table is never read.
+    pub(super) fn update(
+        &self,
+        object: usize,
+        field: Field,
+        addr: ExprId,
+        value: ExprId,
+    ) -> Option<Op> {
+        let &region = self.shadows.tables.get(&(self.shadows.groups.find(object), field))?;
+        Some(Op::Store { addr, value, region })
+    }
+
+    /// Instruments the definitions of all metadata that is used, transitively.
+    pub(super) fn propagate_shadows(&mut self) {
+        while let Some((carrier, field)) = self.shadows.pending.pop() {
+            for at in self.shadows.definitions.get(&carrier).cloned().unwrap_or_default() {
+                match carrier {
+                    Carrier::Var(var) => self.define(at, var, field),
+                    _ if field == Field::Poison => self.store_poison(at),
+                    _ => self.store_base(at),
+                }
+            }
+            if let Carrier::Var(var) = carrier {
+                self.pass_as_parameter(var, field);
+            }
+        }
+        for at in self.edges.clone() {
+            let Op::Alloc { var, size, .. } = self.op(at) else { continue };
+            let (object, base) = (self.provenance.sites[&at], self.module.read(var));
+            let tag = self.tag_constant(self.provenance.objects[object].tag);
+            for (field, value) in [(Field::Size, size), (Field::Tag, tag)] {
+                self.update(object, field, base, value)
+                    .into_iter()
+                    .for_each(|op| self.after(at, op));
+            }
+        }
+        self.poison_new_objects();
+    }
+
+    fn pass_as_parameter(&mut self, var: VarId, field: Field) {
+        let Scope::Local(func) = self.module.vars[var.index()].scope else { return };
+        let params = &mut self.module.funcs[func.index()].params;
+        let position = params.iter().position(|&param| param == var);
+        let Some((position, calls)) = position.zip(self.shadows.calls.get(&func)) else { return };
+        params.push(self.shadows.vars[&(var, field)]);
+        for at in calls.clone() {
+            let value = self.metadata(self.op(at).operands()[position], field);
+            if let Op::Call { args, .. } = &mut self.module.graph.edges[at].op {
+                args.push(value);
+            }
+        }
+    }
+
+    fn store_base(&mut self, at: usize) {
+        if let Op::Store { addr, value, region } = self.op(at) {
+            let value = self.metadata(value, Field::Base);
+            let region = self.shadow_of_region(region, Field::Base);
+            self.before(at, Op::Store { addr, value, region });
+        }
+    }
+
+    /// Updates a field of `var` along an edge that writes the variable.
+    fn define(&mut self, at: usize, var: VarId, field: Field) {
+        let (shadow, current) = (self.shadows.vars[&(var, field)], self.module.read(var));
+        let ty = self.module.vars[shadow.index()].ty;
+        let is_local = !self.startup.contains(&at) && !self.module.vars[var.index()].ghost;
+        let value = match (self.op(at), field) {
+            (Op::Assign { value, .. }, _) => {
+                let value = self.metadata(value, field);
+                if value != self.module.read(shadow) {
+                    self.before(at, Op::Assign { var: shadow, value });
+                }
+                return;
+            }
+            (Op::Call { callee, .. }, _) => {
+                self.shadow(self.module.funcs[callee.index()].ret.expect("it has a result"), field)
+            }
+            (Op::Load { addr, region, .. }, Field::Poison) => {
+                self.load_poison(at, addr, region, ty)
+            }
+            (Op::Load { addr, region, .. }, Field::Base) => {
+                let content = self.provenance.regions[region.index()].clone();
+                let Some(base) = self.derived(&content, current, field) else {
+                    let region = self.shadow_of_region(region, field);
+                    return self.before(at, Op::Load { var: shadow, addr, region });
+                };
+                // The lookups of the other fields follow, and may already be there.
+                return self.first_after(at, Op::Assign { var: shadow, value: base });
+            }
+            (Op::Load { region, .. }, _) => self.look_up(at, current, region, field),
+            (Op::Alloc { .. }, Field::Base) => current,
+            (Op::Alloc { size, .. }, Field::Size) => size,
+            (Op::Alloc { .. }, Field::Tag) => {
+                self.tag_constant(self.provenance.objects[self.provenance.sites[&at]].tag)
+            }
+            (Op::Havoc { origin: HavocOrigin::Uninitialised, .. }, Field::Poison) if is_local => {
+                self.module.exprs.constant(ty, -1)
+            }
+            (Op::Havoc { origin: HavocOrigin::Uninitialised, .. }, Field::Tag) if is_local => {
+                self.tag_constant(Tag::Invalid)
+            }
+            (Op::Havoc { origin, .. }, Field::Tag) => {
+                let [unknown, null] = [Tag::Unknown, Tag::Null].map(|tag| self.tag_constant(tag));
+                if origin.unmodelled().is_some() {
+                    unknown
+                } else {
+                    self.module.exprs.ite(current, unknown, null)
+                }
+            }
+            _ => self.module.exprs.constant(ty, 0),
+        };
+        self.after(at, Op::Assign { var: shadow, value });
+    }
+
+    /// The size or tag of a pointer that has just been loaded from a region.
+    fn look_up(&mut self, at: usize, value: ExprId, region: RegionId, field: Field) -> ExprId {
+        let content = self.provenance.regions[region.index()].clone();
+        if let Some(constant) = self.derived(&content, value, field) {
+            return constant;
+        }
+        let (ty, word) = (self.field_type(field, TAG), self.module.machine.size_type());
+        let base = self.metadata(value, Field::Base);
+        let [base, value] = [base, value].map(|id| self.module.exprs.cast(id, word));
+        let is_unknown = field == Field::Tag && content.may_be(Tag::Unknown);
+        let mut result =
+            self.module.exprs.constant(ty, if is_unknown { Tag::Unknown as i128 } else { 0 });
+        let (fixed, dynamic): (Vec<_>, Vec<_>) = content
+            .objects()
+            .partition(|&object| self.provenance.objects[object].declared.is_some());
+        if let Some(&object) = dynamic.first() {
+            let table = self.table(object, field);
+            let (load, entry) = self.load(at, table, base, ty);
+            self.after(at, load);
+            result = if is_unknown { self.module.exprs.ite(entry, entry, result) } else { entry };
+        }
+        result = self.search(&fixed, base, field, result);
+        if field == Field::Size {
+            return result;
+        }
+        let non_null = if is_unknown || content.offset == Offset::Constant(0) {
+            value
+        } else {
+            self.module.exprs.outside(value, 0, MARGIN - 1)
+        };
+        let null = self.tag_constant(Tag::Null);
+        self.module.exprs.ite(non_null, result, null)
+    }
+
+    /// The field of the declared object at `base`, or `default` if it is none of `objects`.
+    fn search(&mut self, objects: &[usize], base: ExprId, field: Field, default: ExprId) -> ExprId {
+        let (word, ty) = (self.module.machine.size_type(), self.module.exprs.ty(default));
+        let get = |this: &mut Self, object, field, ty| {
+            this.field_of(object, field, ty).expect("the object is declared")
+        };
+        if objects.len() > LINEAR_SEARCH {
+            let (low, high) = objects.split_at(objects.len() / 2);
+            let pivot = get(self, high[0], Field::Base, word);
+            let is_low = self.module.exprs.cmp(CmpOp::Lt, base, pivot);
+            let [low, high] = [low, high].map(|half| self.search(half, base, field, default));
+            return self.module.exprs.ite(is_low, low, high);
+        }
+        objects.iter().fold(default, |otherwise, &object| {
+            let (address, value) =
+                (get(self, object, Field::Base, word), get(self, object, field, ty));
+            let found = self.module.exprs.cmp(CmpOp::Eq, base, address);
+            self.module.exprs.ite(found, value, otherwise)
+        })
+    }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Expansion of copies and fills into loads and stores.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use cfa::objects::CopyShape;
+use cfa::{BinOp, CmpOp, ExprId, IntTy, Module, ObjectOp, Op, Region, RegionId};
+
+use crate::builder::Builder;
+
+/// The most iterations that are unrolled.
+const MAX_UNROLLED: i128 = 64;
+
+/// The edges that each expanded operation has become.
+pub(crate) type Expansions = BTreeMap<usize, Range<usize>>;
+
+/// Expands fills and the copies of units, which the points-to analysis then sees as accesses.
+pub(crate) fn expand_units(module: &mut Module) -> Expansions {
+    let mut expansions = Expansions::new();
+    for at in 0..module.graph.edges.len() {
+        let (first, region) = (module.graph.edges.len(), RegionId::SHARED);
+        match module.graph.edges[at].op.as_object() {
+            Some(&ObjectOp::Copy { to, from, size, shape: CopyShape::Units(bytes) }) => {
+                let ty = IntTy { bits: 8 * bytes, signed: false };
+                Builder::replace(module, at, |code| {
+                    code.counted_loop(size, bytes.into(), |code, offset| {
+                        copy_cell(code, [to, from], offset, Cell { offset: 0, ty, region });
+                    });
+                });
+            }
+            Some(&ObjectOp::Fill { to, value, size }) => Builder::replace(module, at, |code| {
+                code.counted_loop(size, 1, |code, offset| {
+                    let addr = code.module.exprs.offset(to, offset, 1);
+                    code.emit(Op::Store { addr, value, region });
+                });
+            }),
+            _ => continue,
+        }
+        expansions.insert(at, first..module.graph.edges.len());
+    }
+    expansions
+}
+
+/// Expands the copies of prefixes. Each byte stays in its region, so the types through which the
+/// program accesses the objects do not matter.
+pub(crate) fn expand_prefixes(module: &mut Module, regions: &[Region]) {
+    for at in 0..module.graph.edges.len() {
+        let op = module.graph.edges[at].op.as_object().cloned();
+        if let Some(ObjectOp::Copy { to, from, size, shape: CopyShape::Prefix(ids) }) = op {
+            Builder::replace(module, at, |code| {
+                for_each_cell(code, size, regions, &ids, &|code, element, cell| {
+                    copy_cell(code, [to, from], element, cell);
+                });
+            });
+        }
+    }
+}
+
+fn copy_cell(code: &mut Builder<'_>, pointers: [ExprId; 2], element: ExprId, cell: Cell) {
+    let [addr, source] = pointers.map(|pointer| cell.address(code.module, pointer, element));
+    let value = code.load(source, cell.ty, cell.region);
+    code.emit(Op::Store { addr, value, region: cell.region });
+}
+
+/// A unit in which a region is accessed.
+#[derive(Clone, Copy)]
+pub(crate) struct Cell {
+    /// Its distance in bytes from the start of its element.
+    offset: i64,
+    pub(crate) ty: IntTy,
+    pub(crate) region: RegionId,
+}
+
+impl Cell {
+    /// Its address in the element at a byte offset of an object.
+    pub(crate) fn address(self, module: &mut Module, object: ExprId, element: ExprId) -> ExprId {
+        let element = module.exprs.offset(object, element, 1);
+        module.exprs.displace(element, self.offset.into())
+    }
+
+    fn end(self) -> i64 {
+        self.offset + i64::from(self.ty.bits / 8)
+    }
+}
+
+/// Builds `act` for each cell of the regions `ids` of one class that lies within the first `size`
+/// bytes of an object. It is given the byte offset of the cell's element.
+pub(crate) fn for_each_cell(
+    code: &mut Builder<'_>,
+    size: ExprId,
+    regions: &[Region],
+    ids: &[RegionId],
+    act: &dyn Fn(&mut Builder<'_>, ExprId, Cell),
+) {
+    let (mut cells, mut stride) = (Vec::new(), 0);
+    for &region in ids {
+        let Region { width, offsets, .. } = regions[region.index()];
+        let ty = IntTy { bits: width.unwrap_or(8), signed: false };
+        let starts = (offsets.start.max(0)..offsets.end).step_by(ty.bits as usize / 8);
+        cells.extend(starts.map(|offset| Cell { offset, ty, region }));
+        stride = offsets.stride;
+    }
+    // The start of the last element, which may be incomplete.
+    let mut last = code.module.word(0);
+    if stride != 0 {
+        last = size;
+        if stride > 1 {
+            let divisor = code.module.word(stride.into());
+            let excess = code.module.exprs.binary(BinOp::Rem, size, divisor);
+            last = code.module.exprs.binary(BinOp::Sub, size, excess);
+        }
+        let whole_element = |code: &mut Builder<'_>, element| {
+            cells.iter().for_each(|&cell| act(code, element, cell));
+        };
+        match code.module.exprs.as_const(last) {
+            Some(end) if end <= MAX_UNROLLED * i128::from(stride) => {
+                for element in (0..end).step_by(stride as usize) {
+                    let element = code.module.word(element);
+                    whole_element(code, element);
+                }
+            }
+            _ => code.counted_loop(last, stride, whole_element),
+        }
+        cells.retain(|cell| cell.end() < stride as i64);
+    }
+    for cell in cells {
+        let end = code.plus(last, cell.end().into());
+        let fits = code.module.exprs.cmp(CmpOp::Le, end, size);
+        code.when(fits, |code| act(code, last, cell));
+    }
+}

@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The passes that turn a [`Module`] of the object-level IR into the automata that engines analyse,
+//! in which pointers are integers, memory is divided into regions, and checks are branches.
+//!
+//! ```
+//! // The front end builds a module and calls `run`.
+//! let text = "int table[4]; int main(void) { return table[2]; }".into();
+//! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text }], &Default::default())?;
+//! let before = &program.origin.as_ref().expect("the program has memory").module;
+//! assert!(before.exprs.ids().any(|id| before.exprs.as_address(id).is_some()));
+//! assert!(program.exprs.ids().all(|id| program.exprs.as_address(id).is_none()));
+//! # Ok::<(), cfa_c::LoadError>(())
+//! ```
+//!
+//! | Pass, in order | Effect |
+//! |---|---|
+//! | `tail_recursion` | turns tail calls into loops |
+//! | `lifetimes` | marks the ends of blocks; allocates escaping locals dynamically |
+//! | `copies` | expands copies and fills into loads and stores |
+//! | `stubs` | generates the writes of undefined functions. Replay starts from the module at this point |
+//! | `placement` | over-approximates what depends on the addresses of objects |
+//! | `regions` | assigns regions and removes dead stores |
+//! | `orders` | encodes unspecified evaluation orders |
+//! | `nans` | makes the observed bits of NaNs nondeterministic |
+//! | `checks` | adds shadow state, and expands checks into branches |
+//! | `addresses` | places objects, and turns pointers into integers |
+
+mod addresses;
+mod builder;
+mod checks;
+mod copies;
+mod havoc;
+mod lifetimes;
+mod nans;
+mod orders;
+mod placement;
+mod regions;
+mod stubs;
+mod tail_recursion;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use cfa::objects::{Check, Query};
+use cfa::{
+    ExprId, Fault, FuncId, Guard, Module, NodeId, ObjectId, ObjectOp, Op, Options, Region, Span,
+    VarId,
+};
+use cfa_analysis::memory::{self, Environment, Escape};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+pub use cfa_analysis::memory::Assumption;
+pub use lifetimes::{Local, Scopes};
+pub use orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
+pub use regions::ArgumentVector;
+pub use stubs::{Stub, StubArgument};
+
+/// What the passes must know about the source of a module.
+#[derive(Default)]
+pub struct Annotations {
+    /// The blocks of the locals.
+    pub scopes: Scopes,
+    /// The evaluations whose order is unspecified.
+    pub sequencing: Sequencing,
+    /// The functions that stand for code which is not analysed.
+    pub stubs: Vec<Stub>,
+    /// The lvalues that have each address: their ends by file and start.
+    pub lvalues: FxHashMap<ExprId, BTreeMap<(u32, u32), u32>>,
+    /// The library models whose accesses are covered by checks at their calls.
+    pub prechecked: FxHashSet<FuncId>,
+    /// The vector `argv`, if its elements below `argc` are known to be non-null.
+    pub arguments: Option<ArgumentVector>,
+    /// Whether pointers from the environment can point only to objects whose address is in memory.
+    pub isolated: bool,
+    /// Whether all variables that a pointer from the environment may point to are objects.
+    pub externals_in_memory: bool,
+}
+
+/// The named locations of a module. A pass that copies code copies them too.
+#[derive(Clone, Default)]
+pub struct Sites {
+    /// The call sites, with the names of their functions.
+    pub calls: Vec<(Arc<str>, NodeId, Span)>,
+    /// The labels.
+    pub labels: Vec<(Arc<str>, NodeId)>,
+}
+
+/// A module without objects and checks, and what the passes have found.
+pub struct Flattened {
+    /// The module. Only unreachable edges remain to be removed.
+    pub module: Module,
+    /// Its named locations.
+    pub sites: Sites,
+    /// The module on which counterexamples are replayed, if it has memory.
+    pub origin: Option<Module>,
+    /// The memory regions.
+    pub regions: Vec<Region>,
+    /// The guards, each with the index of the edge that it checks.
+    pub guards: Vec<(Guard, usize)>,
+    /// The ghost variable that counts the live heap objects, if leaks are checked.
+    pub heap_counter: Option<VarId>,
+    /// The stores that were removed, with the indices of their edges.
+    pub dead_stores: Vec<(usize, Op)>,
+    /// What is assumed about the placement of objects, and where first.
+    pub placement: BTreeMap<Assumption, Span>,
+    /// The first expression of which only one evaluation order is analysed.
+    pub one_order: Option<Span>,
+    /// Further assumptions.
+    pub assumptions: Vec<String>,
+}
+
+/// The program dereferences a pointer from the environment, so its module must be built with
+/// [`Annotations::externals_in_memory`].
+#[derive(Debug)]
+pub struct NeedsExternalsInMemory;
+
+/// Why the passes must start again.
+enum Restart {
+    Externals,
+    /// The addresses of these locals may outlive them.
+    Escaping(Vec<ObjectId>),
+}
+
+/// Runs all passes.
+///
+/// # Errors
+///
+/// If a variable that is no object may be accessed through a pointer from the environment.
+pub fn run(
+    mut module: Module,
+    mut annotations: Annotations,
+    sites: &Sites,
+    options: &Options,
+) -> Result<Flattened, NeedsExternalsInMemory> {
+    // Loop sites require each loop to be contained in its source statement.
+    if !options.loop_sites {
+        tail_recursion::eliminate(&mut module);
+    }
+    addresses::place(&mut module);
+    let asks_liveness = |edge: &cfa::Edge| {
+        matches!(edge.op.as_object(), Some(ObjectOp::Query { query: Query::Accessible { .. }, .. }))
+    };
+    let tracks_lifetimes = options.faults.contains(&Fault::UseAfterScope)
+        || module.graph.edges.iter().any(asks_liveness);
+    if tracks_lifetimes {
+        lifetimes::mark_ends(&mut module, &annotations.scopes);
+    }
+    loop {
+        let may_restart = tracks_lifetimes && !annotations.scopes.locals.is_empty();
+        let pristine = may_restart.then(|| module.clone());
+        match flatten(module, &annotations, sites.clone(), options, tracks_lifetimes) {
+            Ok(flattened) => return Ok(flattened),
+            Err(Restart::Externals) => return Err(NeedsExternalsInMemory),
+            Err(Restart::Escaping(objects)) => {
+                module = pristine.expect("only locals escape");
+                let images = lifetimes::allocate_dynamically(&mut module, &objects);
+                annotations.substitute(&images);
+            }
+        }
+    }
+}
+
+/// The passes that use the points-to analysis.
+fn flatten(
+    mut module: Module,
+    annotations: &Annotations,
+    mut sites: Sites,
+    options: &Options,
+    tracks_lifetimes: bool,
+) -> Result<Flattened, Restart> {
+    let is_block_op = |edge: &cfa::Edge| {
+        matches!(edge.op.as_object(), Some(ObjectOp::Copy { .. } | ObjectOp::Fill { .. }))
+    };
+    let edges = module.graph.edges.iter().enumerate();
+    let block_ops =
+        edges.filter(|(_, edge)| is_block_op(edge)).map(|(at, edge)| (at, edge.clone()));
+    let block_ops = Vec::from_iter(block_ops);
+    let first_generated = module.graph.edges.len();
+    let expansions = copies::expand_units(&mut module);
+    let (reachable, has_memory) = (module.reachable_edges(), has_memory(&module));
+    let mut partition = memory::partition(&module, &annotations.environment(options));
+    if !partition.unknown.is_empty() && !annotations.externals_in_memory {
+        return Err(Restart::Externals);
+    }
+    stubs::define(&mut module, &annotations.stubs, &partition);
+    let mut valid = FxHashSet::from_iter(first_generated..module.graph.edges.len());
+    let mut origin = (has_memory || !module.objects.is_empty()).then(|| module.clone());
+    if let Some(origin) = &mut origin {
+        block_ops.iter().for_each(|(at, edge)| origin.graph.edges[*at] = edge.clone());
+    }
+
+    placement::over_approximate(&mut module, &partition.placement, &reachable);
+    let mut dead_stores = regions::assign(&mut module, &partition);
+    for access in &partition.unknown {
+        regions::guard_unknown_access(&mut module, access);
+    }
+    let sequencing = &annotations.sequencing;
+    let assumed =
+        orders::resolve(&mut module, sequencing, &mut sites, &partition, &expansions, options);
+    let first_generated = module.graph.edges.len();
+    copies::expand_prefixes(&mut module, &partition.regions);
+    valid.extend(first_generated..module.graph.edges.len());
+    if let Some(vector) = annotations.arguments {
+        regions::assume_arguments_exist(&mut module, vector);
+    }
+    nans::havoc_observed_nans(&mut module, &partition.regions);
+    let faults = &options.faults;
+    let mut instrumentation = checks::instrument(
+        &mut module,
+        annotations,
+        faults,
+        &mut partition,
+        &valid,
+        tracks_lifetimes,
+    )
+    .map_err(Restart::Escaping)?;
+    let mut guards = checks::expansion::expand(&mut module);
+
+    let images = addresses::flatten(&mut module);
+    for (guard, edge) in &mut guards {
+        guard.operands.exprs_mut().into_iter().for_each(|expr| *expr = images[expr.index()]);
+        *edge = *instrumentation.origins.get(edge).unwrap_or(edge);
+    }
+    dead_stores.iter_mut().for_each(|(_, op)| substitute(op, &images));
+    if assumed.exits_come_first {
+        instrumentation.assumptions.push(
+            "an operand that ends the process is evaluated before those to its right; gcc \
+             evaluates arguments in reverse"
+                .into(),
+        );
+    }
+    if !has_memory && partition.regions.len() == 1 {
+        partition.regions.clear();
+    }
+    Ok(Flattened {
+        module,
+        sites,
+        origin,
+        regions: partition.regions,
+        guards,
+        heap_counter: instrumentation.heap_counter,
+        dead_stores,
+        placement: partition.placement.assumptions,
+        one_order: assumed.one_order,
+        assumptions: instrumentation.assumptions,
+    })
+}
+
+fn has_memory(module: &Module) -> bool {
+    module.graph.edges.iter().any(|edge| {
+        edge.op.accessed().is_some() || matches!(edge.op, Op::Alloc { .. } | Op::Free { .. })
+    })
+}
+
+/// Replaces all expressions of an operation by their images.
+fn substitute(op: &mut Op, images: &[ExprId]) {
+    op.operands_mut().into_iter().for_each(|expr| *expr = images[expr.index()]);
+    if let Op::Object(op) = op
+        && let ObjectOp::Check(Check::Guard { operands, .. }) = &mut **op
+    {
+        operands.exprs_mut().into_iter().for_each(|expr| *expr = images[expr.index()]);
+    }
+}
+
+impl Annotations {
+    fn environment(&self, options: &Options) -> Environment {
+        let arguments = self.stubs.iter().flat_map(|stub| &stub.arguments);
+        let escape = |it: &StubArgument| Escape { pointer: it.pointer, writable: it.writable };
+        let leaks = [Fault::MemoryLeak, Fault::UnfreedMemory];
+        Environment {
+            escaping: arguments.map(escape).collect(),
+            isolated: self.isolated,
+            scanned: leaks.iter().any(|fault| options.faults.contains(fault)),
+        }
+    }
+
+    /// Replaces the addresses by their images.
+    fn substitute(&mut self, images: &[ExprId]) {
+        let locals = std::mem::take(&mut self.scopes.locals).into_iter();
+        self.scopes.locals = locals.map(|(at, local)| (images[at.index()], local)).collect();
+        self.lvalues = self.lvalues.drain().map(|(at, all)| (images[at.index()], all)).collect();
+    }
+}

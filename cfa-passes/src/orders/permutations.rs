@@ -1,0 +1,341 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Encodes all evaluation orders of conflicting operands as a nondeterministic choice.
+//!
+//! Calls do not interleave (C11 6.5.2.2), but the other steps of operands may. Permuting whole
+//! operands is exact if every path through an operand has at most one conflicting step, since all
+//! other steps commute. Independent operands and the glue code between operands are moved to the
+//! end, provided that this preserves their effect.
+
+use std::collections::BTreeSet;
+
+use cfa::{ExprKind, FuncId, HavocOrigin, IntTy, NodeId, ObjectOp, Op, Scope, Span, VarId};
+use cfa_analysis::Effects;
+use itertools::Itertools;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::{Footprint, Operand, Orders, UNSPECIFIED_ORDER, Unsequenced};
+
+/// The maximum number of conflicting operands to permute.
+const MAX_OPERANDS: usize = 4;
+
+/// The maximum number of edges to copy for one operand group.
+const MAX_COPIED: usize = 3000;
+
+/// A single-entry, single-exit subgraph.
+struct Subgraph {
+    entry: NodeId,
+    exit: NodeId,
+    edges: Vec<usize>,
+    nodes: FxHashSet<NodeId>,
+}
+
+/// An operand and its effects.
+struct OperandGraph {
+    piece: Subgraph,
+    effects: Footprint,
+    /// The reads that are deferred until its value is used.
+    late: Footprint,
+}
+
+/// Adjacency lists.
+struct Neighbours {
+    leaving: Vec<Vec<usize>>,
+    entering: Vec<Vec<usize>>,
+}
+
+impl Orders<'_> {
+    /// Emits all permutations of an operand group. The outgoing edges of its start node must have
+    /// been moved to `first`. Returns `None`, and emits nothing, if they do not cover all orders or
+    /// are too many.
+    pub(super) fn explore_orders(&mut self, group: &[&Unsequenced], first: NodeId) -> Option<()> {
+        let begin = group.first()?.node;
+        let func = self.module.graph.func(begin);
+        let neighbours = self.neighbours();
+        let exit = self.module.funcs[func.index()].body.map(|body| body.exit);
+        let moved = |node: NodeId| if node == begin { first } else { node };
+        let piece = |this: &Self, from, to| this.piece(&neighbours, moved(from), moved(to), exit);
+        let mut glue: Vec<Subgraph> = Vec::new();
+        let mut from = group[0].left.end;
+        let mut atoms = vec![self.atom(piece(self, begin, from)?, &group[0].left)];
+        for Unsequenced { left, right, .. } in group {
+            glue.push(piece(self, from, left.end).filter(|glue| self.is_straight(glue))?);
+            atoms.push(self.atom(piece(self, left.end, right.end)?, right));
+            from = right.end;
+        }
+        let mut involved = BTreeSet::new();
+        for (at, a) in atoms.iter().enumerate() {
+            for (to, b) in atoms.iter().enumerate().filter(|(to, _)| *to != at) {
+                if self.conflict(&a.late, &b.effects) {
+                    return None;
+                }
+                if self.conflict(&a.effects, &b.effects) {
+                    involved.extend([at, to]);
+                }
+            }
+        }
+        let involved: Vec<usize> = involved.into_iter().collect();
+        let single = involved.iter().all(|at| {
+            let others: Vec<&OperandGraph> =
+                involved.iter().filter(|to| *to != at).map(|to| &atoms[*to]).collect();
+            self.conflicts_once(&atoms[*at].piece, &others)
+        });
+        if involved.is_empty()
+            || involved.len() > MAX_OPERANDS
+            || !single
+            || !self.may_move(&atoms, &glue, &involved)
+        {
+            return None;
+        }
+        let orders = Vec::from_iter(involved.iter().copied().permutations(involved.len()));
+        let size: usize = atoms
+            .iter()
+            .map(|atom| &atom.piece)
+            .chain(&glue)
+            .map(|piece| piece.edges.len() + 1)
+            .sum();
+        if size * (orders.len() - 1) > MAX_COPIED {
+            return None;
+        }
+        let span = group[group.len() - 1].span;
+        let end = moved(from);
+        let mut choice = begin;
+        let pieces: Vec<Subgraph> = atoms.into_iter().map(|atom| atom.piece).collect();
+        for order in orders.into_iter().skip(1) {
+            let (yes, no) = self.choice(choice, func, span);
+            let mut at = yes;
+            for operand in order {
+                at = self.copy_of(&pieces[operand], at, func, span);
+            }
+            for position in 0..pieces.len() {
+                if position > 0 {
+                    at = self.copy_of(&glue[position - 1], at, func, span);
+                }
+                if !involved.contains(&position) {
+                    at = self.copy_of(&pieces[position], at, func, span);
+                }
+            }
+            self.module.graph.edge(at, end, Op::Skip, span);
+            choice = no;
+        }
+        self.module.graph.edge(choice, first, Op::Skip, span);
+        Some(())
+    }
+
+    fn neighbours(&self) -> Neighbours {
+        let count = self.module.graph.len();
+        let mut found =
+            Neighbours { leaving: vec![Vec::new(); count], entering: vec![Vec::new(); count] };
+        for (at, edge) in self.module.graph.edges.iter().enumerate() {
+            found.leaving[edge.src.index()].push(at);
+            found.entering[edge.dst.index()].push(at);
+        }
+        found
+    }
+
+    /// The subgraph from `entry` to `exit`, if it has no other entry and no other exit except
+    /// program termination.
+    fn piece(
+        &self,
+        neighbours: &Neighbours,
+        entry: NodeId,
+        exit: NodeId,
+        end: Option<NodeId>,
+    ) -> Option<Subgraph> {
+        let mut piece = Subgraph { entry, exit, edges: Vec::new(), nodes: FxHashSet::default() };
+        if entry == exit {
+            return Some(piece);
+        }
+        let mut reached = false;
+        let mut todo = vec![entry];
+        while let Some(node) = todo.pop() {
+            if node == exit {
+                reached = true;
+                continue;
+            }
+            if Some(node) == end || piece.edges.len() > MAX_COPIED {
+                return None;
+            }
+            if piece.nodes.insert(node) {
+                for &at in &neighbours.leaving[node.index()] {
+                    piece.edges.push(at);
+                    todo.push(self.module.graph.edges[at].dst);
+                }
+            }
+        }
+        let inside = |at: &usize| piece.nodes.contains(&self.module.graph.edges[*at].src);
+        let single = piece
+            .nodes
+            .iter()
+            .all(|node| *node == entry || neighbours.entering[node.index()].iter().all(inside));
+        (reached && single).then_some(piece)
+    }
+
+    /// Whether a subgraph has neither branches nor calls.
+    fn is_straight(&self, piece: &Subgraph) -> bool {
+        piece.edges.len() == piece.nodes.len()
+            && piece.edges.iter().all(|at| {
+                let op = &self.module.graph.edges[*at].op;
+                matches!(op, Op::Skip | Op::Assign { .. } | Op::Load { .. } | Op::Store { .. })
+                    || matches!(op, Op::Havoc { .. })
+                    || op.as_object().is_some_and(|op| !matches!(op, ObjectOp::Copy { .. }))
+            })
+    }
+
+    fn atom(&mut self, piece: Subgraph, operand: &Operand) -> OperandGraph {
+        let late = Footprint { own: self.late_effects(operand), called: Effects::default() };
+        OperandGraph { effects: self.footprint(&piece.edges), piece, late }
+    }
+
+    /// How often an operation reads variables that `effects` writes; at most 2 is reported.
+    fn conflicting_reads(&self, op: &Op, effects: &Effects) -> usize {
+        let is_written =
+            |var| effects.writes.contains(&var) || self.clobbered(effects) == Some(var);
+        let (exprs, mut todo, mut count) = (&self.module.exprs, op.operands(), 0);
+        while count < 2
+            && let Some(expr) = todo.pop()
+        {
+            match exprs.get(expr).kind {
+                ExprKind::Var(var) => count += usize::from(is_written(var)),
+                _ if exprs.vars(expr).into_iter().any(is_written) => {
+                    todo.extend(exprs.operands(expr))
+                }
+                _ => {}
+            }
+        }
+        count
+    }
+
+    /// Whether every path through an operand has at most one step that conflicts with `others`.
+    fn conflicts_once(&mut self, piece: &Subgraph, others: &[&OperandGraph]) -> bool {
+        let mut called_by_others = Effects::default();
+        others.iter().for_each(|other| called_by_others.add(&other.effects.called));
+        let mut events = BTreeSet::new();
+        for &at in &piece.edges {
+            let Footprint { own, called } = self.footprint(&[at]);
+            let parts = [
+                Footprint { own, called: Effects::default() },
+                Footprint { own: Effects::default(), called },
+            ];
+            let [own, called] =
+                parts.map(|part| others.iter().any(|other| self.conflict(&part, &other.effects)));
+            // A call may come between two reads of one edge, as in `g + g`.
+            let op = &self.module.graph.edges[at].op;
+            if own && (called || self.conflicting_reads(op, &called_by_others) > 1) {
+                return false;
+            }
+            if own || called {
+                events.insert(at);
+            }
+        }
+        // No conflicting step may be reachable from another.
+        let mut after: FxHashSet<NodeId> = FxHashSet::default();
+        let mut todo: Vec<NodeId> =
+            events.iter().map(|at| self.module.graph.edges[*at].dst).collect();
+        while let Some(node) = todo.pop() {
+            if node != piece.exit && after.insert(node) {
+                let from =
+                    piece.edges.iter().filter(|at| self.module.graph.edges[**at].src == node);
+                todo.extend(from.map(|at| self.module.graph.edges[*at].dst));
+            }
+        }
+        events.iter().all(|at| !after.contains(&self.module.graph.edges[*at].src))
+    }
+
+    /// Whether reordering respects all variable dependences between operands, and all dependences
+    /// of the glue code.
+    fn may_move(&mut self, atoms: &[OperandGraph], glue: &[Subgraph], involved: &[usize]) -> bool {
+        let variables: Vec<_> = atoms.iter().map(|atom| self.variables(&atom.piece)).collect();
+        let apart = |(reads, writes): &(BTreeSet<VarId>, BTreeSet<VarId>),
+                     other: &(BTreeSet<VarId>, BTreeSet<VarId>)| {
+            writes.is_disjoint(&other.0)
+                && writes.is_disjoint(&other.1)
+                && reads.is_disjoint(&other.1)
+        };
+        let pairs = |at: usize| (0..at).all(|to| apart(&variables[at], &variables[to]));
+        if !(0..atoms.len()).all(pairs) {
+            return false;
+        }
+        // The glue after operand `at` moves past the following operands.
+        glue.iter().enumerate().all(|(at, piece)| {
+            let own_variables = self.variables(piece);
+            let own = self.footprint(&piece.edges).own;
+            involved.iter().filter(|to| **to > at).all(|to| {
+                let mut all = atoms[*to].effects.own.clone();
+                all.add(&atoms[*to].effects.called);
+                apart(&own_variables, &variables[*to])
+                    && !self.disturbs(&own, &all, &|_| false)
+                    && !self.disturbs(&all, &own, &|_| false)
+            })
+        })
+    }
+
+    /// The variables that a subgraph reads and writes directly.
+    fn variables(&self, piece: &Subgraph) -> (BTreeSet<VarId>, BTreeSet<VarId>) {
+        let (mut reads, mut writes) = (BTreeSet::new(), BTreeSet::new());
+        for at in &piece.edges {
+            let op = &self.module.graph.edges[*at].op;
+            reads.extend(
+                op.operands().into_iter().flat_map(|operand| self.module.exprs.vars(operand)),
+            );
+            writes.extend(op.written());
+        }
+        (reads, writes)
+    }
+
+    /// Emits a nondeterministic branch and returns its successors.
+    fn choice(&mut self, node: NodeId, func: FuncId, span: Span) -> (NodeId, NodeId) {
+        let ty = IntTy { bits: 8, signed: false };
+        let var = self.module.temporary("order", ty, Scope::Local(func));
+        self.module.vars[var.index()].truth = true;
+        let (branch, yes, no) = (
+            self.module.graph.node(func, false),
+            self.module.graph.node(func, false),
+            self.module.graph.node(func, false),
+        );
+        let value = self.module.read(var);
+        let cond = self.module.exprs.equals(value, 0);
+        let origin = HavocOrigin::Unmodelled { what: UNSPECIFIED_ORDER.into() };
+        self.module.graph.edge(node, branch, Op::Havoc { var, origin }, span);
+        // Choice 0 is the left-to-right order.
+        self.module.graph.edge(branch, no, Op::Assume { cond, truth: true }, span);
+        self.module.graph.edge(branch, yes, Op::Assume { cond, truth: false }, span);
+        (yes, no)
+    }
+
+    /// Appends a copy of a subgraph and returns its exit.
+    fn copy_of(&mut self, piece: &Subgraph, from: NodeId, func: FuncId, span: Span) -> NodeId {
+        let mut map: FxHashMap<NodeId, NodeId> = FxHashMap::default();
+        let mut nodes: Vec<NodeId> = piece.nodes.iter().copied().collect();
+        nodes.sort_unstable();
+        for node in nodes {
+            map.insert(node, self.module.graph.node_like(node));
+        }
+        let end = self.module.graph.node(func, false);
+        map.insert(piece.exit, end);
+        let start = if piece.entry == piece.exit { end } else { map[&piece.entry] };
+        self.module.graph.edge(from, start, Op::Skip, span);
+        for at in &piece.edges {
+            let edge = self.module.graph.edges[*at].clone();
+            self.module.graph.edge(map[&edge.src], map[&edge.dst], edge.op, edge.span);
+        }
+        let calls: Vec<_> = self
+            .sites
+            .calls
+            .iter()
+            .filter(|(_, node, _)| piece.nodes.contains(node))
+            .cloned()
+            .collect();
+        self.sites
+            .calls
+            .extend(calls.into_iter().map(|(name, node, span)| (name, map[&node], span)));
+        let labels: Vec<_> = self
+            .sites
+            .labels
+            .iter()
+            .filter(|(_, node)| piece.nodes.contains(node))
+            .cloned()
+            .collect();
+        self.sites.labels.extend(labels.into_iter().map(|(name, node)| (name, map[&node])));
+        end
+    }
+}

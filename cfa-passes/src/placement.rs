@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Over-approximates the values that depend on the placement of objects, so that a proof for the
+//! reference placement covers every placement.
+
+use cfa::objects::Query;
+use cfa::{BinOp, ExprId, ExprKind, HavocOrigin, IntTy, Module, ObjectOp, Op, UnOp};
+use cfa_analysis::memory::{Dependence, Dependences, Observation};
+
+use crate::havoc::{Rewrite, rewrite_with_havocs};
+
+/// Rewrites the expressions on `edges`.
+pub(crate) fn over_approximate(module: &mut Module, dependences: &Dependences, edges: &[usize]) {
+    if dependences.exprs.is_empty() {
+        return;
+    }
+    rewrite_with_havocs(module, edges, |rewrite, op| {
+        for expr in op.operands_mut() {
+            *expr = rewrite.abstracted(dependences, *expr);
+        }
+    });
+}
+
+impl Rewrite<'_> {
+    fn abstracted(&mut self, dependences: &Dependences, id: ExprId) -> ExprId {
+        if let Some(known) = self.rewritten.get(&(id, true)) {
+            return *known;
+        }
+        let operands = Vec::from_iter(self.module.exprs.operands(id));
+        let new = Vec::from_iter(operands.iter().map(|&at| self.abstracted(dependences, at)));
+        let mut expr = if new == operands { id } else { self.module.exprs.with_operands(id, &new) };
+        if let Some(dependence) = dependences.exprs.get(&id) {
+            let position = operands.iter().position(|&operand| operand == dependence.address);
+            expr = match position {
+                _ if dependence.relative => self.relation(dependence, expr, [new[0], new[1]]),
+                Some(at) => self.with_address(dependence, id, expr, new, at),
+                None => self.approximation(dependence, expr, expr),
+            };
+        }
+        self.rewritten.insert((id, true), expr);
+        expr
+    }
+
+    /// Over-approximates `exact`, which is the operator of `id` on operands of which one is an address.
+    fn with_address(
+        &mut self,
+        dependence: &Dependence,
+        id: ExprId,
+        exact: ExprId,
+        operands: Vec<ExprId>,
+        position: usize,
+    ) -> ExprId {
+        let (address, mut replaced) = (operands[position], operands.clone());
+        let approximate = if let Observation::OnOffset { is_address } = dependence.observation {
+            let offset = self.offset_of(address);
+            replaced[position] = offset;
+            let exprs = &mut self.module.exprs;
+            let mut result = exprs.with_operands(id, &replaced);
+            if is_address {
+                let change = exprs.binary(BinOp::Sub, result, offset);
+                result = exprs.binary(BinOp::Add, address, change);
+            }
+            return result;
+        } else if dependence.part == id {
+            self.approximation(dependence, exact, address)
+        } else {
+            replaced[position] = self.approximation(dependence, address, address);
+            self.module.exprs.with_operands(id, &replaced)
+        };
+        // Branch-free code selects a pointer with masks of all ones or all zeros, and combines it with
+        // zero. Those results are the same in every placement.
+        let exprs = &mut self.module.exprs;
+        let ExprKind::Binary(op, ..) = exprs.get(id).kind else { return approximate };
+        let other = operands[1 - position];
+        match op {
+            BinOp::BitAnd => {
+                let clears = exprs.unary(UnOp::BitNot, other);
+                let cleared = exprs.ite(other, approximate, other);
+                exprs.ite(clears, cleared, address)
+            }
+            BinOp::BitOr | BinOp::BitXor | BinOp::Add if exprs.as_const(other).is_none() => {
+                let combined = exprs.ite(address, approximate, other);
+                exprs.ite(other, combined, address)
+            }
+            _ => approximate,
+        }
+    }
+
+    /// The offset of an address in its object, in the type of the address.
+    fn offset_of(&mut self, address: ExprId) -> ExprId {
+        let word = self.module.machine.size_type();
+        let (var, pointer) =
+            (self.temporary("offset", word), self.module.exprs.cast(address, word));
+        self.prelude.push(ObjectOp::Query { var, pointer, query: Query::Offset }.into());
+        let offset = self.module.read(var);
+        self.module.exprs.cast(offset, self.module.exprs.ty(address))
+    }
+
+    /// The order or distance of two pointers: exact within one object, and otherwise arbitrary.
+    fn relation(
+        &mut self,
+        dependence: &Dependence,
+        exact: ExprId,
+        pointers: [ExprId; 2],
+    ) -> ExprId {
+        let ty = self.module.exprs.ty(exact);
+        let var = self.temporary("layout", ty);
+        let (read, exprs) = (self.module.read(var), &mut self.module.exprs);
+        let read = if exprs.is_truth(exact) { exprs.truth(read) } else { read };
+        let (origin, value, result) = match dependence.observation {
+            Observation::Unmodelled(what) => {
+                (HavocOrigin::Unmodelled { what: what.into() }, exact, read)
+            }
+            _ => {
+                let flipped = exprs.binary(BinOp::BitXor, exact, read);
+                (HavocOrigin::Placement, exprs.constant(ty, 0), flipped)
+            }
+        };
+        let pointers = pointers.map(|pointer| exprs.cast(pointer, self.module.machine.size_type()));
+        let havoc = ObjectOp::UnlessSameObject(pointers, Op::Havoc { var, origin });
+        self.prelude.extend([Op::Assign { var, value }, havoc.into()]);
+        result
+    }
+
+    /// An expression that takes every value that `exact` has in some placement of `address`.
+    fn approximation(&mut self, dependence: &Dependence, exact: ExprId, address: ExprId) -> ExprId {
+        let ty = self.module.exprs.ty(exact);
+        let approximate = match dependence.observation {
+            Observation::Unmodelled(what) => {
+                let origin = HavocOrigin::Unmodelled { what: what.into() };
+                if self.module.exprs.is_truth(exact) {
+                    let value = self.arbitrary("layout", IntTy { bits: 8, signed: false }, origin);
+                    self.module.vars.last_mut().expect("just created").truth = true;
+                    let truth = self.module.exprs.truth(value);
+                    self.module.exprs.cast(truth, ty)
+                } else {
+                    self.arbitrary("layout", ty, origin)
+                }
+            }
+            Observation::Bits(mask) => self.with_arbitrary_bits(exact, mask),
+            Observation::RoundedDown { mask, unknown } => {
+                let real = self.with_arbitrary_bits(address, unknown);
+                let exprs = &mut self.module.exprs;
+                let mask = exprs.constant(ty, mask);
+                let excess = exprs.binary(BinOp::BitAnd, real, mask);
+                exprs.binary(BinOp::Sub, address, excess)
+            }
+            Observation::OnOffset { .. } => unreachable!("the address is an operand"),
+        };
+        if !dependence.mixed {
+            return approximate;
+        }
+        let Module { machine, exprs, .. } = self.module;
+        let (address, range) = (exprs.cast(address, machine.size_type()), machine.object_range());
+        let is_number = exprs.outside(address, *range.start(), *range.end());
+        exprs.ite(is_number, exact, approximate)
+    }
+
+    fn with_arbitrary_bits(&mut self, value: ExprId, mask: i128) -> ExprId {
+        let ty = self.module.exprs.ty(value);
+        let difference = self.arbitrary("layout", ty, HavocOrigin::Placement);
+        let exprs = &mut self.module.exprs;
+        let mask = exprs.constant(ty, mask);
+        let difference = exprs.binary(BinOp::BitAnd, difference, mask);
+        exprs.binary(BinOp::BitXor, value, difference)
+    }
+}

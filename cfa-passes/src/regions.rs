@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Assigns the regions of the points-to analysis to the memory operations.
+
+use cfa::objects::CopyShape;
+use cfa::{BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Module, ObjectOp, Op, RegionId, Scope, VarId};
+use cfa_analysis::memory::{Partition, UnknownAccess};
+
+use crate::builder::Builder;
+
+/// Bounds the size of the guard of an access. Omitting intervals only rejects more counterexamples.
+const MAX_INTERVALS: usize = 32;
+
+/// Sets the regions of operations and objects. Removes dead stores, and returns them with their edges.
+pub(crate) fn assign(module: &mut Module, partition: &Partition) -> Vec<(usize, Op)> {
+    for (object, &region) in module.objects.iter_mut().zip(&partition.of_objects) {
+        object.region = region;
+    }
+    let mut dead = Vec::new();
+    for (&at, regions) in &partition.of_edges {
+        let op = &mut module.graph.edges[at].op;
+        match (&mut *op, &regions[..]) {
+            (Op::Object(op), _) => {
+                if let ObjectOp::Copy { shape, .. } = &mut **op {
+                    *shape = CopyShape::Prefix(regions.clone());
+                }
+            }
+            (_, []) => dead.push((at, std::mem::replace(op, Op::Skip))),
+            (&mut Op::Zero { addr, size, .. }, &[first, ref others @ ..]) if !others.is_empty() => {
+                *op = Op::Zero { addr, size, region: first };
+                // The zeroings of one object stay adjacent.
+                let cfa::Edge { dst, span, .. } = module.graph.edges[at];
+                let start = module.graph.node(module.func_of(at), false);
+                module.graph.edges[at].dst = start;
+                let ops = others.iter().map(|&region| Op::Zero { addr, size, region }).collect();
+                module.graph.chain(start, ops, span);
+                module.graph.edges.last_mut().expect("there are others").dst = dst;
+            }
+            (
+                Op::Load { region, .. }
+                | Op::Store { region, .. }
+                | Op::Alloc { region, .. }
+                | Op::Zero { region, .. },
+                &[first, ..],
+            ) => *region = first,
+            _ => unreachable!("only these have regions"),
+        }
+    }
+    dead
+}
+
+/// Inserts an assumption on an unmodelled value before an access, unless the address lies in a known
+/// object. It can always be satisfied, so proofs cover every target, whereas a counterexample cannot
+/// guess the address of an object.
+pub(crate) fn guard_unknown_access(module: &mut Module, access: &UnknownAccess) {
+    let cfa::Edge { src, span, ref op, .. } = module.graph.edges[access.edge];
+    let Some(&address) = op.operands().first() else { return };
+    let (func, byte) = (module.graph.func(src), IntTy { bits: 8, signed: false });
+    let var = module.temporary("foreign", byte, Scope::Local(func));
+    let value = module.read(var);
+    let mut cond = module.exprs.equals(value, 0);
+    for &(low, high) in access.known.iter().take(MAX_INTERVALS) {
+        let is_elsewhere = module.exprs.outside(address, low.into(), high.into());
+        let is_known = module.exprs.not(is_elsewhere);
+        cond = module.exprs.or(is_known, cond);
+    }
+    let havoc = Op::Havoc { var, origin: HavocOrigin::ForeignTarget };
+    let graph = &mut module.graph;
+    let branch = graph.chain(src, vec![havoc], span);
+    graph.edges[access.edge].src =
+        graph.chain(branch, vec![Op::Assume { cond, truth: true }], span);
+    graph.chain(branch, vec![Op::Assume { cond, truth: false }], span);
+}
+
+/// The vector `argv` of the entry function.
+#[derive(Clone, Copy)]
+pub struct ArgumentVector {
+    /// The parameter `argc`.
+    pub count: VarId,
+    /// The parameter `argv`.
+    pub pointer: VarId,
+    /// The size of the vector in bytes.
+    pub size: ExprId,
+}
+
+/// Instantiates, at each load in `main` from the argument vector, the fact that `argv[i]` is not null
+/// for `i < argc` (C17 5.1.2.2.1). It holds if the program modifies none of them.
+pub(crate) fn assume_arguments_exist(module: &mut Module, vector: ArgumentVector) {
+    let (startup, mut modified) = (module.funcs[module.main.index()].span, Vec::<RegionId>::new());
+    for edge in module.graph.edges.iter().filter(|edge| edge.span != startup) {
+        match edge.op {
+            Op::Store { region, .. } | Op::Zero { region, .. } => modified.push(region),
+            Op::Call { callee, .. } if callee == module.main => return,
+            _ if [Some(vector.count), Some(vector.pointer)].contains(&edge.op.written()) => return,
+            _ => {}
+        }
+    }
+    let word = module.machine.size_type();
+    let width = i128::from(word.bits / 8);
+    let [width, mask] = [width, width - 1].map(|value| module.word(value));
+    let (base, end) =
+        (module.read(vector.pointer), module.exprs.binary(BinOp::Sub, vector.size, width));
+    for at in 0..module.graph.edges.len() {
+        let Op::Load { var, addr, region } = module.graph.edges[at].op else { continue };
+        let read = module.exprs.vars(addr);
+        if !read.contains(&vector.pointer)
+            || read.contains(&var)
+            || module.vars[var.index()].ty != word
+            || modified.contains(&region)
+        {
+            continue;
+        }
+        let (loaded, exprs) = (module.read(var), &mut module.exprs);
+        let offset = exprs.binary(BinOp::Sub, addr, base);
+        let mut fact = exprs.cmp(CmpOp::Le, end, offset);
+        for value in [exprs.binary(BinOp::BitAnd, offset, mask), loaded] {
+            let non_zero = exprs.truth(value);
+            fact = exprs.or(non_zero, fact);
+        }
+        Builder::after(module, at, |code| {
+            let dead_end = code.fresh();
+            code.branch(fact, dead_end);
+        });
+    }
+}

@@ -1,0 +1,381 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The object-level IR, which the front end produces and the passes remove.
+//!
+//! A pointer is an object and an offset. A value is an address only by origin: it comes from
+//! [`PointerExpr::Address`] or from an allocation, never from a constant. The design follows the
+//! memory models of CompCert (Leroy and Blazy, 2008) and IKOS (Brat, Navas, Shi and Venet, 2014).
+//!
+//! A [`Module`] may contain these expressions and operations. A [`Program`](crate::Program), which
+//! the engines analyse, contains none of them: its pointers are integers and its checks are branches.
+
+use std::sync::Arc;
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::builder::RawGraph;
+use crate::checks::{Fault, Operands};
+use crate::exprs::Exprs;
+use crate::ids::{EdgeId, ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
+use crate::ir::{Function, IntTy, Object, Op, Roots, Scope, Span, Var};
+use crate::machine_model::MachineModel;
+
+/// An expression that creates, moves or relates pointers. All have the width of a pointer.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum PointerExpr {
+    /// A pointer to a declared object, at an offset in bytes.
+    Address(ObjectId, i64),
+    /// The object of `base`, at its offset plus `index * scale` bytes. The index is signed, and the
+    /// product does not wrap around in an execution that accesses the result.
+    Offset {
+        /// The pointer that is moved.
+        base: ExprId,
+        /// The number of elements.
+        index: ExprId,
+        /// The size of an element in bytes; negative for a subtraction.
+        scale: i64,
+    },
+    /// The offset of the first pointer minus that of the second, as a signed number.
+    Distance(ExprId, ExprId),
+    /// A pointer converted to an integer, from which it may be recovered.
+    Expose(ExprId),
+}
+
+/// An operation on objects.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub enum ObjectOp {
+    /// Tests for a run-time error.
+    Check(Check),
+    /// Copies bytes with their provenance. The ranges are equal or disjoint, and already checked.
+    Copy {
+        /// The destination.
+        to: ExprId,
+        /// The source.
+        from: ExprId,
+        /// The number of bytes.
+        size: ExprId,
+        /// What is known about the two ranges.
+        shape: CopyShape,
+    },
+    /// Sets a range that is already checked to a byte.
+    Fill {
+        /// The destination.
+        to: ExprId,
+        /// The byte.
+        value: ExprId,
+        /// The number of bytes.
+        size: ExprId,
+    },
+    /// Stores a property of a pointer in a variable of type `size_t`.
+    Query {
+        /// The variable that is written.
+        var: VarId,
+        /// The pointer.
+        pointer: ExprId,
+        /// The property.
+        query: Query,
+    },
+    /// Starts a lifetime of a local object.
+    StorageLive(ObjectId),
+    /// Ends the lifetime of the local object at this address, if it has started. A return ends those
+    /// of all objects of its function.
+    StorageDead(ExprId),
+    /// Ends the lifetime of a stream.
+    Close(ExprId),
+    /// Executes an operation if a condition is non-zero.
+    When(ExprId, Op),
+    /// Executes an operation if one of two values has an object that the other does not have.
+    UnlessSameObject([ExprId; 2], Op),
+}
+
+/// What is known about the ranges of an [`ObjectOp::Copy`].
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub enum CopyShape {
+    /// The size is a multiple of this many bytes, 1, 2, 4 or 8, and so are the addresses.
+    Units(u32),
+    /// Both start at the start of their objects, as in `realloc`. A pass adds the regions of
+    /// those objects that are read.
+    Prefix(Vec<RegionId>),
+}
+
+/// A condition that executions must satisfy.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Check {
+    /// A condition on values is zero.
+    Guard {
+        /// What occurs otherwise.
+        fault: Fault,
+        /// The operation in the source.
+        span: Span,
+        /// The condition.
+        cond: ExprId,
+        /// The values that explain the fault.
+        operands: Operands,
+    },
+    /// A range lies within a live object. Loads and stores imply this check.
+    Access {
+        /// The first byte.
+        pointer: ExprId,
+        /// The number of bytes.
+        bytes: ExprId,
+        /// Whether the object must be writable.
+        write: bool,
+    },
+    /// Two valid ranges do not overlap.
+    Disjoint {
+        /// Their first bytes.
+        pointers: [ExprId; 2],
+        /// Their numbers of bytes.
+        bytes: [ExprId; 2],
+    },
+    /// A pointer is a valid argument of `free`.
+    Freeable(ExprId),
+    /// A pointer points to a stream.
+    Stream(ExprId),
+    /// Two pointers have the same object, or are both null (C17 6.5.6p9, 6.5.8p5).
+    SameObject([ExprId; 2]),
+    /// A pointer is so close to its object that its address wraps around in no placement.
+    NoWrap(ExprId),
+    /// A pointer lies within its object or at its end, or is null (C17 6.5.6p8).
+    InBounds(ExprId),
+    /// All bits of a value are initialised.
+    Initialised(ExprId),
+    /// Every live heap object is reachable from the roots.
+    NoLeaks(Roots),
+}
+
+/// A property of a pointer.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Query {
+    /// A number that identifies its object; 0 if it has none.
+    Object,
+    /// Its offset; its address if it has no object.
+    Offset,
+    /// The size of its object; 0 if it has none.
+    Size,
+    /// The size of its object if that is dynamically allocated, and otherwise 0.
+    DynamicSize,
+    /// Whether its object is unknown.
+    IsUnknown,
+    /// Whether [`Check::Access`] would succeed.
+    Accessible {
+        /// The number of bytes.
+        bytes: ExprId,
+        /// Whether the object must be writable.
+        write: bool,
+    },
+}
+
+impl ObjectOp {
+    /// The expressions that the operation evaluates.
+    pub fn operands_mut(&mut self) -> Vec<&mut ExprId> {
+        match self {
+            Self::Check(check) => check.operands_mut(),
+            Self::Copy { to, from: other, size, .. } | Self::Fill { to, value: other, size } => {
+                vec![to, other, size]
+            }
+            Self::Query { pointer, query: Query::Accessible { bytes, .. }, .. } => {
+                vec![pointer, bytes]
+            }
+            Self::Query { pointer, .. } | Self::StorageDead(pointer) | Self::Close(pointer) => {
+                vec![pointer]
+            }
+            Self::StorageLive(_) => Vec::new(),
+            Self::When(cond, _) => vec![cond],
+            Self::UnlessSameObject(pointers, _) => pointers.iter_mut().collect(),
+        }
+    }
+}
+
+impl Check {
+    fn operands_mut(&mut self) -> Vec<&mut ExprId> {
+        match self {
+            Self::Guard { cond: value, .. }
+            | Self::Freeable(value)
+            | Self::Stream(value)
+            | Self::NoWrap(value)
+            | Self::InBounds(value)
+            | Self::Initialised(value) => vec![value],
+            Self::Access { pointer, bytes, .. } => vec![pointer, bytes],
+            Self::Disjoint { pointers, bytes } => pointers.iter_mut().chain(bytes).collect(),
+            Self::SameObject(pointers) => pointers.iter_mut().collect(),
+            Self::NoLeaks(_) => Vec::new(),
+        }
+    }
+}
+
+impl From<ObjectOp> for Op {
+    fn from(op: ObjectOp) -> Self {
+        Op::Object(Box::new(op))
+    }
+}
+
+impl From<Check> for Op {
+    fn from(check: Check) -> Self {
+        ObjectOp::Check(check).into()
+    }
+}
+
+/// The source of unique readable names: `x`, `x#2`.
+#[derive(Clone, Default, Debug)]
+pub struct UniqueNames(FxHashMap<String, u32>);
+
+impl UniqueNames {
+    /// `name`, with a number if it is taken.
+    pub fn fresh(&mut self, name: &str) -> Arc<str> {
+        let count = self.0.entry(name.to_owned()).or_insert(0);
+        *count += 1;
+        if *count == 1 { name.into() } else { format!("{name}#{count}").into() }
+    }
+
+    /// Makes a name available again.
+    pub fn release(&mut self, name: &str) {
+        self.0.remove(name);
+    }
+}
+
+/// A whole program in the object-level IR.
+///
+/// Passes modify edges in place and append new ones, so an index into `graph.edges` denotes the same
+/// step before and after a pass. The regions of memory operations are meaningless until a pass has
+/// assigned them.
+#[derive(Clone, Debug)]
+pub struct Module {
+    /// The sizes of the basic types.
+    pub machine: MachineModel,
+    /// All expressions.
+    pub exprs: Exprs,
+    /// All variables.
+    pub vars: Vec<Var>,
+    /// All functions.
+    pub funcs: Vec<Function>,
+    /// The declared objects, of which at most one instance is live at a time.
+    pub objects: Vec<Object>,
+    /// The locations and edges.
+    pub graph: RawGraph,
+    /// Where the program starts.
+    pub start: NodeId,
+    /// The entry function.
+    pub main: FuncId,
+    /// The names in use.
+    pub names: UniqueNames,
+    /// The first source file that holds library models.
+    pub library: usize,
+    /// The expressions that occur with pointer type.
+    pub pointers: FxHashSet<ExprId>,
+    /// The alignment in bytes that an allocation guarantees, by edge, unless it is `malloc`'s.
+    pub alignments: FxHashMap<usize, u64>,
+    /// The objects `*stdin`, `*stdout` and `*stderr`.
+    pub standard_streams: Vec<ObjectId>,
+    /// The function whose allocations are streams.
+    pub stream_allocator: Option<FuncId>,
+}
+
+impl Module {
+    /// Adds a temporary variable to a function, or a global one.
+    pub fn temporary(&mut self, name: &str, ty: IntTy, scope: Scope) -> VarId {
+        let name = match scope {
+            Scope::Local(func) => format!("{}::__{name}", self.funcs[func.index()].name),
+            Scope::Global => name.to_owned(),
+        };
+        self.vars.push(Var::temporary(self.names.fresh(&name), ty, scope));
+        VarId::new(self.vars.len() - 1)
+    }
+
+    /// Adds a temporary that only holds the state of checks.
+    pub fn ghost(&mut self, name: &str, ty: IntTy, scope: Scope) -> VarId {
+        let var = self.temporary(name, ty, scope);
+        self.vars[var.index()].ghost = true;
+        var
+    }
+
+    /// The value of a variable.
+    pub fn read(&mut self, var: VarId) -> ExprId {
+        self.exprs.var(var, self.vars[var.index()].ty)
+    }
+
+    /// A constant of type `size_t`.
+    pub fn word(&mut self, value: i128) -> ExprId {
+        self.exprs.constant(self.machine.size_type(), value)
+    }
+
+    /// The address of the start of an object.
+    pub fn address(&mut self, object: ObjectId) -> ExprId {
+        self.exprs.address(object, 0, self.machine.size_type())
+    }
+
+    /// The function that an edge belongs to.
+    pub fn func_of(&self, edge: usize) -> FuncId {
+        self.graph.func(self.graph.edges[edge].src)
+    }
+
+    /// Whether a function is a library model.
+    pub fn is_model(&self, func: FuncId) -> bool {
+        self.funcs[func.index()].span.file as usize >= self.library
+    }
+
+    /// The edges that are reachable from the start, in ascending order.
+    pub fn reachable_edges(&self) -> Vec<usize> {
+        let entry = |func: FuncId| self.funcs[func.index()].body.map(|body| body.entry);
+        let roots = entry(self.main).into_iter().chain([self.start]).collect();
+        self.edges_from(roots, |edge, worklist| {
+            worklist.push(edge.dst);
+            if let Op::Call { callee, .. } = edge.op {
+                worklist.extend(entry(callee));
+            }
+        })
+    }
+
+    /// The edges that execute before the entry function, in ascending order.
+    pub fn startup_edges(&self) -> Vec<usize> {
+        let entry = self.funcs[self.main.index()].body.map(|body| body.entry);
+        if entry == Some(self.start) {
+            return Vec::new();
+        }
+        self.edges_from(vec![self.start], |edge, worklist| {
+            if Some(edge.dst) != entry {
+                worklist.push(edge.dst);
+            }
+        })
+    }
+
+    fn edges_from(
+        &self,
+        mut worklist: Vec<NodeId>,
+        follow: impl Fn(&crate::Edge, &mut Vec<NodeId>),
+    ) -> Vec<usize> {
+        let leaving = self.graph.leaving();
+        let mut reached = vec![false; self.graph.len()];
+        while let Some(node) = worklist.pop() {
+            if !std::mem::replace(&mut reached[node.index()], true) {
+                for &at in leaving.of(node.index()) {
+                    follow(&self.graph.edges[at as usize], &mut worklist);
+                }
+            }
+        }
+        let edges = &self.graph.edges;
+        (0..edges.len()).filter(|&at| reached[edges[at].src.index()]).collect()
+    }
+}
+
+/// The module from which the passes have produced a program, for replaying counterexamples on it.
+#[derive(Debug)]
+pub struct Origin {
+    /// The module before regions, dead stores, placement and shadow state depend on any analysis.
+    pub module: Module,
+    /// The index in the module of each edge of the program that the module has too.
+    pub edges: FxHashMap<EdgeId, usize>,
+    /// The location in the program of each reachable node of the module.
+    pub nodes: Vec<Option<NodeId>>,
+    /// The edge of the module whose check fails at each guard's target.
+    pub guards: FxHashMap<NodeId, usize>,
+}
+
+/// The case of an expression or operation of the object-level IR in a [`Program`](crate::Program).
+///
+/// # Panics
+///
+/// Always: the passes have removed them, which [`crate::verify::verify`] checks.
+#[track_caller]
+pub fn removed_by_passes() -> ! {
+    unreachable!("a program contains nothing of the object-level IR")
+}
